@@ -1,6 +1,6 @@
 /**
- * Runs `shoal agent`: reads the settings, starts everything in one process and waits for a signal. Containers run on
- * after it.
+ * Runs `shoal agent`: reads the settings, starts everything in one process and waits for a signal. Containers
+ * run on after it.
  */
 
 import type { Settings } from './base/settings.ts';
@@ -79,8 +79,8 @@ async function run(settings: Settings): Promise<void> {
 const LOOK_EVERY_MS = 5_000;
 
 /**
- * Restarts the agent once this host has its network, since a host may boot before it after a power cut. Its host
- * record and its part of the overlay network contain the address.
+ * Restarts the agent once this host has its network, since a host may boot before it after a power cut. Its
+ * host record and its part of the overlay network contain the address.
  */
 function awaitAddress({ listen, advertise, dataDir }: Settings, log: Log, restart: () => void): void {
   const timer = setInterval(() => {

@@ -127,7 +127,10 @@ const unknownCommand = (name: string): UsageError => {
   return new UsageError(`no such command: ${name}${here || '; `shoal --help` lists them'}`);
 };
 
-/** Runs one command line (without node and script) and returns its exit code. Throws only on a bug of this program. */
+/**
+ * Runs one command line (without node and script) and returns its exit code. Throws only on a bug of this
+ * program.
+ */
 export const run = async (given: readonly string[], io: Io): Promise<number> => {
   const args = expandAlias(given);
   if (args[0] === 'help' && args[1] === '--all') {
@@ -149,7 +152,8 @@ export const run = async (given: readonly string[], io: Io): Promise<number> => 
     throw unknownCommand(name);
   });
   try {
-    // `help NAME` becomes `NAME --help`. Otherwise commander prints the help before the command's module is loaded.
+    // `help NAME` becomes `NAME --help`. Otherwise commander prints the help before the command's module is
+    // loaded.
     const isHelp = args[0] === 'help' && args.length > 1;
     if (isHelp && !Object.hasOwn(COMMANDS, args[1]!)) throw unknownCommand(args[1]!);
     await program.parseAsync(isHelp ? [...args.slice(1), '--help'] : args, { from: 'user' });
@@ -172,7 +176,10 @@ export const run = async (given: readonly string[], io: Io): Promise<number> => 
   }
 };
 
-/** Ends the process when its output cannot be written. If the reader has only closed the pipe (`shoal deploy | head`), the command runs to its end, unless its entry has an exit code for that. */
+/**
+ * Ends the process when its output cannot be written. If the reader has only closed the pipe
+ * (`shoal deploy | head`), the command runs to its end, unless its entry has an exit code for that.
+ */
 const endWhenUnheard = (stream: NodeJS.WriteStream): void => {
   stream.on('error', (error) => {
     if ('code' in error && error.code === 'EPIPE')
@@ -215,7 +222,10 @@ if (import.meta.main) {
   });
 }
 
-/** Makes a stream that leads to a file write all bytes, or fail. Node ignores a short write, so a disk that fills during the last write would silently cut the output. */
+/**
+ * Makes a stream that leads to a file write all bytes, or fail. Node ignores a short write, so a disk that
+ * fills during the last write would silently cut the output.
+ */
 function writeWhole(stream: Writable & { fd: number }): void {
   if (!tryOr(false, () => fstatSync(stream.fd).isFile())) return;
   stream._write = (chunk, _encoding, done) => {

@@ -1,6 +1,6 @@
 /**
- * Sets up a fresh checkout: installs the dependencies, among them the Node 24 that everything else runs on. This file is
- * plain JavaScript, since it must run on Node 20 with nothing installed.
+ * Sets up a fresh checkout: installs the dependencies, among them the Node 24 that everything else runs on.
+ * This file is plain JavaScript, since it must run on Node 20 with nothing installed.
  */
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
@@ -14,7 +14,10 @@ const NEEDED_NODE = 24;
 /** `message` is one line for the user. */
 export class SetupError extends Error {}
 
-/** Installs the packages of the lock file unless they are there, and announces it in one line. Throws SetupError. */
+/**
+ * Installs the packages of the lock file unless they are there, and announces it in one line. Throws
+ * SetupError.
+ */
 export async function ensureDependencies(say) {
   if (major(process.versions.node) < OLDEST_NODE) {
     throw new SetupError(`Node.js ${process.versions.node} is too old: install ${OLDEST_NODE} or later`);
@@ -42,8 +45,8 @@ function projectNode() {
 }
 
 /**
- * Runs a script of the project on this terminal and returns its exit code. Signals are passed on to the script, which
- * cleans up.
+ * Runs a script of the project on this terminal and returns its exit code. Signals are passed on to the
+ * script, which cleans up.
  */
 export function runScript(script, args) {
   // All processes share one cache of compiled sources, which halves the start of each one after the first.
@@ -71,8 +74,8 @@ export async function runMain(name, job) {
 }
 
 /**
- * Says why the dependencies must be installed, or returns null. Compares versions, since a checkout changes the dates of
- * files.
+ * Says why the dependencies must be installed, or returns null. Compares versions, since a checkout changes
+ * the dates of files.
  */
 function staleness() {
   const installed = packagesOf(join(ROOT, 'node_modules', '.package-lock.json'));
@@ -98,7 +101,10 @@ function packagesOf(file) {
   }
 }
 
-/** Runs `npm ci` with the npm and Node that run this script, if any: npm must not run on the Node that it replaces. */
+/**
+ * Runs `npm ci` with the npm and Node that run this script, if any: npm must not run on the Node that it
+ * replaces.
+ */
 function npmCi() {
   const { npm_execpath: npm = '', npm_node_execpath: node } = process.env;
   const [command, ...args] = node && basename(npm) === 'npm-cli.js' ? [node, npm] : ['npm'];

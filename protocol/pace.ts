@@ -20,7 +20,10 @@ import { isServiceOrObjectRow } from './model/services/rows.ts';
 const QUIET_MS = 3_000;
 const BURST_REVIEW_MS = 5_000;
 
-/** Marks all services for evaluation while a timeout alone may change a claim. In a burst, this happens less often (rule R22). */
+/**
+ * Marks all services for evaluation while a timeout alone may change a claim. In a burst, this happens less
+ * often (rule R22).
+ */
 export function markDirtyForTimeouts(state: State): void {
   const waitMs = isInGossipBurst(state) ? BURST_REVIEW_MS : 0;
   if (mayVerdictsTimeOut(state)) state.fullReviewAt = Math.min(state.fullReviewAt, state.now + waitMs);

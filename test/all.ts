@@ -1,6 +1,7 @@
 /**
- * Runs the tests that the command line chooses (`plan.ts`), in a few runs of vitest. The last lines are the slowest files,
- * all failures with their reasons, a line for each run, the commit with the time, and the total: `N passed, N failed`.
+ * Runs the tests that the command line chooses (`plan.ts`), in a few runs of vitest. The last lines are the
+ * slowest files, all failures with their reasons, a line for each run, the commit with the time, and the
+ * total: `N passed, N failed`.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -107,7 +108,10 @@ async function runTests(folders: readonly string[], plan: Plan): Promise<Outcome
   }
 }
 
-/** Gets the programs that these files need, and no others. Where packages or rights are missing, one line says why. */
+/**
+ * Gets the programs that these files need, and no others. Where packages or rights are missing, one line says
+ * why.
+ */
 async function prepare(files: readonly string[]): Promise<void> {
   for (const why of await provide(say, programsFor(files))) leaveOut('tests that need a program', why);
   const ofHosts = hostProgramsFor(files);

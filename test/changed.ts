@@ -1,4 +1,7 @@
-/** Picks the topics of test/long that changed files touch, by the table in `topics.ts` and by what the tests import. */
+/**
+ * Picks the topics of test/long that changed files touch, by the table in `topics.ts` and by what the tests
+ * import.
+ */
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { TOPICS, UNTESTED, VM } from './topics.ts';
@@ -18,8 +21,8 @@ const names = (paths: readonly string[], file: string): boolean =>
   );
 
 /**
- * Lists the files that match a pattern, with what they import or read. It follows imports through helpers, but not through
- * the product: tests run most of it as processes.
+ * Lists the files that match a pattern, with what they import or read. It follows imports through helpers,
+ * but not through the product: tests run most of it as processes.
  */
 export function usedBy(root: string, pattern: string): Set<string> {
   const used = new Set(globSync(pattern, { cwd: root }));
@@ -36,7 +39,10 @@ export function usedBy(root: string, pattern: string): Set<string> {
 export const usedByTopic = (root: string, topic: string): Set<string> =>
   usedBy(root, `test/long/${topic}/**/*.ts`);
 
-/** A script or data file that no test imports belongs to the nearest helpers: those in its folder, or in one above. */
+/**
+ * A script or data file that no test imports belongs to the nearest helpers: those in its folder, or in one
+ * above.
+ */
 function neighboursOf(file: string, uses: Uses): string[] {
   for (let dir = dirname(file); dir.includes('/') && dir !== 'test/long'; dir = dirname(dir)) {
     const found = [...uses].filter(([, used]) => [...used].some((one) => dirname(one) === dir));

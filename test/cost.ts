@@ -1,6 +1,7 @@
 /**
- * Measures the processor time of a long test file: that of its own process, of everything that it starts, and of the
- * containers on its hosts. Vitest loads this before each long file, and `reporter.ts` reads the result.
+ * Measures the processor time of a long test file: that of its own process, of everything that it starts, and
+ * of the containers on its hosts. Vitest loads this before each long file, and `reporter.ts` reads the
+ * result.
  */
 import { afterAll } from 'vitest';
 import { startCounting } from './hosts/processor-time.ts';

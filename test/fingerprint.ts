@@ -1,4 +1,7 @@
-/** A fingerprint is a digest of everything that a long test file depends on. A recorded pass counts while it is unchanged. */
+/**
+ * A fingerprint is a digest of everything that a long test file depends on. A recorded pass counts while it
+ * is unchanged.
+ */
 import { createHash } from 'node:crypto';
 import { globSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -18,7 +21,10 @@ function sourcesIn(root: string, folder: string): string[] {
   return paths.filter((path) => !isTestOrPage(path));
 }
 
-/** Lists a test with its helpers. Helpers also run scripts and read data beside them, so their whole folders count. */
+/**
+ * Lists a test with its helpers. Helpers also run scripts and read data beside them, so their whole folders
+ * count.
+ */
 function filesOfTest(root: string, file: string): string[] {
   const used = [...usedBy(root, file)];
   const helpers = used.filter((path) => /^(test\/[^/]+|sim)\//.test(path));

@@ -1,4 +1,7 @@
-/** Reads the flags of `npm test`. Unless `--` precedes a flag, npm keeps it and passes only a variable `npm_config_NAME`. */
+/**
+ * Reads the flags of `npm test`. Unless `--` precedes a flag, npm keeps it and passes only a variable
+ * `npm_config_NAME`.
+ */
 import { spawnSync } from 'node:child_process';
 
 export interface Request {

@@ -1,4 +1,7 @@
-/** Decides which files `npm test long` runs: those of the named or the changed topics that have not passed yet. */
+/**
+ * Decides which files `npm test long` runs: those of the named or the changed topics that have not passed
+ * yet.
+ */
 import { topicsOf, usedByTopic } from './changed.ts';
 import type { Request } from './flags.ts';
 import { baseOf, changedSince, commitOf, nameOf, sourcesOf } from './git.ts';

@@ -44,7 +44,9 @@ export async function install(say: Say, programs: readonly Installed[]): Promise
   }
 }
 
-/** Returns a folder with the files of a program's package, and of the dependencies that this machine lacks. */
+/**
+ * Returns a folder with the files of a program's package, and of the dependencies that this machine lacks.
+ */
 export async function unpack(program: Unpacked): Promise<string> {
   const name = UNPACKED[program];
   const root = join(BEDS_DIR, `.${name}`);

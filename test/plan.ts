@@ -21,8 +21,9 @@ const QUICK = ['unit', 'laws', 'script', 'style', 'docs', 'sim'];
 /** With `quick`, the laws and the tests of DNS packets try the first quarter of their inputs. */
 const FEWER_INPUTS = { LAW_RUNS: '50', FUZZ_RUNS: '5000' };
 /**
- * The folders that compute come first, then those that wait. Folders of one run share it, so that no core is idle while
- * the last file of a folder runs. A folder that is not named here has a run of its own, before these.
+ * The folders that compute come first, then those that wait. Folders of one run share it, so that no core is
+ * idle while the last file of a folder runs. A folder that is not named here has a run of its own, before
+ * these.
  */
 const RUNS = [
   [...QUICK, 'model'],
@@ -74,8 +75,8 @@ export function planOf(words: readonly string[], all: readonly string[]): Plan |
 }
 
 /**
- * The topics share one run, so that a topic with one file does not leave a core idle. Virtual machines come after it,
- * since emulation needs all cores.
+ * The topics share one run, so that a topic with one file does not leave a core idle. Virtual machines come
+ * after it, since emulation needs all cores.
  */
 function longPlan(topics: readonly string[], all: readonly string[]): Plan | string {
   const known = topicsIn(foldersOf(all));

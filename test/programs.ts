@@ -57,7 +57,10 @@ export const INSTALLED = {
   xfs_io: 'xfsprogs',
 } as const;
 
-/** These packages are only unpacked, since installing them would start a server or change how the machine works. */
+/**
+ * These packages are only unpacked, since installing them would start a server or change how the machine
+ * works.
+ */
 export const UNPACKED = {
   coreutils: 'rust-coreutils',
   knotd: 'knot',

@@ -71,7 +71,10 @@ export interface Mail {
   body: string;
 }
 
-/** Takes `MAIL_LOGIN`, and all recipients but those named `nobody`. Without a certificate it offers no STARTTLS. */
+/**
+ * Takes `MAIL_LOGIN`, and all recipients but those named `nobody`. Without a certificate it offers no
+ * STARTTLS.
+ */
 export async function startMailServer(options: SMTPServerOptions = {}, address = '127.0.0.1') {
   const got: Mail[] = [];
   const logins: string[] = [];

@@ -1,6 +1,6 @@
 /**
- * Keeps the results of `npm test long`, with a line of JSON for each test file that has ended. Lines are only appended,
- * so a run that is killed loses none.
+ * Keeps the results of `npm test long`, with a line of JSON for each test file that has ended. Lines are only
+ * appended, so a run that is killed loses none.
  */
 import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -42,7 +42,10 @@ export function validResults(root: string, files: readonly string[]): Result[] {
   return resultsIn(root).filter(({ file, fingerprint }) => fingerprints.get(file) === fingerprint);
 }
 
-/** Returns the last result of each file, if that is a pass. A file whose tests were all skipped has not passed. */
+/**
+ * Returns the last result of each file, if that is a pass. A file whose tests were all skipped has not
+ * passed.
+ */
 export function passesIn(results: readonly Result[]): Result[] {
   const last = new Map(results.map((result) => [result.file, result]));
   return [...last.values()].filter(({ outcome }) => outcome.failures.length === 0 && outcome.passed > 0);

@@ -3,7 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** `names` as openssl takes them: `DNS:example.test,IP:10.0.0.1`. The files lie in a new folder below `dir`. */
+/**
+ * `names` as openssl takes them: `DNS:example.test,IP:10.0.0.1`. The files lie in a new folder below `dir`.
+ */
 export function selfSigned(dir: string, names: string, curve = 'P-256') {
   const folder = mkdtempSync(join(dir, 'certificate-'));
   const [certFile, keyFile] = [join(folder, 'cert.pem'), join(folder, 'key.pem')];

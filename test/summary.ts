@@ -50,7 +50,10 @@ export const sumOf = (outcomes: readonly Outcome[]): Outcome => ({
   files: outcomes.flatMap(({ files }) => files),
 });
 
-/** `file` is the report of `reporter.ts`, which is missing if the run broke off; `code` is the exit code of the run. */
+/**
+ * `file` is the report of `reporter.ts`, which is missing if the run broke off; `code` is the exit code of
+ * the run.
+ */
 export function outcomeOf(run: string, file: string, code: number): Outcome {
   if (!existsSync(file)) return ofFailures({ test: run, reason: `ended with code ${code} and no report` });
   const outcome: Outcome = JSON.parse(readFileSync(file, 'utf8'));
@@ -71,8 +74,8 @@ export function slowest(files: readonly FileTime[]): string {
 }
 
 /**
- * Lists what each long file has cost, the most processor time first. Waiting is the time that its processor time does not
- * explain, so it includes the wait for a free core. Returns '' if no file was measured.
+ * Lists what each long file has cost, the most processor time first. Waiting is the time that its processor
+ * time does not explain, so it includes the wait for a free core. Returns '' if no file was measured.
  */
 export function costsOf(files: readonly FileTime[]): string {
   const measured = files.filter(({ processorMs }) => processorMs !== undefined);
@@ -100,7 +103,10 @@ export function unproved(files: readonly FileTime[]): string {
     : ['NOT PROVED, since all their tests were skipped:', ...lines.sort()].join('\n');
 }
 
-/** Names the other files with skipped tests. Long files are left out, since some have cases that run only on request. */
+/**
+ * Names the other files with skipped tests. Long files are left out, since some have cases that run only on
+ * request.
+ */
 export function partlySkipped(files: readonly FileTime[]): string {
   const partly = files.filter(
     ({ file, skipped, isSkipped }) => skipped && !isSkipped && tierOf(file) !== 'long',

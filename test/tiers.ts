@@ -1,6 +1,6 @@
 /**
- * Divides the tests outside `long/` into two tiers: that of `npm test`, and that of `npm test slow`. A new file belongs to
- * the tier of its folder.
+ * Divides the tests outside `long/` into two tiers: that of `npm test`, and that of `npm test slow`. A new
+ * file belongs to the tier of its folder.
  */
 import { readFileSync } from 'node:fs';
 
@@ -26,7 +26,10 @@ export const ALWAYS_FIRST = [
   'test/style/',
 ];
 
-/** The longest that a file of the first tier should take on an idle machine. Those of `cli` mostly wait, six at a time. */
+/**
+ * The longest that a file of the first tier should take on an idle machine. Those of `cli` mostly wait, six
+ * at a time.
+ */
 const MAX_COMPUTING_MS = 5_000;
 const MAX_CLI_MS = 20_000;
 /** Times vary from run to run, so a file is named only when it is well over its limit. */

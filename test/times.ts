@@ -1,4 +1,6 @@
-/** Keeps the time that each test file took at its last run, as lines of seconds and path, the slowest first. */
+/**
+ * Keeps the time that each test file took at its last run, as lines of seconds and path, the slowest first.
+ */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { FileTime } from './summary.ts';

@@ -1,9 +1,10 @@
 /**
- * The sources of each topic of test/long, for `npm test long --changed`. A path that ends with `/` is a folder.
+ * The sources of each topic of test/long, for `npm test long --changed`. A path that ends with `/` is a
+ * folder.
  *
- * A source that no row names picks all topics, so the parts that every test uses are in no row. A source that one row
- * names must be in the row of each topic that depends on it. Helpers and pages of the manual need no row, if a test
- * imports them or names their path.
+ * A source that no row names picks all topics, so the parts that every test uses are in no row. A source that
+ * one row names must be in the row of each topic that depends on it. Helpers and pages of the manual need no
+ * row, if a test imports them or names their path.
  */
 const VOLUMES = [
   'agent/between/bulk/',
@@ -103,7 +104,10 @@ export const TOPICS: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
-/** The topic that runs alone, after the others. Only its row and its imports pick it, and its row spares no other topic. */
+/**
+ * The topic that runs alone, after the others. Only its row and its imports pick it, and its row spares no
+ * other topic.
+ */
 export const VM = 'vm';
 
 /** No long test depends on these. */

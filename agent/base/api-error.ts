@@ -1,7 +1,10 @@
 import type { ErrorCode, Failure, FailureKind } from '../../protocol/base/contract/errors.ts';
 import { failure } from '../../protocol/base/failures/errors.ts';
 
-/** An error that a handler throws, and that the API's client gets unchanged: as `{ error }`, with the error's HTTP status. */
+/**
+ * An error that a handler throws, and that the API's client gets unchanged: as `{ error }`, with the error's
+ * HTTP status.
+ */
 export class ApiError extends Error {
   readonly failure: Failure;
 
@@ -11,5 +14,8 @@ export class ApiError extends Error {
   }
 }
 
-/** Contact with another host was lost in the middle of a change, so it is unknown whether that host has made the change. */
+/**
+ * Contact with another host was lost in the middle of a change, so it is unknown whether that host has made
+ * the change.
+ */
 export class OutcomeUnknown extends ApiError {}

@@ -1,6 +1,6 @@
 /**
- * Runs the periodic writes to the data folder one after another. Each call to a hung disk blocks one of Node's four IO
- * threads, and the agent needs the others to reload its state and to program the network.
+ * Runs the periodic writes to the data folder one after another. Each call to a hung disk blocks one of
+ * Node's four IO threads, and the agent needs the others to reload its state and to program the network.
  */
 let last: Promise<unknown> = Promise.resolve();
 

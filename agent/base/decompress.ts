@@ -53,8 +53,8 @@ async function* through(input: Pieces, decoder: Transform, name: string): Pieces
 const FRAME_MARKS = [Buffer.from('b52ffd', 'hex'), Buffer.from('2a4d18', 'hex')];
 
 /**
- * Cuts the pieces wherever a frame may begin. Node's decoder stops at the end of a frame that is not the end of a
- * piece, and `pzstd` writes many frames.
+ * Cuts the pieces wherever a frame may begin. Node's decoder stops at the end of a frame that is not the end
+ * of a piece, and `pzstd` writes many frames.
  */
 async function* byFrames(input: Pieces): Pieces {
   let left = Buffer.alloc(0);

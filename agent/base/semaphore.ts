@@ -4,8 +4,8 @@ export interface Semaphore {
 }
 
 /**
- * After `releaseAfterMs` a task keeps running but frees its place, so that slow or stuck containers do not block other
- * containers.
+ * After `releaseAfterMs` a task keeps running but frees its place, so that slow or stuck containers do not
+ * block other containers.
  */
 export function semaphore(width: number, releaseAfterMs: number): Semaphore {
   let free = width;

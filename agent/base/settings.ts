@@ -32,7 +32,10 @@ export interface Settings {
   /** MTU of the network between the hosts; null: that of the advertised address's device */
   mtu: number | null;
   rebalances: boolean;
-  /** how long new tasks are watched if neither service nor command says so; null: as the protocol's defaults say */
+  /**
+   * how long new tasks are watched if neither service nor command says so; null: as the protocol's defaults
+   * say
+   */
   monitorMs: number | null;
   /** how long a release stays on trial after its deploy; null: as the protocol's defaults say */
   trialMs: number | null;

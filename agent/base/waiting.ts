@@ -2,8 +2,8 @@
 export const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /**
- * Resolves after `ms`, or at once if `signal` aborts. The caller must check the signal afterwards. Without `ref` the
- * timer does not keep the process alive.
+ * Resolves after `ms`, or at once if `signal` aborts. The caller must check the signal afterwards. Without
+ * `ref` the timer does not keep the process alive.
  */
 export function delay(ms: number, signal?: AbortSignal, ref = true): Promise<void> {
   return new Promise((resolve) => {
@@ -23,7 +23,10 @@ export function delay(ms: number, signal?: AbortSignal, ref = true): Promise<voi
 export const backoffMs = (firstMs: number, ceilingMs: number, doublings: number): number =>
   Math.min(ceilingMs, firstMs * 2 ** doublings);
 
-/** Delays that double from the first to the longest. Up to a quarter is random, so that hosts do not reconnect all at once. */
+/**
+ * Delays that double from the first to the longest. Up to a quarter is random, so that hosts do not reconnect
+ * all at once.
+ */
 export function backOff(firstMs: number, ceilingMs: number): { next(): number; reset(): void } {
   let failures = 0;
   return {
@@ -51,8 +54,9 @@ export async function settledWithin(
 }
 
 /**
- * Settles as `promise` does, or rejects once `limit` milliseconds have passed or the signal `limit` has aborted. The
- * work behind the promise goes on. The default error is "no answer within 2 s", or the reason of the signal.
+ * Settles as `promise` does, or rejects once `limit` milliseconds have passed or the signal `limit` has
+ * aborted. The work behind the promise goes on. The default error is "no answer within 2 s", or the reason of
+ * the signal.
  */
 export function withTimeout<T>(
   promise: Promise<T>,
@@ -84,7 +88,10 @@ interface Pace {
   ref?: boolean;
 }
 
-/** Calls `holds` at once and after each pause. Returns true as soon as it is truthy, and false once the time is up or `signal` has aborted. */
+/**
+ * Calls `holds` at once and after each pause. Returns true as soon as it is truthy, and false once the time
+ * is up or `signal` has aborted.
+ */
 export async function until(
   holds: () => unknown,
   { everyMs, forMs = Infinity, signal, ref }: Pace,
@@ -97,8 +104,8 @@ export async function until(
 }
 
 /**
- * Tries `action` until it succeeds. Throws its last error once the time is up or `when` refuses that error, and the
- * reason of `signal` once that has aborted.
+ * Tries `action` until it succeeds. Throws its last error once the time is up or `when` refuses that error,
+ * and the reason of `signal` once that has aborted.
  */
 export async function retry<T>(
   action: () => Promise<T>,

@@ -1,4 +1,7 @@
-/** Opens the state of moves, Compose replacements and standbys, and resumes the work that an earlier agent has left. */
+/**
+ * Opens the state of moves, Compose replacements and standbys, and resumes the work that an earlier agent has
+ * left.
+ */
 import { join } from 'node:path';
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { Log } from '../base/system/log.ts';

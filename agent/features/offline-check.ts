@@ -1,6 +1,7 @@
 /**
- * Tries a deploy on a mesh of one host that exists only in memory, so that the core's own checks run without an agent. That mesh
- * gets a stand-in for everything that the file expects of a real one. The command line runs this for `shoal deploy --check`.
+ * Tries a deploy on a mesh of one host that exists only in memory, so that the core's own checks run without
+ * an agent. That mesh gets a stand-in for everything that the file expects of a real one. The command line
+ * runs this for `shoal deploy --check`.
  */
 
 import { createAgent, step } from '../../protocol/agent.ts';

@@ -1,4 +1,7 @@
-/** Wraps an engine so that a container gets its stop signal only once no host's kernel leads new connections to it (rule C13). */
+/**
+ * Wraps an engine so that a container gets its stop signal only once no host's kernel leads new connections
+ * to it (rule C13).
+ */
 import type { IpBlock } from '../../protocol/base/addresses/range.ts';
 import { integer, list, object, text } from '../../protocol/base/wire/shape.ts';
 import {

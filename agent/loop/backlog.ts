@@ -21,7 +21,11 @@ export function addToBacklog(backlog: WriteBacklog, batch: StoreBatch): void {
   }
 }
 
-/** Queues the writes that undo a hung write, which may reach the disk after the core was reloaded from the rows `held`. No other host knows of that write, and its decisions may be hours old by then. If it ended before the reload, `held` has its rows, and they stay. */
+/**
+ * Queues the writes that undo a hung write, which may reach the disk after the core was reloaded from the
+ * rows `held`. No other host knows of that write, and its decisions may be hours old by then. If it ended
+ * before the reload, `held` has its rows, and they stay.
+ */
 export function queueWriteUndo(backlog: WriteBacklog, hung: StoreBatch, held: readonly Row[]): void {
   const before = new Map(held.map((row) => [rowKey(row), row]));
   for (const key of [...hung.put.map(rowKey), ...hung.remove]) {

@@ -19,7 +19,10 @@ export interface StoreBatch {
   isProbe?: true;
 }
 
-/** All IO that the loop needs. Drivers take callbacks, since promises do not run under the simulator's virtual time. */
+/**
+ * All IO that the loop needs. Drivers take callbacks, since promises do not run under the simulator's virtual
+ * time.
+ */
 export interface Drivers {
   now(): Millis;
   wall(): Millis;

@@ -1,6 +1,6 @@
 /**
- * Keeps this host's newest events in memory and in two files of bounded size, so that they outlive the agent. No
- * decision depends on events, so the files are not synced, and a full disk only loses some events.
+ * Keeps this host's newest events in memory and in two files of bounded size, so that they outlive the agent.
+ * No decision depends on events, so the files are not synced, and a full disk only loses some events.
  */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { appendFile, mkdir, rename, stat } from 'node:fs/promises';
@@ -97,8 +97,8 @@ export function openEventRing(dataDir: string, log: Log, bounds: EventRingLimits
 
   return {
     add(event) {
-      // Several rows of one change may report the same event. The second report replaces the first if its text
-      // differs.
+      // Several rows of one change may report the same event. The second report replaces the first if its
+      // text differs.
       const known = held.get(event.id);
       if (known?.text === event.text || (known?.user && !event.user)) return;
       held.delete(event.id);

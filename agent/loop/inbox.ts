@@ -1,6 +1,6 @@
 /**
- * Passes other hosts' messages to the loop. Each sender gets a fair share of a turn and a bounded queue, so that a
- * busy sender delays only itself.
+ * Passes other hosts' messages to the loop. Each sender gets a fair share of a turn and a bounded queue, so
+ * that a busy sender delays only itself.
  */
 import type { HostId } from '../../protocol/base/identity.ts';
 
@@ -8,8 +8,8 @@ export interface Inbox {
   /** Queues a message. If a promise is returned, read no more from this sender until the promise resolves. */
   post(from: HostId, bytes: Uint8Array): Promise<void> | undefined;
   /**
-   * Queues a message from a sender that cannot be paused. False: the queue is full and the message is dropped;
-   * repair delivers its rows later.
+   * Queues a message from a sender that cannot be paused. False: the queue is full and the message is
+   * dropped; repair delivers its rows later.
    */
   offer(from: HostId, bytes: Uint8Array): boolean;
   /** Starts the next turn's shares, after the loop has processed the previous shares. */

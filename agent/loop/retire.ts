@@ -1,6 +1,6 @@
 /**
- * Wraps the engine so that starts can be disabled. While a host leaves, its core still runs, and would restart the
- * stopped tasks as if they had failed.
+ * Wraps the engine so that starts can be disabled. While a host leaves, its core still runs, and would
+ * restart the stopped tasks as if they had failed.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -13,8 +13,9 @@ import type { Loop } from './loop.ts';
 
 export interface EngineWithStopMode extends Engine {
   /**
-   * From now on containers are only stopped and removed. Returns the claims of the started containers by name, until each is gone.
-   * The core does not know them all: a removal ends its claims, also those whose starts are in progress.
+   * From now on containers are only stopped and removed. Returns the claims of the started containers by
+   * name, until each is gone. The core does not know them all: a removal ends its claims, also those whose
+   * starts are in progress.
    */
   retire(): ReadonlyMap<string, ClaimId>;
 }
@@ -37,7 +38,8 @@ export function withStopOnlyMode(engine: Engine): EngineWithStopMode {
     perform: (op) => {
       if (!retired && op.op === 'start') started.set(op.container.name, op.container.claim);
       if (!retired || op.op === 'inventory') engine.perform(op);
-      // Remove containers instead of keeping them for `logs`: nothing will read their output after the host has left.
+      // Remove containers instead of keeping them for `logs`: nothing will read their output after the host
+      // has left.
       else if (op.op === 'stop') engine.perform({ ...op, keep: false });
     },
     retire: () => {
@@ -52,8 +54,8 @@ const STOP_ALL_MS = 120_000;
 /** Timeout for an engine that is down: it may only be restarting. */
 const AWAY_MS = 30_000;
 /**
- * Longest `stop_grace_period` that a leaving host honours. The engine must kill and remove containers after it; the
- * command's help names the limit.
+ * Longest `stop_grace_period` that a leaving host honours. The engine must kill and remove containers after
+ * it; the command's help names the limit.
  */
 const MAX_GRACE_MS = 100_000;
 

@@ -1,6 +1,6 @@
 /**
- * The store: every row by its key, and this host's own counters, in LevelDB. Each batch is synced before it is
- * confirmed.
+ * The store: every row by its key, and this host's own counters, in LevelDB. Each batch is synced before it
+ * is confirmed.
  */
 import { existsSync, readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,11 +17,15 @@ import type { StoreBatch } from './loop.ts';
 const ROW = 'row!';
 const META = 'meta';
 /**
- * Largest stored row. Rows of this host that an earlier version wrote may be larger than what we accept from others.
+ * Largest stored row. Rows of this host that an earlier version wrote may be larger than what we accept from
+ * others.
  */
 const MAX_BODY_BYTES = 1024 * 1024;
 
-/** The core holds all rows itself, so LevelDB needs little of the 16 MB that it would take for writes and its cache. */
+/**
+ * The core holds all rows itself, so LevelDB needs little of the 16 MB that it would take for writes and its
+ * cache.
+ */
 const BUFFERS = { writeBufferSize: 512 * 1024, cacheSize: 64 * 1024 };
 
 export interface StoredRows {
@@ -38,8 +42,8 @@ export interface RowStore {
 type Database = Level<string, Uint8Array>;
 
 /**
- * Opens the store, and repairs it if it is damaged. A store that cannot be repaired is set aside, and other hosts
- * refill a new, empty store.
+ * Opens the store, and repairs it if it is damaged. A store that cannot be repaired is set aside, and other
+ * hosts refill a new, empty store.
  */
 export async function openRowStore(dataDir: string, log: Log): Promise<RowStore> {
   const path = join(dataDir, 'store');
@@ -85,7 +89,9 @@ async function openOrRepair(path: string, log: Log): Promise<Database> {
   }
 }
 
-/** Opens the store and reads all of it, since a damaged table opens without an error and fails only when read. */
+/**
+ * Opens the store and reads all of it, since a damaged table opens without an error and fails only when read.
+ */
 async function openChecked(path: string): Promise<Database> {
   if (hasLostItsIndex(path))
     throw Object.assign(new Error('CURRENT is missing'), { code: 'LEVEL_CORRUPTION' });
@@ -103,8 +109,8 @@ async function openChecked(path: string): Promise<Database> {
 }
 
 /**
- * True if the folder has tables but no file CURRENT. LevelDB would treat the folder as a new store and delete the
- * tables.
+ * True if the folder has tables but no file CURRENT. LevelDB would treat the folder as a new store and delete
+ * the tables.
  */
 const hasLostItsIndex = (path: string): boolean =>
   existsSync(path) &&
@@ -181,8 +187,8 @@ const isCorruption = (error: unknown): boolean =>
     /corrupt|missing files|no such file|does not exist/i.test(causeText(error)));
 
 /**
- * Errors of the environment, which do not mean that the store is damaged. They must not start a repair: a repair on
- * a full disk would lose the newest rows.
+ * Errors of the environment, which do not mean that the store is damaged. They must not start a repair: a
+ * repair on a full disk would lose the newest rows.
  */
 const WAITS =
   /no space left|quota exceeded|read-only file system|too many open files|permission denied|cannot allocate/i;

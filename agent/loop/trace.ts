@@ -1,6 +1,6 @@
 /**
- * With `--log-level debug`, logs each stage of a task's start with the CPU time that the agent has used so far.
- * `npm run bench -- stages` makes a profile from these lines.
+ * With `--log-level debug`, logs each stage of a task's start with the CPU time that the agent has used so
+ * far. `npm run bench -- stages` makes a profile from these lines.
  */
 
 import { decode } from '../../protocol/base/wire/codec.ts';

@@ -1,4 +1,6 @@
-/** Makes the calls to the outside that duties of the core ask for. To add a duty's call, add a line to `ACTS`. */
+/**
+ * Makes the calls to the outside that duties of the core ask for. To add a duty's call, add a line to `ACTS`.
+ */
 
 import type { StandbyAction } from '../../protocol/base/contract/standby.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
@@ -61,7 +63,10 @@ const ACTS: Record<string, Act> = {
   }),
 };
 
-/** Makes the loop's driver. Each action is answered once: by its outcome, by its error, or when its time is up. */
+/**
+ * Makes the loop's driver. Each action is answered once: by its outcome, by its error, or when its time is
+ * up.
+ */
 export const createDutyDriver =
   (memberNow: () => Parts | undefined): Drivers['duty'] =>
   ({ type, action, timeoutMs }, done) => {

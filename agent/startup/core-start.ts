@@ -45,8 +45,8 @@ export function coreStartState(
 }
 
 function roleOf(identity: Identity, crypto: Parameters<typeof verifyChain>[2]): 'operator' | 'worker' {
-  // If the clock is behind the certificate's start, verify at that start. A host without a clock battery was still
-  // admitted (rule R13).
+  // If the clock is behind the certificate's start, verify at that start. A host without a clock battery was
+  // still admitted (rule R13).
   const begun = Math.max(Date.now(), ...identity.chain.map(({ notBefore }) => notBefore));
   const verdict = verifyChain(identity.chain, identity.mesh, crypto, begun);
   if (!verdict.ok) throw new Error(`the certificate of this host is not valid: ${verdict.why}`);

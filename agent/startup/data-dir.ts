@@ -36,7 +36,8 @@ export function checkWritable(flag: string, dir: string, mode: number): void {
     const code = error instanceof Error && 'code' in error ? String(error.code) : '';
     const why = REASONS[code] ?? (error instanceof Error ? error.message : String(error));
     const text = `--${flag} ${dir} cannot be used: ${why}; run as root or use another folder`;
-    // A wrong flag needs an operator, so the service manager must not retry. A full or failing disk may recover.
+    // A wrong flag needs an operator, so the service manager must not retry. A full or failing disk may
+    // recover.
     throw ['EROFS', 'ENOSPC', 'EIO'].includes(code) ? new Error(text) : new SettingsError(text);
   }
 }
@@ -46,8 +47,8 @@ const SHARED = /^\/(dev\/shm|etc|home|media|mnt|opt|run|srv|tmp|usr(\/local)?|va
 const STICKY = 0o1000;
 
 /**
- * Closes the data folder to other users, since it holds the host's key and the services' environment variables. Returns a
- * warning if the folder stays open.
+ * Closes the data folder to other users, since it holds the host's key and the services' environment
+ * variables. Returns a warning if the folder stays open.
  */
 export function makeFolderPrivate(dir: string): string | null {
   const { mode } = statSync(dir);
@@ -64,13 +65,14 @@ export function makeFolderPrivate(dir: string): string | null {
 }
 
 /**
- * Locks a folder until this process ends. The store has its own lock, but a host that is in no mesh yet has no
- * store.
+ * Locks a folder until this process ends. The store has its own lock, but a host that is in no mesh yet has
+ * no store.
  */
 export async function lockDataDir(dir: string): Promise<void> {
   if (process.platform !== 'linux') return;
-  // Name the lock by the inode: containers may see one folder under several paths, or several folders under one
-  // path. The folder stays open, or after its deletion the kernel could give its inode, and this lock, to another one.
+  // Name the lock by the inode: containers may see one folder under several paths, or several folders under
+  // one path. The folder stays open, or after its deletion the kernel could give its inode, and this lock, to
+  // another one.
   const { dev, ino } = fstatSync(openSync(dir, 'r'));
   const { holder } = await acquireProcessLock(`shoal-data-${dev}-${ino}`);
   if (holder !== null)

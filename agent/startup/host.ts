@@ -49,8 +49,8 @@ const BUSY = 'this host is joining or leaving a mesh: try again in a few seconds
 /** Time for the leave record to reach the neighbours before the links close. */
 const FAREWELL_MS = 500;
 /**
- * Timeout for neighbours to confirm the last record of a stopping agent. That normally takes milliseconds, but the
- * store may hang.
+ * Timeout for neighbours to confirm the last record of a stopping agent. That normally takes milliseconds,
+ * but the store may hang.
  */
 const GOODBYE_MS = 1_000;
 
@@ -69,8 +69,8 @@ export async function startHostAgent(settings: Settings, log: Log): Promise<Agen
   };
 
   /**
-   * Gives up the membership because another live host has this host's key, or operators removed this host. Its
-   * identity and store are set aside.
+   * Gives up the membership because another live host has this host's key, or operators removed this host.
+   * Its identity and store are set aside.
    */
   async function stepAside(keepsContainers: boolean): Promise<void> {
     // The host is still joining: try again shortly.
@@ -268,8 +268,8 @@ export async function startHostAgent(settings: Settings, log: Log): Promise<Agen
 }
 
 /**
- * Writes a last record which says that the agent stops. Other hosts then keep its containers in DNS, and do not
- * suspect the host first.
+ * Writes a last record which says that the agent stops. Other hosts then keep its containers in DNS, and do
+ * not suspect the host first.
  */
 const sayGoodbye = ({ loop }: RunningMember): Promise<void> =>
   new Promise((resolve) => {
@@ -277,7 +277,10 @@ const sayGoodbye = ({ loop }: RunningMember): Promise<void> =>
     loop.command({ command: 'goodbye' }, () => resolve());
   });
 
-/** Throws if the invite is for the mesh that this host is already in, with its own message. The invite is not used, so it may have expired. */
+/**
+ * Throws if the invite is for the mesh that this host is already in, with its own message. The invite is not
+ * used, so it may have expired.
+ */
 function refuseSameMesh({ mesh, chain }: Identity, invite: string): void {
   const decoded = decodeInvite(invite, sha256);
   if (!decoded.ok || decoded.invite.mesh !== mesh) return;
@@ -302,8 +305,8 @@ function refusing<T>(run: () => T): T {
 const FIRST_LOOK_MS = 3_000;
 
 /**
- * Waits until the other hosts were heard and the engine has answered or failed, so that the next command gets a
- * complete answer.
+ * Waits until the other hosts were heard and the engine has answered or failed, so that the next command gets
+ * a complete answer.
  */
 async function firstLook({ loop }: RunningMember, hasJoined: boolean): Promise<void> {
   const until = Date.now() + FIRST_LOOK_MS;
@@ -318,7 +321,10 @@ async function firstLook({ loop }: RunningMember, hasJoined: boolean): Promise<v
   while (Date.now() < until && !isOver()) await new Promise((resolve) => setTimeout(resolve, 20));
 }
 
-/** Removes the overlay network from this machine. A failure is only logged, as the host has left the mesh in any case. */
+/**
+ * Removes the overlay network from this machine. A failure is only logged, as the host has left the mesh in
+ * any case.
+ */
 async function takeNetworkAway(member: RunningMember, log: Log): Promise<void> {
   await member.domains.remove();
   await member.network?.remove().catch((error: Error) => {
@@ -332,7 +338,8 @@ const takeNamesAway = async ({ dns }: Settings): Promise<void> => {
 };
 
 /**
- * Sets aside a store without an identity: a membership was cut short, and its rows must not get into the next mesh.
+ * Sets aside a store without an identity: a membership was cut short, and its rows must not get into the next
+ * mesh.
  */
 function setStoreAside(dataDir: string, log: Log): void {
   const store = join(dataDir, 'store');

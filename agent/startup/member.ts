@@ -55,8 +55,8 @@ import { startLoadReports } from './measure-load.ts';
 import type { RunningMember, StartupContext } from './parts.ts';
 
 /**
- * All heartbeats carry this epoch, and only the count of starts orders them: the store's epoch may fall back when the
- * store is lost twice.
+ * All heartbeats carry this epoch, and only the count of starts orders them: the store's epoch may fall back
+ * when the store is lost twice.
  */
 const HEARTBEAT_EPOCH = 0;
 

@@ -1,4 +1,6 @@
-/** The running parts of a member of a mesh, and what they are made from. `member.ts` makes and connects them. */
+/**
+ * The running parts of a member of a mesh, and what they are made from. `member.ts` makes and connects them.
+ */
 
 import type { IncomingEvent } from '../../protocol/base/input.ts';
 import type { HostCrypto } from '../../protocol/rows/trust/sealing.ts';
@@ -45,7 +47,10 @@ export interface RunningMember extends DataState {
   images: ImageManager & ImageTransfers;
   identity: Identity;
   address: AdvertisedAddress;
-  /** Connects the engine, so that this host takes tasks. A joining host does so only once it has passed its checks. */
+  /**
+   * Connects the engine, so that this host takes tasks. A joining host does so only once it has passed its
+   * checks.
+   */
   work(): void;
   close(): Promise<void>;
 }

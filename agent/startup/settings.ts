@@ -1,6 +1,6 @@
 /**
- * Reads the agent's settings from flags, SHOAL_* variables and a YAML file. Flags win over variables, variables over
- * the file.
+ * Reads the agent's settings from flags, SHOAL_* variables and a YAML file. Flags win over variables,
+ * variables over the file.
  */
 
 import { existsSync, readFileSync } from 'node:fs';
@@ -209,7 +209,10 @@ function fromFile(path: string): Raw {
   }
 }
 
-/** Chooses the users' home folder. A second agent on a machine has its own run folder, and gets none by default: it must not change the SSH keys of the installed agent. */
+/**
+ * Chooses the users' home folder. A second agent on a machine has its own run folder, and gets none by
+ * default: it must not change the SSH keys of the installed agent.
+ */
 function usersDir(given: string, runDir: string): string | null {
   if (given === '') return runDir === AGENT_DEFAULTS['run-dir'] ? USERS_DIR : null;
   if (/^\/[\w./-]+$/.test(given)) return given;
@@ -291,8 +294,8 @@ function address(flag: string, text: string, example = '0.0.0.0:7946'): SocketAd
 }
 
 /**
- * Adds the two constant addresses, one for containers and one for programs of this host, unless `none` was given.
- * Agents that share a machine or run without root give `none`.
+ * Adds the two constant addresses, one for containers and one for programs of this host, unless `none` was
+ * given. Agents that share a machine or run without root give `none`.
  */
 function dnsAddresses(texts: string[]): SocketAddress[] {
   const constant = texts.includes('none') ? [] : [`${LINK_LOCAL_DNS}:53`, `${LOOPBACK_DNS}:53`];

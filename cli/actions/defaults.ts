@@ -1,4 +1,8 @@
-/** The defaults in which `shoal X` and `shoal compose X` differ. Each row is an option of the function that implements both, and that function never learns which of the two has called it. Run `npm run docs` after a change. */
+/**
+ * The defaults in which `shoal X` and `shoal compose X` differ. Each row is an option of the function that
+ * implements both, and that function never learns which of the two has called it. Run `npm run docs` after a
+ * change.
+ */
 import type { DeployOptions } from './deploy/steps.ts';
 import type { RestartOptions } from './services/restart.ts';
 import type { InputOptions } from './tasks/input.ts';

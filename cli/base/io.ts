@@ -34,8 +34,8 @@ export interface Io {
 }
 
 /**
- * Writes and waits until a slow reader has caught up. Otherwise the log of a busy service would fill the memory. If the reader has
- * stopped, the process ends as by SIGPIPE, unless the data `isDroppable`.
+ * Writes and waits until a slow reader has caught up. Otherwise the log of a busy service would fill the
+ * memory. If the reader has stopped, the process ends as by SIGPIPE, unless the data `isDroppable`.
  */
 export const writeTo = (
   sink: Sink,

@@ -1,4 +1,7 @@
-/** `shoal agent`: replaces this process by the agent and passes all flags on. Imports nothing of the agent itself. */
+/**
+ * `shoal agent`: replaces this process by the agent and passes all flags on. Imports nothing of the agent
+ * itself.
+ */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -26,13 +29,15 @@ export const define: CommandModule['define'] = (command, act) => {
           throw badRequest(
             'this package cannot run an agent: set up a Linux server with `shoal host add USER@HOST`',
           );
-        // Replace this process instead of starting a child: signals, exit code and process id are then the agent's own.
+        // Replace this process instead of starting a child: signals, exit code and process id are then the
+        // agent's own.
         if (!process.execve)
           throw new CommandError({
             code: 'INTERNAL',
             message: 'cannot start the agent: Node.js does not support process.execve on this system',
           });
-        // Pass on the socket only if the user chose one. The default would override the agent's configuration file.
+        // Pass on the socket only if the user chose one. The default would override the agent's configuration
+        // file.
         const { socket, io } = context;
         const env = socket === DEFAULT_SOCKET ? io.env : { ...io.env, SHOAL_SOCKET: socket };
         const argv = [process.execPath, ...NODE_FLAGS, agentProgram(root), ...flags];

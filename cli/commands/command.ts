@@ -6,13 +6,15 @@ import type { Context } from '../connection/context.ts';
 export type Job = (context: Context) => Promise<number | undefined> | Promise<void>;
 
 /**
- * Runs a job with the agent that the command line names. `isHere` means the same as in `CommandEntry`, but for one
- * subcommand.
+ * Runs a job with the agent that the command line names. `isHere` means the same as in `CommandEntry`, but
+ * for one subcommand.
  */
 export type Act = (job: Job, isHere?: boolean) => Promise<void>;
 
 export interface CommandModule {
-  /** example command lines for the help, each with its purpose; empty if the command prints a help of its own */
+  /**
+   * example command lines for the help, each with its purpose; empty if the command prints a help of its own
+   */
   examples: readonly (readonly [line: string, purpose: string])[];
   /** Adds arguments, options and the action. */
   define(command: Command, act: Act): void;
@@ -21,7 +23,10 @@ export interface CommandModule {
 export interface CommandEntry {
   /** heading above this command, in the manual and in `shoal help --all` */
   heading?: string;
-  /** its section in `shoal help`; the section `name` shows no summaries. Absent: only `shoal help --all` lists it */
+  /**
+   * its section in `shoal help`; the section `name` shows no summaries. Absent: only `shoal help --all` lists
+   * it
+   */
   shown?: 'everyday' | 'kind' | 'name';
   /** what the command does; `sameAs(...)` for an alias, which no help lists */
   summary: string;
@@ -31,7 +36,10 @@ export interface CommandEntry {
   isHere?: boolean;
   /** the command changes the host that receives it, so that host must not be chosen by a context */
   isOfOneHost?: boolean;
-  /** exit code of a streaming command whose reader has closed the pipe: 0 if it only displays, else that of SIGPIPE */
+  /**
+   * exit code of a streaming command whose reader has closed the pipe: 0 if it only displays, else that of
+   * SIGPIPE
+   */
   whenUnheard?: 0 | 141;
   /** imports the module only when the command runs, so that shoal starts fast */
   load: () => Promise<CommandModule>;
@@ -66,7 +74,10 @@ export function subcommand(
   command.addHelpText('after', exampleText(module.examples));
 }
 
-/** Adds a hidden subcommand that is an alias of the command `of`. `prefix` is put before each name in its arguments. */
+/**
+ * Adds a hidden subcommand that is an alias of the command `of`. `prefix` is put before each name in its
+ * arguments.
+ */
 export function addAliasCommand(
   parent: Command,
   name: string,

@@ -1,4 +1,7 @@
-/** `shoal compose`: Docker Compose's syntax on top of the functions of the other commands. The subcommands are in `compose/`. */
+/**
+ * `shoal compose`: Docker Compose's syntax on top of the functions of the other commands. The subcommands are
+ * in `compose/`.
+ */
 import { type Command, Option } from 'commander';
 import { markUnsupported, type Refusals } from './arguments/refusals.ts';
 import { type CommandModule, collect } from './command.ts';

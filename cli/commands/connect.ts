@@ -1,4 +1,7 @@
-/** `shoal __connect`: connects input and output to the agent's socket. `shoal -H` runs it by ssh on the other machine. */
+/**
+ * `shoal __connect`: connects input and output to the agent's socket. `shoal -H` runs it by ssh on the other
+ * machine.
+ */
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
@@ -27,7 +30,10 @@ async function openAgent(path: string, key: string | undefined): Promise<Socket>
   return socket;
 }
 
-/** True if the client's first bytes are the HTTP/2 preface. Stops waiting for them if the agent closes the connection. */
+/**
+ * True if the client's first bytes are the HTTP/2 preface. Stops waiting for them if the agent closes the
+ * connection.
+ */
 async function speaksHttp2(socket: Socket): Promise<boolean> {
   const looked = new AbortController();
   const waits = [process.stdin, socket].map((side) => once(side, 'readable', { signal: looked.signal }));

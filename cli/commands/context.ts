@@ -33,7 +33,10 @@ const list = (context: Context): void => {
   if (current !== null) tellOverruled(context);
 };
 
-/** Notes that a variable or a local agent overrides the chosen context, so that the user knows where commands go. */
+/**
+ * Notes that a variable or a local agent overrides the chosen context, so that the user knows where commands
+ * go.
+ */
 const tellOverruled = ({ io, socket, tell }: Context): void => {
   const variable = ['SHOAL_HOST', 'SHOAL_SOCKET'].find((name) => io.env[name]);
   if (variable) tell(`note: commands ignore contexts while ${variable} is set`);
@@ -59,8 +62,8 @@ async function meshAt(way: AgentTransport): Promise<string | null | CommandError
 }
 
 /**
- * Asks each host for its mesh, since a context must lead to one mesh only. One answer is enough, so that a dead host stops no
- * CI job. Later commands check the mesh of each host that they use.
+ * Asks each host for its mesh, since a context must lead to one mesh only. One answer is enough, so that a
+ * dead host stops no CI job. Later commands check the mesh of each host that they use.
  */
 async function remember(context: Context, addresses: string[], ways: AgentTransport[]): Promise<void> {
   const { env } = context.io;

@@ -1,4 +1,7 @@
-/** `shoal deploy [-f FILE]... [STACK]`: translates compose files, deploys their services, and waits until they run. */
+/**
+ * `shoal deploy [-f FILE]... [STACK]`: translates compose files, deploys their services, and waits until they
+ * run.
+ */
 
 import { Option } from 'commander';
 import { stackNameFault } from '../../protocol/base/formats/stack-name.ts';
@@ -45,7 +48,9 @@ async function serviceNameNotes(context: Context, options: Options): Promise<str
   ];
 }
 
-/** A user of Compose means one service by `shoal deploy web`, which would run the whole file a second time. */
+/**
+ * A user of Compose means one service by `shoal deploy web`, which would run the whole file a second time.
+ */
 async function refuseServiceName(context: Context, name: string, options: Options): Promise<void> {
   const project = await projectWithService(context, name, options);
   if (!project) return;

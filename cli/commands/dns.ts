@@ -1,4 +1,7 @@
-/** `shoal dns NAME [--type TYPE]` asks the mesh's DNS and fails if the name does not exist. Also `shoal dns setup`. */
+/**
+ * `shoal dns NAME [--type TYPE]` asks the mesh's DNS and fails if the name does not exist. Also
+ * `shoal dns setup`.
+ */
 import type { DnsAnswer, ServiceAddresses } from '../../protocol/base/contract/names.ts';
 import { didYouMean } from '../../protocol/base/text/nearest.ts';
 import { EXIT } from '../base/failure.ts';

@@ -1,4 +1,7 @@
-/** `shoal doctor [--network]`: checks that hosts and containers reach each other and that ports and domains answer. */
+/**
+ * `shoal doctor [--network]`: checks that hosts and containers reach each other and that ports and domains
+ * answer.
+ */
 
 import type { AnswerFreshness, ApiEnvelope, NetworkCheckInfo } from '../../protocol/base/contract/api.ts';
 import type { IngressCheckInfo } from '../../protocol/base/contract/domains.ts';
@@ -24,7 +27,10 @@ const hostRow = (host: NetworkCheckInfo['hosts'][number], { style }: Context): C
     : { text: host.faults.length === 1 ? '1 fault' : `${host.faults.length} faults`, paint: style.bad },
 ];
 
-/** Hosts that did not answer and so were not checked. Without these lines, a mesh with a failed host would look complete. */
+/**
+ * Hosts that did not answer and so were not checked. Without these lines, a mesh with a failed host would
+ * look complete.
+ */
 const silentRows = ({ hosts }: NetworkCheckInfo, freshness: AnswerFreshness, { style }: Context): Cell[][] =>
   freshness.hosts
     .filter(({ name, id }) => freshness.silent.includes(name) && hosts.every(({ hostId }) => hostId !== id))
@@ -34,7 +40,8 @@ const slowest = (times: (number | null)[]): string =>
   `${Math.max(0, ...times.filter((time) => time !== null)).toFixed(1)} ms at most`;
 
 /**
- * Lists hosts and faults. Pairs without a fault are only counted, since their number grows with the square of the hosts.
+ * Lists hosts and faults. Pairs without a fault are only counted, since their number grows with the square of
+ * the hosts.
  */
 const describe = (info: NetworkCheckInfo, freshness: AnswerFreshness, context: Context): string => {
   const { range, hosts, pairs, advice } = info;
@@ -113,7 +120,10 @@ const MAX_LISTED = 28;
 
 const WORDS = { encrypted: 'encrypted', changing: 'switching over', down: 'down', 'cut-off': 'cut off' };
 
-/** The part of `shoal doctor` that shows the encryption of each pair of hosts. Empty while encryption is off. A pair counts as encrypted only if both directions are. */
+/**
+ * The part of `shoal doctor` that shows the encryption of each pair of hosts. Empty while encryption is off.
+ * A pair counts as encrypted only if both directions are.
+ */
 export function encryptionLines({ hosts, pairs }: NetworkCheckInfo, style: Style): string[] {
   const found = new Map<string, { ends: string[]; word: string }>();
   for (const { from, to, encryption } of pairs) {

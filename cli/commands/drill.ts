@@ -1,4 +1,6 @@
-/** `shoal drill [STACK]`: proves that a stack recovers from its backups or standbys, or lists the last drills. */
+/**
+ * `shoal drill [STACK]`: proves that a stack recovers from its backups or standbys, or lists the last drills.
+ */
 import { InvalidArgumentError, Option } from 'commander';
 import { calendar } from '../../agent/base/system/calendar.ts';
 import { DRILL_SOURCES, type DrillInfo, type DrillOptions } from '../../protocol/base/contract/clones.ts';

@@ -1,4 +1,7 @@
-/** `shoal config` and `shoal secret` have the same subcommands: set, ls, inspect, rm. Only a config can be printed. */
+/**
+ * `shoal config` and `shoal secret` have the same subcommands: set, ls, inspect, rm. Only a config can be
+ * printed.
+ */
 
 import type { StoredFile } from '../../protocol/base/contract/files.ts';
 import { formatBytes } from '../../protocol/base/text/bytes.ts';
@@ -21,10 +24,16 @@ import type { CommandModule } from './command.ts';
 type Kind = 'config' | 'secret';
 type SetOptions = ReleaseOptions & { standalone?: boolean };
 
-/** Advice for empty input. A command that fails before a pipe writes nothing, and all services would get an empty file. */
+/**
+ * Advice for empty input. A command that fails before a pipe writes nothing, and all services would get an
+ * empty file.
+ */
 const EMPTY = 'nothing was changed; check whether the command before the pipe has failed';
 
-/** Describes bytes that an editor or a shell has added, and that would become part of a password. They are stored all the same. */
+/**
+ * Describes bytes that an editor or a shell has added, and that would become part of a password. They are
+ * stored all the same.
+ */
 const unseenBytes = (content: Buffer, isPiped: boolean): string | undefined => {
   const text = content.toString('latin1');
   const mend = 'if that is not intended, save it as UTF-8 without a BOM and set it again';

@@ -1,4 +1,7 @@
-/** `shoal history NAME`: lists the deploys of a stack, or the versions of a service that `shoal rollback --to` can go back to. */
+/**
+ * `shoal history NAME`: lists the deploys of a stack, or the versions of a service that `shoal rollback --to`
+ * can go back to.
+ */
 
 import type { StackDeployInfo } from '../../protocol/base/contract/stacks.ts';
 import { imageWithShortDigest } from '../../protocol/base/formats/image-name.ts';

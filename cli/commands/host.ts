@@ -1,4 +1,7 @@
-/** `shoal host ls|ps|add|upgrade|volumes|inspect|logs|drain|pause|activate|label|remove`: commands for single hosts. */
+/**
+ * `shoal host ls|ps|add|upgrade|volumes|inspect|logs|drain|pause|activate|label|remove`: commands for single
+ * hosts.
+ */
 
 import { type Command, Option } from 'commander';
 import { requireRelease } from '../actions/deploy/old-agent.ts';

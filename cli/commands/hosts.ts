@@ -1,4 +1,7 @@
-/** `shoal hosts`: lists hosts with the columns that show problems at a glance. `shoal host inspect` has the rest. */
+/**
+ * `shoal hosts`: lists hosts with the columns that show problems at a glance. `shoal host inspect` has the
+ * rest.
+ */
 
 import type { HostInfo } from '../../protocol/base/contract/api.ts';
 import { formatBytes } from '../../protocol/base/text/bytes.ts';
@@ -26,11 +29,16 @@ const nameOf = ({ name, id, self }: HostInfo, all: readonly HostInfo[]): string 
 /** A smaller difference between clocks may be the delay of a heartbeat. */
 const WRONG_CLOCK_MS = 5_000;
 
-/** Returns how far the host's clock is ahead of the answering host's; null if no recent heartbeat shows that. */
+/**
+ * Returns how far the host's clock is ahead of the answering host's; null if no recent heartbeat shows that.
+ */
 const offsetOf = ({ self, state, clockOffsetMs }: HostInfo): number | null =>
   self ? 0 : state === 'alive' ? clockOffsetMs : null;
 
-/** Describes a wrong clock. It compares with the median of all clocks, since the answering host's may be the wrong one. */
+/**
+ * Describes a wrong clock. It compares with the median of all clocks, since the answering host's may be the
+ * wrong one.
+ */
 const clockOf = (host: HostInfo, all: readonly HostInfo[]): string => {
   const offsets = all.flatMap((one) => offsetOf(one) ?? []).sort((a, b) => a - b);
   const [lower = 0, upper = 0] = [offsets[(offsets.length - 1) >> 1], offsets[offsets.length >> 1]];

@@ -1,4 +1,6 @@
-/** `shoal image ls|prune|updates`: commands for the images on all hosts, and for those that services wait for. */
+/**
+ * `shoal image ls|prune|updates`: commands for the images on all hosts, and for those that services wait for.
+ */
 
 import { Option } from 'commander';
 import type { AutoUpdateInfo } from '../../protocol/base/contract/auto-update.ts';

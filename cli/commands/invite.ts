@@ -1,4 +1,7 @@
-/** `shoal invite`: prints only the invite on standard output, so that scripts can pass it on. Also `ls` and `rm`. */
+/**
+ * `shoal invite`: prints only the invite on standard output, so that scripts can pass it on. Also `ls` and
+ * `rm`.
+ */
 
 import { text as readText } from 'node:stream/consumers';
 import { type Command, InvalidArgumentError, Option } from 'commander';

@@ -16,7 +16,10 @@ export const examples: CommandModule['examples'] = [
   ['shoal leave --force', 'leave even if this is the last host, which deletes the mesh'],
 ];
 
-/** Tells the user how to give kept containers another resolver. Their resolver was the agent, which is now gone. */
+/**
+ * Tells the user how to give kept containers another resolver. Their resolver was the agent, which is now
+ * gone.
+ */
 const NAMELESS = `The containers of this host keep running, but can no longer resolve names. Give each another resolver:
   echo nameserver ADDRESS > "$(docker inspect -f '{{.ResolvConfPath}}' CONTAINER)"`;
 
@@ -26,11 +29,17 @@ interface Options {
   yes?: boolean;
 }
 
-/** Ignores a failed request for advice, which must not keep a host from leaving. The agent may be too old, or have left already. */
+/**
+ * Ignores a failed request for advice, which must not keep a host from leaving. The agent may be too old, or
+ * have left already.
+ */
 const orNothing = <T>(advice: Promise<T>): Promise<T | null> =>
   advice.catch((error) => (error instanceof CommandError ? null : Promise.reject(error)));
 
-/** Returns the losses to confirm, but only at a terminal. The last host needs no question, since it refuses to leave. */
+/**
+ * Returns the losses to confirm, but only at a terminal. The last host needs no question, since it refuses to
+ * leave.
+ */
 async function lossesToConfirm(context: Context): Promise<string[]> {
   const { stdin, stderr } = context.io;
   if (context.json || !stdin?.isTTY || !stderr.isTTY) return [];

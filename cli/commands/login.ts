@@ -1,4 +1,6 @@
-/** `shoal login [REGISTRY]`: stores the login for a private registry, encrypted, for the pulls of all hosts. */
+/**
+ * `shoal login [REGISTRY]`: stores the login for a private registry, encrypted, for the pulls of all hosts.
+ */
 import { buffer } from 'node:stream/consumers';
 import { tellIfExposed } from '../actions/files/exposed.ts';
 import { expiryWarning } from '../actions/files/login-expiry.ts';

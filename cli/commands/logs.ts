@@ -1,6 +1,6 @@
 /**
- * `shoal logs [NAME...]`: prints the output of tasks, ended ones too. A task's standard error goes to this command's
- * standard error.
+ * `shoal logs [NAME...]`: prints the output of tasks, ended ones too. A task's standard error goes to this
+ * command's standard error.
  */
 
 import { defaultsOf } from '../actions/defaults.ts';

@@ -1,4 +1,7 @@
-/** `shoal notify`: adds, lists, removes, tests and pauses the targets of alerts. No output contains an address. */
+/**
+ * `shoal notify`: adds, lists, removes, tests and pauses the targets of alerts. No output contains an
+ * address.
+ */
 import { text as readText } from 'node:stream/consumers';
 import { type Command, Option } from 'commander';
 import {
@@ -28,7 +31,10 @@ interface AddOptions {
   every?: number;
 }
 
-/** People write the address in place of the name, and errors end up in logs. So this error does not repeat its input. */
+/**
+ * People write the address in place of the name, and errors end up in logs. So this error does not repeat its
+ * input.
+ */
 function checked(names: string[]): string[] | undefined {
   if (!names.every((name) => FILE_NAME_PATTERN.test(name)))
     throw new UsageError(

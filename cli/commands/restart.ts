@@ -1,6 +1,6 @@
 /**
- * `shoal restart NAME...`: gives each task a new container, one after the other. The old container serves until the new
- * one is ready, unless the two must not run side by side.
+ * `shoal restart NAME...`: gives each task a new container, one after the other. The old container serves
+ * until the new one is ready, unless the two must not run side by side.
  */
 
 import { defaultsOf } from '../actions/defaults.ts';

@@ -14,7 +14,10 @@ type Options = MeshOptions & StackOptions;
 
 const STACK_NAME = /^[a-z0-9][\w-]*$/i;
 
-/** True if the word names a file. A folder does not count, since a project's folder often has the name of its stack. */
+/**
+ * True if the word names a file. A folder does not count, since a project's folder often has the name of its
+ * stack.
+ */
 const isFile = ({ io }: Context, word: string): boolean =>
   !STACK_NAME.test(word) ||
   statSync(resolve(io.cwd, word), { throwIfNoEntry: false })?.isDirectory() === false;

@@ -1,4 +1,6 @@
-/** `shoal rollback NAME`: returns a service to an earlier version, or takes back the last deploy of a stack. */
+/**
+ * `shoal rollback NAME`: returns a service to an earlier version, or takes back the last deploy of a stack.
+ */
 
 import { InvalidArgumentError } from 'commander';
 import { withGoneImages } from '../actions/services/gone-images.ts';

@@ -1,6 +1,6 @@
 /**
- * `shoal run SERVICE -- COMMAND...`: runs one command with a service's settings on some host, and ends with its exit
- * code.
+ * `shoal run SERVICE -- COMMAND...`: runs one command with a service's settings on some host, and ends with
+ * its exit code.
  */
 
 import { defaultsOf } from '../actions/defaults.ts';

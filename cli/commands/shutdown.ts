@@ -1,4 +1,7 @@
-/** `shoal __shutdown`: prepares this host for going down. systemd runs it while the agent, Docker and the network still work. */
+/**
+ * `shoal __shutdown`: prepares this host for going down. systemd runs it while the agent, Docker and the
+ * network still work.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CommandError } from '../base/failure.ts';
 import { type Context, show } from '../connection/context.ts';

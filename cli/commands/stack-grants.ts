@@ -1,4 +1,6 @@
-/** `shoal stack grant`, `grants` and `revoke`: what the deployers of a stack may use beyond the stack itself. */
+/**
+ * `shoal stack grant`, `grants` and `revoke`: what the deployers of a stack may use beyond the stack itself.
+ */
 import { GRANT_KINDS, type GrantInfo, type GrantKind } from '../../protocol/base/contract/users.ts';
 import { grantText } from '../../protocol/base/formats/grants.ts';
 import { UsageError } from '../base/failure.ts';

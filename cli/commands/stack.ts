@@ -1,4 +1,7 @@
-/** `shoal stack`: the compose file of a stack, its restore from a scheduled backup, and the spellings of `docker stack`. */
+/**
+ * `shoal stack`: the compose file of a stack, its restore from a scheduled backup, and the spellings of
+ * `docker stack`.
+ */
 
 import type { Command } from 'commander';
 import { withChoiceOptions } from '../actions/recover/choice.ts';

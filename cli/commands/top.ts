@@ -1,6 +1,6 @@
 /**
- * `shoal top [NAME...]`: shows the CPU and memory use of hosts and tasks, busiest first. A terminal is redrawn until q or
- * Ctrl-C. `--since` shows the past usage of hosts and services instead.
+ * `shoal top [NAME...]`: shows the CPU and memory use of hosts and tasks, busiest first. A terminal is
+ * redrawn until q or Ctrl-C. `--since` shows the past usage of hosts and services instead.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -17,7 +17,10 @@ import { type Context, show } from '../connection/context.ts';
 import { type CommandModule, NAMES_HELP, sameAs } from './command.ts';
 
 const EVERY_MS = 2_000;
-/** moves the cursor to the top left and clears the screen below. Clearing the whole screen first would flicker. */
+/**
+ * moves the cursor to the top left and clears the screen below. Clearing the whole screen first would
+ * flicker.
+ */
 const REDRAW = '\x1b[H\x1b[J';
 const ENDS = new Set(['q', 'Q', '\x03', '\x04']);
 

@@ -1,4 +1,7 @@
-/** `shoal uninstall [--keep] [--yes]`: replaces this process by the installer's script, which deletes the program. */
+/**
+ * `shoal uninstall [--keep] [--yes]`: replaces this process by the installer's script, which deletes the
+ * program.
+ */
 import { fileURLToPath } from 'node:url';
 import { badRequest, CommandError, EXIT } from '../base/failure.ts';
 import { confirm } from '../connection/confirm.ts';

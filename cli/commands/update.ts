@@ -1,6 +1,6 @@
 /**
- * `shoal update NAME...`: changes a running service and replaces its tasks one by one, starting each new task before
- * the old one stops.
+ * `shoal update NAME...`: changes a running service and replaces its tasks one by one, starting each new task
+ * before the old one stops.
  */
 
 import { InvalidArgumentError, Option } from 'commander';
@@ -37,7 +37,9 @@ const parseVariable = (text: string, earlier: string[] | undefined): string[] =>
   return collect(text, earlier);
 };
 
-/** Ids of all services that the names stand for, each once. Undefined if the only name is that of a service. */
+/**
+ * Ids of all services that the names stand for, each once. Undefined if the only name is that of a service.
+ */
 const severalOf = async (context: Context, names: readonly string[]): Promise<string[] | undefined> => {
   const { data } = await context.call('GET /targets/:names', { params: { names: names.join() } });
   const task = data.find(({ kind }) => kind === 'task');

@@ -1,6 +1,6 @@
 /**
- * `shoal version`: prints the versions and commits of this program and the agent, and names hosts with another build.
- * Works without an agent.
+ * `shoal version`: prints the versions and commits of this program and the agent, and names hosts with
+ * another build. Works without an agent.
  */
 import type { HostInfo, PingInfo } from '../../protocol/base/contract/api.ts';
 import { CommandError } from '../base/failure.ts';
@@ -41,7 +41,10 @@ const hostVersions = async (
 
 const namesOf = (hosts: readonly HostVersion[]): string => hosts.map(({ name }) => name).join(', ');
 
-/** Names the hosts of each build if they differ. Mixed versions work together, but are meant for upgrades only. */
+/**
+ * Names the hosts of each build if they differ. Mixed versions work together, but are meant for upgrades
+ * only.
+ */
 const meshLine = (hosts: readonly HostVersion[], { style }: Context): string => {
   const parts = [...Map.groupBy(hosts, versionText)].map(([text, of]) => `${text}: ${namesOf(of)}`);
   if (parts.length > 1) return style.bad(`agents differ in version: ${parts.join('; ')}`);

@@ -60,7 +60,10 @@ const partialRows = ({ name, services, partialMoves = [] }: VolumeInfo, isMeasur
     return [name, host, services.join(', '), '', ...(isMeasured ? [''] : []), state];
   });
 
-/** True for a path that nothing mounts any more, as after `compose run -v`. Its record stays, so that the next task finds its files. */
+/**
+ * True for a path that nothing mounts any more, as after `compose run -v`. Its record stays, so that the next
+ * task finds its files.
+ */
 const isIdlePath = ({ name, services, copies, standby, partialMoves = [] }: VolumeInfo): boolean =>
   isBindPath(name) &&
   !isSetAsideName(name) &&
@@ -114,8 +117,8 @@ const remove = async (context: Context, volumes: readonly string[], host?: strin
 };
 
 /**
- * Deletes the volumes that no service names, but no bind mounts and no data that was set aside. A volume that cannot be deleted now is left for the
- * next prune.
+ * Deletes the volumes that no service names, but no bind mounts and no data that was set aside. A volume that
+ * cannot be deleted now is left for the next prune.
  */
 const prune = async (context: Context, isSure: boolean): Promise<number> => {
   const { data } = await context.call('GET /volumes', {});

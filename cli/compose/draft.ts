@@ -1,4 +1,7 @@
-/** The keys of a compose file as typed values, before they become Docker's ServiceSpec. Keys that are not written are absent. */
+/**
+ * The keys of a compose file as typed values, before they become Docker's ServiceSpec. Keys that are not
+ * written are absent.
+ */
 
 import type { BackupSettings, Retention } from '../../protocol/base/contract/backups.ts';
 import type { DrillSettings } from '../../protocol/base/contract/clones.ts';
@@ -166,7 +169,9 @@ export interface LinkDraft {
   alias: string;
 }
 
-/** A namespace or the volumes that a container shares with the host, or with a container of another service. */
+/**
+ * A namespace or the volumes that a container shares with the host, or with a container of another service.
+ */
 export interface ShareDraft {
   at: Position;
   /** Docker's word, such as `host` */
@@ -286,7 +291,9 @@ export interface ServiceDraft {
   allowsOtherWriters?: boolean;
   /** all replicas use the same named volumes */
   isOnSameHost?: boolean;
-  /** options that the engine applies: place in Docker's TaskTemplate, such as `ContainerSpec.User` -> value */
+  /**
+   * options that the engine applies: place in Docker's TaskTemplate, such as `ContainerSpec.User` -> value
+   */
   options?: Map<string, unknown> | undefined;
   networks?: Map<string, AttachmentDraft> | undefined;
   volumes?: MountDraft[];

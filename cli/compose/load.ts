@@ -1,4 +1,6 @@
-/** Reads compose files and returns the services to deploy. Other folders use only this file and `names.ts`. */
+/**
+ * Reads compose files and returns the services to deploy. Other folders use only this file and `names.ts`.
+ */
 
 import { relative, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -68,7 +70,9 @@ export interface Loaded {
   sharedVolumes: string[];
   /** content of the configs and secrets that the chosen services use */
   files: FileInput[];
-  /** paths of the configs and secrets that were read from disk, as the compose file has them, by `KIND NAME` */
+  /**
+   * paths of the configs and secrets that were read from disk, as the compose file has them, by `KIND NAME`
+   */
   filePaths: Map<string, string>;
   /** absolute paths of the entries in `filePaths` that are written as read-only bind mounts */
   projectPaths: Map<string, string>;
@@ -86,7 +90,10 @@ export interface Loaded {
   /** the services that were left out for their profiles, by full name, each with one of its profiles */
   inactive: Map<string, string>;
   notes: FileNote[];
-  /** Writes the files as one. `deployed`: the services with their built images. Null if that file would give other services. */
+  /**
+   * Writes the files as one. `deployed`: the services with their built images. Null if that file would give
+   * other services.
+   */
   merged(deployed: readonly ServiceSpec[]): string | null;
   /** Reads the files again, with these options too. */
   reload(more: Pick<LoadOptions, 'bound' | 'hostFolder'>): Loaded;
@@ -171,7 +178,8 @@ const loadTrees = (
   const { layers, project } = readProject(trees, choice, stack, options, report);
   const isRead = report.problems.length === 0;
   const first = startOf(choice.files[0]!.name);
-  // All services are resolved, so that a chosen one gets the same specification as in a deploy of the whole file.
+  // All services are resolved, so that a chosen one gets the same specification as in a deploy of the whole
+  // file.
   const chosen = isRead ? selectServices(project, options, first, report) : project.services;
   const home = options.env['HOME'];
   const relativeMounts = findRelativeMounts(project, stack);

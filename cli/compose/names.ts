@@ -1,4 +1,7 @@
-/** Reads only the names of a project: its stack and its services. That needs no secret files, `env_file` or variables. */
+/**
+ * Reads only the names of a project: its stack and its services. That needs no secret files, `env_file` or
+ * variables.
+ */
 import { basename } from 'node:path';
 import { tryOr } from '../../protocol/base/failures/try-or.ts';
 import { stackNameFault } from '../../protocol/base/formats/stack-name.ts';
@@ -93,7 +96,10 @@ const readAsFarAsPossible = (options: LoadOptions, report: Report): Outline => {
   return { stack, services, profiles: choice.profiles, lookup: origin.lookup };
 };
 
-/** Also throws if services may be missing, as after a broken `include`. Otherwise a command would skip them, or take them for orphans. */
+/**
+ * Also throws if services may be missing, as after a broken `include`. Otherwise a command would skip them,
+ * or take them for orphans.
+ */
 export const readOutline = (options: LoadOptions): Outline => {
   const report = createReport();
   const outline = readAsFarAsPossible(options, report);
@@ -101,7 +107,10 @@ export const readOutline = (options: LoadOptions): Outline => {
   return outline;
 };
 
-/** Never throws. Returns null if there is no project, or if the name of its stack is in doubt; `loadCompose` tells why. */
+/**
+ * Never throws. Returns null if there is no project, or if the name of its stack is in doubt; `loadCompose`
+ * tells why.
+ */
 export const readNames = (options: LoadOptions): ProjectNames | null =>
   tryOr(null, () => {
     const { stack, services } = readAsFarAsPossible(options, { ...createReport(), refusesPipes: true });

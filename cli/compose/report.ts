@@ -12,7 +12,10 @@ export interface Remark {
   isUnsupported?: boolean;
 }
 
-/** The level of each kind of note. Choose `note` if data could be lost, a secret exposed or the application broken. */
+/**
+ * The level of each kind of note. Choose `note` if data could be lost, a secret exposed or the application
+ * broken.
+ */
 const LEVELS = {
   copied: 'info',
   needless: 'info',
@@ -88,8 +91,8 @@ export const noteUnset = (report: Report, at: Position, key: string, name: strin
   note(report, 'unset-variable', at, key, `the variable ${name} is not set: using an empty string`, name);
 
 /**
- * Splits `services.web.ports[0].target` into the definition and the key below it, without positions in lists. Names may contain dots,
- * so only `definitions` tells where one ends.
+ * Splits `services.web.ports[0].target` into the definition and the key below it, without positions in lists.
+ * Names may contain dots, so only `definitions` tells where one ends.
  */
 const split = (key: string, definitions: ReadonlySet<string>): { definition: string; below: string } => {
   // No name is longer than a DNS name, so the rest of a very long key is not searched.
@@ -104,7 +107,9 @@ const split = (key: string, definitions: ReadonlySet<string>): { definition: str
   };
 };
 
-/** Joins remarks that say the same about several services, networks or volumes into one that names them all. */
+/**
+ * Joins remarks that say the same about several services, networks or volumes into one that names them all.
+ */
 export const mergeRemarks = <One extends Remark>({ definitions }: Report, remarks: readonly One[]): One[] => {
   const groups = Map.groupBy(remarks, ({ at, key, message }) => {
     const { definition, below } = split(key, definitions);
@@ -136,7 +141,9 @@ const inOrder = (problems: readonly Remark[]): Remark[] => {
 
 const counted = (count: number, one: string, many: string): string => `${count} ${count === 1 ? one : many}`;
 
-/** Returns the first line, such as `nothing deployed: 2 mistakes in compose.yml; 19 keys are not supported`. */
+/**
+ * Returns the first line, such as `nothing deployed: 2 mistakes in compose.yml; 19 keys are not supported`.
+ */
 const headlineOf = (problems: readonly Remark[]): string => {
   const mistakes = problems.filter(({ isUnsupported }) => !isUnsupported);
   const files = [...new Set(mistakes.map(({ at }) => at.file))];

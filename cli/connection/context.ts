@@ -26,7 +26,9 @@ export interface Context extends Client {
   io: Io;
   /** socket of the agent on this machine */
   socket: string;
-  /** `ssh://...` as the user wrote it, or the first host of the context; null: the agent is on this machine */
+  /**
+   * `ssh://...` as the user wrote it, or the first host of the context; null: the agent is on this machine
+   */
   remote: string | null;
   json: boolean;
   /** style for `say` */
@@ -40,8 +42,8 @@ export interface Context extends Client {
 }
 
 /**
- * Chooses the agent; flags override variables. Two flags or two variables at once are refused, since the wrong mesh might
- * be changed.
+ * Chooses the agent; flags override variables. Two flags or two variables at once are refused, since the
+ * wrong mesh might be changed.
  */
 const transportOf = ({ env }: Io, { host, socket }: GlobalOptions): AgentTransport => {
   if (host !== undefined && socket !== undefined)
@@ -64,12 +66,15 @@ export const userOf = (env: Io['env']): string | null => {
 const socketOf = (env: Io['env']): string => env.SHOAL_SOCKET || DEFAULT_SOCKET;
 
 /**
- * The target of a command. `machine`: the local machine, so SHOAL_HOST is ignored and -H is refused. `host`: one
- * host, which a context cannot choose. `mesh`: any host will do.
+ * The target of a command. `machine`: the local machine, so SHOAL_HOST is ignored and -H is refused. `host`:
+ * one host, which a context cannot choose. `mesh`: any host will do.
  */
 export type Reach = 'machine' | 'host' | 'mesh';
 
-/** Returns the remembered mesh that the command goes to, if nothing else names an agent and this machine has none. */
+/**
+ * Returns the remembered mesh that the command goes to, if nothing else names an agent and this machine has
+ * none.
+ */
 const rememberedFor = (
   { env }: Io,
   { host, socket }: GlobalOptions,
@@ -108,7 +113,8 @@ export const createContext = (io: Io, options: GlobalOptions, reach: Reach = 'me
     json: options.json ?? false,
     style,
     tellStyle,
-    // `void`: a command that ends with `return say(...)` would otherwise return the result of `write` as its exit code.
+    // `void`: a command that ends with `return say(...)` would otherwise return the result of `write` as its
+    // exit code.
     say: (text) => void io.stdout.write(`${style.safe(text)}\n`),
     tell,
     ...createClient(asCaller(way, { name: userOf(io.env), right: 'admin' }), io.onChange, io.onBusy),
@@ -122,14 +128,20 @@ const tellWarnings = (context: Context, { warnings }: AnswerFreshness): void => 
   for (const warning of warnings) context.tell(`warning: ${oneLine(warning)}`);
 };
 
-/** Prints on standard error how fresh an answer is, for commands whose standard output contains the answer alone. */
+/**
+ * Prints on standard error how fresh an answer is, for commands whose standard output contains the answer
+ * alone.
+ */
 export const tellFreshness = (context: Context, freshness: AnswerFreshness): void => {
   const line = freshnessLine(freshness);
   if (line !== null) context.tell(context.tellStyle.dim(line));
   tellWarnings(context, freshness);
 };
 
-/** Prints an answer: with --json the whole envelope, else `text`, where a change was saved, and what is stale or missing. */
+/**
+ * Prints an answer: with --json the whole envelope, else `text`, where a change was saved, and what is stale
+ * or missing.
+ */
 export const show = <T>(context: Context, envelope: ApiEnvelope<T>, text: (data: T) => string): void => {
   if (context.json) {
     sayJson(context, envelope);

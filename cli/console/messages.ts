@@ -1,4 +1,7 @@
-/** The messages between a tab and `shoal console`: JSON on one WebSocket, since a browser has only six connections for all tabs. */
+/**
+ * The messages between a tab and `shoal console`: JSON on one WebSocket, since a browser has only six
+ * connections for all tabs.
+ */
 
 import type { ExecRequest } from '../../protocol/base/contract/api.ts';
 import type { Failure } from '../../protocol/base/contract/errors.ts';
@@ -9,7 +12,10 @@ import type { StateStreamLine } from '../../protocol/base/contract/state.ts';
 export const SOCKET_PATH = '/socket';
 /** The path of the printed link, whose fragment is the token. */
 export const OPEN_PATH = '/open';
-/** A tab offers this subprotocol and, as a second one, its token. A browser can set no other header of a WebSocket. */
+/**
+ * A tab offers this subprotocol and, as a second one, its token. A browser can set no other header of a
+ * WebSocket.
+ */
 export const SUBPROTOCOL = 'shoal-console';
 /** The close code for a wrong token. A page cannot read the status of a refused handshake. */
 export const WRONG_TOKEN = 4401;
@@ -27,7 +33,9 @@ export interface Input {
   body?: unknown;
 }
 
-/** A request, which the tab numbers. The server answers with any number of `line`, then one `end` or `error`. */
+/**
+ * A request, which the tab numbers. The server answers with any number of `line`, then one `end` or `error`.
+ */
 export type Request =
   | { type: 'call'; route: CallRoute; input: Input }
   | { type: 'stream'; route: StreamRoute; input: Input }

@@ -1,4 +1,6 @@
-/** Starts the three agents, each a process with its own folder, socket and ports, and joins them to one mesh. */
+/**
+ * Starts the three agents, each a process with its own folder, socket and ports, and joins them to one mesh.
+ */
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -68,7 +70,8 @@ const startAgent = (run: Run, host: Host, onEnd: OnEnd): void => {
   const args = ['--dns', 'none', ...Object.entries(flags).flatMap(([flag, value]) => [`--${flag}`, value])];
   const child = spawn(LAUNCHER, ['agent', ...args], {
     env: agentEnvironment(),
-    // Start the agent in its own session, so that Ctrl-C does not reach it. Otherwise its end would look like a crash.
+    // Start the agent in its own session, so that Ctrl-C does not reach it. Otherwise its end would look like
+    // a crash.
     detached: true,
     stdio: ['ignore', log, log],
   });
@@ -79,7 +82,10 @@ const startAgent = (run: Run, host: Host, onEnd: OnEnd): void => {
   saveRun(run);
 };
 
-/** Drops the caller's SHOAL_ variables, and puts this Node first in PATH, where the process engine looks for `node`. */
+/**
+ * Drops the caller's SHOAL_ variables, and puts this Node first in PATH, where the process engine looks for
+ * `node`.
+ */
 const agentEnvironment = (): Record<string, string | undefined> => {
   const kept = Object.entries(process.env).filter(([name]) => !name.startsWith('SHOAL_'));
   return { ...Object.fromEntries(kept), PATH: `${dirname(process.execPath)}:${process.env.PATH ?? ''}` };

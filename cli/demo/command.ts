@@ -6,7 +6,9 @@ import { run as shoal } from '../main.ts';
 import { ROOT } from './agents.ts';
 import type { Run } from './run.ts';
 
-/** Runs the command on the first host and returns the last line that it prints. Throws if the command fails. */
+/**
+ * Runs the command on the first host and returns the last line that it prints. Throws if the command fails.
+ */
 export const shoalOn = async (
   run: Run,
   args: string[],

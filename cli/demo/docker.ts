@@ -10,7 +10,8 @@ export interface Docker {
 }
 
 /**
- * Returns null for an engine that the demo cannot use: another scheme, or another machine, whose ports are out of reach.
+ * Returns null for an engine that the demo cannot use: another scheme, or another machine, whose ports are
+ * out of reach.
  */
 export const dockerAt = (url: string): Docker | null => {
   const unix = /^unix:\/\/(\/.+)$/.exec(url)?.[1];

@@ -17,8 +17,8 @@ export interface Engine {
 }
 
 /**
- * `chosen`: value of --engine. Throws one line if that engine cannot be used; without that flag the process engine replaces
- * it.
+ * `chosen`: value of --engine. Throws one line if that engine cannot be used; without that flag the process
+ * engine replaces it.
  */
 export const chooseEngine = async (
   chosen: string | undefined,

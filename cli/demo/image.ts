@@ -1,4 +1,6 @@
-/** Makes the image of the sample service: this machine's Node, its shared libraries and the server's script. */
+/**
+ * Makes the image of the sample service: this machine's Node, its shared libraries and the server's script.
+ */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { createReadStream, readFileSync, realpathSync, statSync } from 'node:fs';
@@ -11,7 +13,9 @@ export const IMAGE = 'shoal-demo:latest';
 const SERVER = join(import.meta.dirname, 'server.mjs');
 const IMPORT_MS = 300_000;
 
-/** Builds the image unless the engine has one with the same content, and returns which of the two happened. */
+/**
+ * Builds the image unless the engine has one with the same content, and returns which of the two happened.
+ */
 export const ensureImage = async (docker: Docker): Promise<'found' | 'made'> => {
   const recipe = recipeOf();
   const held = await callDocker(docker, 'GET', `/images/${IMAGE}/json`);
@@ -50,7 +54,10 @@ const contents = (): Packed[] => {
   return [{ path: 'bin/node', source: node, mode: 0o755 }, ...libraries, script];
 };
 
-/** Reads lines of `ldd` such as `libm.so.6 => /lib/x86_64-linux-gnu/libm.so.6 (0x...)`; the loader has only its path. */
+/**
+ * Reads lines of `ldd` such as `libm.so.6 => /lib/x86_64-linux-gnu/libm.so.6 (0x...)`; the loader has only
+ * its path.
+ */
 const librariesOf = (program: string): string[] => {
   const printed = execFileSync('ldd', [program], { encoding: 'utf8' });
   return [...printed.matchAll(/(?:=>\s+|^\s+)(\/\S+)\s+\(0x/gm)].map(([, path]) => path!);
@@ -66,7 +73,10 @@ interface Packed {
 
 const BLOCK = 512;
 
-/** Makes a tar archive (ustar) of a few files while it is read. It needs neither space on the disk nor a tar command. */
+/**
+ * Makes a tar archive (ustar) of a few files while it is read. It needs neither space on the disk nor a tar
+ * command.
+ */
 async function* archive(files: readonly Packed[]): AsyncGenerator<Uint8Array> {
   for (const { path, source, mode } of files) {
     const { size } = statSync(source);

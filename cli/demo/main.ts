@@ -1,4 +1,7 @@
-/** The demo: starts three agents, deploys, runs the scripted steps or waits for Ctrl-C, and removes everything. */
+/**
+ * The demo: starts three agents, deploys, runs the scripted steps or waits for Ctrl-C, and removes
+ * everything.
+ */
 import { join } from 'node:path';
 import { EXIT, messageOf } from '../base/failure.ts';
 import { durationText } from '../base/output/output.ts';
@@ -102,7 +105,10 @@ const sweep = async (): Promise<void> => {
   }
 };
 
-/** Reports an agent that has ended unexpectedly, killed by the user or by a fault. Only a fault has left a reason in the log. */
+/**
+ * Reports an agent that has ended unexpectedly, killed by the user or by a fault. Only a fault has left a
+ * reason in the log.
+ */
 const tellEnd = (host: Host, killedBy: NodeJS.Signals | null): void => {
   if (!host.powered) return;
   const reason = killedBy ?? lastWarnings(host, 1)[0];
@@ -153,7 +159,10 @@ function serveDemoConsole(run: Run, signal: AbortSignal, onEnd: OnEnd): Promise<
 }
 
 function plugsOf(run: Run, signal: AbortSignal, onEnd: OnEnd): Plugs {
-  /** Power changes of one host run one at a time. Otherwise two tabs could start two agents, or kill the tasks of a new one. */
+  /**
+   * Power changes of one host run one at a time. Otherwise two tabs could start two agents, or kill the tasks
+   * of a new one.
+   */
   const turns = new Map<string, Promise<unknown>>();
   return {
     list: () => Object.fromEntries(run.hosts.map(({ name, powered }) => [name, powered])),

@@ -6,7 +6,10 @@ import { createServer } from 'node:net';
 
 const ADDRESS = '127.0.0.1';
 const TRIES = 20;
-/** Below the ports that the kernel gives to outgoing connections: one of those could take a port before its agent binds it. */
+/**
+ * Below the ports that the kernel gives to outgoing connections: one of those could take a port before its
+ * agent binds it.
+ */
 const FIRST_PORT = 20_000;
 const RANGE_SIZE = 5_000;
 

@@ -32,7 +32,10 @@ const killHost = async (run: Run, host: Host): Promise<number> => {
   return endContained(host);
 };
 
-/** Removes everything that a run has made, whether it is this run or a crashed one. Missing parts are no error. */
+/**
+ * Removes everything that a run has made, whether it is this run or a crashed one. Missing parts are no
+ * error.
+ */
 export const clearRun = async (run: Run): Promise<void> => {
   for (const host of run.hosts) killAgent(host);
   await Promise.all(run.hosts.map(endContained));

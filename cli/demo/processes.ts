@@ -1,4 +1,6 @@
-/** Finds and ends processes of this machine. Their command line identifies them, since process ids are reused. */
+/**
+ * Finds and ends processes of this machine. Their command line identifies them, since process ids are reused.
+ */
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,7 +17,9 @@ export const commandLine = (pid: number): string => {
   }
 };
 
-/** Sends SIGKILL to a process, or to a process group if `target` is negative. A missing process is no error. */
+/**
+ * Sends SIGKILL to a process, or to a process group if `target` is negative. A missing process is no error.
+ */
 export const killHard = (target: number): void => {
   try {
     process.kill(target, 'SIGKILL');
@@ -25,8 +29,8 @@ export const killHard = (target: number): void => {
 };
 
 /**
- * Lists the process groups of the running containers below an agent's data folder, from the process engine's own files
- * (agent/drivers/engine/README.md).
+ * Lists the process groups of the running containers below an agent's data folder, from the process engine's
+ * own files (agent/drivers/engine/README.md).
  */
 export const processContainers = (dataDir: string): number[] => {
   const root = join(dataDir, 'containers');

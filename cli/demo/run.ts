@@ -1,4 +1,8 @@
-/** One run of the demo: a folder for all files of its agents, with a record of what the run has started. The folder's name contains the demo's process id, so that the next run finds and removes what a crashed one has left. */
+/**
+ * One run of the demo: a folder for all files of its agents, with a record of what the run has started. The
+ * folder's name contains the demo's process id, so that the next run finds and removes what a crashed one has
+ * left.
+ */
 import { mkdtempSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,6 +1,7 @@
 /**
- * The sample service: answers with the name of its task and host. `node server.mjs count` also counts its visits in a volume, and
- * `node server.mjs check` is the health check. The script needs only Node, so that the image needs nothing else.
+ * The sample service: answers with the name of its task and host. `node server.mjs count` also counts its
+ * visits in a volume, and `node server.mjs check` is the health check. The script needs only Node, so that
+ * the image needs nothing else.
  */
 import { appendFileSync, statSync } from 'node:fs';
 import { createServer, get } from 'node:http';

@@ -24,7 +24,10 @@ export interface Reply {
 
 export const urlOf = ({ address, port }: Endpoint): string => `http://${address}:${port}/`;
 
-/** Asks the DNS server on that port of 127.0.0.1 for the service's tasks: SRV records, then the address of each target. */
+/**
+ * Asks the DNS server on that port of 127.0.0.1 for the service's tasks: SRV records, then the address of
+ * each target.
+ */
 export const resolveTasks = async (dnsPort: number, service = SERVICE): Promise<Endpoint[]> => {
   const resolver = resolverAt(dnsPort);
   const targets = await orNone(resolver.resolveSrv(srvNameOf(service)));

@@ -1,6 +1,7 @@
 /**
- * Makes a port as silent as that of a machine without power. A closed port refuses connections, which tells other hosts that
- * only the agent is down (rule V10). But the kernel ignores them if a listener's queue is full, and that needs no root.
+ * Makes a port as silent as that of a machine without power. A closed port refuses connections, which tells
+ * other hosts that only the agent is down (rule V10). But the kernel ignores them if a listener's queue is
+ * full, and that needs no root.
  */
 import { once } from 'node:events';
 import { connect } from 'node:net';

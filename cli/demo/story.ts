@@ -75,7 +75,9 @@ const fetchAll = async (host: Host | undefined): Promise<Served[] | undefined> =
   return names.size === REPLICAS && served.length === REPLICAS ? sorted : undefined;
 };
 
-/** True if nothing answers at the endpoint. Its address alone proves nothing, since engines reuse addresses. */
+/**
+ * True if nothing answers at the endpoint. Its address alone proves nothing, since engines reuse addresses.
+ */
 const isDead = (named: Endpoint): Promise<boolean> =>
   fetchTask(named).then(
     () => false,
@@ -102,7 +104,10 @@ const isHealed = async (left: readonly Host[]): Promise<true | undefined> => {
   return true;
 };
 
-/** Fetches every endpoint that the host's DNS names and returns their number. Throws if one is dead or on the lost host. */
+/**
+ * Fetches every endpoint that the host's DNS names and returns their number. Throws if one is dead or on the
+ * lost host.
+ */
 const checkNames = async (host: Host, left: readonly Host[]): Promise<number> => {
   const endpoints = await resolveTasks(host.dnsPort);
   if (endpoints.length !== REPLICAS) throw new Error(`${host.name}'s DNS lists ${endpoints.length} tasks`);
@@ -116,7 +121,10 @@ const checkNames = async (host: Host, left: readonly Host[]): Promise<number> =>
 const VISITS = 3;
 const COUNTER_SERVE_MS = 30_000;
 
-/** Shows that the data of a service outlives its containers. Visits the counter, gives its task a new container, and visits it again. Throws if the count has not gone on. */
+/**
+ * Shows that the data of a service outlives its containers. Visits the counter, gives its task a new
+ * container, and visits it again. Throws if the count has not gone on.
+ */
 const checkCountPersists = async (run: Run, signal: AbortSignal): Promise<string> => {
   let before = 0;
   for (let visit = 0; visit < VISITS; visit++) before = (await visitCounter(run, signal)).visit;

@@ -5,8 +5,8 @@ import { messageOf } from '../base/failure.ts';
 const LOOK_EVERY_MS = 50;
 
 /**
- * Calls `look` until it returns a value, and returns that. Throws after `deadlineMs` with `what` and the last error of
- * `look`; throws at once when `signal` aborts.
+ * Calls `look` until it returns a value, and returns that. Throws after `deadlineMs` with `what` and the last
+ * error of `look`; throws at once when `signal` aborts.
  */
 export const until = async <T>(
   what: string,

@@ -1,10 +1,15 @@
-/** Prints the log lines of tasks: unchanged into a pipe or file, and without escape sequences on a terminal. */
+/**
+ * Prints the log lines of tasks: unchanged into a pipe or file, and without escape sequences on a terminal.
+ */
 import type { LogLine } from '../../protocol/base/contract/api.ts';
 import { type Sink, writeTo } from '../base/io.ts';
 import { escaped, sanitizeLine } from '../base/output/harmless.ts';
 import type { Context } from '../connection/context.ts';
 
-/** `headOf` returns the text before a line. The pieces of a very long line become one line, unless another task writes between them. */
+/**
+ * `headOf` returns the text before a line. The pieces of a very long line become one line, unless another
+ * task writes between them.
+ */
 export function logPrinter({ io, json }: Context, headOf: (line: LogLine) => string = () => '') {
   /** the source of the unfinished line on each stream */
   const unfinished = new Map<Sink, string>();

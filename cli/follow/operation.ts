@@ -1,4 +1,7 @@
-/** Shows an operation of the agent: its steps and notes on standard error, with its progress and the output of its jobs. */
+/**
+ * Shows an operation of the agent: its steps and notes on standard error, with its progress and the output of
+ * its jobs.
+ */
 
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import type { ApiEnvelope } from '../../protocol/base/contract/api.ts';
@@ -25,7 +28,10 @@ const CANCEL_MS = 5_000;
 const CANCEL_TRIES = 5;
 const PAUSE_MS = 500;
 
-/** Returns the result, or throws the agent's error. With `isDetached` it returns null once the first step has begun. */
+/**
+ * Returns the result, or throws the agent's error. With `isDetached` it returns null once the first step has
+ * begun.
+ */
 export function showOperation<T, Own extends object = never>(
   context: Context,
   lines: AsyncIterable<OperationLine<T> | Own>,
@@ -97,7 +103,10 @@ function showLine(line: OperationLine<unknown>, display: WaitDisplay, progress: 
   if ('step' in line) display.print(oneLine(line.step));
 }
 
-/** Sends a request that ends something which may be gone already. Retries if the agent is unreachable, since Ctrl-C also ends the ssh connection to it. */
+/**
+ * Sends a request that ends something which may be gone already. Retries if the agent is unreachable, since
+ * Ctrl-C also ends the ssh connection to it.
+ */
 export async function retryCleanup(ask: () => Promise<unknown>, tries = CANCEL_TRIES): Promise<void> {
   try {
     await ask();
@@ -125,7 +134,10 @@ async function cancel(context: Context, operation: string): Promise<void> {
   }
 }
 
-/** Rewrites the error for an agent that lacks the route and, once the operation has an `id`, for a broken connection. */
+/**
+ * Rewrites the error for an agent that lacks the route and, once the operation has an `id`, for a broken
+ * connection.
+ */
 export function explainOperationError(error: CommandError, id: string | null): CommandError {
   if (id === null && isUnknownRoute(error)) return agentTooOld();
   if (id === null || !(error instanceof ConnectionFault)) return error;

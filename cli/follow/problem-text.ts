@@ -34,7 +34,9 @@ export const describeProblem = (problem: Problem, style: Style, above: readonly 
     ...problemOutageLines([problem]).map((line) => `  ${oneLine(line)}`),
   ].join('\n');
 
-/** Returns a group's fixes. A command that a group `above` has already shown is replaced by a reference to it. */
+/**
+ * Returns a group's fixes. A command that a group `above` has already shown is replaced by a reference to it.
+ */
 function fixesBelow(above: readonly ProblemGroup[], group: ProblemGroup): Fix[][] {
   const shown = above.flatMap(problemsToFix).flatMap(({ fixes = [] }) => fixes.map(({ command }) => command));
   const once = (fix: Fix): Fix =>
@@ -42,7 +44,9 @@ function fixesBelow(above: readonly ProblemGroup[], group: ProblemGroup): Fix[][
   return problemsToFix(group).map(({ fixes = [] }) => fixes.map(once));
 }
 
-/** Shows the cause once, with a line for each effect, and the fixes. `isAll` adds the details of each effect. */
+/**
+ * Shows the cause once, with a line for each effect, and the fixes. `isAll` adds the details of each effect.
+ */
 export function describeGroup(
   group: ProblemGroup,
   isAll: boolean,

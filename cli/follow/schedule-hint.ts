@@ -1,4 +1,7 @@
-/** Explains an empty list of tasks, which would otherwise look like a fault of a scheduled job or a stopped service. */
+/**
+ * Explains an empty list of tasks, which would otherwise look like a fault of a scheduled job or a stopped
+ * service.
+ */
 import type { StackDetail } from '../../protocol/base/contract/stacks.ts';
 import { stoppedMessage } from '../../protocol/base/words/stopped.ts';
 import type { Context } from '../connection/context.ts';

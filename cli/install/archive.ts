@@ -49,13 +49,17 @@ export const filesOf = (folder: string): Files =>
       .filter(([path]) => !NOT_PACKED.test(path)),
   );
 
-/** Names the processor of a Linux program by its first bytes. Undefined: the program is for another system. */
+/**
+ * Names the processor of a Linux program by its first bytes. Undefined: the program is for another system.
+ */
 export const processorOf = (program: Buffer): Processor | undefined =>
   program.length >= HEADER_BYTES && program.toString('latin1', 0, 4) === '\x7fELF'
     ? ELF_MACHINES[program.readUInt16LE(18)]
     : undefined;
 
-/** All files belong to root and can be read by everybody, whoever makes the package and with whatever umask. */
+/**
+ * All files belong to root and can be read by everybody, whoever makes the package and with whatever umask.
+ */
 export async function writePackage(files: Files, file: string): Promise<void> {
   const { name, version } = JSON.parse(readFileSync(files.get('package.json') ?? '', 'utf8'));
   const manifest = { name, version, license: 'Apache-2.0', bin: { shoal: 'cli/shoal' } };

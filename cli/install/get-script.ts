@@ -2,7 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** The address is published in a script, so it may contain neither a login nor anything that a shell reads. */
+/**
+ * The address is published in a script, so it may contain neither a login nor anything that a shell reads.
+ */
 const ADDRESS = /^https:\/\/[\w.-]+(:\d+)?(\/[\w.~%+/-]*)?$/;
 
 /** Returns the address of `--releases` without a slash at its end. Throws an Error with one line. */

@@ -1,6 +1,6 @@
 /**
- * Makes the package for a processor from a checkout or an installation, on any machine. Only Node and two libraries differ
- * between processors; npm fetches those that are not at hand.
+ * Makes the package for a processor from a checkout or an installation, on any machine. Only Node and two
+ * libraries differ between processors; npm fetches those that are not at hand.
  */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -101,7 +101,10 @@ export async function makePackage(program: string, processor: Processor, work: s
   return file;
 }
 
-/** Like `makePackage`, for any target of a release. Every package keeps the libraries' JavaScript, so that it can make a host's package with npm. */
+/**
+ * Like `makePackage`, for any target of a release. Every package keeps the libraries' JavaScript, so that it
+ * can make a host's package with npm.
+ */
 export async function makeTarget(program: string, target: Target, work: string): Promise<string> {
   const processor = PROCESSORS.find((one) => target === `linux-${one}`);
   if (processor) return makePackage(program, processor, work);

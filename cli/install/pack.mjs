@@ -1,10 +1,10 @@
 /**
- * Makes `dist/`, the content of a package: the program as a bundle, and in `dist/node_modules` its libraries with
- * machine code and Node. Installing it then needs neither a registry nor scripts. `npm pack` runs this script without arguments,
- * and afterwards with `--clean`. `make.ts` names another folder with `--into`.
+ * Makes `dist/`, the content of a package: the program as a bundle, and in `dist/node_modules` its libraries
+ * with machine code and Node. Installing it then needs neither a registry nor scripts. `npm pack` runs this
+ * script without arguments, and afterwards with `--clean`. `make.ts` names another folder with `--into`.
  *
- * `npm install git+...` runs only `--prepare`, in a checkout of npm's own. npm also runs it after `npm ci` in any other checkout,
- * where it does nothing.
+ * `npm install git+...` runs only `--prepare`, in a checkout of npm's own. npm also runs it after `npm ci` in
+ * any other checkout, where it does nothing.
  */
 import { spawnSync } from 'node:child_process';
 import {
@@ -25,8 +25,8 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const DIST = process.argv[2] === '--into' ? process.argv[3] : join(ROOT, 'dist');
 const NODE = 'node_modules/.bin/node';
 /**
- * Name of Node in the package. npm sorts files by extension, and this one comes after the installer, which `tar` then finds
- * at once, even in a file that was cut short.
+ * Name of Node in the package. npm sorts files by extension, and this one comes after the installer, which
+ * `tar` then finds at once, even in a file that was cut short.
  */
 const PACKED_NODE = `${NODE}.v24`;
 
@@ -48,8 +48,8 @@ const NOT_LOADED = [
 const isClonedByNpm = () => /[/\\]_cacache[/\\]tmp[/\\]/.test(ROOT);
 
 /**
- * Replaces the link that `npm install --global` makes to its checkout. Otherwise npm would unpack the package through that
- * link, over the files that it is packing.
+ * Replaces the link that `npm install --global` makes to its checkout. Otherwise npm would unpack the package
+ * through that link, over the files that it is packing.
  */
 function unlinkClone() {
   const installed = join(process.env.npm_config_global_prefix ?? '/', 'lib/node_modules/shoal');
@@ -59,7 +59,10 @@ function unlinkClone() {
   mkdirSync(installed);
 }
 
-/** Installs dependencies in npm's checkout, which npm does not do with `--global`, and packs with the project's own Node. */
+/**
+ * Installs dependencies in npm's checkout, which npm does not do with `--global`, and packs with the
+ * project's own Node.
+ */
 function prepareClone() {
   const { npm_execpath: npm, npm_node_execpath: node } = process.env;
   const ci = [npm, 'ci', '--no-global', '--omit=dev', '--include=optional', '--ignore-scripts'];
@@ -118,7 +121,10 @@ function withDependencies(name) {
   return [folder, ...Object.keys({ ...dependencies, ...optionalDependencies }).flatMap(withDependencies)];
 }
 
-/** False for files that are never loaded, and for binaries of other platforms, which classic-level brings along. */
+/**
+ * False for files that are never loaded, and for binaries of other platforms, which classic-level brings
+ * along.
+ */
 function isLoaded(path) {
   const target = /\/prebuilds\/([^/]+)/.exec(path)?.[1];
   const isForeign = target !== undefined && target !== `${process.platform}-${process.arch}`;

@@ -1,4 +1,7 @@
-/** `npm run release`: installs the dependencies of a fresh checkout, and runs `release.ts` on the project's Node. */
+/**
+ * `npm run release`: installs the dependencies of a fresh checkout, and runs `release.ts` on the project's
+ * Node.
+ */
 import { ensureDependencies, runMain, runScript } from '../setup.mjs';
 
 await runMain('npm run release', async () => {

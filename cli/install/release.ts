@@ -1,4 +1,7 @@
-/** `npm run release`: makes the files of a release, which are `get.sh` and the packages, each with a file for `sha256sum --check`. */
+/**
+ * `npm run release`: makes the files of a release, which are `get.sh` and the packages, each with a file for
+ * `sha256sum --check`.
+ */
 import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';

@@ -6,7 +6,8 @@ import type { OverlayConfig } from '../network/overlay/state.ts';
 
 export const DEFAULT_TUNABLES = {
   /**
-   * one heartbeat per second and observer: a single one may be lost, so it takes two missed ones to notice a silence
+   * one heartbeat per second and observer: a single one may be lost, so it takes two missed ones to notice a
+   * silence
    */
   heartbeatMs: 1_000,
   /** lower limit of the learnt silence threshold: two missed heartbeats and some jitter */
@@ -26,7 +27,10 @@ export const DEFAULT_TUNABLES = {
   massWindowMs: 10_000,
   /** an agent that is down keeps its claims this long if their endpoints cannot be probed (rule V3) */
   agentDownAfterMs: 60_000,
-  /** endpoints of a host whose agent is down: pause between probes, misses until dead, and time until the slot opens */
+  /**
+   * endpoints of a host whose agent is down: pause between probes, misses until dead, and time until the slot
+   * opens
+   */
   endpointProbeMs: 1_000,
   endpointMisses: 2,
   endpointOpenAfterMs: 5_000,
@@ -45,7 +49,10 @@ export const DEFAULT_TUNABLES = {
   repairPauseMs: 3_000,
   /** pause between two collections of tombstones */
   collectEveryMs: 60_000,
-  /** a host with no more released claims than this starts no new epoch, since rewriting all its rows would cost more */
+  /**
+   * a host with no more released claims than this starts no new epoch, since rewriting all its rows would
+   * cost more
+   */
   releasesKept: 50,
   /** operators' rows stamped further ahead than this are set aside (rule R13) */
   maxClockSkewMs: 60_000,
@@ -59,11 +66,19 @@ export const DEFAULT_TUNABLES = {
   bidDelayFirstMs: 200,
   /** a bid delay whose timer fires this late is repeated once, since better bids may still be unread */
   bidDelayLateMs: 100,
-  /** longest wait without progress for a slow host: for its confirmation of a bid, or for its own bid (rules C14, C15) */
+  /**
+   * longest wait without progress for a slow host: for its confirmation of a bid, or for its own bid
+   * (rules C14, C15)
+   */
   slowHostMs: 8_000,
-  /** after this time without progress, a bid that has not started no longer keeps other hosts from the slot (rule C14) */
+  /**
+   * after this time without progress, a bid that has not started no longer keeps other hosts from the slot
+   * (rule C14)
+   */
   bidExpiryMs: 30_000,
-  /** pause between the lease of a block and its use: a few rounds of gossip, in which other hosts may object */
+  /**
+   * pause between the lease of a block and its use: a few rounds of gossip, in which other hosts may object
+   */
   leaseSettleMs: 500,
   /** time that a container has to become healthy, beyond that of its own health check */
   startDeadlineMs: 120_000,
@@ -72,7 +87,10 @@ export const DEFAULT_TUNABLES = {
   restartCeilingMs: 60_000,
   /** a container that has run this long starts again with the first pause */
   steadyMs: 10_000,
-  /** the first new task of an update is watched this long: a JVM or a Python program with a bad setting ends within it (rule C28) */
+  /**
+   * the first new task of an update is watched this long: a JVM or a Python program with a bad setting ends
+   * within it (rule C28)
+   */
   firstTaskMs: 10_000,
   /** each later task of an update is watched this long, as in Swarm */
   laterTaskMs: 5_000,
@@ -82,11 +100,19 @@ export const DEFAULT_TUNABLES = {
    */
   quarantineFailures: 5,
   quarantineWindowMs: 300_000,
-  /** failures count against a release for this long after its deploy, so that a quiet site gets some requests (rule C59) */
+  /**
+   * failures count against a release for this long after its deploy, so that a quiet site gets some requests
+   * (rule C59)
+   */
   trialMs: 600_000,
-  /** the CPU use of a container younger than this adds no replica, since programs are busy when they start (rule U20) */
+  /**
+   * the CPU use of a container younger than this adds no replica, since programs are busy when they start
+   * (rule U20)
+   */
   autoscaleWarmUpMs: 300_000,
-  /** a replica is removed once the others could have done its work for this long: visitors often come in waves */
+  /**
+   * a replica is removed once the others could have done its work for this long: visitors often come in waves
+   */
   autoscaleCalmMs: 600_000,
   /** a disk this full counts against its host in bids, and more the fuller it is */
   diskTightMille: 800,
@@ -115,11 +141,20 @@ export const DEFAULT_TUNABLES = {
    * started meanwhile (rule C42)
    */
   rebalanceAfterMs: 20_000,
-  /** a host that has joined or returned gets tasks for this long, and as long again after each move, since labels, images or the end of an update may come late */
+  /**
+   * a host that has joined or returned gets tasks for this long, and as long again after each move, since
+   * labels, images or the end of an update may come late
+   */
   rebalanceForMs: 600_000,
-  /** a failed host must be back for this long before replicas return to its site, since power and lines often fail again */
+  /**
+   * a failed host must be back for this long before replicas return to its site, since power and lines often
+   * fail again
+   */
   siteReturnMs: 300_000,
-  /** a task that moves is healthy on its new host for this long before the old container ends; Docker watches updates as long */
+  /**
+   * a task that moves is healthy on its new host for this long before the old container ends; Docker watches
+   * updates as long
+   */
   movedTaskMs: 5_000,
   /**
    * a host checks this often whether it has the files and devices that services need, since devices get
@@ -135,7 +170,11 @@ export const DEFAULT_TUNABLES = {
   /** limits of rows whose origin has no certificate here yet, and of rows set aside */
   maxOrphans: 10_000,
   maxOrphanBytes: 16 * 1024 * 1024,
-  /** Rate limit for the rows of one origin. It is ten times what a host writes at its busiest, when 1,000 claims start at once (about 1 MiB). Rows above the limit are dropped, and repair offers them again (rule R16). */
+  /**
+   * Rate limit for the rows of one origin. It is ten times what a host writes at its busiest, when 1,000
+   * claims start at once (about 1 MiB). Rows above the limit are dropped, and repair offers them again
+   * (rule R16).
+   */
   originBytesAtOnce: 8 * 1024 * 1024,
   originBytesPerSecond: 512 * 1024,
   /** limits of all rows kept of one origin: some thousand services, or tens of thousands of claims */

@@ -1,6 +1,7 @@
 /**
- * Everything that the core can ask of the shell. The effects of a step run in this order: persist (one synced batch) ->
- * zone -> send, broadcast, engine, probe, links, drop, seek, dial, heartbeat, network, duty, reply, event, log -> timer.
+ * Everything that the core can ask of the shell. The effects of a step run in this order: persist (one synced
+ * batch) -> zone -> send, broadcast, engine, probe, links, drop, seek, dial, heartbeat, network, duty, reply,
+ * event, log -> timer.
  */
 
 import type { HeartbeatFeed } from '../membership/heartbeat/types.ts';
@@ -15,12 +16,17 @@ import type { RequestId } from './input.ts';
 import type { Message } from './message.ts';
 import type { Hlc, Millis } from './time.ts';
 
-/** Stored beside the rows, and sent to no other host. The counters must never go back while the store exists. */
+/**
+ * Stored beside the rows, and sent to no other host. The counters must never go back while the store exists.
+ */
 export interface StoreMeta {
   epoch: number;
   seq: number;
   hlc: Hlc;
-  /** the last owner of each container address, as a hash; the address that has been unused longest comes first (rule L8) */
+  /**
+   * the last owner of each container address, as a hash; the address that has been unused longest comes first
+   * (rule L8)
+   */
   addresses?: Readonly<Record<string, number>> | undefined;
   /** by address, the slot whose latest container had it (rule L14) */
   lastSlots?: Readonly<Record<string, string>> | undefined;
@@ -43,7 +49,8 @@ export type Effect =
   | { kind: 'engine'; op: EngineOp }
   | { kind: 'probe'; probe: number; address: string; port: number; timeoutMs: Millis }
   /**
-   * `ring`: hosts to stay connected to, for gossip; `known`: the addresses of all members, for connections on demand
+   * `ring`: hosts to stay connected to, for gossip; `known`: the addresses of all members, for connections on
+   * demand
    */
   | { kind: 'links'; ring: readonly PeerEndpoint[]; known: readonly PeerEndpoint[] }
   /** close the connections to a failed host: a half-open one would delay its return by TCP's back-off */
@@ -69,7 +76,10 @@ export type Effect =
   | { kind: 'timer'; timer: string; afterMs: Millis; token: number }
   | { kind: 'log'; level: 'debug' | 'info' | 'warn' | 'error'; text: string; data: Record<string, unknown> };
 
-/** Counts the neighbours that have confirmed a command's rows: `others` out of the `of` that it waited for. `unchanged`: nothing had to be written. */
+/**
+ * Counts the neighbours that have confirmed a command's rows: `others` out of the `of` that it waited for.
+ * `unchanged`: nothing had to be written.
+ */
 export interface WriteAcks {
   others: number;
   of: number;

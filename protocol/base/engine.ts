@@ -16,7 +16,10 @@ export type ClaimId = string;
  */
 export type HostRequirement = `${'path' | 'mount' | 'runtime' | 'platform' | 'gpu' | 'image'}:${string}`;
 
-/** `always`: pull the image even if it is present, since its tag may have moved. `never`: use only a present image. `mesh`: no registry has the image, so another host gives it. */
+/**
+ * `always`: pull the image even if it is present, since its tag may have moved. `never`: use only a present
+ * image. `mesh`: no registry has the image, so another host gives it.
+ */
 export type PullPolicy = 'always' | 'never' | 'mesh';
 
 export type EngineOp =
@@ -24,15 +27,23 @@ export type EngineOp =
   | { op: 'pull'; image: string; policy?: PullPolicy; platform?: string }
   /** check whether this host meets these requirements; answers `looked` */
   | { op: 'look'; requirements: HostRequirement[] }
-  /** create and start; answers `started` or `startFailed`; adopts a container of ours that already has the name */
+  /**
+   * create and start; answers `started` or `startFailed`; adopts a container of ours that already has the
+   * name
+   */
   | { op: 'start'; container: ContainerPlan }
   /**
-   * stop, kill after the grace, remove; answers `gone`; may be repeated, and the engine retries until it is done.
-   * `keep`: do not remove the container, so that its output can still be read; `changed` then reports how it ended;
+   * stop, kill after the grace, remove; answers `gone`; may be repeated, and the engine retries until it is
+   * done.
+   * `keep`: do not remove the container, so that its output can still be read; `changed` then reports how it
+   * ended;
    * `kill`: it is frozen, and must not run for another moment
    */
   | { op: 'stop'; name: string; claim: ClaimId; graceMs: number; keep?: boolean; kill?: boolean }
-  /** freeze or thaw a container, whatever else is under way; no answer, and the engine retries until it is done (rule F8) */
+  /**
+   * freeze or thaw a container, whatever else is under way; no answer, and the engine retries until it is
+   * done (rule F8)
+   */
   | { op: 'fence'; name: string; isFrozen: boolean }
   /** list every container of ours again; answers `inventory` */
   | { op: 'inventory' };
@@ -42,7 +53,10 @@ export interface ContainerPlan {
   name: string;
   claim: ClaimId;
   image: string;
-  /** start the ended container with this name again; if it does not fit this plan, the start fails and it stays (rule C70) */
+  /**
+   * start the ended container with this name again; if it does not fit this plan, the start fails and it
+   * stays (rule C70)
+   */
   isKept?: true;
   /** replaces the image's entrypoint; an empty list removes it */
   command?: string[];
@@ -80,7 +94,10 @@ export interface BindMountPlan {
   sharedAt?: string;
 }
 
-/** A path that no longer leads to what a running container has mounted. `bare`: its disk is not mounted; `accepted`: replaced, and an operator has agreed. */
+/**
+ * A path that no longer leads to what a running container has mounted. `bare`: its disk is not mounted;
+ * `accepted`: replaced, and an operator has agreed.
+ */
 export interface StaleBindMount {
   claim: ClaimId;
   path: string;
@@ -95,7 +112,10 @@ export interface BindMountFindings {
   stale: StaleBindMount[];
 }
 
-/** A volume that the image declares, or a mount without a source. `isKept`: it outlives updates, and its container's removal. */
+/**
+ * A volume that the image declares, or a mount without a source. `isKept`: it outlives updates, and its
+ * container's removal.
+ */
 export interface AnonymousVolume {
   path: string;
   volume: string;
@@ -107,11 +127,16 @@ export interface AnonymousVolume {
 }
 
 export interface AnonymousVolumePlan {
-  /** volumes of earlier containers; the engine mounts those at whose paths the container would get a new one */
+  /**
+   * volumes of earlier containers; the engine mounts those at whose paths the container would get a new one
+   */
   inherited: AnonymousVolume[];
   /** false: all volumes end with the task's last container */
   mayKeep: boolean;
-  /** the Compose container whose volumes a slot's first task takes over; `mayWait`: the start is blocked while it runs */
+  /**
+   * the Compose container whose volumes a slot's first task takes over; `mayWait`: the start is blocked while
+   * it runs
+   */
   compose?: { project: string; service: string; number: string; mayWait: boolean };
 }
 
@@ -143,7 +168,9 @@ export interface VolumeWriter {
   isOneOff: boolean;
 }
 
-/** A volume that the container mounts. Without `mayCreate` it must exist: the start fails if it is missing. */
+/**
+ * A volume that the container mounts. Without `mayCreate` it must exist: the start fails if it is missing.
+ */
 export interface VolumePlan {
   name: string;
   mayCreate: boolean;
@@ -173,7 +200,10 @@ export interface FileMountPlan {
 export interface DirectMount {
   version: string;
   path: string;
-  /** the inode at the container's start; null: the container got the stored copy instead; empty: the file system has no lasting inodes */
+  /**
+   * the inode at the container's start; null: the container got the stored copy instead; empty: the file
+   * system has no lasting inodes
+   */
   inode: string | null;
 }
 
@@ -186,7 +216,9 @@ export interface PathStatus {
   differsFrom: string[];
 }
 
-/** Part of the body of Docker's container-create call. The named keys are those that other engines read too. */
+/**
+ * Part of the body of Docker's container-create call. The named keys are those that other engines read too.
+ */
 export interface ContainerOptions {
   Hostname?: string;
   WorkingDir?: string;
@@ -254,7 +286,10 @@ export interface ObservedContainer {
   stopGraceMs?: Millis;
   exitCode?: number;
   oomKilled?: boolean;
-  /** the agent has stopped the container to copy its volume, so its task has neither failed nor finished (rule D14) */
+  /**
+   * the agent has stopped the container to copy its volume, so its task has neither failed nor finished
+   * (rule D14)
+   */
   isHalted?: true;
   /** it has ended after its stop signal */
   isInterrupted?: true;
@@ -273,7 +308,9 @@ export interface ObservedContainer {
   address?: string;
   /** the DNS servers that it was created with */
   resolvers?: string[];
-  /** content of its label `shoal.joined`: the containers that it shares a network, processes or volumes with */
+  /**
+   * content of its label `shoal.joined`: the containers that it shares a network, processes or volumes with
+   */
   joined?: string;
   /** absent: it has no files, or 0.5 has started it */
   livePaths?: DirectMount[];

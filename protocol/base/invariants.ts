@@ -1,6 +1,6 @@
 /**
- * Assertions that also run in production. A broken one ends the present step, so that the fault does not spread; the
- * shell then loads the core again.
+ * Assertions that also run in production. A broken one ends the present step, so that the fault does not
+ * spread; the shell then loads the core again.
  */
 class InvariantError extends Error {}
 

@@ -18,7 +18,10 @@ export interface LoadReading {
   memoryMille: number;
   disks?: DiskSpace[];
   dataDisks?: DataDisk[] | undefined;
-  /** the medians of the last minute: how long a synced write took, and how long the loop waited for the processor */
+  /**
+   * the medians of the last minute: how long a synced write took, and how long the loop waited for the
+   * processor
+   */
   syncMs?: number;
   loopDelayMs?: number;
   /** processes that the kernel has killed for memory since it booted */

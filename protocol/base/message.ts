@@ -1,4 +1,6 @@
-/** The messages between agents over libp2p. Unknown types are ignored, so that later versions can add some. */
+/**
+ * The messages between agents over libp2p. Unknown types are ignored, so that later versions can add some.
+ */
 import type { Row } from '../rows/records/row.ts';
 
 export const WIRE_VERSION = 1;

@@ -1,6 +1,6 @@
 /**
- * Log lines that checks, counters or programs look for, by the `kind` in the line's data. The sentences are for
- * people and may change. Other lines use `log` directly.
+ * Log lines that checks, counters or programs look for, by the `kind` in the line's data. The sentences are
+ * for people and may change. Other lines use `log` directly.
  */
 import { log, type State } from './state.ts';
 

@@ -1,4 +1,7 @@
-/** The seeded random generator in the core's state (mulberry32). With the same seed a recorded run repeats exactly. */
+/**
+ * The seeded random generator in the core's state (mulberry32). With the same seed a recorded run repeats
+ * exactly.
+ */
 export interface Random {
   seed: number;
 }

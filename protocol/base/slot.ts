@@ -29,7 +29,8 @@ const MAX_CACHED = 10_000;
 export const slotIndex = (slot: Slot): string => slot.slice(slot.indexOf('.') + 1);
 
 /**
- * Joins a claim's slot and generation into one name. Each container carries it, so that the agent can find its claim.
+ * Joins a claim's slot and generation into one name. Each container carries it, so that the agent can find
+ * its claim.
  */
 export const claimId = (slot: Slot, generation: string): ClaimId => `${slot}|${generation}`;
 

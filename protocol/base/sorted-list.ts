@@ -11,7 +11,10 @@ export interface SortedListKind<T> {
 
 export const ID_LIST_KIND: SortedListKind<string> = { idOf: (id) => id, isSame: (a, b) => a === b };
 
-/** Returns the list with new entries for these ids. `entryOf` gives undefined for an id that is not to be in it. */
+/**
+ * Returns the list with new entries for these ids. `entryOf` gives undefined for an id that is not to be in
+ * it.
+ */
 export function updateSorted<T>(
   kind: SortedListKind<T>,
   list: readonly T[],

@@ -14,12 +14,18 @@ export const taskId = (slot: Slot, seed = ''): string =>
   hashText(slotService(slot), SERVICE) +
   slotIndex(slot).slice(0, INDEX).padStart(INDEX, '0');
 
-/** Returns the task id at the end of a container's name. For a container of an older version, it derives one from the name. */
+/**
+ * Returns the task id at the end of a container's name. For a container of an older version, it derives one
+ * from the name.
+ */
 export function taskIdOfContainer(slot: Slot, container: string): string {
   const end = container.slice(container.lastIndexOf('.') + 1);
   return ID.test(end) ? end : taskId(slot, container);
 }
 
-/** Returns the number of the replica or the beginning of the host's id; undefined if the task is not of this service. */
+/**
+ * Returns the number of the replica or the beginning of the host's id; undefined if the task is not of this
+ * service.
+ */
 export const indexInTaskId = (id: string, service: string): string | undefined =>
   ID.test(id) && id.startsWith(hashText(service, SERVICE), OWN) ? id.slice(-INDEX) : undefined;

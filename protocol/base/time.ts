@@ -4,12 +4,15 @@
 export type Millis = number;
 
 const NANOS_PER_MS = 1e6;
-/** Converts durations of Docker's API, which are in nanoseconds. A stored specification may have any value there. */
+/**
+ * Converts durations of Docker's API, which are in nanoseconds. A stored specification may have any value
+ * there.
+ */
 export const nanosToMs = (nanos: unknown): Millis => (typeof nanos === 'number' ? nanos / NANOS_PER_MS : 0);
 
 /**
- * Time by a hybrid logical clock (Kulkarni et al. 2014) in one integer: Unix milliseconds x 2048 + counter. It stays
- * below 2^53 until the year 2109.
+ * Time by a hybrid logical clock (Kulkarni et al. 2014) in one integer: Unix milliseconds x 2048 + counter.
+ * It stays below 2^53 until the year 2109.
  */
 export type Hlc = number;
 
@@ -18,15 +21,17 @@ const COUNTER_SPAN = 2048;
 export const hlcFromWall = (wall: Millis): Hlc => Math.max(0, Math.floor(wall)) * COUNTER_SPAN;
 export const hlcWall = (hlc: Hlc): Millis => Math.floor(hlc / COUNTER_SPAN);
 
-/** Returns the stamp of a local write. It is never behind the wall clock, nor behind anything read (rule R12). */
+/**
+ * Returns the stamp of a local write. It is never behind the wall clock, nor behind anything read (rule R12).
+ */
 export const hlcTick = (seen: Hlc, wall: Millis): Hlc => Math.max(seen + 1, hlcFromWall(wall));
 
 const CLOCK_DIGITS = 11;
 const STAMP_LENGTH = 25;
 
 /**
- * A stamp as text of 25 characters: 11 of the clock, 14 of the writer's id. It identifies objects (rule R3) and
- * generations, looks like a Docker id, and sorts like the stamps themselves.
+ * A stamp as text of 25 characters: 11 of the clock, 14 of the writer's id. It identifies objects (rule R3)
+ * and generations, looks like a Docker id, and sorts like the stamps themselves.
  */
 type Stamp = string;
 
@@ -41,7 +46,10 @@ export const isFromSameCommand = (a: Stamp, b: Stamp): boolean =>
   a.slice(CLOCK_DIGITS, STAMP_LENGTH) === b.slice(CLOCK_DIGITS, STAMP_LENGTH) &&
   Math.abs(hlcOfStamp(a) - hlcOfStamp(b)) < COUNTER_SPAN;
 
-/** Returns the clock time in a stamp. Text that is no stamp counts as later than everything, since its time is unknown. */
+/**
+ * Returns the clock time in a stamp. Text that is no stamp counts as later than everything, since its time is
+ * unknown.
+ */
 export function hlcOfStamp(stamp: string): Hlc {
   const hlc = Number.parseInt(stamp.slice(0, CLOCK_DIGITS), 36);
   return Number.isSafeInteger(hlc) ? hlc : Number.POSITIVE_INFINITY;
@@ -65,7 +73,10 @@ const DAY_MS = 86_400_000;
 /** The calendar repeats after 400 years. */
 const DAYS_OF_400_YEARS = 146_097;
 
-/** Writes Unix ms as `2026-03-01T14:05:00.000Z`. Steps of the core may not use Date, so this counts the days itself. */
+/**
+ * Writes Unix ms as `2026-03-01T14:05:00.000Z`. Steps of the core may not use Date, so this counts the days
+ * itself.
+ */
 export function isoText(ms: Millis): string {
   const days = Math.floor(ms / DAY_MS);
   const cycles = Math.floor(days / DAYS_OF_400_YEARS);

@@ -1,12 +1,20 @@
-/** Distinguishes a backlog from lost rows: while many rows are in transit, digests differ although nothing is lost (rule R22). */
+/**
+ * Distinguishes a backlog from lost rows: while many rows are in transit, digests differ although nothing is
+ * lost (rule R22).
+ */
 
 import type { HostId } from '../base/identity.ts';
 import type { State } from '../base/state.ts';
 import type { PeerGossip } from './state.ts';
 
-/** Each flooded row adds this much time to the burst counter, which thus grows only above ten rows a second. */
+/**
+ * Each flooded row adds this much time to the burst counter, which thus grows only above ten rows a second.
+ */
 const ROW_MS = 100;
-/** During a burst each row adds more, so that two rows a second sustain it. Otherwise it would end on the slowest hosts first. */
+/**
+ * During a burst each row adds more, so that two rows a second sustain it. Otherwise it would end on the
+ * slowest hosts first.
+ */
 const BURST_ROW_MS = 500;
 /** A burst lasts while the counter is more than this far ahead of the clock. */
 const MIN_BURST_MS = 5_000;
@@ -37,7 +45,10 @@ export function mayDifferDueToBacklog(state: State, host: HostId, peer: PeerGoss
   return (isMoving || isBusy) && !hasTurn(state, peer);
 }
 
-/** True if it is this neighbour's turn for a repair. They take turns, since a lost row may be at only one of them. */
+/**
+ * True if it is this neighbour's turn for a repair. They take turns, since a lost row may be at only one of
+ * them.
+ */
 function hasTurn({ now, gossip }: State, peer: PeerGossip): boolean {
   const isOverdue = ({ differsSince }: PeerGossip): boolean =>
     now - Math.max(differsSince ?? now, gossip.burst.repairedAt) >= BURST_REPAIR_MS;

@@ -1,8 +1,8 @@
 /**
- * Garbage collection of the tombstones of removed services (rule W2). Each host writes down which services and hosts it
- * knows. Once all hosts are alive and know the same services, one of them lists the services that still
- * exist. Services that are not on the list need no tombstone any more. Rule W2 also proves that no existing
- * service can be lost.
+ * Garbage collection of the tombstones of removed services (rule W2). Each host writes down which services
+ * and hosts it knows. Once all hosts are alive and know the same services, one of them lists the services
+ * that still exist. Services that are not on the list need no tombstone any more. Rule W2 also proves that no
+ * existing service can be lost.
  */
 
 import type { HostId } from '../base/identity.ts';
@@ -22,8 +22,8 @@ import { MAX_WATERMARK_SERVICES, WATERMARK_ROW } from '../rows/records/watermark
 import { writeRow } from '../rows/records/write.ts';
 
 /**
- * Confirms and collects when it is time. Writes nothing if nothing was removed, and at most one row per host while a
- * host is away. Called on ticks.
+ * Confirms and collects when it is time. Writes nothing if nothing was removed, and at most one row per host
+ * while a host is away. Called on ticks.
  */
 export function collectTombstones(state: State): void {
   const { synced, nextCollectAt } = state.gossip;
@@ -56,13 +56,19 @@ function confirm(state: State, removed: string[]): void {
 const settledUpTo = (state: State): Hlc =>
   Math.min(state.meta.hlc, hlcFromWall(agreedWall(state) - 2 * state.config.tunables.maxClockSkewMs));
 
-/** Returns a hash of all services created up to then, removed ones included, and of all hosts that have to confirm. */
+/**
+ * Returns a hash of all services created up to then, removed ones included, and of all hosts that have to
+ * confirm.
+ */
 function knownUpTo(state: State, upTo: Hlc): Uint8Array {
   const services = rowIds(state.table, 'service').filter((id) => hlcOfStamp(id) <= upTo);
   return state.crypto.hash(encode([services.sort(), stayingHosts(state)]));
 }
 
-/** Returns the hosts that have to confirm. A host that has left for good brings nothing back and creates nothing. */
+/**
+ * Returns the hosts that have to confirm. A host that has left for good brings nothing back and creates
+ * nothing.
+ */
 const stayingHosts = (state: State): HostId[] =>
   knownHosts(state).filter((host) => !hostBody(state, host)?.left);
 

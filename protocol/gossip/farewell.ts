@@ -1,4 +1,6 @@
-/** The last step of a host that is no longer a member: it hands its operators' rows to its peers and leaves. */
+/**
+ * The last step of a host that is no longer a member: it hands its operators' rows to its peers and leaves.
+ */
 
 import { emit, log, type State } from '../base/state.ts';
 import { ownStartNonce } from '../membership/verdict/duplicate-key.ts';
@@ -9,8 +11,8 @@ import { writeRow } from '../rows/records/write.ts';
 import { chunkRows, floodOutbox } from './spread.ts';
 
 /**
- * Leaves the mesh if another live host keeps this host's key (rule V6). The containers run on until an operator
- * decides, since nobody knows to which of the two they belong.
+ * Leaves the mesh if another live host keeps this host's key (rule V6). The containers run on until an
+ * operator decides, since nobody knows to which of the two they belong.
  */
 export function leaveIfKeyTaken(state: State): void {
   const { twin } = state.membership;
@@ -48,8 +50,8 @@ function quit(state: State, farewell: { why: string; keepsContainers: boolean })
 }
 
 /**
- * Writes a last host record, with a higher epoch than the other host's. Otherwise peers would not pass it on, and the
- * operators of the other host would never learn of this one.
+ * Writes a last host record, with a higher epoch than the other host's. Otherwise peers would not pass it on,
+ * and the operators of the other host would never learn of this one.
  */
 function writeLastRecord(state: State, { epoch }: { epoch: number }): void {
   const body = bodyByOrigin(state.table, 'host', state.self, 'self');
@@ -65,8 +67,8 @@ function writeLastRecord(state: State, { epoch }: { epoch: number }): void {
 }
 
 /**
- * Sends operators' rows to all connected peers. Acknowledged rows may be on no other disk yet, and floods only reach
- * ring neighbours, of which there may be none now.
+ * Sends operators' rows to all connected peers. Acknowledged rows may be on no other disk yet, and floods
+ * only reach ring neighbours, of which there may be none now.
  */
 function handOver(state: State): void {
   const rows = entriesOfOrigin(state.table, state.self)

@@ -1,4 +1,6 @@
-/** Deals with removed hosts that still run: they are told of their removal, and may dispute it (rules T2, T7). */
+/**
+ * Deals with removed hosts that still run: they are told of their removal, and may dispute it (rules T2, T7).
+ */
 
 import type { PeerEndpoint } from '../base/effect.ts';
 import { tryOr } from '../base/failures/try-or.ts';
@@ -16,14 +18,17 @@ import type { Row } from '../rows/records/row.ts';
 import { entriesOf, entriesOfOrigin, entryOf, rowIds } from '../rows/records/table.ts';
 import { chunkRows } from './spread.ts';
 
-/** A dispute is reported for this long after it was last heard of. The sides dial each other again and again while both run. */
+/**
+ * A dispute is reported for this long after it was last heard of. The sides dial each other again and again
+ * while both run.
+ */
 const DISPUTE_MS = 150_000;
 /** A removed host is looked for this long, since it may be the other side of a partition. */
 const SOUGHT_MS = 7 * 24 * 3_600_000;
 
 /**
- * Returns all that a revoked host may still be sent: its removal, or the revocation of the host that admitted it, and the
- * certificates that verify these rows.
+ * Returns all that a revoked host may still be sent: its removal, or the revocation of the host that admitted
+ * it, and the certificates that verify these rows.
  */
 function removalNotice(state: State, host: HostId): Row[] {
   const { table, gossip } = state;
@@ -41,7 +46,10 @@ export function tellRemoved(state: State, to: HostId): void {
     emit(state, { kind: 'send', to, message: { type: 'rows', how: 'repair', rows } });
 }
 
-/** Forgets what was heard of revoked hosts, or they would count as silent for ever. A connected one is told why. */
+/**
+ * Forgets what was heard of revoked hosts, or they would count as silent for ever. A connected one is told
+ * why.
+ */
 export function forgetRemoved(state: State): void {
   for (const host of [...removedHosts(state.table), ...state.gossip.voided.keys()]) {
     state.membership.near.delete(host);
@@ -50,7 +58,10 @@ export function forgetRemoved(state: State): void {
   }
 }
 
-/** Returns the hosts that this host has lately removed. Two sides that have removed each other would otherwise never meet. */
+/**
+ * Returns the hosts that this host has lately removed. Two sides that have removed each other would otherwise
+ * never meet.
+ */
 export const removedHostsToDial = (state: State): PeerEndpoint[] =>
   rowIds(state.table, 'revocation').flatMap((host) => {
     const own = entryOf(state.table, 'revocation', host, `${state.self}.0`, state.self);

@@ -36,8 +36,8 @@ import { writeRow } from '../rows/records/write.ts';
 export const isRevocation = ({ kind }: Row): boolean => kind === 'revocation';
 
 /**
- * Sorts certificates first, then revocations. A host that is too old passes on the revocations by revoked keys too, so those come after the
- * others.
+ * Sorts certificates first, then revocations. A host that is too old passes on the revocations by revoked
+ * keys too, so those come after the others.
  */
 export function sortTrustRowsFirst(rows: Row[]): Row[] {
   const revoked = new Set(rows.filter(isRevocation).map(({ id }) => id));
@@ -46,14 +46,20 @@ export function sortTrustRowsFirst(rows: Row[]): Row[] {
   return rows.toSorted((a, b) => rank(a) - rank(b));
 }
 
-/** Returns where to look for a removed host. One behind NAT loses its tunnel, and hears of its removal when it dials. */
+/**
+ * Returns where to look for a removed host. One behind NAT loses its tunnel, and hears of its removal when it
+ * dials.
+ */
 function soughtAt(state: State, host: HostId): SocketAddress | undefined {
   const way = reachabilityOf(state, host);
   if (hostState(state, host) === 'left' || way === 'tunnel') return undefined;
   return way === 'public' ? dialAddressOf(state, host) : displayedAddress(state, host);
 }
 
-/** Revokes a key. The rows of that key and the hosts that it has admitted stay, as far as this host knows them now. */
+/**
+ * Revokes a key. The rows of that key and the hosts that it has admitted stay, as far as this host knows them
+ * now.
+ */
 export function revokeHostKey(state: State, host: HostId): void {
   const rows = entriesOfOrigin(state.table, host)
     .map(({ row }) => row)
@@ -76,7 +82,10 @@ export function revokeHostKey(state: State, host: HostId): void {
   state.gossip.hasNewRevocation = true;
 }
 
-/** Revokes the hosts that an older version has removed, once no member is missing (rule T9). Called once a second. */
+/**
+ * Revokes the hosts that an older version has removed, once no member is missing (rule T9). Called once a
+ * second.
+ */
 export function revokeRemoved(state: State): void {
   const unrevoked = [...removedHosts(state.table)].filter(
     (host) => !revocationKeepList(state, host)?.isComplete,
@@ -120,8 +129,9 @@ export function obeyRevocations(state: State): void {
 }
 
 /**
- * Judges the stored rows at the start. An older version has stored every removal, also those of revoked keys, and nobody knows
- * which came first. So this host drops the doubtful ones, and hears the valid ones again from its peers.
+ * Judges the stored rows at the start. An older version has stored every removal, also those of revoked keys,
+ * and nobody knows which came first. So this host drops the doubtful ones, and hears the valid ones again
+ * from its peers.
  */
 export function obeyStoredRevocations(state: State): void {
   for (const { row } of voidRemovals(state)) drop(state, row);
@@ -136,8 +146,9 @@ export function dropRevokedVersion(state: State, listed: Row): void {
 }
 
 /**
- * True if a void row stays until the listed version of it arrives. Otherwise a service would lack its template or its number
- * of replicas for a moment, and its containers would stop. A void watermark must go at once, since it keeps listed rows out.
+ * True if a void row stays until the listed version of it arrives. Otherwise a service would lack its
+ * template or its number of replicas for a moment, and its containers would stop. A void watermark must go at
+ * once, since it keeps listed rows out.
  */
 function awaitsListed(state: State, row: Row): boolean {
   const kept = revocationKeepList(state, row.origin);
@@ -166,7 +177,10 @@ const voidRemovals = (state: State): RowEntry[] =>
 const hasValidLike = (state: State, { kind, id }: Row): boolean =>
   removalsOf(state, id).some(({ row }) => row.kind === kind && !isVoid(state, row));
 
-/** Writes void removals again as this host's own, so that no removal is undone (rule T9). A worker keeps the void rows instead. */
+/**
+ * Writes void removals again as this host's own, so that no removal is undone (rule T9). A worker keeps the
+ * void rows instead.
+ */
 function adopt(state: State, removals: RowEntry[]): void {
   if (state.identity.role !== 'operator') return;
   const lone = removals.filter(({ row }) => row.id !== state.self && !hasValidLike(state, row));

@@ -74,14 +74,20 @@ export function onLinkProbed({ gossip }: State, host: HostId, outcome: ProbeOutc
 export const isLinkMissing = ({ gossip }: State, host: HostId): boolean =>
   gossip.unlinked.some((one) => one.host === host);
 
-/** Returns the other hosts with which no rows are exchanged, not even by way of a third host. Reports of workers do not count. */
+/**
+ * Returns the other hosts with which no rows are exchanged, not even by way of a third host. Reports of
+ * workers do not count.
+ */
 export const hostsOutOfSync = (state: State): HostId[] =>
   liveHosts(state)
     .filter((host) => !isWorker(state.table, host))
     .flatMap((host) => hostBody(state, host)?.unlinked ?? [])
     .flatMap(({ host, isApart }) => (isApart && host !== state.self ? host : []));
 
-/** True if fewer than half of this host and its awake neighbours are on its side. Of two halves, that with the lowest id counts as the larger. */
+/**
+ * True if fewer than half of this host and its awake neighbours are on its side. Of two halves, that with the
+ * lowest id counts as the larger.
+ */
 export function isOnMinoritySide(state: State, isOnOwnSide: (host: HostId) => boolean): boolean {
   const all = [state.self, ...awakeNeighbours(state)].sort();
   const own = all.filter((host) => host === state.self || isOnOwnSide(host));

@@ -94,7 +94,10 @@ export function encodeMessage(message: Message): Uint8Array {
 
 type Decoded = { message: Message } | { ignored: string } | { error: string };
 
-/** Decodes a message and never throws. Malformed bytes give an `error`; an unknown type or version gives `ignored`. */
+/**
+ * Decodes a message and never throws. Malformed bytes give an `error`; an unknown type or version gives
+ * `ignored`.
+ */
 export function decodeMessage(
   data: Uint8Array,
   limits: { maxMessageBytes: number; maxBodyBytes: number },

@@ -1,4 +1,7 @@
-/** Reads which block of container addresses each host has (rule L1). `network/overlay/lease.ts` takes and settles them. */
+/**
+ * Reads which block of container addresses each host has (rule L1). `network/overlay/lease.ts` takes and
+ * settles them.
+ */
 import { type IpBlock, ipBlockOf, isInRange } from '../base/addresses/range.ts';
 import type { HostId } from '../base/identity.ts';
 import type { State } from '../base/state.ts';
@@ -40,8 +43,8 @@ export function blockOfHost(state: State, host: HostId): IpBlock | undefined {
 }
 
 /**
- * Lists the blocks that contain containers of the mesh, including those of failed hosts. The rest of the range may
- * belong to others: a new host may have networks of its own there.
+ * Lists the blocks that contain containers of the mesh, including those of failed hosts. The rest of the
+ * range may belong to others: a new host may have networks of its own there.
  */
 export function leasedBlocks(state: State): IpBlock[] {
   const former = state.network.up?.former ?? [];

@@ -59,7 +59,10 @@ function surplusStandIns(state: State, service: Service): ClaimEntry[] {
     .slice(0, missing.length);
 }
 
-/** Claims that still serve because no live host can replace them: of older generations, on a copy that does not count, or away from their group (rules P7, D4, C40). */
+/**
+ * Claims that still serve because no live host can replace them: of older generations, on a copy that does
+ * not count, or away from their group (rules P7, D4, C40).
+ */
 const unreplaced = (state: State, service: Service): ClaimEntry[] =>
   desiredSlots(state, service).flatMap((slot) => {
     const { holder, older, leaving } = viewSlot(state, service, slot);
@@ -83,7 +86,9 @@ const hasReturned = (state: State, service: Service): boolean =>
     (slot) => isSlotFallingBack(state, service, slot) && viewSlot(state, service, slot).holder,
   );
 
-/** True if the slot's old task serves, and would have to stop first while another replica is down (rule C80). */
+/**
+ * True if the slot's old task serves, and would have to stop first while another replica is down (rule C80).
+ */
 export function isHeldBack(state: State, service: Service, slot: Slot): boolean {
   const { older, holder } = viewSlot(state, service, slot);
   if (holder || older.length === 0 || !servingClaim(state, slot)) return false;
@@ -96,13 +101,19 @@ export function isHeldBack(state: State, service: Service, slot: Slot): boolean 
   return hasDisruptionBudget(service) && down.length >= updatePolicyOf(service).parallelism;
 }
 
-/** True if some live host could take the slot. No host takes it from the old version while the update is stopped or held back. */
+/**
+ * True if some live host could take the slot. No host takes it from the old version while the update is
+ * stopped or held back.
+ */
 export const isAdmitted = (state: State, service: Service, slot: Slot): boolean =>
   !(hasReturned(state, service) && viewSlot(state, service, slot).older.length > 0) &&
   !isHeldBack(state, service, slot) &&
   Object.keys(nominate(withIdleHosts(state), service, [slot])[0]?.loads ?? {}).length > 0;
 
-/** No load excuses an open slot (rule C66), so the checks ask which hosts could take it if all were idle and well. */
+/**
+ * No load excuses an open slot (rule C66), so the checks ask which hosts could take it if all were idle and
+ * well.
+ */
 function withIdleHosts(state: State): State {
   membershipView(state);
   const idle = (load: HostLoad): HostLoad => ({ ...load, cpuMille: 0, memoryMille: 0 });

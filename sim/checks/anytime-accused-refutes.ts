@@ -21,7 +21,8 @@ export const accusedRefutes: Check = {
         const accusers = [...votesAbout(state, host.id)].filter(
           ([by, { says }]) => says !== 'alive' && hostState(state, by) !== 'failed',
         );
-        // A host backs off its refutations while none of its accusers can reach it: they would only accuse it again.
+        // A host backs off its refutations while none of its accusers can reach it: they would only accuse it
+        // again.
         const isAnyNear = accusers.some(([by]) => state.gossip.peers.has(by));
         return accusers.length < 2 || !isAnyNear
           ? []

@@ -13,8 +13,8 @@ const recallFar = remembering(() => new Map<string, Millis>());
 const ON_ITS_WAY_MS = 3_000;
 
 /**
- * DNS never answers with an address or port that another service has by now. Addresses and ports are reused after a
- * container ends.
+ * DNS never answers with an address or port that another service has by now. Addresses and ports are reused
+ * after a container ends.
  */
 export const addressIsItsOwn: Check = {
   name: "no name leads to another service's container",
@@ -24,7 +24,8 @@ export const addressIsItsOwn: Check = {
     const owners = ownersOf(mesh);
     const sides = sidesOf(mesh, memory);
     const wrong: string[] = [];
-    // A host that is cut off cannot report what it starts. Its old DNS records last until it is judged failed.
+    // A host that is cut off cannot report what it starts. Its old DNS records last until it is judged
+    // failed.
     const far: string[] = [];
     for (const { host } of begun(mesh)) {
       if (!sides.has(host.id)) continue;

@@ -8,8 +8,9 @@ const recall = remembering(() => new Map<Host, { setbacks: number; services: Map
 const ADDRESSES = 238;
 
 /**
- * A host gives an address to another service only when it has given out all others. So the rules of any other host lead to the right service or to
- * nothing, however long that host's agent was stopped or cut off, and however often this one has rebooted.
+ * A host gives an address to another service only when it has given out all others. So the rules of any other
+ * host lead to the right service or to nothing, however long that host's agent was stopped or cut off, and
+ * however often this one has rebooted.
  */
 export const addressKeepsService: Check = {
   name: 'old rules lead to no other service',

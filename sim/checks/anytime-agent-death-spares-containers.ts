@@ -9,7 +9,10 @@ interface Left {
 
 const recall = remembering(() => new WeakMap<Host, Left>());
 
-/** No container is removed while no agent runs on its host. Containers that were being stopped when the agent died may go. */
+/**
+ * No container is removed while no agent runs on its host. Containers that were being stopped when the agent
+ * died may go.
+ */
 export const agentDeathSparesContainers: Check = {
   name: 'no container is removed while its agent is down',
   when: 'anytime',

@@ -12,8 +12,8 @@ import { begun } from './truth.ts';
 const NEIGHBOURS_OFF_MS = 30_000;
 
 /**
- * Hosts that were misled by most clocks at the last look, or whose disk has been full since. They may now write rows
- * that they merged at that time.
+ * Hosts that were misled by most clocks at the last look, or whose disk has been full since. They may now
+ * write rows that they merged at that time.
  */
 const recall = remembering(() => new Set<Host>());
 
@@ -67,7 +67,10 @@ export const aheadIsAside: Check = {
   },
 };
 
-/** True if at least half of the clocks that this host knows are far ahead. The host then cannot tell which clocks are right. */
+/**
+ * True if at least half of the clocks that this host knows are far ahead. The host then cannot tell which
+ * clocks are right.
+ */
 function isMisledByMost(state: State, trueWall: Millis): boolean {
   const clocks = [0, ...clockOffsets(state)].map((offsetMs) => state.wall + offsetMs - trueWall);
   return clocks.filter((aheadMs) => aheadMs > NEIGHBOURS_OFF_MS).length * 2 >= clocks.length;

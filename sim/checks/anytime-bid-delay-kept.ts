@@ -37,8 +37,8 @@ export const bidDelayKept: Check = {
     if (!host.agent) return [];
     const bids: Bids = recall(memory).get(host.agent) ?? new Map();
     recall(memory).set(host.agent, bids);
-    // The delay counts from the decision to bid, so it includes the rest of that turn's work, as it includes the write.
-    // Rule C15 covers a bid that leaves late.
+    // The delay counts from the decision to bid, so it includes the rest of that turn's work, as it includes
+    // the write. Rule C15 covers a bid that leaves late.
     const at = host.agent.process.meter.decidedSince ?? host.world.now;
     return claims.flatMap((claim) => {
       const key = rowKey(claim.row);

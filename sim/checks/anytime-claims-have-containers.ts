@@ -29,8 +29,8 @@ export const claimsHaveContainers: Check = {
             .filter(({ body }) => body.run === CLAIM_PHASE.healthy && !body.finished)
             // If the store has lost the rows of a service, the host must wait for other hosts to send them.
             .filter(({ row }) => state.services.has(slotService(row.id)))
-            // Other hosts ignore claims of an earlier boot (rule C4). Such claims stay until the host knows which host took
-            // over.
+            // Other hosts ignore claims of an earlier boot (rule C4). Such claims stay until the host knows
+            // which host took over.
             .filter(({ body }) => body.boot === state.facts.boot && body.engineStart === engineStart(state))
             .filter(({ body }) => {
               const seen = up.get(body.container ?? '');

@@ -32,7 +32,10 @@ const STEADY_MS = 3_000;
 const waitsInDrain = (state: State, { service, slot }: RunningTask): boolean =>
   isDrained(state, state.self) && globalTaskStopsLast(state, service, slot);
 
-/** A held-back update, a kept surplus replica and a global task that stops last are reviewed at intervals (rules C80, C85, V38). */
+/**
+ * A held-back update, a kept surplus replica and a global task that stops last are reviewed at intervals
+ * (rules C80, C85, V38).
+ */
 const reviewsService = (state: State): boolean =>
   [...state.fallbackTimers.keys()].some((id) => {
     const service = state.services.get(id);

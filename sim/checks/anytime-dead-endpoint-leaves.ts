@@ -55,8 +55,9 @@ function deadEndpoints(mesh: Mesh, memory: Memory): { near: string[]; far: strin
 }
 
 /**
- * Services whose newest version was deployed by a host whose clock is minutes ahead. Other hosts hold that version
- * aside until its time comes, so their names may lead to tasks that the deploying host has ended (rule R13).
+ * Services whose newest version was deployed by a host whose clock is minutes ahead. Other hosts hold that
+ * version aside until its time comes, so their names may lead to tasks that the deploying host has ended
+ * (rule R13).
  */
 function aheadIn({ table }: State): ReadonlySet<string> {
   const rows = [...table.aside.values()];

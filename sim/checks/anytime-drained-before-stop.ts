@@ -66,8 +66,8 @@ function namedBy(mesh: Mesh, host: Host, address: string | undefined): string[] 
 }
 
 /**
- * Returns the hosts that a flood from this host reaches. Floods pass only between ring neighbours; a host that has lost
- * all its neighbours learns news by repair, seconds later.
+ * Returns the hosts that a flood from this host reaches. Floods pass only between ring neighbours; a host
+ * that has lost all its neighbours learns news by repair, seconds later.
  */
 function floodedBy({ net, hosts }: Mesh, from: Host): Set<HostId> {
   const reached = new Set([from.id]);

@@ -19,8 +19,8 @@ const recallRemoval = remembering(() => new Map<Host, Millis>());
 const REMOVAL_MS = 2_000;
 
 /**
- * A host with mostly silent links waits for the time of a lone verdict before it accuses other hosts, since it is
- * probably cut off itself.
+ * A host with mostly silent links waits for the time of a lone verdict before it accuses other hosts, since
+ * it is probably cut off itself.
  */
 export const isolatedWaits: Check = {
   name: 'an isolated host waits before it accuses others',

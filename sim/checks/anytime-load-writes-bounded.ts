@@ -14,8 +14,8 @@ const recall = remembering(() => new WeakMap<State, Seen>());
 const MIN_STRAIN_MS = 280_000;
 
 /**
- * A container's figure only rises, and by half each time. A strain lasts for five minutes. Together these bound the
- * writes of a day. The end of each run shows that they stop once the use is constant.
+ * A container's figure only rises, and by half each time. A strain lasts for five minutes. Together these
+ * bound the writes of a day. The end of each run shows that they stop once the use is constant.
  */
 export const loadWritesBounded: Check = {
   name: 'measured load causes few writes',

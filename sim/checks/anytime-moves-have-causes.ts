@@ -25,8 +25,8 @@ interface Seen {
 
 const recall = remembering(() => new WeakMap<Host, Seen>());
 /**
- * By host, containers that one of its claims called healthy. Other containers may have started although the host had
- * given up the start.
+ * By host, containers that one of its claims called healthy. Other containers may have started although the
+ * host had given up the start.
  */
 const named = remembering(() => new Map<string, Set<string>>());
 /**
@@ -90,7 +90,8 @@ function hasCause(host: Host, seen: ObservedContainer): boolean {
   const { slot, generation } = splitClaimId(seen.claim);
   if (isUnwanted(state, slot, generation)) return true;
   const own = entryOf(state.table, 'claim', slot, generation, host.id);
-  // The host's old store did not list this container, so the host gave the container's capacity to other tasks.
+  // The host's old store did not list this container, so the host gave the container's capacity to other
+  // tasks.
   if (own?.body.container !== seen.name && !hasRoomFor(state, slot)) return true;
   // The container failed: the host started another container, or left the slot to other hosts.
   return (

@@ -2,8 +2,8 @@ import type { Check } from './check.ts';
 import { inTurn } from './truth.ts';
 
 /**
- * Of several services with one name, the one created first keeps it. The other services get other names and are shown
- * as conflicts.
+ * Of several services with one name, the one created first keeps it. The other services get other names and
+ * are shown as conflicts.
  */
 export const nameOfOldest: Check = {
   name: 'a name belongs to the service created first',

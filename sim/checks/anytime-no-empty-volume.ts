@@ -14,8 +14,8 @@ const recall = remembering(() => new Map<string, Set<string>>());
 const SPREAD_MS = 10_000;
 
 /**
- * No host creates a volume while another one has it with data. Each side of a cut may create its own, as long as it cannot know of
- * the other one (rule D4). No task starts on the copy that a move has left behind.
+ * No host creates a volume while another one has it with data. Each side of a cut may create its own, as long
+ * as it cannot know of the other one (rule D4). No task starts on the copy that a move has left behind.
  */
 export const noEmptyVolume: Check = {
   name: 'no task starts on an empty volume where a filled one exists',
@@ -51,7 +51,9 @@ export const noEmptyVolume: Check = {
   },
 };
 
-/** No rule keeps a person from starting an old container. The agent must stop that one, and must not adopt it. */
+/**
+ * No rule keeps a person from starting an old container. The agent must stop that one, and must not adopt it.
+ */
 function onSpareCopies(host: Host): string[] {
   const { name, engine } = host;
   if (engine.spare.size === 0) return [];
@@ -72,8 +74,8 @@ const isClaimed = (host: Host, container: string): boolean =>
   );
 
 /**
- * True if the two hosts have reached each other for long enough, and the volume is no newer than that. A volume whose container never
- * started is empty.
+ * True if the two hosts have reached each other for long enough, and the volume is no newer than that. A
+ * volume whose container never started is empty.
  */
 function isKnown(mesh: Mesh, memory: Memory, host: Host, other: Host, volume: string): boolean {
   const since = other.engine.volumes.get(volume) ?? mesh.world.now;

@@ -11,8 +11,9 @@ const copiesOn = ({ engine }: Host): Writes[] => [
 ];
 
 /**
- * Each write stays on some disk, since no operator deletes volumes here. A copy is overwritten only by data that has all its writes,
- * and deleted only if the volume's home has them: the disk of a lost host does not count.
+ * Each write stays on some disk, since no operator deletes volumes here. A copy is overwritten only by data
+ * that has all its writes, and deleted only if the volume's home has them: the disk of a lost host does not
+ * count.
  */
 export const noWriteLost: Check = {
   name: 'no written data is overwritten or lost',

@@ -11,7 +11,10 @@ import { serving } from './truth.ts';
 const recall = remembering(() => new Map<string, Millis>());
 /** Time for the news of a heal, a connect to the rival's endpoint, the drain, and the stop with its grace. */
 const HEALED_MS = 25_000;
-/** If more than this share of requests to an engine fails, a container that should stop may run on for as long as they fail. */
+/**
+ * If more than this share of requests to an engine fails, a container that should stop may run on for as long
+ * as they fail.
+ */
 const MOSTLY = 0.5;
 
 /**

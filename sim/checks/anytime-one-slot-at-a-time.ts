@@ -43,7 +43,9 @@ export const oneSlotAtATime: Check = {
       }),
 };
 
-/** Slots that the steward has allowed in this turn, in order. Slots that it allowed before are on its disk. */
+/**
+ * Slots that the steward has allowed in this turn, in order. Slots that it allowed before are on its disk.
+ */
 function allowedNow({ disk }: Host, state: State, { generation }: Service, row: Row): Slot[] {
   const own = entryOf(state.table, 'rollout', row.id, row.group, row.origin);
   if (own?.row !== row || own.body.generation !== generation) return [];
@@ -54,7 +56,8 @@ function allowedNow({ disk }: Host, state: State, { generation }: Service, row: 
 }
 
 function isAwaited(state: State, service: Service, slot: Slot, news: ReadonlySet<HostId>): boolean {
-  // After a freeze, one turn may bring news of several updates. A task that served may have been replaced since.
+  // After a freeze, one turn may bring news of several updates. A task that served may have been replaced
+  // since.
   const claims = entriesOf(state.table, 'claim', slot);
   if (claims.some(({ row }) => row.group > service.generation)) return false;
   const { holder, blocked } = viewSlot(state, service, slot);

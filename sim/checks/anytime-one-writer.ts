@@ -17,8 +17,9 @@ const recall = remembering(() => new Map<string, Millis>());
 const HEALED_MS = 25_000;
 
 /**
- * An engine never starts a container while a rival writes one of its volumes, whichever services the two belong to. If a slot runs on
- * several hosts that reach each other, as after a cut, all but one of its containers soon end.
+ * An engine never starts a container while a rival writes one of its volumes, whichever services the two
+ * belong to. If a slot runs on several hosts that reach each other, as after a cut, all but one of its
+ * containers soon end.
  */
 export const oneWriter: Check = {
   name: 'no two containers write one volume',
@@ -39,7 +40,10 @@ const slotOf = ({ claim }: { claim: string }): Slot => splitClaimId(claim).slot;
 const taskOf = (plan: ContainerPlan): string =>
   `${plan.labels[SERVICE_NAME_LABEL]?.replace(/~\d+$/, '')}.${slotIndex(slotOf(plan))}`;
 
-/** Other containers may share a volume by design. This judges without the code of rule D16, whose faults it is to find. */
+/**
+ * Other containers may share a volume by design. This judges without the code of rule D16, whose faults it is
+ * to find.
+ */
 const areRivals = (a: ContainerPlan, b: ContainerPlan): boolean =>
   taskOf(a) === taskOf(b) || ALONE_LABEL in a.labels || ALONE_LABEL in b.labels;
 

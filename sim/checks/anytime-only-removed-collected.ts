@@ -19,8 +19,8 @@ export const onlyRemovedCollected: Check = {
     const removed = recall(memory);
     for (const { kind, id, group } of rows)
       if (kind === 'service' && group === REMOVED_GROUP) removed.add(id);
-    // A service may be removed and collected in one turn. The other hosts know of the service, so its end needs no
-    // tombstone.
+    // A service may be removed and collected in one turn. The other hosts know of the service, so its end
+    // needs no tombstone.
     for (const [kind, id = '', group] of gone.map((key) => key.split('/')))
       if (kind === 'service' && group === REMOVED_GROUP) removed.add(id);
     if (!rows.some(({ kind, origin }) => kind === 'watermark' && origin === host.id)) return [];

@@ -37,8 +37,8 @@ function isKept(from: Host, row: Row): boolean {
 }
 
 /**
- * True if a read-only host sends an own row that it got from other hosts: from before its store was lost, or from a
- * copy with its key. A row that its disk has just refused is held by no other host.
+ * True if a read-only host sends an own row that it got from other hosts: from before its store was lost, or
+ * from a copy with its key. A row that its disk has just refused is held by no other host.
  */
 const isLearnt = (mesh: Mesh, from: Host, row: Row): boolean =>
   from.agent !== null &&

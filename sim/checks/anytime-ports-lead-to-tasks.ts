@@ -9,7 +9,9 @@ import { begun } from './truth.ts';
 
 const recall = remembering(() => new Map<string, Millis>());
 
-/** Within a second of the news that a task or its host is gone, the kernel leads no port and no domain there. */
+/**
+ * Within a second of the news that a task or its host is gone, the kernel leads no port and no domain there.
+ */
 export const portsLeadToTasks: Check = {
   name: 'no port leads to a task that was reported gone',
   when: 'anytime',

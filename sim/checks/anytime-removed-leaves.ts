@@ -8,7 +8,9 @@ const recall = remembering(() => new Map<string, Millis>());
 /** Time to send a last row and to end the agent. */
 const LEAVES_MS = 5_000;
 
-/** A host that was removed while it was away leaves the mesh once it hears of that, and can write to its disk. */
+/**
+ * A host that was removed while it was away leaves the mesh once it hears of that, and can write to its disk.
+ */
 export const removedLeaves: Check = {
   name: 'a removed host leaves the mesh',
   when: 'anytime',

@@ -9,8 +9,8 @@ import { type Check, remembering } from './check.ts';
 import { begun } from './truth.ts';
 
 /**
- * `host container` for each container that ran without a claim, because the host's store was lost. The host could not
- * count their reservations.
+ * `host container` for each container that ran without a claim, because the host's store was lost. The host
+ * could not count their reservations.
  */
 const recall = remembering(() => new Set<string>());
 
@@ -60,8 +60,8 @@ function roomOf(claims: readonly ClaimEntry[]): Room {
 }
 
 /**
- * True if the claim uses capacity now. Claims of an earlier boot, of a copy with the same key or from an old store
- * start again only where capacity is free.
+ * True if the claim uses capacity now. Claims of an earlier boot, of a copy with the same key or from an old
+ * store start again only where capacity is free.
  */
 const isTakenUp = (state: State, claim: ClaimEntry): boolean =>
   !isClaimAwaited(state, claim) &&

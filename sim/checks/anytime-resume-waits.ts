@@ -93,7 +93,8 @@ function isDecidedNow(
     const before = RECORD_KINDS.claim.parse(decode(old.body), old.group);
     const isSame = sameValue(before.reason, body.reason);
     if (isSame && before.boot === body.boot && before.container === null) return false;
-    // The claim was resumed earlier in this boot, and the task has waited for its dependencies since (rule C25).
+    // The claim was resumed earlier in this boot, and the task has waited for its dependencies since
+    // (rule C25).
     const isOfThisBoot = before.boot === body.boot && before.engineStart === body.engineStart;
     if (before.reason?.kind === 'waits-for' && isOfThisBoot && state.gossip.synced) hasToWait = false;
   }

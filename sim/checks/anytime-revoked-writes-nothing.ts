@@ -17,7 +17,10 @@ interface Seen {
 
 const recall = remembering((): Seen => ({ lists: new Set(), earlier: new Set(), held: new WeakMap() }));
 
-/** A host that has heard of a revocation takes no row that the key has signed since. This check reads no list of hashes. */
+/**
+ * A host that has heard of a revocation takes no row that the key has signed since. This check reads no list
+ * of hashes.
+ */
 export const revokedWritesNothing: Check = {
   name: 'a revoked key writes nothing new',
   when: 'anytime',

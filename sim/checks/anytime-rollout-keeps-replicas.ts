@@ -29,7 +29,10 @@ const recall = remembering(() => new Map<string, Complete>());
 const SCALED_MS = 10_000;
 const SCALING_GROUPS = [SERVICE_GROUPS.mode, AUTOSCALE_GROUP, labelGroup(AUTOSCALE_LABEL)];
 
-/** An update leaves all replicas serving, or all but one where a fixed port, a volume or a reservation must be freed first. */
+/**
+ * An update leaves all replicas serving, or all but one where a fixed port, a volume or a reservation must be
+ * freed first.
+ */
 export const rolloutKeepsReplicas: Check = {
   name: 'an update keeps the service up',
   when: 'anytime',
@@ -67,7 +70,8 @@ const scaledHereAt = (host: Host, { id }: Service): number =>
   );
 
 /**
- * Returns the time at which the number of replicas was last written, as far as any host knows. The first host may not know yet.
+ * Returns the time at which the number of replicas was last written, as far as any host knows. The first host
+ * may not know yet.
  */
 const scaledAnywhereAt = (mesh: Mesh, service: Service): number =>
   Math.max(...alive(mesh).map((host) => scaledHereAt(host, service)));
@@ -102,7 +106,10 @@ function judge(
   return served >= least ? [] : [`${service.name} is updated and served by ${served} of ${replicas}`];
 }
 
-/** Lists all causes other than an update that may end tasks: ended containers, restarts, and operators' rows about hosts. */
+/**
+ * Lists all causes other than an update that may end tasks: ended containers, restarts, and operators' rows
+ * about hosts.
+ */
 const troubleOf = (mesh: Mesh): string =>
   mesh.hosts
     .map((host) => {

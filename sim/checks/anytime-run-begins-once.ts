@@ -15,8 +15,8 @@ const MAX_NEIGHBOURHOOD = 5;
 const recall = remembering(() => new Map<string, { host: Host; name: string; askedAt: Millis }[]>());
 
 /**
- * A scheduled task never begins on a host that has the record of its run, nor before its job existed. On one side of
- * an undisturbed mesh it begins only once, and not while a container of its slot runs.
+ * A scheduled task never begins on a host that has the record of its run, nor before its job existed. On one
+ * side of an undisturbed mesh it begins only once, and not while a container of its slot runs.
  */
 export const runBeginsOnce: Check = {
   name: 'a scheduled task begins once on each side, and never beside its last run',

@@ -6,7 +6,10 @@ import type { Mesh } from '../mesh/mesh.ts';
 import { type Check, remembering } from './check.ts';
 import { wasDoubled } from './truth.ts';
 
-/** The row that each sequence number of one host stood for, since its disk last went back to an earlier content. */
+/**
+ * The row that each sequence number of one host stood for, since its disk last went back to an earlier
+ * content.
+ */
 interface Signed {
   prints: Map<string, number>;
   /** fingerprints of the rows before that: the host may get them back and send them on */

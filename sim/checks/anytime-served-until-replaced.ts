@@ -70,7 +70,8 @@ export const servedUntilReplaced: Check = {
             ? faultOfGivingUp(state, service, own, isReached)
             : faultOfUpdate(state, service, own, isReached);
         const isUnwanted = reason?.kind === 'scaled-down' || reason?.kind === 'unsuitable';
-        // An autoscaled service wants more slots than `Mode` says. Without news of it, the disk has the count of now.
+        // An autoscaled service wants more slots than `Mode` says. Without news of it, the disk has the count
+        // of now.
         const hasSameCount = service.autoscale && !rows.some(({ id }) => id === service.id);
         const wasUnwanted =
           (!hasSameCount && wasStoredUnwanted(host, own)) ||
@@ -99,8 +100,8 @@ const serves = (host: Host, { body }: Claim): boolean =>
 const isStartedByHand = ({ facts }: State, { body }: Claim): boolean => body.boot !== facts.boot;
 
 /**
- * True if the claim was released before. It is written again only to get a number above the numbers of another machine
- * with the same key.
+ * True if the claim was released before. It is written again only to get a number above the numbers of
+ * another machine with the same key.
  */
 function wasGivenUp({ disk }: Host, { row }: Claim): boolean {
   const old = disk.rows.get(rowKey(row));
@@ -148,8 +149,8 @@ function hadRival({ disk }: Host, state: State, { row: own, body: { reason } }: 
 }
 
 /**
- * True if the host that serves the slot now was heard only in this turn. When the drained host decided, no host had
- * taken the slot.
+ * True if the host that serves the slot now was heard only in this turn. When the drained host decided, no
+ * host had taken the slot.
  */
 const isTakenSince = ({ disk }: Host, state: State, own: Claim): boolean =>
   rivalsOf(state, own, (generation) => generation === own.row.group).some(
@@ -219,7 +220,10 @@ const rivalsOf = (
 const isJudgedNow = ({ membership, now }: State, host: HostId): boolean =>
   membership.peers.get(host)?.stateSince === now;
 
-/** True if a task that stops first moves, and its successor has won the slot and waits only for its end (rules C47, C58). */
+/**
+ * True if a task that stops first moves, and its successor has won the slot and waits only for its end
+ * (rules C47, C58).
+ */
 const stopsFirstInMove = ({ table }: State, service: Service, { row, body }: Claim): boolean =>
   (portsOf(service.spec).length === 0 || replacementOf(service).isStopFirst) &&
   body.placed === 'leaves' &&
@@ -238,9 +242,9 @@ function faultOfGivingUp(state: State, service: Service, own: Claim, isReached: 
 }
 
 /**
- * Returns why a task of an older version must not end, or null. The task may end to free a fixed port or a volume, if
- * the service asks for that order, or if a newer version serves. After a partition two old tasks may serve, and one of
- * them may end.
+ * Returns why a task of an older version must not end, or null. The task may end to free a fixed port or a
+ * volume, if the service asks for that order, or if a newer version serves. After a partition two old tasks
+ * may serve, and one of them may end.
  */
 function faultOfUpdate(state: State, service: Service, own: Claim, isReached: IsReached): string | null {
   const isAsked = own.body.reason?.kind === 'gives-way';
@@ -262,9 +266,9 @@ const isAdmittedElsewhere = (state: State, service: Service, { row }: Claim): bo
   );
 
 /**
- * True if this host has connected to the rival's endpoint. Also true if the check cannot tell: the service has no TCP
- * port, or this host had a copy, whose connects were not watched. If two machines have the rival's key, either may have
- * been reached.
+ * True if this host has connected to the rival's endpoint. Also true if the check cannot tell: the service
+ * has no TCP port, or this host had a copy, whose connects were not watched. If two machines have the rival's
+ * key, either may have been reached.
  */
 function wasReached(mesh: Mesh, state: State, { row, body }: Claim, reached: Set<string>): boolean {
   const port = body.ports.find(({ protocol, published }) => protocol === 'tcp' && published > 0)?.published;

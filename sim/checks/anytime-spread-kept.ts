@@ -14,8 +14,8 @@ import { hasNewerLoad, surelyHasRoom, surelyLacksRoom } from './room.ts';
 import { isRepeated } from './truth.ts';
 
 /**
- * An even service stays even if each task goes to a host with the fewest other replicas. Each bid is judged by
- * what its host knows, so this holds during faults too.
+ * An even service stays even if each task goes to a host with the fewest other replicas. Each bid is judged
+ * by what its host knows, so this holds during faults too.
  */
 export const spreadKept: Check = {
   name: 'a task goes to a host with the fewest other replicas',
@@ -66,7 +66,10 @@ function emptierHosts(state: State, service: Service, slot: Slot, news: Row[]): 
     .filter((host) => surelyHasRoom(state, host) || surelyLacksRoom(state, slot));
 }
 
-/** Returns the hosts that run a slot, or are about to. A release among the `news` of this turn may have come after the bid. */
+/**
+ * Returns the hosts that run a slot, or are about to. A release among the `news` of this turn may have come
+ * after the bid.
+ */
 function placesOf(state: State, slot: Slot, news: Row[]): Set<HostId> {
   const claims = entriesOf(state.table, 'claim', slot).filter((claim) => reservesCapacity(state, claim));
   const hosts = new Set(claims.map(({ row }) => row.origin));

@@ -22,8 +22,8 @@ export const storeMatchesMemory: Check = {
       const difference = differenceOf(host, state);
       const before = recall(memory).get(state);
       recall(memory).set(state, difference);
-      // Report only a difference that lasts for two looks. A single look may fall between a failed write and the agent's
-      // handling of it.
+      // Report only a difference that lasts for two looks. A single look may fall between a failed write and
+      // the agent's handling of it.
       return difference !== '' && difference === before ? [`${host.name}: ${difference}`] : [];
     }),
 };

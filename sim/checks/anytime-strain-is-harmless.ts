@@ -13,7 +13,10 @@ import { begun } from './truth.ts';
 /** Listing problems is slow. */
 const EVERY_LOOKS = 30;
 
-/** A strained host offers a task only for the causes that any host has. `movesHaveCauses` shows that it stops none. */
+/**
+ * A strained host offers a task only for the causes that any host has. `movesHaveCauses` shows that it stops
+ * none.
+ */
 export const strainIsHarmless: Check = {
   name: 'strain moves no task, and a slow or busy host is no problem',
   when: 'anytime',

@@ -10,8 +10,8 @@ import { type Check, type Memory, remembering } from './check.ts';
 import { begun, wasDoubled } from './truth.ts';
 
 /**
- * The rows and verdicts of an agent at the last look: hosts that it judged failed (also if an objection has made them
- * `unknown` since), all objections, and the epoch of each host.
+ * The rows and verdicts of an agent at the last look: hosts that it judged failed (also if an objection has
+ * made them `unknown` since), all objections, and the epoch of each host.
  */
 interface Seen {
   failed: ReadonlySet<HostId>;

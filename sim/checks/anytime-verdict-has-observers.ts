@@ -82,7 +82,10 @@ const nameOf = (mesh: Mesh, id: HostId): string => mesh.net.hosts.get(id)?.name 
  */
 const isNew = (state: State, peer: PeerState): boolean => state.now - peer.stateSince < NEW_MS;
 
-/** True if only one observer ever accused this host, its other observers were well all the time, and the silence was short. */
+/**
+ * True if only one observer ever accused this host, its other observers were well all the time, and the
+ * silence was short.
+ */
 function isLone(state: State, id: HostId, peer: PeerState): boolean {
   const alerts = entriesOf(state.table, 'alert', id).filter(
     ({ body }) => body.incarnation === peer.failedIncarnation,
@@ -101,7 +104,10 @@ function isLone(state: State, id: HostId, peer: PeerState): boolean {
   );
 }
 
-/** True if other hosts failed at the same moment. They may have been this host's observers: failed hosts leave the rings. */
+/**
+ * True if other hosts failed at the same moment. They may have been this host's observers: failed hosts leave
+ * the rings.
+ */
 const hasFailedWithOthers = (state: State, id: HostId, { stateSince }: PeerState): boolean =>
   failedIn(state).some(([other, peer]) => other !== id && peer.stateSince === stateSince);
 
@@ -110,8 +116,8 @@ const SETTLED_MS = 1_000;
 const NEW_MS = 1_500;
 
 /**
- * True if the host's heartbeats are newer than its record. No observer can accuse or defend that incarnation yet, so
- * the verdict stays.
+ * True if the host's heartbeats are newer than its record. No observer can accuse or defend that incarnation
+ * yet, so the verdict stays.
  */
 const isAhead = (state: State, id: HostId, peer: PeerState): boolean =>
   peer.heardIncarnation > (hostBody(state, id)?.incarnation ?? 0);

@@ -31,7 +31,8 @@ export const versionMeansContent: Check = {
         if (seen.has(service) && seen.get(service) === changedAt) continue;
         seen.set(service, changedAt);
         if (isCountedAnew(mesh, state, id)) continue;
-        // What a deploy takes away last, and an autoscaled count, are no part of the specification and make no version (rules C91, U23).
+        // What a deploy takes away last, and an autoscaled count, are no part of the specification and make
+        // no version (rules C91, U23).
         const content = entriesOf(state.table, 'service', id)
           .filter(({ row }) => row.group !== DEFERRED_REMOVALS_GROUP && row.group !== AUTOSCALE_GROUP)
           .map(({ row }) => `${row.group} ${row.hlc} ${row.origin}`)

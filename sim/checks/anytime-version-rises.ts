@@ -17,7 +17,8 @@ const recall = remembering(() => new WeakMap<State, Map<string, Seen>>());
 
 /**
  * On one host, the version of a service never falls, and it changes with the content. Left out are services
- * whose writes are counted twice, because a store has lost them, and those whose rows a revocation has just voided (rule T8).
+ * whose writes are counted twice, because a store has lost them, and those whose rows a revocation has just
+ * voided (rule T8).
  */
 export const versionRises: Check = {
   name: 'service versions only rise',

@@ -13,8 +13,8 @@ import type { Check } from './check.ts';
 import { serving } from './truth.ts';
 
 /**
- * A host yields a serving task only to a claim of the same or a lower term. So the original task stays where it is when
- * a partition heals.
+ * A host yields a serving task only to a claim of the same or a lower term. So the original task stays where
+ * it is when a partition heals.
  */
 export const yieldKeepsOriginal: Check = {
   name: 'the original task stays, its replacement yields',

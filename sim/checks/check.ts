@@ -105,7 +105,10 @@ export function remembering<T>(create: () => T): (memory: Memory) => T {
   };
 }
 
-/** Records in `since` when each line became true without interruption, and drops the lines that are no longer true. */
+/**
+ * Records in `since` when each line became true without interruption, and drops the lines that are no longer
+ * true.
+ */
 export function lasting(
   since: Map<string, Millis>,
   now: Millis,

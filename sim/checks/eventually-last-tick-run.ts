@@ -9,7 +9,10 @@ import { isAdmitted } from './admitted.ts';
 import type { Check } from './check.ts';
 import { isBeyondHelp } from './truth.ts';
 
-/** Every run ends, and the last tick of each job has run, unless it passed during a run or no host can take the task. */
+/**
+ * Every run ends, and the last tick of each job has run, unless it passed during a run or no host can take
+ * the task.
+ */
 export const lastTickRun: Check = {
   name: 'the last tick of a scheduled job has run',
   when: 'eventually',

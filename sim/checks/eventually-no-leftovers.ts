@@ -6,8 +6,8 @@ import type { Check } from './check.ts';
 import { isHeardOf } from './truth.ts';
 
 /**
- * A host keeps the last five ended containers of each slot, so that their output can be read, until the service is removed. It
- * removes all other ended containers.
+ * A host keeps the last five ended containers of each slot, so that their output can be read, until the
+ * service is removed. It removes all other ended containers.
  */
 export const noLeftovers: Check = {
   name: 'no ended container is left behind',

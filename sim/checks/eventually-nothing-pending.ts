@@ -15,8 +15,8 @@ export const nothingPending: Check = {
 };
 
 /**
- * Lists new containers that use the volumes of old containers. Their update is complete once they have been healthy for
- * a while.
+ * Lists new containers that use the volumes of old containers. Their update is complete once they have been
+ * healthy for a while.
  */
 const unsettled = (state: State): ClaimWork[] =>
   [...state.local.work.values()].filter(

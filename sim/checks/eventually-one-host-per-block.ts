@@ -3,8 +3,8 @@ import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 
 /**
- * On the overlay network each live host uses a block of addresses that no other host uses, and all hosts know each
- * block's owner.
+ * On the overlay network each live host uses a block of addresses that no other host uses, and all hosts know
+ * each block's owner.
  */
 export const oneHostPerBlock: Check = {
   name: 'each host has its own block of addresses',

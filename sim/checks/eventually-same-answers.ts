@@ -27,8 +27,8 @@ export const sameAnswers: Check = {
 const BY_OWN_CLOCK = { trialEndsAt: undefined, releaseFault: undefined, keepsCrashing: undefined };
 
 /**
- * All answers of a host as text. Each host's own measurements are left out, and so is the reason of a pending task,
- * which may name the host's own loads.
+ * All answers of a host as text. Each host's own measurements are left out, and so is the reason of a pending
+ * task, which may name the host's own loads.
  */
 function answersOf(state: State): string[] {
   const services = listServices(state).map((info) => JSON.stringify({ ...info, ...BY_OWN_CLOCK }));

@@ -7,7 +7,10 @@ import type { Host } from '../machine/host.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 
-/** Live standby hosts have current copies from live primaries. Former data is set aside, and records tell of each such volume. */
+/**
+ * Live standby hosts have current copies from live primaries. Former data is set aside, and records tell of
+ * each such volume.
+ */
 export const standbysFollow: Check = {
   name: 'standbys are current, and former data is set aside',
   when: 'eventually',

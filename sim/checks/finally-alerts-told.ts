@@ -26,7 +26,9 @@ export const hasUnsent = (mesh: Mesh): boolean =>
         ),
     );
 
-/** Each duty is held by one host, no core has sent a message twice, and each target knows of each failed host. */
+/**
+ * Each duty is held by one host, no core has sent a message twice, and each target knows of each failed host.
+ */
 export const alertsTold: Check = {
   name: 'one host has each duty, and targets know of failed hosts',
   when: 'finally',

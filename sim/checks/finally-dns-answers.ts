@@ -8,8 +8,8 @@ import type { Check } from './check.ts';
 import { isHalfBroken, isNear, serving } from './truth.ts';
 
 /**
- * Each host's DNS, asked through a real zone, gives the addresses of exactly those hosts where the service runs. On the
- * overlay network it gives the addresses of the containers there.
+ * Each host's DNS, asked through a real zone, gives the addresses of exactly those hosts where the service
+ * runs. On the overlay network it gives the addresses of the containers there.
  */
 export const dnsAnswers: Check = {
   name: 'DNS answers match what runs',
@@ -23,7 +23,10 @@ const STRANGER = '192.0.2.1';
 const isOf = ({ address, net }: Host, data: string): boolean =>
   address === data || net.block === ipBlockOf(data);
 
-/** Addresses that DNS should give for a machine which runs the service. `isFlat`: the asking host is on the overlay network. */
+/**
+ * Addresses that DNS should give for a machine which runs the service. `isFlat`: the asking host is on the
+ * overlay network.
+ */
 function addressesOn(machine: Host, service: string, isFlat: boolean): string[] {
   if (machine.net.block === null || !isFlat) return [machine.address];
   return serving(machine)
@@ -52,8 +55,8 @@ function askAll(mesh: Mesh, host: Host): string[] {
     const members = mesh.hosts.filter((machine) => !mesh.retired.has(machine));
     const machines = members.filter((machine) => slotsOn(machine, service.id).length > 0);
     const broken = mesh.hosts.filter((machine) => isHalfBroken(mesh, machine));
-    // A broken host and its replacement may both run a task, since no host yields to a host that may be gone. DNS may name
-    // either.
+    // A broken host and its replacement may both run a task, since no host yields to a host that may be gone.
+    // DNS may name either.
     const held = new Set(broken.flatMap((machine) => slotsOn(machine, service.id)));
     const spare = machines.filter((machine) => slotsOn(machine, service.id).every((slot) => held.has(slot)));
     const open = [...broken, ...spare];

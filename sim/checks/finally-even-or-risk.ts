@@ -30,7 +30,9 @@ export const evenOrRisk: Check = {
     ),
 };
 
-/** Counts what really runs on each host that the service may use. Empty if it is not meant to be even by host. */
+/**
+ * Counts what really runs on each host that the service may use. Empty if it is not meant to be even by host.
+ */
 function containersByHost(mesh: Mesh, state: State, service: Service): number[] {
   const [slot] = service.slots;
   if (!slot || hasJobMode(service.spec) || volumeSources(service.spec).some((name) => isShared(state, name)))

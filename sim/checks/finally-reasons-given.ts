@@ -2,7 +2,10 @@ import { placementInfo } from '../../protocol/views/queries/why.ts';
 import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 
-/** For each slot, `why` names the holder or a reason. The refusals of some hosts do not explain why the others wait. */
+/**
+ * For each slot, `why` names the holder or a reason. The refusals of some hosts do not explain why the others
+ * wait.
+ */
 export const reasonsGiven: Check = {
   name: 'every slot can be explained by `why`',
   when: 'finally',

@@ -5,9 +5,9 @@ import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 
 /**
- * A table read from the disk holds the same rows as memory, except kinds that are never stored. Rows that are being
- * written count as stored, since none of them has been sent. So do rows of other hosts that wait for the next write
- * (rule R17).
+ * A table read from the disk holds the same rows as memory, except kinds that are never stored. Rows that are
+ * being written count as stored, since none of them has been sent. So do rows of other hosts that wait for
+ * the next write (rule R17).
  */
 export const restartEqual: Check = {
   name: 'a restart restores the same rows',

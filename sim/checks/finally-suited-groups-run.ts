@@ -18,7 +18,10 @@ import {
 } from './suitable.ts';
 import { isHalfBroken } from './truth.ts';
 
-/** A wanted group whose dependencies are met runs if an active host suits it and has room, and no data binds it elsewhere. */
+/**
+ * A wanted group whose dependencies are met runs if an active host suits it and has room, and no data binds
+ * it elsewhere.
+ */
 export const suitedGroupsRun: Check = {
   name: 'a group runs if a host suits it',
   when: 'finally',
@@ -42,7 +45,10 @@ export const suitedGroupsRun: Check = {
   },
 };
 
-/** True if a lost look has yet to be repeated, or the next one will drop from the host record what no service needs any more. */
+/**
+ * True if a lost look has yet to be repeated, or the next one will drop from the host record what no service
+ * needs any more.
+ */
 function awaitsLook({ local, services }: State): boolean {
   const { asked, known } = local.requirements;
   const wanted = [...services.values()].flatMap(({ requirements }) => requirements);

@@ -230,8 +230,8 @@ export const faults = (mesh: Mesh, memory: Memory = createMemory()): string[] =>
   look(mesh, memory, 'eventually');
 
 /**
- * Returns a function that tells whether a mesh has converged. It starts with the invariant that failed the time before,
- * and stops at the first that fails.
+ * Returns a function that tells whether a mesh has converged. It starts with the invariant that failed the
+ * time before, and stops at the first that fails.
  */
 export function createRestWatcher(): (mesh: Mesh) => boolean {
   let checks = CHECKS.filter((check) => check.when === 'eventually');

@@ -1,4 +1,6 @@
-/** Tells from a host's rows and heartbeats who has memory for a task, without the auction's own arithmetic. */
+/**
+ * Tells from a host's rows and heartbeats who has memory for a task, without the auction's own arithmetic.
+ */
 
 import { taskRequest } from '../../protocol/auction/candidates/candidates.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
@@ -58,7 +60,10 @@ export function hasNewerLoad({ local, membership, self }: State, slot: Slot): bo
   });
 }
 
-/** True if the measured use of a task of the other host is not on this host's disk yet, so it may have arrived after the bid. */
+/**
+ * True if the measured use of a task of the other host is not on this host's disk yet, so it may have arrived
+ * after the bid.
+ */
 export const hasNewerFigure = ({ disk }: Host, state: State, other: HostId): boolean =>
   claimsOfHost(state, other).some(
     ({ row, body }) => body.usedBytes !== undefined && disk.rows.get(rowKey(row))?.seq !== row.seq,

@@ -37,10 +37,10 @@ export const steadyMs = (mesh: Mesh, memory: Memory): Millis =>
   mesh.world.now - circumstances(mesh, memory).since;
 
 /**
- * Numbers the sides of a partition: hosts that reach each other, directly or through other hosts, get the same number.
- * Hosts that are not well get none, nor do hosts whose key another machine has. A host that has left still answers, but
- * connects no other hosts. A host that moved while it was off may know no valid address: only seeds and feelers find it
- * (rule V8), and they are not simulated.
+ * Numbers the sides of a partition: hosts that reach each other, directly or through other hosts, get the
+ * same number. Hosts that are not well get none, nor do hosts whose key another machine has. A host that has
+ * left still answers, but connects no other hosts. A host that moved while it was off may know no valid
+ * address: only seeds and feelers find it (rule V8), and they are not simulated.
  */
 export const sidesOf = (mesh: Mesh, memory: Memory): Map<HostId, number> => circumstances(mesh, memory).sides;
 
@@ -48,8 +48,8 @@ export const sidesOf = (mesh: Mesh, memory: Memory): Map<HostId, number> => circ
 const VERDICT_MS = 10_000;
 
 /**
- * How much longer it may take to notice a death. If most hosts fail at once, some hosts lose their observers too, and
- * new observers take over only after the first verdicts.
+ * How much longer it may take to notice a death. If most hosts fail at once, some hosts lose their observers
+ * too, and new observers take over only after the first verdicts.
  */
 export function secondVerdictMs(mesh: Mesh, memory: Memory): Millis {
   const sizes = new Map<number, number>();
@@ -101,8 +101,8 @@ export const cutsOf = (mesh: Mesh, host: Host): number =>
   mesh.hosts.filter((other) => other !== host && !carries(mesh.net.paths, host.id, other.id)).length;
 
 /**
- * True if most other hosts cannot reach this host, and so judge it failed. One host that reaches both sides may be
- * left, but news through it comes late.
+ * True if most other hosts cannot reach this host, and so judge it failed. One host that reaches both sides
+ * may be left, but news through it comes late.
  */
 export const isCutFromMost = (mesh: Mesh, host: Host): boolean =>
   cutsOf(mesh, host) * 2 > mesh.hosts.length - 1;

@@ -1,6 +1,7 @@
 /**
- * Tells from the simulated machines which tasks wait, and which hosts suit them. It imports nothing from `auction/`, since a
- * wrong refusal would then excuse itself. An agent's state only tells what operators have asked for, and which copy of a volume counts.
+ * Tells from the simulated machines which tasks wait, and which hosts suit them. It imports nothing from
+ * `auction/`, since a wrong refusal would then excuse itself. An agent's state only tells what operators have
+ * asked for, and which copy of a volume counts.
  */
 import { CREATE_OPTIONS_LABEL } from '../../protocol/base/formats/labels.ts';
 import { type Slot, slotOf, slotService, splitClaimId } from '../../protocol/base/slot.ts';
@@ -79,7 +80,10 @@ function meets(state: State, host: Host, constraint: string): boolean {
 const isSurplusOf = ({ id, slots }: Service, slot: Slot): boolean =>
   slotService(slot) === id && !slots.includes(slot);
 
-/** True if the host's other containers leave the memory and the ports that the group reserves. Its own surplus replicas have to make way (rule C85). */
+/**
+ * True if the host's other containers leave the memory and the ports that the group reserves. Its own surplus
+ * replicas have to make way (rule C85).
+ */
 export function hasRoom({ engine }: Host, group: Task[]): boolean {
   const others = [...engine.containers.values()]
     .filter(({ seen }) => seen.state === 'running')
@@ -100,7 +104,10 @@ export function hasRoom({ engine }: Host, group: Task[]): boolean {
   return freeBytes >= 0;
 }
 
-/** A home without data binds nothing, unless it is a broken host, which cannot say whether it has created the volume. */
+/**
+ * A home without data binds nothing, unless it is a broken host, which cannot say whether it has created the
+ * volume.
+ */
 export const isBoundElsewhere = (mesh: Mesh, state: State, host: Host, { service, slot }: Task): boolean =>
   slotVolumes(state, service, slot).some(({ name }) => {
     const home = mesh.hosts.find(({ id }) => id === volumeHome(state, name));

@@ -40,8 +40,8 @@ export function isHalfBroken(mesh: Mesh, host: Host): boolean {
 }
 
 /**
- * True for the slot of a global service on a half-broken host: the task may run there or not, and no other host can
- * take the slot.
+ * True for the slot of a global service on a half-broken host: the task may run there or not, and no other
+ * host can take the slot.
  */
 export function isBeyondHelp(mesh: Mesh, slot: string): boolean {
   const host = mesh.hosts.find(({ id }) => id === slotIndex(slot));
@@ -53,8 +53,8 @@ export const isHeardOf = ({ gossip, services, table }: State, service: string): 
   gossip.synced || services.has(service) || isRemovedService(table, service);
 
 /**
- * True if a host whose store went back counts its writes to this service a second time. It does so until other hosts
- * send back the rows that it had written.
+ * True if a host whose store went back counts its writes to this service a second time. It does so until
+ * other hosts send back the rows that it had written.
  */
 export const isCountedAnew = (mesh: Mesh, { table }: State, service: string): boolean =>
   entriesOf(table, 'service', service).some((entry) =>
@@ -172,8 +172,8 @@ export interface Answer {
 }
 
 /**
- * Returns the tasks that this agent's DNS answers: none of masked hosts, and tasks of suspects only where no other
- * tasks are left.
+ * Returns the tasks that this agent's DNS answers: none of masked hosts, and tasks of suspects only where no
+ * other tasks are left.
  */
 export function answered(host: Host): readonly Answer[] {
   const known = found?.answered.get(host) ?? answersOf(host);

@@ -110,8 +110,8 @@ interface Tap {
 }
 
 /**
- * Hands each kind of event to the checks that want it. The checks are selected once, since messages are many and few
- * checks look at them.
+ * Hands each kind of event to the checks that want it. The checks are selected once, since messages are many
+ * and few checks look at them.
  */
 function tapOf(
   mesh: Mesh,
@@ -176,8 +176,8 @@ function listen(host: Host, tap: Tap): void {
 }
 
 /**
- * The host's own claims among these rows. Rows that a repaired store gets back from other hosts were checked when they
- * were written.
+ * The host's own claims among these rows. Rows that a repaired store gets back from other hosts were checked
+ * when they were written.
  */
 const ownClaims = (host: Host, state: State, rows: Row[]): RowEntry<ClaimBody>[] =>
   rows.flatMap((row) => {

@@ -39,8 +39,8 @@ const filesIn = (folder: string, extension: string): string[] =>
     : [];
 
 /**
- * How different two names are: the number of characters to insert, drop or change. Characters after a typed prefix cost
- * little.
+ * How different two names are: the number of characters to insert, drop or change. Characters after a typed
+ * prefix cost little.
  */
 function distance(typed: string, name: string): number {
   if (name.includes(typed)) return (name.length - typed.length) / name.length;

@@ -1,4 +1,7 @@
-/** The agent's driver for the simulated engine: connection, events and inventories. It behaves like `agent/drivers/engine`. */
+/**
+ * The agent's driver for the simulated engine: connection, events and inventories. It behaves like
+ * `agent/drivers/engine`.
+ */
 import type { EngineEvent, ObservedContainer } from '../../protocol/base/engine.ts';
 import { randomFraction } from '../../protocol/base/random.ts';
 import { call, inTurn } from './calls.ts';
@@ -100,8 +103,8 @@ function listForSession(engine: EngineModel, driver: Driver): void {
 }
 
 /**
- * Lists the containers for the core, and tries again until the engine answers. If the engine is down, the inventory after its
- * next start replaces this one.
+ * Lists the containers for the core, and tries again until the engine answers. If the engine is down, the
+ * inventory after its next start replaces this one.
  */
 export function inventory(engine: EngineModel, driver: Driver, retryMs = engine.timing.stopRetryMs): void {
   if (engine.driver !== driver || driver.outage !== null) return;

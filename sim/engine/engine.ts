@@ -1,6 +1,6 @@
 /**
- * A container engine in virtual time, with the agent's driver for it. The engine outlives the agent; each new agent attaches to
- * it again. `test/long/engine/model-conformance.test.ts` compares it with a real dockerd.
+ * A container engine in virtual time, with the agent's driver for it. The engine outlives the agent; each new
+ * agent attaches to it again. `test/long/engine/model-conformance.test.ts` compares it with a real dockerd.
  */
 import type { EngineOp, HostRequirement } from '../../protocol/base/engine.ts';
 import { call, inTurn } from './calls.ts';
@@ -39,7 +39,10 @@ export function perform(engine: EngineModel, op: EngineOp): void {
   }
 }
 
-/** The driver reports the health from before its own pause. Only the next agent sees that the container is paused. */
+/**
+ * The driver reports the health from before its own pause. Only the next agent sees that the container is
+ * paused.
+ */
 function fence(engine: EngineModel, driver: Driver, name: string, isFrozen: boolean): void {
   inTurn(driver, `fence ${name}`, function attempt(done) {
     call(engine, driver, {

@@ -161,7 +161,10 @@ export function setHealth(engine: EngineModel, container: Container, isSick: boo
   observe(engine, seen.name);
 }
 
-/** Pauses a container or lets it go on. The engine does not check a paused container, and reports it as unhealthy. */
+/**
+ * Pauses a container or lets it go on. The engine does not check a paused container, and reports it as
+ * unhealthy.
+ */
 export function setPaused(engine: EngineModel, container: Container, isPaused: boolean): void {
   if (container.seen.state !== 'running' || container.isPaused === isPaused) return;
   container.isPaused = isPaused;

@@ -75,7 +75,10 @@ export interface Driver {
   reported: Map<string, { claim: ClaimId; text: string }>;
   /** operations by container name; the first one of each is under way */
   lanes: Map<string, (() => void)[]>;
-  /** by name, the last stop that was asked for; earlier starts are given up, and the same stop is not done twice */
+  /**
+   * by name, the last stop that was asked for; earlier starts are given up, and the same stop is not done
+   * twice
+   */
   stopping: Map<string, { claim: ClaimId; keep: boolean }>;
   /** starts that have passed the look for other writers, and that the engine may not list yet */
   underWay: Set<ContainerPlan>;
@@ -90,8 +93,8 @@ export interface Request {
 }
 
 /**
- * Timeouts and intervals of the driver, as in `agent/drivers/engine/timing.ts`, but the long timeouts are cut to a
- * quarter.
+ * Timeouts and intervals of the driver, as in `agent/drivers/engine/timing.ts`, but the long timeouts are cut
+ * to a quarter.
  */
 interface DriverTiming {
   /** for reads, and for each ping */
@@ -231,7 +234,9 @@ export const imageOf = (engine: EngineModel, name: string): ImageModel => ({
 export const about = (engine: EngineModel, ms: Millis): Millis =>
   ms * (0.8 + 0.4 * randomFraction(engine.world.random));
 
-/** True for this share of calls. Without a share it draws no random number, so that other draws stay the same. */
+/**
+ * True for this share of calls. Without a share it draws no random number, so that other draws stay the same.
+ */
 export const isDrawn = (engine: EngineModel, share: number): boolean =>
   share > 0 && randomFraction(engine.world.random) < share;
 

@@ -31,7 +31,10 @@ export function recover(engine: EngineModel): void {
   else for (const name of unseen) observe(engine, name);
 }
 
-/** Why an engine is down. With live-restore its containers run on; when the power is lost they all end at once. */
+/**
+ * Why an engine is down. With live-restore its containers run on; when the power is lost they all end at
+ * once.
+ */
 export type Outage = 'stopped' | 'live-restore' | 'power lost';
 
 export function stopEngine(engine: EngineModel, why: Outage): void {
@@ -55,7 +58,9 @@ function breakOff(engine: EngineModel): void {
   if (engine.driver) sayDown(engine.driver, 'connection refused');
 }
 
-/** Starts the engine. If a container ran on, its networks are still there, and the engine keeps its start id. */
+/**
+ * Starts the engine. If a container ran on, its networks are still there, and the engine keeps its start id.
+ */
 export function startEngine(engine: EngineModel, startId = nextStartId(engine)): void {
   if (engine.isUp) return;
   engine.isUp = true;

@@ -1,4 +1,7 @@
-/** Starting a container in a simulated engine: the driver looks for the name, creates and starts. Each step may fail. */
+/**
+ * Starting a container in a simulated engine: the driver looks for the name, creates and starts. Each step
+ * may fail.
+ */
 
 import type { ContainerPlan } from '../../protocol/base/engine.ts';
 import { isWithin } from '../../protocol/base/formats/folder.ts';

@@ -61,7 +61,10 @@ function again(wanted: Stop): void {
   wanted.engine.world.after(about(wanted.engine, wanted.retryMs), () => attempt(next));
 }
 
-/** Sends the stop signal. The engine completes the stop even if the agent has ended by then; the ended container then stays. */
+/**
+ * Sends the stop signal. The engine completes the stop even if the agent has ended by then; the ended
+ * container then stays.
+ */
 function signal(wanted: Stop, container: Container): void {
   const { engine, driver, name, graceMs } = wanted;
   const { stopMs, stopCode } = imageOf(engine, container.plan.image);

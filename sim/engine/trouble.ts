@@ -1,7 +1,9 @@
 /** Faults of a simulated container engine. */
 import type { EngineOp } from '../../protocol/base/engine.ts';
 
-/** The answer that is lost: to `create`, to `start`, or to `start` and every later call about the container. */
+/**
+ * The answer that is lost: to `create`, to `start`, or to `start` and every later call about the container.
+ */
 export type LostAnswer = 'create' | 'start' | 'start and all after it';
 
 /** The present faults of the engine and its registry. */
@@ -14,7 +16,9 @@ export interface Trouble {
   unseen: string[];
   /** share of calls that fail with a server error and change nothing */
   failing: number;
-  /** share of starts that succeed although an answer is lost; `lostAnswers` lists which answers may be lost */
+  /**
+   * share of starts that succeed although an answer is lost; `lostAnswers` lists which answers may be lost
+   */
   timingOut: number;
   lostAnswers: LostAnswer[];
   /** share of starts that find their name taken by a container which is not ours */

@@ -27,7 +27,10 @@ export const writersBeside = (engine: EngineModel, driver: Driver, own: string):
       ),
     );
 
-/** Records the other writers of a container's volumes in the moment of its start. An overlap may be too short for a later look. */
+/**
+ * Records the other writers of a container's volumes in the moment of its start. An overlap may be too short
+ * for a later look.
+ */
 export function noteOverlaps(engine: EngineModel, started: ContainerPlan): void {
   for (const volume of volumesWrittenByPlan(started))
     for (const other of runningPlans(engine))

@@ -4,7 +4,9 @@ import type { ContainerPlan } from '../../protocol/base/engine.ts';
 import { volumesWrittenByPlan } from '../../protocol/model/volumes/written.ts';
 import type { EngineModel } from './model.ts';
 
-/** The number of writes by each container. A copy shares this value with its source, so it is never changed. */
+/**
+ * The number of writes by each container. A copy shares this value with its source, so it is never changed.
+ */
 export type Writes = ReadonlyMap<string, number>;
 
 export const writesIn = ({ writes }: EngineModel, volume: string): Writes => writes.get(volume) ?? new Map();

@@ -1,6 +1,6 @@
 /**
- * Datagrams pass between two hosts, but their agents' connections carry nothing. If both hosts are the same, that holds for
- * all its links. With `number` 1 new connections still open, as with a wrong MTU.
+ * Datagrams pass between two hosts, but their agents' connections carry nothing. If both hosts are the same,
+ * that holds for all its links. With `number` 1 new connections still open, as with a wrong MTU.
  */
 import { randomBelow } from '../../protocol/base/random.ts';
 import type { Host } from '../machine/host.ts';

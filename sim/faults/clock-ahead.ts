@@ -1,7 +1,7 @@
 /**
- * A clock is ahead by more than two clocks may differ (rule R13). The host refuses commands while it can reach other
- * hosts. Rows that it acknowledges alone count elsewhere only when their time has come. So the clock is minutes ahead
- * and not a day.
+ * A clock is ahead by more than two clocks may differ (rule R13). The host refuses commands while it can
+ * reach other hosts. Rows that it acknowledges alone count elsewhere only when their time has come. So the
+ * clock is minutes ahead and not a day.
  */
 import { randomFraction } from '../../protocol/base/random.ts';
 import { lasting } from './lasting.ts';

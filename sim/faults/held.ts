@@ -1,6 +1,6 @@
 /**
- * Tells whether a host's store may be lost without losing any row. Faults check this when they act, so that the answer
- * is right in a replay too.
+ * Tells whether a host's store may be lost without losing any row. Faults check this when they act, so that
+ * the answer is right in a replay too.
  */
 import type { Host } from '../machine/host.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';

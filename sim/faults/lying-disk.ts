@@ -1,7 +1,7 @@
 /**
- * A disk reports writes as synced that are only in its cache, and mostly the power then fails. Rows that only this host
- * had acknowledged are lost, which is not the core's fault. All other rows must come back from its neighbours (rule
- * R5).
+ * A disk reports writes as synced that are only in its cache, and mostly the power then fails. Rows that only
+ * this host had acknowledged are lost, which is not the core's fault. All other rows must come back from its
+ * neighbours (rule R5).
  */
 import { syncTruly } from '../machine/disk.ts';
 import { hostNamed } from '../mesh/mesh.ts';

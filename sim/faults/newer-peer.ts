@@ -1,7 +1,7 @@
 /**
- * A host of a newer version writes an unknown kind of record and an unknown field, and sends an unknown type of
- * message. All of it must pass through without harm. This host does not run here, so it shares no sequence numbers with
- * the simulated hosts.
+ * A host of a newer version writes an unknown kind of record and an unknown field, and sends an unknown type
+ * of message. All of it must pass through without harm. This host does not run here, so it shares no sequence
+ * numbers with the simulated hosts.
  */
 
 import { encode } from '../../protocol/base/wire/codec.ts';

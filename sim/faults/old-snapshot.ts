@@ -1,4 +1,7 @@
-/** A store goes back to an earlier state while its agent restarts. Only rows that other hosts hold too may be lost. */
+/**
+ * A store goes back to an earlier state while its agent restarts. Only rows that other hosts hold too may be
+ * lost.
+ */
 
 import { keepSnapshot, restoreSnapshot } from '../machine/disk.ts';
 import { killAgent, startAgent } from '../machine/host.ts';

@@ -25,8 +25,8 @@ export const twin: Action = {
 };
 
 /**
- * True if the host's disk lists other hosts. Otherwise the host cannot dial anybody, and if other hosts find its copy
- * first, host and copy never meet.
+ * True if the host's disk lists other hosts. Otherwise the host cannot dial anybody, and if other hosts find
+ * its copy first, host and copy never meet.
  */
 const knowsOthers = ({ id, disk }: Host): boolean =>
   [...disk.rows.values()].some((row) => row.kind === 'host' && row.id !== id);

@@ -88,8 +88,8 @@ export const MESH: MeshId = keyId(ROOT.publicKey, hash);
 export const hostIdOf = (name: string): HostId => keyId(keyOf(name), hash);
 
 /**
- * A chain of certificates, root -> invite -> host, as a joined host has it. Valid around `wall`. `inviters`: the host that signed
- * the invite, the host that had invited that one, and so on.
+ * A chain of certificates, root -> invite -> host, as a joined host has it. Valid around `wall`. `inviters`:
+ * the host that signed the invite, the host that had invited that one, and so on.
  */
 export const chainOf = (name: string, role: HostRole, wall: number, inviters: string[] = []): Uint8Array =>
   encodeChain(certificatesOf(name, role, wall, inviters));

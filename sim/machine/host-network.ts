@@ -1,6 +1,6 @@
 /**
- * The overlay network of a simulated host. A new block is ready a moment after the request, and a former one stays as
- * long as containers use it.
+ * The overlay network of a simulated host. A new block is ready a moment after the request, and a former one
+ * stays as long as containers use it.
  */
 
 import { type IpBlock, ipBlockOf } from '../../protocol/base/addresses/range.ts';

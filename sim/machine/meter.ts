@@ -1,6 +1,6 @@
 /**
- * Charges a simulated agent for its work, so that a host can have any share of a core. The agent's clocks advance within
- * a turn, the turn's effects leave when its work is done, and the next turn waits until then.
+ * Charges a simulated agent for its work, so that a host can have any share of a core. The agent's clocks
+ * advance within a turn, the turn's effects leave when its work is done, and the next turn waits until then.
  */
 
 import type { Drivers } from '../../agent/loop/loop.ts';
@@ -120,7 +120,10 @@ function chargeFlood(host: Host, meter: Meter, message: Message): void {
   owe(host, meter, COST_MS.sentFlood);
 }
 
-/** Real drivers work asynchronously. So their work is done while the loop is idle, and a piece of it before each turn. */
+/**
+ * Real drivers work asynchronously. So their work is done while the loop is idle, and a piece of it before
+ * each turn.
+ */
 function owe(host: Host, meter: Meter, ms: Millis): void {
   if (host.coreShare === null) return;
   useIdleTime(host, meter);

@@ -12,7 +12,9 @@ import { carries, isOpenBothWays } from '../network/paths.ts';
 import type { Mesh } from './mesh.ts';
 
 export interface Demand {
-  /** the cores that the visitors of this host's side of a partition need; undefined: the service uses no CPU */
+  /**
+   * the cores that the visitors of this host's side of a partition need; undefined: the service uses no CPU
+   */
   coresOf(service: string, host: Host): number | undefined;
   /** a new container uses all that it may for this long */
   startUpMs: Millis;
@@ -61,7 +63,9 @@ export function askLoads(mesh: Mesh, asker: Host, hosts: HostId[]): ActionOutcom
   return { ok: true, result: reports };
 }
 
-/** Takes one reading of a host. Other programs use `otherMille` of it, and the containers share what is left. */
+/**
+ * Takes one reading of a host. Other programs use `otherMille` of it, and the containers share what is left.
+ */
 export function readCpu(
   mesh: Mesh,
   host: Host,

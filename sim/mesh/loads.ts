@@ -48,7 +48,10 @@ function report(mesh: Mesh, host: Host, loads: Loads): void {
   });
 }
 
-/** Reports a load as if the host had measured it for a long time, so that it counts for scores at once (rule C66). */
+/**
+ * Reports a load as if the host had measured it for a long time, so that it counts for scores at once
+ * (rule C66).
+ */
 export function reportLastingLoad(host: Host, load: SteadyLoad): void {
   const state = stateOf(host);
   const recorded = steadyLoadForRecord(state) ?? IDLE_LOAD;

@@ -63,7 +63,10 @@ export interface MeshOptions {
   tooOld?: string[];
   /** names of hosts that joined as workers */
   workers?: string[];
-  /** names of hosts behind the router, which have the site `home` unless `labels` is given; all hosts then have WireGuard */
+  /**
+   * names of hosts behind the router, which have the site `home` unless `labels` is given; all hosts then
+   * have WireGuard
+   */
   home?: string[];
   /** the share of a core of each host, from h1 on; the work of further hosts takes no time */
   coreShares?: number[] | undefined;
@@ -284,7 +287,9 @@ export function split(mesh: Mesh, ...groups: Host[][]): void {
   );
 }
 
-/** The key in `paths` for the direction from `host` to `other`. It matches no path if there is no such host. */
+/**
+ * The key in `paths` for the direction from `host` to `other`. It matches no path if there is no such host.
+ */
 export const wayTo = (mesh: Mesh, host: Host, other: string): string =>
   `${host.id}>${hostNamed(mesh, other)?.id ?? ''}`;
 

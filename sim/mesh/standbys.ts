@@ -1,4 +1,7 @@
-/** Does the work of `agent/data/standby/`: makes the syncs, and carries out the core's actions. It trusts the core, so that checks find its faults. */
+/**
+ * Does the work of `agent/data/standby/`: makes the syncs, and carries out the core's actions. It trusts the
+ * core, so that checks find its faults.
+ */
 
 import { whySyncRefused } from '../../protocol/auction/standby/standby-host.ts';
 import type { LocalStandby, StandbyAction, StandbySyncPlan } from '../../protocol/base/contract/standby.ts';

@@ -40,8 +40,8 @@ export function hostAt(net: Network, address: string): Host | undefined {
 }
 
 /**
- * Kinds of messages that hosts send even when idle: heartbeats, searches for missing hosts, tombstones that are
- * collected minutes later, and alerts that end minutes later.
+ * Kinds of messages that hosts send even when idle: heartbeats, searches for missing hosts, tombstones that
+ * are collected minutes later, and alerts that end minutes later.
  */
 export const RESTLESS: ReadonlySet<string> = new Set([
   'datagram',

@@ -123,7 +123,9 @@ function probe(
   after(net.world, ms, () => done(accepts(to, across?.published ?? port) ? 'open' : 'refused'));
 }
 
-/** Finds the host of a running container that is tried at its own address, where nothing listens (rule V21). */
+/**
+ * Finds the host of a running container that is tried at its own address, where nothing listens (rule V21).
+ */
 const hostOfPortless = (net: Network, address: string, port: number): Host | undefined =>
   port === DISCARD_PORT
     ? [...net.hosts.values()].find(({ engine }) => running(engine).some((seen) => seen.address === address))

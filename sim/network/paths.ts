@@ -105,13 +105,16 @@ export function sendDatagram(paths: Paths, from: HostId, to: HostId): Millis[] {
   return chance(random, duplicates) ? [ms, delay(paths, from, to)] : [ms];
 }
 
-/** True for this share of calls. Without a share it draws no random number, so that other draws stay the same. */
+/**
+ * True for this share of calls. Without a share it draws no random number, so that other draws stay the same.
+ */
 const chance = (random: Random, share: number): boolean => share > 0 && randomFraction(random) < share;
 
 const RETRANSMIT_MS = 200;
 
 /**
- * Returns the delay of a message on a connection, where a lost packet is sent again. The caller checks whether the link is cut.
+ * Returns the delay of a message on a connection, where a lost packet is sent again. The caller checks
+ * whether the link is cut.
  */
 export function sendReliably(paths: Paths, from: HostId, to: HostId): Millis {
   const way = `${from}>${to}`;

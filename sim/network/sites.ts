@@ -1,4 +1,7 @@
-/** A second site behind a NAT router, which lets in only answers. The hosts there have private addresses, and all others public ones. */
+/**
+ * A second site behind a NAT router, which lets in only answers. The hosts there have private addresses, and
+ * all others public ones.
+ */
 
 import { addressIn } from '../../protocol/base/addresses/range.ts';
 import type { SocketAddress } from '../../protocol/base/identity.ts';
@@ -42,7 +45,10 @@ const hasPeer = ({ net }: Host, peer: Host): boolean =>
 
 const hasTunnel = (a: Host, b: Host): boolean => hasPeer(a, b) && hasPeer(b, a);
 
-/** Returns the host that a TCP connect reaches. It passes the router only inside WireGuard, while both hosts have that peer. */
+/**
+ * Returns the host that a TCP connect reaches. It passes the router only inside WireGuard, while both hosts
+ * have that peer.
+ */
 export function dialledHost(net: Network, from: Host, address: string): Host | undefined {
   for (const id of net.paths.home) {
     const to = net.hosts.get(id);
@@ -52,7 +58,9 @@ export function dialledHost(net: Network, from: Host, address: string): Host | u
   return routedTo(net, from, address);
 }
 
-/** Finds a container of the other site by its own address. `published` stands for the given port on its host. */
+/**
+ * Finds a container of the other site by its own address. `published` stands for the given port on its host.
+ */
 export function containerAcross(net: Network, from: Host, { address, port }: SocketAddress) {
   for (const host of net.paths.home.size > 0 ? net.hosts.values() : []) {
     if (!crossesLine(net.paths, from.id, host.id) || !hasTunnel(from, host)) continue;

@@ -1,6 +1,7 @@
 /**
- * The law of guarded changes (rule C52). Operators of a connected mesh give random commands that compete for a few ports and
- * domains. Whenever a guard then finds a fault in the services, the answer to some command must have warned of it.
+ * The law of guarded changes (rule C52). Operators of a connected mesh give random commands that compete for
+ * a few ports and domains. Whenever a guard then finds a fault in the services, the answer to some command
+ * must have warned of it.
  */
 
 import { parseRange } from '../../protocol/base/addresses/range.ts';
@@ -75,7 +76,10 @@ function drawCommand(pick: Choose, version: number): Command {
   return pick<Command>(deploy, deploy, deploy, rollback, rollback, rare);
 }
 
-/** Asks every guard about every service as it is now. A release that has returned yields its addresses to other stacks (rule E28). */
+/**
+ * Asks every guard about every service as it is now. A release that has returned yields its addresses to
+ * other stacks (rule E28).
+ */
 function faultsIn(state: State): string[] {
   const faults = [...state.services.values()].flatMap((held) => {
     const spec = withoutYieldedAddresses(state, held, held.spec);
@@ -84,7 +88,9 @@ function faultsIn(state: State): string[] {
   return faults.map(({ message }) => message);
 }
 
-/** Plays one seed. Returns the commands and the faults that nobody was warned of, or nothing if the law holds. */
+/**
+ * Plays one seed. Returns the commands and the faults that nobody was warned of, or nothing if the law holds.
+ */
 export function playChanges(seed: number): string[] {
   const random = createRandom(seed);
   const pick: Choose = (...choices) => choices[randomBelow(random, choices.length)]!;

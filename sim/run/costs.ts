@@ -1,4 +1,7 @@
-/** Counts what it costs a mesh to place tasks. It watches stores, engines and messages, and does not ask the auction. */
+/**
+ * Counts what it costs a mesh to place tasks. It watches stores, engines and messages, and does not ask the
+ * auction.
+ */
 
 import type { Millis } from '../../protocol/base/time.ts';
 import { decode } from '../../protocol/base/wire/codec.ts';
@@ -78,7 +81,10 @@ const noCosts = (tasks: number): Costs => ({
   longestTurnMs: 0,
 });
 
-/** Counts bids and starts. Each new claim is one bid, even if it has won before it is stored. Returns a function that ends the count. */
+/**
+ * Counts bids and starts. Each new claim is one bid, even if it has won before it is stored. Returns a
+ * function that ends the count.
+ */
 function tapWrites(host: Host, costs: Costs): () => void {
   const { tap } = host;
   const claims = claimsOfHost(stateOf(host), host.id);

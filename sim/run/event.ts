@@ -45,7 +45,9 @@ export interface Step {
 
 /** One kind of fault or operation. */
 export interface Action {
-  /** chooses the events that fit the mesh's present state, and their follow-ups; empty if nothing is possible */
+  /**
+   * chooses the events that fit the mesh's present state, and their follow-ups; empty if nothing is possible
+   */
   draw(mesh: Mesh, random: Random): Step[];
   /** carries out one event, whatever state the mesh is in; returns the text for the timeline */
   act(mesh: Mesh, args: Args): string;

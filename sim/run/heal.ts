@@ -38,8 +38,8 @@ export function healCore(mesh: Mesh, rest: string[]): void {
   for (const host of mesh.hosts) {
     const how = broken.get(host.name);
     if (!how || (how !== 'lossy' && core.includes(host))) continue;
-    // If the host has just moved, switch it off instead: only some hosts may have heard its new address, and they could
-    // never tell the rest.
+    // If the host has just moved, switch it off instead: only some hosts may have heard its new address, and
+    // they could never tell the rest.
     breakForGood(mesh, host, how === 'frozen' && hasMovedUnheard(core, host) ? 'off' : how);
   }
   endLoneTwins(mesh, core);
@@ -49,7 +49,10 @@ export function healCore(mesh: Mesh, rest: string[]): void {
   forgetLost(mesh, core);
 }
 
-/** Makes the broken image work. A service that was first deployed with that image has no other version to roll back to. */
+/**
+ * Makes the broken image work. A service that was first deployed with that image has no other version to roll
+ * back to.
+ */
 function mendImages({ world }: EngineModel): void {
   const { image } = world;
   world.image = (name) => (name === BROKEN ? {} : image(name));
@@ -59,8 +62,8 @@ const hasMovedUnheard = (core: Host[], { id, address }: Host): boolean =>
   core.some((host) => host.agent && hostBody(stateOf(host), id)?.address !== address);
 
 /**
- * Switches off copies of hosts that could never be detected: copies of hosts that stay broken, and copies that no third
- * host connects to.
+ * Switches off copies of hosts that could never be detected: copies of hosts that stay broken, and copies
+ * that no third host connects to.
  */
 function endLoneTwins(mesh: Mesh, core: Host[]): void {
   for (const [host, twin] of mesh.twins) {
@@ -71,8 +74,8 @@ function endLoneTwins(mesh: Mesh, core: Host[]): void {
 }
 
 /**
- * Returns the hosts to repair: all except the hosts that stay broken or are gone for good. If that leaves none, or only
- * hosts that are about to leave, the broken hosts are repaired too.
+ * Returns the hosts to repair: all except the hosts that stay broken or are gone for good. If that leaves
+ * none, or only hosts that are about to leave, the broken hosts are repaired too.
  */
 function coreOf(mesh: Mesh, broken: Map<string, Broken>): Host[] {
   const there = mesh.hosts.filter((host) => !host.isGone);

@@ -17,7 +17,10 @@ const FEW_BLOCKS: AddressRange = { first: 0x0a_d0_00, bits: 19 };
 /** Each host gets another load this often. */
 const SPELL_MS = 80_000;
 
-/** Loads change and some services leak until the faults end. From then on each use is constant, and full hosts stay full. */
+/**
+ * Loads change and some services leak until the faults end. From then on each use is constant, and full hosts
+ * stay full.
+ */
 function loadsOf({ world }: Mesh, { seed, chaosMs, scaling }: Plan): Loads {
   const spells = (): number => Math.min(world.now - START_MS, chaosMs) / SPELL_MS;
   const choose = (what: string, values: number[]): number =>

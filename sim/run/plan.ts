@@ -30,7 +30,9 @@ export interface Plan {
   isFlat: boolean;
   /** hosts and tasks use memory and processors; absent in recordings that were made without */
   hasLoads?: boolean;
-  /** each of these numbers divides the core of one host, from h1 on; the work of further hosts takes no time */
+  /**
+   * each of these numbers divides the core of one host, from h1 on; the work of further hosts takes no time
+   */
   slowdowns?: number[];
   /** if not empty, the hosts differ, and these operations and faults happen besides the others */
   unlike?: string[];
@@ -72,7 +74,10 @@ const NEEDS = 'deploy-needs';
 const LOOKS = 'looks-lost';
 const USUAL_FAULTS = Object.keys(FAULTS).filter((name) => ![BLOCKED, HUNG, LOOKS].includes(name));
 
-/** Chooses a random share of the kinds of faults or operations. If each run had all kinds, they would mask one another. */
+/**
+ * Chooses a random share of the kinds of faults or operations. If each run had all kinds, they would mask one
+ * another.
+ */
 const someOf = (random: { seed: number }, names: string[], share: number): string[] =>
   names.filter(() => randomFraction(random) < share);
 
@@ -90,7 +95,10 @@ function slowdownsOf(seed: number, hosts: number): number[] {
   return Array.from({ length: hosts }, () => pick(random, [1, 2, 4, 8, 12]));
 }
 
-/** In a quarter of the seeds the hosts differ, by a random stream of its own, unless the caller chooses what happens. */
+/**
+ * In a quarter of the seeds the hosts differ, by a random stream of its own, unless the caller chooses what
+ * happens.
+ */
 function unlikeOf(seed: number, { operations, faults }: PlanOptions): string[] {
   const random = createRandom(hash32(`machines of ${seed}`));
   if (operations || faults || randomBelow(random, 4) !== 0) return [];
@@ -98,8 +106,9 @@ function unlikeOf(seed: number, { operations, faults }: PlanOptions): string[] {
 }
 
 /**
- * A sixth of the seeds with equal hosts has failing releases, by a random stream of its own, unless the caller chooses
- * what happens. Hosts that differ get sidecars, whose addresses on the overlay network are not simulated.
+ * A sixth of the seeds with equal hosts has failing releases, by a random stream of its own, unless the
+ * caller chooses what happens. Hosts that differ get sidecars, whose addresses on the overlay network are not
+ * simulated.
  */
 function hasReleases(seed: number, options: PlanOptions): boolean {
   if (options.operations || options.faults || options.unlike || unlikeOf(seed, options).length > 0)
@@ -107,7 +116,10 @@ function hasReleases(seed: number, options: PlanOptions): boolean {
   return randomBelow(createRandom(hash32(`releases of ${seed}`)), 6) === 0;
 }
 
-/** A sixth of the seeds has an autoscaled service, by a random stream of its own, unless the caller chooses what happens. */
+/**
+ * A sixth of the seeds has an autoscaled service, by a random stream of its own, unless the caller chooses
+ * what happens.
+ */
 function scalingOf(seed: number, { operations, faults }: PlanOptions): string[] {
   const random = createRandom(hash32(`visitors of ${seed}`));
   return operations || faults || randomBelow(random, 6) !== 0 ? [] : [AUTOSCALE];

@@ -15,7 +15,8 @@ export const QUIET_MS = 10_000;
  */
 export const restlessness = (mesh: Mesh, before: Map<string, number>): string[] => {
   const left = (what: string): number => (mesh.net.sent.get(what) ?? 0) - (before.get(what) ?? 0);
-  // While hosts confirm tombstones or send alerts one by one, two heartbeats in a row may carry different digests.
+  // While hosts confirm tombstones or send alerts one by one, two heartbeats in a row may carry different
+  // digests.
   const isCompared = (what: string): boolean =>
     (left('collection') + left('duty') > 0 && COMPARING.has(what)) ||
     (isAnyWithoutEpoch(mesh) && REPAIRING.has(what)) ||
@@ -33,8 +34,8 @@ const COMPARING: ReadonlySet<string> = new Set(['buckets', 'held']);
 const REPAIRING: ReadonlySet<string> = new Set(['buckets', 'held', 'want', 'rows']);
 
 /**
- * The most pings that may go to broken hosts in `QUIET_MS`. A host that started later pings them every five seconds,
- * since no observer of theirs is left. One more may arrive late over a slow link.
+ * The most pings that may go to broken hosts in `QUIET_MS`. A host that started later pings them every five
+ * seconds, since no observer of theirs is left. One more may arrive late over a slow link.
  */
 const pingsToUnknown = ({ hosts }: Mesh): number =>
   hosts
@@ -44,15 +45,15 @@ const pingsToUnknown = ({ hosts }: Mesh): number =>
   (1 + QUIET_MS / 5_000);
 
 /**
- * True if a host's agent does not answer while packets are lost. Other hosts probe it over TCP, and now and then it
- * seems to be off.
+ * True if a host's agent does not answer while packets are lost. Other hosts probe it over TCP, and now and
+ * then it seems to be off.
  */
 const isAnyProbedInVain = ({ outside, net }: Mesh): boolean =>
   net.paths.lossy.size > 0 && [...outside.values()].some(isAgentSilent);
 
 /**
- * True if a host has lost its store and has a full disk. It cannot write its new epoch, so it differs from all other
- * hosts, which back off their comparisons.
+ * True if a host has lost its store and has a full disk. It cannot write its new epoch, so it differs from
+ * all other hosts, which back off their comparisons.
  */
 const isAnyWithoutEpoch = ({ outside }: Mesh): boolean =>
   [...outside].some(([host, how]) => how === 'full' && host.agent && stateOf(host).local.nextEpoch !== null);

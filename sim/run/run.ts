@@ -1,6 +1,6 @@
 /**
- * One run in two phases. Safety: anything may fail at any time. Liveness: a core of hosts is repaired, the other hosts
- * may stay broken. Then all invariants must come to hold in the core, and all work must end.
+ * One run in two phases. Safety: anything may fail at any time. Liveness: a core of hosts is repaired, the
+ * other hosts may stay broken. Then all invariants must come to hold in the core, and all work must end.
  */
 
 import { crashLoopFailures, crashLoopIn } from '../../protocol/auction/candidates/quarantine.ts';
@@ -59,21 +59,27 @@ const UNLIKE_EVENTS = 10;
 /** Leaves an autoscaled service time to grow between two commands. */
 const SCALING_EVERY_MS = 60_000;
 const START_UP_MS = 4_000;
-/** Time for acknowledged rows of a host that was cut off to reach the other hosts before operators act again. */
+/**
+ * Time for acknowledged rows of a host that was cut off to reach the other hosts before operators act again.
+ */
 const SPREAD_MS = 3_000;
 /** Time to notice a frozen host, and to place and start what it ran. */
 const FOUND_MS = 10_000;
 const LOOK_EVERY_MS = 250;
 const LOOK_ENOUGH_EVERY_MS = 1_000;
 const STAYS_MS = 5_000;
-/** a host that is cut off judges all other hosts and starts their tasks, which takes longer than in the core */
+/**
+ * a host that is cut off judges all other hosts and starts their tasks, which takes longer than in the core
+ */
 const OUTSIDE_MS = 40_000;
 /** quarantines end after five minutes, and may begin again */
 const LAST_MOVES_MS = 30 * 60_000;
 /** Time for a row that was written at the last moment to reach the other hosts. */
 const IN_FLIGHT_MS = 1_000;
 
-/** Called with the new mesh before anything happens. It may add looks with `after`, and must change nothing. */
+/**
+ * Called with the new mesh before anything happens. It may add looks with `after`, and must change nothing.
+ */
 export type Watch = (mesh: Mesh) => void;
 
 export const play = (seed: number, options: PlanOptions = {}, onMesh?: Watch): Outcome =>
@@ -257,8 +263,8 @@ function settle(mesh: Mesh, from: Millis): Millis {
 }
 
 /**
- * How long other hosts trust claims without a TCP port while the holder's agent does not answer. Only then do these
- * tasks move (rule V3).
+ * How long other hosts trust claims without a TCP port while the holder's agent does not answer. Only then do
+ * these tasks move (rule V3).
  */
 const believedMs = ({ outside }: Mesh): Millis =>
   Math.max(
@@ -339,8 +345,8 @@ const isRebalancing = (mesh: Mesh): boolean =>
   });
 
 /**
- * Time for two hosts with one key to find each other by multicast. The other hosts may be connected to only one of
- * them, so neither misses a peer.
+ * Time for two hosts with one key to find each other by multicast. The other hosts may be connected to only
+ * one of them, so neither misses a peer.
  */
 const longestSeekMs = ({ twins }: Mesh): Millis => (twins.size > 0 ? ANNOUNCE_MS : 0);
 

@@ -1,4 +1,6 @@
-/** The parts that one script has set up: cores driven by hand or a simulated mesh, and short names for ids. */
+/**
+ * The parts that one script has set up: cores driven by hand or a simulated mesh, and short names for ids.
+ */
 
 import type { State } from '../../protocol/base/state.ts';
 import { hostName, knownHosts } from '../../protocol/membership/verdict/view.ts';

@@ -1,6 +1,6 @@
 /**
- * Deploys a site, and then a release that changes its port, domain, network, volume or name. That release often fails.
- * Each deploy waits for its services, and then sends the second request.
+ * Deploys a site, and then a release that changes its port, domain, network, volume or name. That release
+ * often fails. Each deploy waits for its services, and then sends the second request.
  */
 
 import type { DeployResult } from '../../protocol/base/contract/results.ts';

@@ -1,6 +1,6 @@
 /**
- * Deploys two services in one command, so both are accepted or neither. On the overlay network one has a port on every
- * host and a domain.
+ * Deploys two services in one command, so both are accepted or neither. On the overlay network one has a port
+ * on every host and a domain.
  */
 
 import { DOMAINS_LABEL } from '../../protocol/base/formats/labels.ts';

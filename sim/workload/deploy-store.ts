@@ -10,7 +10,10 @@ import { DATABASES } from './images.ts';
 export const STORES = ['store', 'depot'];
 export const SECRET = 'password';
 
-/** Tells the checks that this container breaks its files if any other one writes them. shoal does not read this label. */
+/**
+ * Tells the checks that this container breaks its files if any other one writes them. shoal does not read
+ * this label.
+ */
 export const ALONE_LABEL = 'sim.writes-alone';
 
 /** Half of the files keep the usual name. */

@@ -29,7 +29,10 @@ import { deployJob, runJob } from './schedule.ts';
 import { secret } from './secret.ts';
 import { deployStandby, losePrimary } from './standbys.ts';
 
-/** Everyday work on databases. A run has all of these operations or none, since each needs the others' services. */
+/**
+ * Everyday work on databases. A run has all of these operations or none, since each needs the others'
+ * services.
+ */
 export const ON_STORES: Record<string, Action> = {
   'deploy-store': deployStore,
   'deploy-twins': deployTwins,

@@ -59,7 +59,10 @@ const writersOf = ({ from, filled }: Move): string[] =>
     volumesWrittenByPlan(plan).some((one) => filled.includes(one)) ? plan.name : [],
   );
 
-/** Stops the writers, and lets none start until the move has ended. The move fails if a host or the path is gone after `ms`. */
+/**
+ * Stops the writers, and lets none start until the move has ended. The move fails if a host or the path is
+ * gone after `ms`.
+ */
 function copy(mesh: Mesh, move: Move, ms: Millis): void {
   const { from, to, volumes, filled } = move;
   const { agent, engine } = from;

@@ -55,7 +55,10 @@ function remove(mesh: Mesh, { host: name = '', other: which = '' }: Args, isLive
   return `${name}: ${which}`;
 }
 
-/** A removal in ignorance of another may begin a dispute, which only an operator ends. Named scenarios play those. */
+/**
+ * A removal in ignorance of another may begin a dispute, which only an operator ends. Named scenarios play
+ * those.
+ */
 function missesRemoval(mesh: Mesh, by: Host): boolean {
   const { rows } = stateOf(by).table;
   return mesh.hosts

@@ -1,4 +1,7 @@
-/** Follows the advice of tasks that wait for another writer: after the faults, an operator removes one of the two services. */
+/**
+ * Follows the advice of tasks that wait for another writer: after the faults, an operator removes one of the
+ * two services.
+ */
 import { hasVolumes } from '../../protocol/model/volumes/of-slot.ts';
 import { alive, command, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { STORES } from './deploy-store.ts';

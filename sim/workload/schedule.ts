@@ -1,4 +1,7 @@
-/** Deploys a scheduled job, and asks for runs of it. Its ticks end within two minutes, so that the mesh can come to rest. */
+/**
+ * Deploys a scheduled job, and asks for runs of it. Its ticks end within two minutes, so that the mesh can
+ * come to rest.
+ */
 
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { JOB_TIMEOUT_LABEL, SCHEDULE_LABEL } from '../../protocol/base/formats/labels.ts';

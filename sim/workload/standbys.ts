@@ -53,7 +53,10 @@ const standbysIn = (mesh: Mesh): { volume: string; keeper: string }[] =>
     [...engine.standbys.keys()].map((volume) => ({ volume, keeper: name })),
   );
 
-/** Switches off or cuts off the host that writes a volume with a standby. An operator may fail over meanwhile, on any host, and half of the time by force. */
+/**
+ * Switches off or cuts off the host that writes a volume with a standby. An operator may fail over meanwhile,
+ * on any host, and half of the time by force.
+ */
 export const losePrimary: Action = {
   draw: (mesh, random) => {
     const standbys = standbysIn(mesh);

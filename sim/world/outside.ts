@@ -1,4 +1,6 @@
-/** The world outside the mesh, which duties call: receivers of alerts, and whatever a scenario adds to `acts`. */
+/**
+ * The world outside the mesh, which duties call: receivers of alerts, and whatever a scenario adds to `acts`.
+ */
 import type { AlertMessage, AlertTarget } from '../../protocol/base/contract/notify.ts';
 import type { State } from '../../protocol/base/state.ts';
 import type { Millis } from '../../protocol/base/time.ts';

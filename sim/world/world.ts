@@ -1,6 +1,6 @@
 /**
- * Virtual time: a heap of planned calls. Each subsystem has random numbers of its own, so that a change in one does not
- * affect the others' numbers.
+ * Virtual time: a heap of planned calls. Each subsystem has random numbers of its own, so that a change in
+ * one does not affect the others' numbers.
  */
 
 import { createRandom, hash32, type Random } from '../../protocol/base/random.ts';

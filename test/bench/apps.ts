@@ -1,4 +1,7 @@
-/** Measures examples/shop as its customers see it, beside Swarm, and a service's address beside the container's own. */
+/**
+ * Measures examples/shop as its customers see it, beside Swarm, and a service's address beside the
+ * container's own.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { failuresOf, startCustomers } from '../hosts/apps/customers.ts';
 import { copyExample, type Example } from '../hosts/apps/examples.ts';
@@ -78,7 +81,9 @@ async function failedInUpdates(bed: Bed, shop: Example): Promise<number> {
   return failures.length;
 }
 
-/** Gives the host that will be lost a replica, if it has none. A new replica goes to the host with the fewest. */
+/**
+ * Gives the host that will be lost a replica, if it has none. A new replica goes to the host with the fewest.
+ */
 async function spreadShop(bed: Bed): Promise<void> {
   await untilAllAlive(bed);
   const hasReplica = async () => (await untilRunning(bed, 'shop_app', 3)).some(({ host }) => host === LOST);
@@ -89,7 +94,10 @@ async function spreadShop(bed: Bed): Promise<void> {
   });
 }
 
-/** Returns the seconds from a host's power loss until the last order that fails is sent. Orders go to the other hosts. */
+/**
+ * Returns the seconds from a host's power loss until the last order that fails is sent. Orders go to the
+ * other hosts.
+ */
 async function servesAfterLoss(bed: Bed): Promise<number | 'never'> {
   const entries = bed.hosts().filter(({ index }) => index !== LOST);
   const customers = startCustomers(entries, { everyMs: 20, timeoutMs: TIMEOUT_MS });

@@ -1,6 +1,7 @@
 /**
- * Measures the time from a command to the prompt: the shop's first deploy, two updates of its app, and an unchanged deploy.
- * shoal, Swarm and Compose get the same file and the same hosts, which have all images. None of them asks a registry.
+ * Measures the time from a command to the prompt: the shop's first deploy, two updates of its app, and an
+ * unchanged deploy. shoal, Swarm and Compose get the same file and the same hosts, which have all images.
+ * None of them asks a registry.
  */
 import { copyExample, type Example } from '../hosts/apps/examples.ts';
 import { writeVersion } from '../hosts/apps/shop.ts';

@@ -1,4 +1,7 @@
-/** Measures the console in Chromium: the size of its first page, the time from a change to the screen, and the change of host. */
+/**
+ * Measures the console in Chromium: the size of its first page, the time from a change to the screen, and the
+ * change of host.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import type { Page, Response } from 'playwright-core';
@@ -10,7 +13,10 @@ import type { Figures } from './figures.ts';
 import { shoal } from './peers/shoal.ts';
 
 const CHANGES = 5;
-/** The pause lets the last container start. Its random part keeps the changes out of step with the agent's timers. */
+/**
+ * The pause lets the last container start. Its random part keeps the changes out of step with the agent's
+ * timers.
+ */
 const pause = (): Promise<void> => sleep(1500 + Math.random() * 500);
 
 export async function webConsole(bed: Bed, runs: number, figures: Figures): Promise<void> {

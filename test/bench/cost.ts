@@ -59,7 +59,9 @@ export const cpuMs = (pid: number): number =>
     .map((thread) => attempt(() => readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8'), '0'))
     .reduce((sum, text) => sum + Number.parseInt(text, 10) / 1e6, 0);
 
-/** Waits until the processors are mostly idle, so that no figure includes the removal of earlier containers. */
+/**
+ * Waits until the processors are mostly idle, so that no figure includes the removal of earlier containers.
+ */
 export const untilMachineIsCalm = (): Promise<unknown> =>
   until('the machine is idle', 60_000, async () => {
     const before = machineTimes();

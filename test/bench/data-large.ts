@@ -1,4 +1,6 @@
-/** `data --large`: PostgreSQL of 10 GB, and a million files, on volumes as `shoal host volumes` sets them up. */
+/**
+ * `data --large`: PostgreSQL of 10 GB, and a million files, on volumes as `shoal host volumes` sets them up.
+ */
 
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -19,7 +21,10 @@ const TPS_S = 15;
 const sh = async (bed: Bed, index: number, script: string): Promise<string> =>
   ok(await bed.exec(index, ['sh', '-ec', script], { timeoutMs: LONG_MS }), script);
 
-/** Test hosts have no systemd, so this mounts the file as its units do. dockerd hides a mount below a data root that is not shared. */
+/**
+ * Test hosts have no systemd, so this mounts the file as its units do. dockerd hides a mount below a data
+ * root that is not shared.
+ */
 async function moveToFile(bed: Bed, index: number): Promise<void> {
   const root = join(bed.host(index).dir, 'docker');
   await bed.stopEngine(index, 'SIGTERM');

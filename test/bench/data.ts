@@ -1,4 +1,7 @@
-/** Measures moves and standby copies: a large file beside `tar | nc`, and PostgreSQL under pgbench on ext4 and on xfs. */
+/**
+ * Measures moves and standby copies: a large file beside `tar | nc`, and PostgreSQL under pgbench on ext4 and
+ * on xfs.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Bed, BUSYBOX_IMAGE, ok, raiseBed, until } from '../hosts/bed.ts';
 import { running } from '../hosts/containers.ts';

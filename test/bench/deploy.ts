@@ -1,6 +1,7 @@
 /**
- * Measures the time from a deploy until all replicas run, by the engines' start events: for shoal, for Docker Swarm, and
- * for containers started directly. shoal and Swarm have five hosts each, and swap them after each round.
+ * Measures the time from a deploy until all replicas run, by the engines' start events: for shoal, for Docker
+ * Swarm, and for containers started directly. shoal and Swarm have five hosts each, and swap them after each
+ * round.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Bed, prepareImages, raiseBed, until } from '../hosts/bed.ts';
@@ -15,7 +16,10 @@ import { swarm } from './peers/swarm.ts';
 const SIZES = [1, 10, 30, 60];
 const START_MS = 120_000;
 const GONE_MS = 60_000;
-/** Agents that have just started collect the garbage of their start and give memory back, which is no part of a usual deploy. */
+/**
+ * Agents that have just started collect the garbage of their start and give memory back, which is no part of
+ * a usual deploy.
+ */
 export const CALM_MS = 25_000;
 
 export async function deploy(bed: Bed, runs: number, figures: Figures): Promise<void> {
@@ -29,7 +33,10 @@ export async function deploy(bed: Bed, runs: number, figures: Figures): Promise<
   }
 }
 
-/** The machine's speed changes from minute to minute, so both sides run all the time and deploy each size in turn. */
+/**
+ * The machine's speed changes from minute to minute, so both sides run all the time and deploy each size in
+ * turn.
+ */
 async function compare(ours: Bed, theirs: Bed, round: number, figures: Figures): Promise<void> {
   const sides = [[ours, shoal] as const, [theirs, swarm] as const];
   // Change the order each round, since the first one follows the floor.

@@ -1,6 +1,7 @@
 /**
- * Measures shoal's DNS beside dnsmasq, unbound and Docker's own resolver, with the same 1,000 services of 5 endpoints. All
- * servers share one core and take turns in each round, so that ratios are of one moment. The clients use the other core.
+ * Measures shoal's DNS beside dnsmasq, unbound and Docker's own resolver, with the same 1,000 services of 5
+ * endpoints. All servers share one core and take turns in each round, so that ratios are of one moment. The
+ * clients use the other core.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

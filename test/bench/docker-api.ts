@@ -1,4 +1,7 @@
-/** Measures Docker's API on an agent's socket beside a Swarm manager on the same hosts: lists, and the wait of the docker command. */
+/**
+ * Measures Docker's API on an agent's socket beside a Swarm manager on the same hosts: lists, and the wait of
+ * the docker command.
+ */
 import { once } from 'node:events';
 import { Agent, get } from 'node:http';
 import { finished } from 'node:stream/promises';
@@ -11,7 +14,10 @@ import { shoal, specOf } from './peers/shoal.ts';
 import { swarm } from './peers/swarm.ts';
 
 const REPLICAS = 20;
-/** With the service that runs, these make 1,000 tasks. They wait for a host, since one machine cannot run so many containers. */
+/**
+ * With the service that runs, these make 1,000 tasks. They wait for a host, since one machine cannot run so
+ * many containers.
+ */
 const WAITING = Array.from({ length: 49 }, (_, at) => `waiting${at}`);
 const CLIENTS = 4;
 const WARM_MS = 1_000;

@@ -1,4 +1,7 @@
-/** Measures a client's longest gap when a single replica gets a new container, with Docker's default times for health checks. */
+/**
+ * Measures a client's longest gap when a single replica gets a new container, with Docker's default times for
+ * health checks.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Bed, ok, until, WEB_IMAGE } from '../hosts/bed.ts';
 import { running } from '../hosts/containers.ts';
@@ -84,7 +87,10 @@ interface SwarmTask {
   Status: { State: string; ContainerStatus?: { ContainerID: string } };
 }
 
-/** Swarm sends requests to a task once it is `running`. Its load balancer needs IPVS, so this reads the state instead. */
+/**
+ * Swarm sends requests to a task once it is `running`. Its load balancer needs IPVS, so this reads the state
+ * instead.
+ */
 async function crashInSwarm(bed: Bed, Name: string): Promise<number> {
   const host = bed.host(1);
   const ContainerSpec = { Image: WEB_IMAGE, Healthcheck: { Test: WEB_CHECK } };

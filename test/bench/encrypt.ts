@@ -1,6 +1,6 @@
 /**
- * Measures an encrypted network beside the same WireGuard set up by hand: plain routes between two Docker bridges, without a tunnel
- * inside and without a firewall. Each has two hosts of its own.
+ * Measures an encrypted network beside the same WireGuard set up by hand: plain routes between two Docker
+ * bridges, without a tunnel inside and without a firewall. Each has two hosts of its own.
  */
 import { type Bed, ok } from '../hosts/bed.ts';
 import { tell } from '../hosts/mesh.ts';

@@ -1,4 +1,6 @@
-/** Calls the Docker API of the bed's engines directly, so that no figure includes the start of a command line. */
+/**
+ * Calls the Docker API of the bed's engines directly, so that no figure includes the start of a command line.
+ */
 import { type IncomingMessage, request } from 'node:http';
 import { z } from 'zod';
 import type { Host } from '../hosts/bed.ts';

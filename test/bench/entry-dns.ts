@@ -1,4 +1,7 @@
-/** Measures how long visitors fail after a power loss, if they take only the first address that BIND gives, with a TTL of 5 s. */
+/**
+ * Measures how long visitors fail after a power loss, if they take only the first address that BIND gives,
+ * with a TTL of 5 s.
+ */
 import type { Bed } from '../hosts/bed.ts';
 import { tell } from '../hosts/mesh.ts';
 import { BIND_TOOLS, startBind } from '../hosts/public/bind.ts';

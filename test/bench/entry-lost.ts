@@ -1,4 +1,7 @@
-/** Counts the requests that fail while 20 replicas are updated, with shoal and with Swarm, and while shoal drains a host and scales down. */
+/**
+ * Counts the requests that fail while 20 replicas are updated, with shoal and with Swarm, and while shoal
+ * drains a host and scales down.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Bed, ok, until } from '../hosts/bed.ts';
@@ -23,7 +26,10 @@ services:
       replicas: 20
       update_config: { parallelism: 4, order: start-first }
 `;
-/** Swarm's own balancer needs IPVS, which not every kernel has. So Caddy asks Swarm's DNS for the tasks each second. */
+/**
+ * Swarm's own balancer needs IPVS, which not every kernel has. So Caddy asks Swarm's DNS for the tasks each
+ * second.
+ */
 const CADDYFILE =
   ':81 {\nreverse_proxy {\ndynamic a tasks.web 80 {\nrefresh 1s\n}\nlb_try_duration 15s\n}\n}\n';
 const swarmProxy = (dir: string): string => `      endpoint_mode: dnsrr

@@ -1,6 +1,7 @@
 /**
- * Measures the ways into a service from h1 to a task on h2: its port beside its own address, and its domain beside Caddy and HAProxy
- * set up by hand. All take turns, since a machine's speed drifts. Then counts the requests that changes lose, and times the loss of a host.
+ * Measures the ways into a service from h1 to a task on h2: its port beside its own address, and its domain
+ * beside Caddy and HAProxy set up by hand. All take turns, since a machine's speed drifts. Then counts the
+ * requests that changes lose, and times the loss of a host.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -68,7 +69,10 @@ async function withService(bed: Bed, work: (task: string, cert: string) => Promi
   }
 }
 
-/** Starts Caddy on port 8443 of h1 and HAProxy on 9443, each with the shortest configuration that does the job. */
+/**
+ * Starts Caddy on port 8443 of h1 and HAProxy on 9443, each with the shortest configuration that does the
+ * job.
+ */
 async function startByHand(bed: Bed, task: string, own: ReturnType<typeof selfSigned>): Promise<void> {
   const { dir, address } = bed.host(1);
   const files = {

@@ -29,8 +29,8 @@ export function createFigures(): Figures {
 export const secondsSince = (from: number): number => (performance.now() - from) / 1000;
 
 /**
- * Returns the median. Of an even number it takes the lower middle value, which was really measured. `never` counts as
- * highest.
+ * Returns the median. Of an even number it takes the lower middle value, which was really measured. `never`
+ * counts as highest.
  */
 function median(values: readonly (number | 'never')[]): number | 'never' {
   const sorted = values.toSorted((a, b) => order(a) - order(b));

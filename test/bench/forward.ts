@@ -1,4 +1,7 @@
-/** Measures `shoal forward` beside `ssh -L` to the same container on h2, with a login on h2 (direct) or on h1 (relayed). */
+/**
+ * Measures `shoal forward` beside `ssh -L` to the same container on h2, with a login on h2 (direct) or on h1
+ * (relayed).
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -12,7 +15,10 @@ import { type Figures, secondsSince } from './figures.ts';
 
 const MEGABYTES = Number(process.env['SHOAL_TEST_MEGABYTES'] ?? 200);
 const PORT = 9000;
-/** Sends as many megabytes as the client's first line asks for. For 0 it sends a line, and keeps the connection open. */
+/**
+ * Sends as many megabytes as the client's first line asks for. For 0 it sends a line, and keeps the
+ * connection open.
+ */
 const SENDER =
   'read count; [ $$count = 0 ] && echo && read rest; dd if=/dev/zero bs=1000000 count=$$count 2>/dev/null';
 const CONNECTIONS_PER_RUN = 5;
@@ -57,7 +63,10 @@ function megabytesIn(pids: number[]): number {
   return reports.reduce((sum, report) => sum + Number(/^Pss:\s+(\d+)/m.exec(report)?.[1]) / 1024, 0);
 }
 
-/** Returns the memory of shoal's processes for the login, plus the agent's growth, with all allowed connections open. */
+/**
+ * Returns the memory of shoal's processes for the login, plus the agent's growth, with all allowed
+ * connections open.
+ */
 async function memoryOfPool(bed: Bed, index: number, port: number): Promise<number> {
   const agent = bed.agentPid(index);
   const before = megabytesIn([agent]);

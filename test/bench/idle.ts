@@ -1,6 +1,6 @@
 /**
- * Measures what a mesh at rest with 30 containers costs each host, above an engine that runs them alone. shoal, Docker Swarm
- * and those engines have hosts of their own, and are measured in the same minutes.
+ * Measures what a mesh at rest with 30 containers costs each host, above an engine that runs them alone.
+ * shoal, Docker Swarm and those engines have hosts of their own, and are measured in the same minutes.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Bed, prepareImages, raiseBed, until } from '../hosts/bed.ts';

@@ -82,7 +82,10 @@ async function cables(bed: Bed, figures: Figures): Promise<void> {
   await untilSettled(bed, WEB, LIMIT_MS);
 }
 
-/** Deploys on one side at the moment of the cut. Measures when the command is taken and when the container runs. */
+/**
+ * Deploys on one side at the moment of the cut. Measures when the command is taken and when the container
+ * runs.
+ */
 async function createOn(bed: Bed, side: number[], at: number, figures: Figures): Promise<void> {
   const host = bed.host(side[0] ?? 1);
   const name = SIDE_NAMES[at];

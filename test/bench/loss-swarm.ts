@@ -1,4 +1,7 @@
-/** Measures the same losses for Docker Swarm: five hosts, three of them managers, and an overlay network with its DNS. */
+/**
+ * Measures the same losses for Docker Swarm: five hosts, three of them managers, and an overlay network with
+ * its DNS.
+ */
 import { type Bed, type Host, until, WEB_IMAGE } from '../hosts/bed.ts';
 import { run } from '../hosts/run.ts';
 import { ask, countRunning, runningOn } from './engines.ts';

@@ -1,4 +1,6 @@
-/** Measures throughput and new connections between two containers, on two routes that take turns each second. */
+/**
+ * Measures throughput and new connections between two containers, on two routes that take turns each second.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
@@ -29,7 +31,9 @@ export interface Route {
   to: End;
 }
 
-/** Adds the figures of both routes, and their ratios. `serve` must have started a server at the end of each. */
+/**
+ * Adds the figures of both routes, and their ratios. `serve` must have started a server at the end of each.
+ */
 export async function takeTurns(figures: Figures, runs: number, own: Route, peer: Route): Promise<void> {
   for (const route of [own, peer])
     await until(`${route.to.address} answers`, THERE_MS, async () => (await wrk(route)) > 0);
@@ -49,7 +53,10 @@ export async function takeTurns(figures: Figures, runs: number, own: Route, peer
 
 const sent = z.object({ end: z.object({ sum_received: z.object({ bits_per_second: z.number() }) }) });
 
-/** Starts HAProxy in a container's network. The container's own server forks for each connection, which takes far longer than the network. */
+/**
+ * Starts HAProxy in a container's network. The container's own server forks for each connection, which takes
+ * far longer than the network.
+ */
 export async function serve({ bed, to: end }: Route): Promise<() => Promise<void>> {
   const [config, pidFile] = [join(end.host.dir, 'server.cfg'), join(end.host.dir, 'server.pid')];
   const lines = [

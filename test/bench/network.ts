@@ -1,7 +1,7 @@
 /**
- * Measures the network between containers of two hosts: the overlay network beside Swarm's overlay, and beside plain routes.
- * Each has two hosts of its own, so that no packet passes the other's rules. They take turns each second, since a machine's
- * speed drifts. Then measures how soon containers are on either network.
+ * Measures the network between containers of two hosts: the overlay network beside Swarm's overlay, and
+ * beside plain routes. Each has two hosts of its own, so that no packet passes the other's rules. They take
+ * turns each second, since a machine's speed drifts. Then measures how soon containers are on either network.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createClient } from '../../cli/connection/client/client.ts';
@@ -113,7 +113,10 @@ export async function besideFlat(
 
 export const subnetOf = (host: Host): string => `10.99.${host.index}.0/24`;
 
-/** Sets up plain routing by hand: a bridge on each host, and a route to that of the other, which ends with the words of `wayTo`. */
+/**
+ * Sets up plain routing by hand: a bridge on each host, and a route to that of the other, which ends with the
+ * words of `wayTo`.
+ */
 export async function routeByHand(bed: Bed, mtu: number, wayTo: (other: Host) => string[]): Promise<void> {
   const hosts = [bed.host(1), bed.host(2)] as const;
   for (const [host, other] of [hosts, hosts.toReversed() as [Host, Host]] as const) {

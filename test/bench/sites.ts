@@ -1,6 +1,7 @@
 /**
- * Measures a home host behind NAT and a rented one. First their throughput, beside two hosts of one encrypted network.
- * Then, on a slow line, what a visitor of the rented host sees when the home address changes and when the home loses power.
+ * Measures a home host behind NAT and a rented one. First their throughput, beside two hosts of one encrypted
+ * network. Then, on a slow line, what a visitor of the rented host sees when the home address changes and
+ * when the home loses power.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Bed, until, WEB_IMAGE } from '../hosts/bed.ts';
@@ -22,7 +23,10 @@ export const LAYOUT = { home: [HOME] };
 const FAULTS = 3;
 const VISIT_EVERY_MS = 100;
 const TIMEOUT_MS = 2_000;
-/** A fault is over once no request has failed for this long. A host that is wrongly declared failed shows within it. */
+/**
+ * A fault is over once no request has failed for this long. A host that is wrongly declared failed shows
+ * within it.
+ */
 const STEADY_MS = 12_000;
 const MAX_GAP_MS = 120_000;
 

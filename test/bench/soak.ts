@@ -1,6 +1,6 @@
 /**
- * Measures the memory of agents that are in use for a long time: 60 tasks run, while other services are deployed, updated and
- * removed, and clients list tasks, read logs and run commands.
+ * Measures the memory of agents that are in use for a long time: 60 tasks run, while other services are
+ * deployed, updated and removed, and clients list tasks, read logs and run commands.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Bed } from '../hosts/bed.ts';
@@ -53,7 +53,10 @@ export async function soak(bed: Bed, rounds: number, figures: Figures): Promise<
   );
 }
 
-/** One round of use, through another host each time. A stack is deployed, updated in the next round, and then removed. */
+/**
+ * One round of use, through another host each time. A stack is deployed, updated in the next round, and then
+ * removed.
+ */
 async function use(bed: Bed, round: number): Promise<void> {
   const host = bed.host((round % bed.hosts().length) + 1);
   const stack = `passing${Math.ceil(round / 2)}`;

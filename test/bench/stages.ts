@@ -1,6 +1,7 @@
 /**
- * Profiles a deploy: how long each stage takes, and how much processor time an agent uses in it. The times come from the
- * agents' debug logs (`agent/loop/trace.ts`) and the engines' events, which share the clock of this machine.
+ * Profiles a deploy: how long each stage takes, and how much processor time an agent uses in it. The times
+ * come from the agents' debug logs (`agent/loop/trace.ts`) and the engines' events, which share the clock of
+ * this machine.
  */
 import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -25,7 +26,9 @@ interface Line {
   rows?: { kind: string; origin: string; run?: number }[];
 }
 
-/** The log lines and engine events of one host during a deploy. The first line marks the moment of the order. */
+/**
+ * The log lines and engine events of one host during a deploy. The first line marks the moment of the order.
+ */
 interface Story {
   id: string;
   lines: Line[];

@@ -1,4 +1,7 @@
-/** Measures how much longer `shoal ps` takes than Node with nothing to do. A clone, a package and Node take turns. */
+/**
+ * Measures how much longer `shoal ps` takes than Node with nothing to do. A clone, a package and Node take
+ * turns.
+ */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, realpathSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';

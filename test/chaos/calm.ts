@@ -10,11 +10,17 @@ import { hostNamed, type World } from './world.ts';
 
 const LONGEST_MS = 300_000;
 
-/** The commands that a person runs when shoal names them. Others only read, or give up data that could be kept. */
+/**
+ * The commands that a person runs when shoal names them. Others only read, or give up data that could be
+ * kept.
+ */
 const ADVICE =
   /`shoal ((?:rollback|restart|start|drill|update --force|backups run|volume (?:use|accept)) [^`A-Z]+|failover \w+(?: --keep)?)`/g;
 
-/** Lists the advice in the problems of which an alert has come, and in the commands that have failed since `since`. */
+/**
+ * Lists the advice in the problems of which an alert has come, and in the commands that have failed since
+ * `since`.
+ */
 function adviceOf({ look, alerts, commands }: History, since: number): string[] {
   const told = (look?.troubles ?? []).filter(({ key, text }) =>
     alerts.some((alert) => alert.key === key && (alert.at > since || alert.text === text)),
@@ -40,7 +46,9 @@ function claimsOf(words: string): Record<string, null> {
   return Object.fromEntries((kinds ?? []).map((kind) => [`${kind}:${stack}`, null]));
 }
 
-/** Docker's own chains are gone after a flush of the firewall, and only a restart of Docker brings them back. */
+/**
+ * Docker's own chains are gone after a flush of the firewall, and only a restart of Docker brings them back.
+ */
 async function restartDocker(world: World, done: Set<string>): Promise<void> {
   for (const { text, subject } of world.history.look?.troubles ?? []) {
     const name = /\bh\d\b/.exec(`${subject} ${text}`)?.[0];
@@ -51,7 +59,10 @@ async function restartDocker(world: World, done: Set<string>): Promise<void> {
   }
 }
 
-/** A release that was rolled back is a problem until the next one, and `status` could then never be wrongly green. */
+/**
+ * A release that was rolled back is a problem until the next one, and `status` could then never be wrongly
+ * green.
+ */
 async function releaseAgain({ world, operator }: Calm, done: Set<string>): Promise<void> {
   for (const { text, subject } of world.history.look?.troubles ?? []) {
     const stack = STACKS.find((one) => subject.startsWith(one));

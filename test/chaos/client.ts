@@ -1,6 +1,7 @@
-// A customer: `node client.ts NAME FILE NAME-SERVER ADDRESS...` orders from each stack, by port and by domain, until it is killed.
-// Each order takes a new connection and is never repeated. Its outcome becomes a line of FILE.
-// With a name server, an order by domain goes to the first address that it gives. The client also tries the protected domain.
+// A customer: `node client.ts NAME FILE NAME-SERVER ADDRESS...` orders from each stack, by port and by
+// domain, until it is killed. Each order takes a new connection and is never repeated. Its outcome becomes a
+// line of FILE. With a name server, an order by domain goes to the first address that it gives. The client
+// also tries the protected domain.
 import { randomUUID } from 'node:crypto';
 import { appendFileSync } from 'node:fs';
 import { firstAddress } from '../hosts/public/bind.ts';

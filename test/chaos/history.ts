@@ -1,4 +1,5 @@
-// The history of a run, by which the promises are judged. All times are Unix ms of the one clock that all hosts share.
+// The history of a run, by which the promises are judged. All times are Unix ms of the one clock that all
+// hosts share.
 
 export const STACKS = ['production', 'staging'] as const;
 export const volumesOf = (stack: string): string[] => [`${stack}_db`, `${stack}_uploads`];
@@ -32,7 +33,9 @@ export interface Order extends Span {
   error?: string;
 }
 
-/** A request for the protected domain, by a client that its rule does not admit, which a task has answered. */
+/**
+ * A request for the protected domain, by a client that its rule does not admit, which a task has answered.
+ */
 export interface Entry extends Span {
   /** the address, if it was one of `BELOW_ADMIN` */
   below?: string;
@@ -56,7 +59,10 @@ export interface Command extends Span {
   /** null: it was killed, or lost its host, before it could say anything */
   code: number | null;
   output: string;
-  /** The facts that hold after it, as `Look.facts` names them. null: it changes that fact to something unknown. */
+  /**
+   * The facts that hold after it, as `Look.facts` names them. null: it changes that fact to something
+   * unknown.
+   */
   claims: Record<string, string | null>;
   /** The orders that the operator has asked to lose. Those after `kept` must be gone. */
   restores?: { volumes: string[]; since: number; kept: number };

@@ -8,7 +8,10 @@ import { ADMIN, type Lasting, type Look, PORTS, STACKS, type Told } from './hist
 import { toldOf } from './watch.ts';
 import type { World } from './world.ts';
 
-/** All orders of this time must be acknowledged. Each client tries each way twice in it, and the outside one each host. */
+/**
+ * All orders of this time must be acknowledged. Each client tries each way twice in it, and the outside one
+ * each host.
+ */
 const SERVED_MS = 9_000;
 
 /** Returns the `data` of a command; undefined if it has none. */
@@ -85,7 +88,10 @@ async function problemsOf({ bed, history }: World, at: number): Promise<Lasting[
   }));
 }
 
-/** Returns since when all orders to these stacks were acknowledged, if that is long enough and each client has new ones. */
+/**
+ * Returns since when all orders to these stacks were acknowledged, if that is long enough and each client has
+ * new ones.
+ */
 function servedSince({ bed, history }: World, stacks: string[], calmAt: number, now: number): number | null {
   const orders = history.orders.filter(({ stack }) => stacks.includes(stack));
   const failed = orders.filter(({ outcome }) => outcome !== 'acknowledged');

@@ -1,4 +1,5 @@
-// `npm run chaos -- --seed 7 --minutes 10`: a real application on real hosts, under random commands and faults.
+// `npm run chaos -- --seed 7 --minutes 10`: a real application on real hosts, under random commands and
+// faults.
 import { join } from 'node:path';
 import { Command, InvalidArgumentError } from 'commander';
 import { messageOf } from '../hosts/run.ts';

@@ -13,7 +13,10 @@ export interface Planned {
   turn: Turn;
 }
 
-/** Returns choices that depend only on the words, so that a step chooses the same when its list is played again. */
+/**
+ * Returns choices that depend only on the words, so that a step chooses the same when its list is played
+ * again.
+ */
 export function chooserOf(...words: unknown[]): Choose {
   let count = 0;
   return (among) =>
@@ -43,7 +46,10 @@ export interface Planner {
   seed: number;
 }
 
-/** Without a target, a step on a stack takes production. `owner` is the host of its database, and the default host. */
+/**
+ * Without a target, a step on a stack takes production. `owner` is the host of its database, and the default
+ * host.
+ */
 export function planned({ world, steps, seed }: Planner, round: number, name: string): Planned {
   const [kind = '', wanted] = name.split(':');
   const step = steps.get(kind)!;

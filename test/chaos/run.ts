@@ -34,7 +34,10 @@ export interface Outcome {
   folder: string;
 }
 
-/** Plays steps that overlap. The faults last long enough for a failover, or end before anybody has noticed them. */
+/**
+ * Plays steps that overlap. The faults last long enough for a failover, or end before anybody has noticed
+ * them.
+ */
 async function playRound(world: World, round: number, all: Planned[], seed: number): Promise<void> {
   const faultsEnd = Date.now() + chooserOf(seed, round, 'length')([10_000, 25_000, 50_000]);
   world.history.look = null;
@@ -62,8 +65,8 @@ function succeeded({ code, line, output }: Command): void {
 }
 
 /**
- * Deploys both stacks, each with a first backup. All of production is on h1 at first, so that it could go on taking orders
- * there when h1 is cut off.
+ * Deploys both stacks, each with a first backup. All of production is on h1 at first, so that it could go on
+ * taking orders there when h1 is cut off.
  */
 async function openShops({ bed }: World, operator: Operator): Promise<void> {
   const opened = STACKS.map(async (stack) => {

@@ -1,4 +1,5 @@
-// Draws a history as one page: the orders of each client over time, and below them all that happened, in order.
+// Draws a history as one page: the orders of each client over time, and below them all that happened, in
+// order.
 import { clockOf, type History, type Span } from './history.ts';
 import type { Breach } from './promises/index.ts';
 

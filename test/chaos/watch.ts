@@ -1,4 +1,5 @@
-// Fills the history all the time: the orders of a client on each host and of one outside, alerts, and `shoal status`.
+// Fills the history all the time: the orders of a client on each host and of one outside, alerts, and
+// `shoal status`.
 import { spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
-// Four hosts in one mesh, with a registry, a name server, a store for backups and a receiver of alerts around them.
+// Four hosts in one mesh, with a registry, a name server, a store for backups and a receiver of alerts around
+// them.
 
 import { cpSync, existsSync } from 'node:fs';
 import { rename } from 'node:fs/promises';

@@ -1,4 +1,7 @@
-/** Backup and restore against real agents with the process engine: into a live mesh, and when all hosts are lost. */
+/**
+ * Backup and restore against real agents with the process engine: into a live mesh, and when all hosts are
+ * lost.
+ */
 import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

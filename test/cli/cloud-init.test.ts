@@ -245,7 +245,10 @@ describe('the script', () => {
 describe('the user data of --script', () => {
   const FLAGS = [...WORKER, '--package', `${X64}?a=$HOME&b='`];
 
-  /** Runs the user data with /etc and /run in a new folder. Its setup stops at `uname`, and leaves a line in the log. */
+  /**
+   * Runs the user data with /etc and /run in a new folder. Its setup stops at `uname`, and leaves a line in
+   * the log.
+   */
   async function boot(folders: string[], programs: Record<string, string>) {
     const root = mkdtempSync(join(dir, 'root-'));
     const moved = (text: string) => text.replace(/(?<=[ >=])\/(etc|run)\//g, `${root}/$1/`);

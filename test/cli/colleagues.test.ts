@@ -1,4 +1,7 @@
-/** Over ssh, `./data` means the folder that the stack already has, from whichever checkout it is deployed (rule D6). */
+/**
+ * Over ssh, `./data` means the folder that the stack already has, from whichever checkout it is deployed
+ * (rule D6).
+ */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

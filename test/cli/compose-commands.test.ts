@@ -1,4 +1,7 @@
-/** The subcommands of `shoal compose` that act on deployed services, on a real agent with two stacks of the same file. */
+/**
+ * The subcommands of `shoal compose` that act on deployed services, on a real agent with two stacks of the
+ * same file.
+ */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';

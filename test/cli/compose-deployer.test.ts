@@ -1,4 +1,7 @@
-/** `shoal compose` with a deployer's key on a real agent: through a context where sshd can run, otherwise through the key's socket. */
+/**
+ * `shoal compose` with a deployer's key on a real agent: through a context where sshd can run, otherwise
+ * through the key's socket.
+ */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';

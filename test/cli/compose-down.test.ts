@@ -1,4 +1,7 @@
-/** `shoal compose down` on two real agents: what goes, what stays, and what is refused beforehand. The last test loses a host. */
+/**
+ * `shoal compose down` on two real agents: what goes, what stays, and what is refused beforehand. The last
+ * test loses a host.
+ */
 import type { ChildProcess } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -23,7 +26,10 @@ const service = (more: object = {}, host = 'first') => ({
   ...more,
 });
 
-/** Writes a project, and returns a function that runs a command in its folder and gives the exit code and all output. */
+/**
+ * Writes a project, and returns a function that runs a command in its folder and gives the exit code and all
+ * output.
+ */
 function project(name: string, services: object, volumes: object = {}) {
   const cwd = join(first.dir, name);
   mkdirSync(cwd, { recursive: true });

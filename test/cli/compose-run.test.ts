@@ -1,4 +1,6 @@
-/** `shoal compose run` with two real agents: the command comes from the file, and no running service changes. */
+/**
+ * `shoal compose run` with two real agents: the command comes from the file, and no running service changes.
+ */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';

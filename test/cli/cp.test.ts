@@ -1,4 +1,7 @@
-/** `shoal cp` between this machine and tasks on two hosts: names, folders, modes and links as with `docker cp`. */
+/**
+ * `shoal cp` between this machine and tasks on two hosts: names, folders, modes and links as with
+ * `docker cp`.
+ */
 import { execFileSync } from 'node:child_process';
 import {
   chmodSync,

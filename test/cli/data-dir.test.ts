@@ -1,4 +1,7 @@
-/** The lock of an agent's data folder: a socket name in the kernel, to which every user of the machine can connect. */
+/**
+ * The lock of an agent's data folder: a socket name in the kernel, to which every user of the machine can
+ * connect.
+ */
 import { once } from 'node:events';
 import { chmodSync, mkdirSync, mkdtempSync, renameSync, rmSync, statSync } from 'node:fs';
 import { connect } from 'node:net';

@@ -1,4 +1,7 @@
-/** How much `shoal deploy` prints: little if all goes well, its progress after a failure, and everything with --verbose or --json. */
+/**
+ * How much `shoal deploy` prints: little if all goes well, its progress after a failure, and everything with
+ * --verbose or --json.
+ */
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,6 @@
-/** The commands for domains with real agents. These have no Docker, so no proxy runs and nothing is ordered. */
+/**
+ * The commands for domains with real agents. These have no Docker, so no proxy runs and nothing is ordered.
+ */
 
 import { X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';

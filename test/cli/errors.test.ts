@@ -1,6 +1,6 @@
 /**
- * Errors that a newcomer meets, word for word, from real processes. Each is one line that says what is wrong and how to
- * mend it. Errors that need a Docker engine are in test/long/failures/reports.test.ts.
+ * Errors that a newcomer meets, word for word, from real processes. Each is one line that says what is wrong
+ * and how to mend it. Errors that need a Docker engine are in test/long/failures/reports.test.ts.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';

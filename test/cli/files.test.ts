@@ -1,4 +1,6 @@
-/** Configs and secrets on two real agents: tasks have their content wherever they run, and nobody else does. */
+/**
+ * Configs and secrets on two real agents: tasks have their content wherever they run, and nobody else does.
+ */
 import { spawnSync } from 'node:child_process';
 import { chmodSync, createReadStream, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** A folder beside the compose file, on a real agent: created at its first use, listed by its path, and never deleted. */
+/**
+ * A folder beside the compose file, on a real agent: created at its first use, listed by its path, and never
+ * deleted.
+ */
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';

@@ -12,7 +12,9 @@ import { startForwarding } from '../../cli/actions/tasks/forward.ts';
 import { createClient } from '../../cli/connection/client/client.ts';
 import { endAll, type Host, LAUNCHER, on, twoHosts } from './hosts.ts';
 
-/** Port 1 echoes, 2 names its version, 3 ends its half at once and saves the input, 4 resets, and 5 is closed. */
+/**
+ * Port 1 echoes, 2 names its version, 3 ends its half at once and saves the input, 4 resets, and 5 is closed.
+ */
 const SERVER = `const { env } = process;
 const serve = (port, handle) => require('net')
   .createServer({ allowHalfOpen: true }, (socket) => handle(socket.on('error', () => {})))

@@ -1,4 +1,7 @@
-/** `get.sh`, with small packages whose program only prints its version. test/long/upgrade/get.test.ts has real ones. */
+/**
+ * `get.sh`, with small packages whose program only prints its version. test/long/upgrade/get.test.ts has real
+ * ones.
+ */
 import {
   appendFileSync,
   existsSync,

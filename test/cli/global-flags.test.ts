@@ -1,4 +1,6 @@
-/** Flags that every command takes stay out of the requests to the agent; `join -` and the clocks in `hosts`. */
+/**
+ * Flags that every command takes stay out of the requests to the agent; `join -` and the clocks in `hosts`.
+ */
 import { Readable } from 'node:stream';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { type FakeAgent, host, startFakeAgent } from './fake-agent.ts';

@@ -1,4 +1,6 @@
-/** Starts real agents for tests of the command line, each a process on this machine with the process engine. */
+/**
+ * Starts real agents for tests of the command line, each a process on this machine with the process engine.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,7 @@
-/** The file of `--invite-file`: how it is read, when it is tried (rule T15), and how the installer passes it on. */
+/**
+ * The file of `--invite-file`: how it is read, when it is tried (rule T15), and how the installer passes it
+ * on.
+ */
 import { spawnSync } from 'node:child_process';
 import { chmodSync, chownSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

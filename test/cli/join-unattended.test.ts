@@ -69,7 +69,10 @@ it('stays out after leaving, even if its file was written again before', async (
   await says(second, /will not use .* has left/);
 });
 
-/** Leaves what a late failure of an attempt does: the mesh knows the key as one that has left, and the host has only that key. */
+/**
+ * Leaves what a late failure of an attempt does: the mesh knows the key as one that has left, and the host
+ * has only that key.
+ */
 async function failLate(): Promise<{ invite: string; id: string }> {
   const invite = (await on(first, 'invite', '--uses', '1')).out;
   await endAgent(joiner, 'SIGTERM');

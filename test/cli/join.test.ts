@@ -1,4 +1,7 @@
-/** A host joins through a member that dies as soon as it has admitted the new host, or that is frozen for a while. */
+/**
+ * A host joins through a member that dies as soon as it has admitted the new host, or that is frozen for a
+ * while.
+ */
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';

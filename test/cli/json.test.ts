@@ -1,6 +1,6 @@
 /**
- * The keys that `--json` promises to programs. They must never disappear. New keys are allowed; describe them in
- * docs/reference/json.md and in the types of protocol/base/contract/api.ts.
+ * The keys that `--json` promises to programs. They must never disappear. New keys are allowed; describe them
+ * in docs/reference/json.md and in the types of protocol/base/contract/api.ts.
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createHost, deploy, endAll, type Host, on, startAgent, until } from './hosts.ts';

@@ -1,4 +1,7 @@
-/** The scrape configuration, alerts and dashboard of agent/serve/http, with a real agent and a real Prometheus. */
+/**
+ * The scrape configuration, alerts and dashboard of agent/serve/http, with a real agent and a real
+ * Prometheus.
+ */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** `shoal notify` and `shoal alerts` with real agents, and receivers on loopback. Each test goes on where the last has ended. */
+/**
+ * `shoal notify` and `shoal alerts` with real agents, and receivers on loopback. Each test goes on where the
+ * last has ended.
+ */
 import { mkdtempSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** `host add` and `host upgrade` without a host: wrong input, and how they judge machines. `npm test long upgrade` has real ones. */
+/**
+ * `host add` and `host upgrade` without a host: wrong input, and how they judge machines.
+ * `npm test long upgrade` has real ones.
+ */
 
 import { execFileSync, spawnSync } from 'node:child_process';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';

@@ -25,7 +25,10 @@ async function startMesh(versions: string[]) {
   return agent;
 }
 
-/** Puts an `ssh` on the path that connects to nothing. It answers the login and the examination, and notes every other script. */
+/**
+ * Puts an `ssh` on the path that connects to nothing. It answers the login and the examination, and notes
+ * every other script.
+ */
 function fakeSsh(agent: object | null) {
   const folder = newFolder();
   const others = join(folder, 'others');

@@ -1,4 +1,7 @@
-/** `shoal dns setup` on the files of typical hosts: it writes the right lines, and `--remove` restores the files. */
+/**
+ * `shoal dns setup` on the files of typical hosts: it writes the right lines, and `--remove` restores the
+ * files.
+ */
 import {
   lstatSync,
   mkdirSync,

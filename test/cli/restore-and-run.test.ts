@@ -1,4 +1,7 @@
-/** A restore and a one-off command live in the agent: they need no command line, and end in order when their client dies. */
+/**
+ * A restore and a one-off command live in the agent: they need no command line, and end in order when their
+ * client dies.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -54,7 +57,10 @@ async function backupWith(prefix: string, count: number, bytes = 10): Promise<st
   return path;
 }
 
-/** Starts `shoal restore`, and sends it the signal while the agent stands still between the first item and the last. */
+/**
+ * Starts `shoal restore`, and sends it the signal while the agent stands still between the first item and the
+ * last.
+ */
 async function interruptRestore(prefix: string, count: number, signal: NodeJS.Signals, bytes?: number) {
   const caller = start('restore', await backupWith(prefix, count, bytes));
   const exited = once(caller, 'exit');

@@ -1,4 +1,7 @@
-/** Restores of services with data, against real agents: tasks wait for lost volumes, and never go back to an older copy (rule D22). */
+/**
+ * Restores of services with data, against real agents: tasks wait for lost volumes, and never go back to an
+ * older copy (rule D22).
+ */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';

@@ -1,4 +1,7 @@
-/** Calls each route of both APIs and each call between hosts with too few rights, as their tables list them (rule A5). */
+/**
+ * Calls each route of both APIs and each call between hosts with too few rights, as their tables list them
+ * (rule A5).
+ */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type OutgoingHttpHeaders, request } from 'node:http';
 import { join } from 'node:path';

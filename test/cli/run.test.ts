@@ -1,4 +1,6 @@
-/** `shoal run` with two real agents: it runs one command with a service's settings and leaves nothing behind. */
+/**
+ * `shoal run` with two real agents: it runs one command with a service's settings and leaves nothing behind.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';

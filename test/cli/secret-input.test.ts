@@ -1,4 +1,7 @@
-/** Secrets and logins as people type them: what they get wrong changes nothing, and no message repeats a secret. */
+/**
+ * Secrets and logins as people type them: what they get wrong changes nothing, and no message repeats a
+ * secret.
+ */
 import { PassThrough, Readable } from 'node:stream';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { type FakeAgent, startFakeAgent } from './fake-agent.ts';

@@ -1,4 +1,7 @@
-/** A command logs in to a host once. The real sshd counts the logins, and a script answers in place of the agent. */
+/**
+ * A command logs in to a host once. The real sshd counts the logins, and a script answers in place of the
+ * agent.
+ */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

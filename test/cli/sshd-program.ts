@@ -1,4 +1,7 @@
-/** Finds an sshd for tests. Debian's package is only unpacked, since installing it would open port 22 of this machine. */
+/**
+ * Finds an sshd for tests. Debian's package is only unpacked, since installing it would open port 22 of this
+ * machine.
+ */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf, must } from '../hosts/run.ts';
@@ -24,7 +27,10 @@ export async function findSshd(): Promise<SshdProgram> {
   }
 }
 
-/** sshd needs a user of its name, and refuses root if that account is locked. So it gets its own files of users, without passwords. */
+/**
+ * sshd needs a user of its name, and refuses root if that account is locked. So it gets its own files of
+ * users, without passwords.
+ */
 function unpackedIn(dir: string, root: string): string[] {
   const sshd = 'sshd:x:65533:65534::/run/sshd:/usr/sbin/nologin\n';
   writeFileSync(join(dir, 'passwd'), readFileSync('/etc/passwd', 'utf8') + sshd);

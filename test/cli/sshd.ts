@@ -1,4 +1,7 @@
-/** Runs a real sshd on a port of 127.0.0.1, with its own keys and client configuration. Never reads or writes ~/.ssh. */
+/**
+ * Runs a real sshd on a port of 127.0.0.1, with its own keys and client configuration. Never reads or writes
+ * ~/.ssh.
+ */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -30,8 +33,8 @@ export interface Sshd {
 }
 
 /**
- * `remote`: variables of remote commands; `isKnown`: the client knows the server's key; `isWelcome`: the server accepts
- * the client's.
+ * `remote`: variables of remote commands; `isKnown`: the client knows the server's key; `isWelcome`: the
+ * server accepts the client's.
  */
 export const startSshd = async (
   remote: Record<string, string>,

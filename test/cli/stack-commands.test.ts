@@ -1,4 +1,7 @@
-/** What the commands print about a stack and its scheduled jobs, on a real agent, also with the words that a user of Docker would guess. */
+/**
+ * What the commands print about a stack and its scheduled jobs, on a real agent, also with the words that a
+ * user of Docker would guess.
+ */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

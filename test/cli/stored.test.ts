@@ -1,11 +1,12 @@
 /**
  * The data that users have stored with each release opens whole: the disk of a host, a backup and an invite.
- * From 0.3.0 on, the disk also has a standby, an alert target and a revocation. `long/upgrade/repository.test.ts` opens its restic repository.
- * From 0.4.0 on, it has a user, an access rule, a DNS zone, a stopped stack, a stack that expires, and a mute.
- * From 0.5.0 on, it has grants, rules on domains, a failover, and a repository for the whole mesh.
- * From 0.6.0 on, it says which defaults each service follows, and has a finished service of `shoal compose up`.
- * From 0.7.0 on, it has a job with `runs: once`, and a version whose update has failed.
- * `stored/make.ts` has made them with agents of that release, and noted what their command line answered.
+ * From 0.3.0 on, the disk also has a standby, an alert target and a revocation.
+ * `long/upgrade/repository.test.ts` opens its restic repository. From 0.4.0 on, it has a user, an access
+ * rule, a DNS zone, a stopped stack, a stack that expires, and a mute. From 0.5.0 on, it has grants, rules on
+ * domains, a failover, and a repository for the whole mesh. From 0.6.0 on, it says which defaults each
+ * service follows, and has a finished service of `shoal compose up`. From 0.7.0 on, it has a job with
+ * `runs: once`, and a version whose update has failed. `stored/make.ts` has made them with agents of that
+ * release, and noted what their command line answered.
  */
 import { execFileSync } from 'node:child_process';
 import { globSync, readFileSync, readlinkSync, rmSync, statSync } from 'node:fs';
@@ -375,7 +376,8 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
     const volumes = (answers['volume ls']?.data ?? []) as VolumeInfo[];
     const lost = [...new Set(volumes.map(({ name }) => `${name}: impossible`))];
     expect((await restore()).filter((row) => !/: (create|update)$/.test(row))).toEqual(lost);
-    // A backup does not say that pr-7 has created its volume, so the first restore has added a grant for that.
+    // A backup does not say that pr-7 has created its volume, so the first restore has added a grant for
+    // that.
     const changed = hasGrants ? [...lost, 'stack-grants pr-7: newer'] : lost;
     expect((await restore()).filter((row) => !row.endsWith(': same'))).toEqual(changed);
     hostIds.push(...((await json(fresh, 'hosts')).data as HostInfo[]).map(({ id }) => id));

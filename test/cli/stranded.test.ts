@@ -1,4 +1,6 @@
-/** When the hosts of a context are gone, each command says how to reach the other operator hosts of the mesh. */
+/**
+ * When the hosts of a context are gone, each command says how to reach the other operator hosts of the mesh.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { dirname, join } from 'node:path';

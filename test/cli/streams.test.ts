@@ -1,4 +1,7 @@
-/** `exec`, `logs -f` and `events` with two real agents: data passes from host to host, and streams end in time. */
+/**
+ * `exec`, `logs -f` and `events` with two real agents: data passes from host to host, and streams end in
+ * time.
+ */
 import type { ChildProcess } from 'node:child_process';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,4 +1,7 @@
-/** The agent's changes to its host's network, for containers that resolve names. Needs root for a network of its own. */
+/**
+ * The agent's changes to its host's network, for containers that resolve names. Needs root for a network of
+ * its own.
+ */
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';

@@ -1,5 +1,6 @@
 /**
- * The installer's messages and actions about the overlay network, where programs are only played: nothing of this machine changes.
+ * The installer's messages and actions about the overlay network, where programs are only played: nothing of
+ * this machine changes.
  */
 import { spawnSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -9,7 +10,10 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { INSTALLER_FUNCTIONS } from './installer.ts';
 
 const PROGRAMS = ['docker', 'nft', 'iptables-nft', 'iptables-legacy', 'ip', 'rm'];
-/** Fake programs: they show an overlay network, whose containers may run on, and print each command that would change it. */
+/**
+ * Fake programs: they show an overlay network, whose containers may run on, and print each command that would
+ * change it.
+ */
 const PLAYED = `#!/bin/sh
 call="\${0##*/} $*"
 case $call in

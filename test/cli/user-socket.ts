@@ -1,4 +1,6 @@
-/** Plays sshd and `shoal __connect` for one key, so that tests reach an agent as a user without an account. */
+/**
+ * Plays sshd and `shoal __connect` for one key, so that tests reach an agent as a user without an account.
+ */
 import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { connect, createServer } from 'node:net';

@@ -1,4 +1,7 @@
-/** Users on two real agents: each route with each role, the commands of a deployer, events, and a restore (rules A6, A7). */
+/**
+ * Users on two real agents: each route with each role, the commands of a deployer, events, and a restore
+ * (rules A6, A7).
+ */
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { type IncomingMessage, request } from 'node:http';

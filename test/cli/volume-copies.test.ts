@@ -1,4 +1,7 @@
-/** What two real agents say and refuse when a volume has an older copy or a standby (rule D20). Each test goes on where the last has ended. */
+/**
+ * What two real agents say and refuse when a volume has an older copy or a standby (rule D20). Each test goes
+ * on where the last has ended.
+ */
 
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -32,7 +35,9 @@ function fill(host: Host, volume: string, rows: string): void {
   writeFileSync(join(volumeFolder(host, volume), 'rows'), rows);
 }
 
-/** Deletes a volume from the disk of a host, and waits until its task misses it. Returns what `ps` says then. */
+/**
+ * Deletes a volume from the disk of a host, and waits until its task misses it. Returns what `ps` says then.
+ */
 async function lose(host: Host, stack: string): Promise<string> {
   await shoal('scale', `${stack}_db=0`);
   rmSync(volumeFolder(host, `${stack}_data`), { recursive: true });

@@ -26,9 +26,9 @@ beforeAll(async () => {
   mkdirSync(volumeFolder(second, 'shop_db'), { recursive: true });
   writeFileSync(join(volumeFolder(second, 'shop_db'), 'rows'), 'saved');
   const file = join(first.dir, 'shop.yml');
-  // Without a pause, a copy would fail because the log changes. The writer stands still while a file asks for that.
-  // At its stop signal it saves and ends with 0, which must not finish its task.
-  // The loop also ends with this process, so that a killed test leaves none behind.
+  // Without a pause, a copy would fail because the log changes. The writer stands still while a file asks for
+  // that. At its stop signal it saves and ends with 0, which must not finish its task. The loop also ends
+  // with this process, so that a killed test leaves none behind.
   const writer = `cd $$MOUNT_DATA; trap 'echo stop >> stops; exit 0' TERM; while kill -0 ${process.pid}; do
     if [ -e quiet ]; then [ -e still ] || : > still; else echo row >> log; fi; done`;
   const db = { image: 'x', command: ['sh', '-c', writer], volumes: ['db:/data'], restart: 'no' };

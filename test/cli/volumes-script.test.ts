@@ -1,4 +1,7 @@
-/** The steps of `volumes.sh` that read the output of `du` and `stat`, with the system's coreutils and with Rust's. */
+/**
+ * The steps of `volumes.sh` that read the output of `du` and `stat`, with the system's coreutils and with
+ * Rust's.
+ */
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -23,7 +26,10 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(root, { recursive: true }));
 
-/** Loads the script's functions with the action `true`, and then runs `step`. Programs in `bin` replace the system's. */
+/**
+ * Loads the script's functions with the action `true`, and then runs `step`. Programs in `bin` replace the
+ * system's.
+ */
 function runStep(step: string): Promise<Result> {
   const env = { PATH: `${join(root, 'bin')}:${process.env.PATH}` };
   return run(['sh', '-c', `. "$0"; ${step}`, SCRIPT, 'true', root, String(SIZE)], { env });

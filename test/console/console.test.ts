@@ -1,6 +1,6 @@
 /**
- * Tests the console in Chromium against three real agents. All files in `cases/` share them, in the order of their names:
- * each deploys a stack of its own and leaves all hosts active. The loss of hosts comes last.
+ * Tests the console in Chromium against three real agents. All files in `cases/` share them, in the order of
+ * their names: each deploys a stack of its own and leaves all hosts active. The loss of hosts comes last.
  */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** Raises what tests of the console need: real agents with the process engine, `shoal console` as a process, and Chromium. */
+/**
+ * Raises what tests of the console need: real agents with the process engine, `shoal console` as a process,
+ * and Chromium.
+ */
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -46,7 +49,10 @@ export interface Bed {
   open(address: string): Promise<Page>;
   /** Runs a command on h1, and returns its output. Throws if it fails. */
   shoal(...args: string[]): Promise<string>;
-  /** Deploys the text of a compose file. The process engine runs `command` on this machine, whatever the image. */
+  /**
+   * Deploys the text of a compose file. The process engine runs `command` on this machine, whatever the
+   * image.
+   */
   deploy(stack: string, compose: string, ...flags: string[]): Promise<string>;
   /** Kills the agent and the tasks of a host. */
   kill(name: string): Promise<void>;
@@ -86,8 +92,8 @@ export async function newTab(browser: Browser): Promise<Page> {
 }
 
 /**
- * Loads an address anew. Chromium drops a pending request, also to 127.0.0.1, when a test beside it raises or ends a host.
- * No page can repeat the request for its own document, so this does.
+ * Loads an address anew. Chromium drops a pending request, also to 127.0.0.1, when a test beside it raises or
+ * ends a host. No page can repeat the request for its own document, so this does.
  */
 export async function visit(page: Page, url: string): Promise<void> {
   await page.goto('about:blank');

@@ -1,4 +1,6 @@
-/** Makes up states of a mesh, for tests of the map that need exact times or more hosts than a machine can run. */
+/**
+ * Makes up states of a mesh, for tests of the map that need exact times or more hosts than a machine can run.
+ */
 import type { AnswerFreshness, HostInfo, ServiceInfo, TaskInfo } from '../../protocol/base/contract/api.ts';
 import type { MeshState, WithListKey } from '../../protocol/base/contract/state.ts';
 

@@ -1,4 +1,7 @@
-/** Sends many packets at once to a server that answers in the order of the questions, as a server with one thread does. */
+/**
+ * Sends many packets at once to a server that answers in the order of the questions, as a server with one
+ * thread does.
+ */
 import { createSocket } from 'node:dgram';
 import { connect } from 'node:net';
 import { createDeframer, frameDnsMessage } from '../../agent/drivers/dns/framing.ts';
@@ -8,8 +11,9 @@ const ID_BYTES = 2;
 
 export interface Batches {
   /**
-   * Returns each packet's reply, or undefined if none came before the reply to `last`, an ordinary question. It sets
-   * all ids; packets too short for one get no reply. Throws when `last` gets none: the server hangs or is gone.
+   * Returns each packet's reply, or undefined if none came before the reply to `last`, an ordinary question.
+   * It sets all ids; packets too short for one get no reply. Throws when `last` gets none: the server hangs
+   * or is gone.
    */
   exchange(packets: Buffer[], last: Buffer): Promise<(Buffer | undefined)[]>;
   close(): void;

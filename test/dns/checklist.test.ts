@@ -1,6 +1,6 @@
 /**
- * Checks row by row, with the real server, what resolvers and their users rely on. `docs/reference/limits.md` lists what is
- * not supported.
+ * Checks row by row, with the real server, what resolvers and their users rely on. `docs/reference/limits.md`
+ * lists what is not supported.
  */
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { frameDnsMessage } from '../../agent/drivers/dns/framing.ts';

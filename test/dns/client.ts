@@ -27,7 +27,10 @@ export async function dig(port: number, words: string): Promise<string> {
   return stdout;
 }
 
-/** Asks over UDP. `from`: the address of this machine to ask from. `againMs`: repeats the question, as resolvers do. */
+/**
+ * Asks over UDP. `from`: the address of this machine to ask from. `againMs`: repeats the question, as
+ * resolvers do.
+ */
 export async function askUdp(
   port: number,
   packet: Uint8Array,
@@ -74,7 +77,10 @@ export async function countReplies(port: number, packet: Uint8Array, count: numb
   return counts;
 }
 
-/** Writes the chunks one by one. Resolves with the replies once `count` have come or the server has closed the connection. */
+/**
+ * Writes the chunks one by one. Resolves with the replies once `count` have come or the server has closed the
+ * connection.
+ */
 export async function askTcp(port: number, chunks: Uint8Array[], count: number): Promise<Decoded[]> {
   const replies: Decoded[] = [];
   const { promise, resolve, reject } = Promise.withResolvers<Decoded[]>();
@@ -100,10 +106,10 @@ export interface Upstream {
 }
 
 /**
- * Answers 192.0.2.1 for 60 s to every name, except names that begin with: `silent` (no answer), `refused`, `lying`
- * (first a reply with a wrong id, then one to another question), `long` (truncated over UDP, 30 addresses over TCP),
- * `cut` (without its last bytes over UDP), `none` (no such name, for 5 s), `zero` (for 0 s), `old` (does not
- * understand EDNS).
+ * Answers 192.0.2.1 for 60 s to every name, except names that begin with: `silent` (no answer), `refused`,
+ * `lying` (first a reply with a wrong id, then one to another question), `long` (truncated over UDP, 30
+ * addresses over TCP), `cut` (without its last bytes over UDP), `none` (no such name, for 5 s), `zero` (for 0
+ * s), `old` (does not understand EDNS).
  */
 export async function startUpstream({ hasTcp = true } = {}): Promise<Upstream> {
   const asked: string[] = [];

@@ -1,6 +1,6 @@
 /**
- * Sends the same queries, many of them slightly wrong, to our server and to Knot DNS with the same zone, and compares
- * the answers.
+ * Sends the same queries, many of them slightly wrong, to our server and to Knot DNS with the same zone, and
+ * compares the answers.
  */
 import type { Socket } from 'node:dgram';
 import { decode } from 'dns-packet';
@@ -30,8 +30,8 @@ function classOf(reply: Buffer | undefined): Class {
 }
 
 /**
- * True if both answers may stand. For anything but an ordinary question about our zone, neither may answer it: Knot
- * sends nothing where we refuse, and we deny private names of others.
+ * True if both answers may stand. For anything but an ordinary question about our zone, neither may answer
+ * it: Knot sends nothing where we refuse, and we deny private names of others.
  */
 function agree(packet: Buffer, one: Class, other: Class): boolean {
   if (one === other) return true;

@@ -1,4 +1,7 @@
-/** Names outside the mesh: what upstreams are asked, which answers are believed, and which names are never sent out. */
+/**
+ * Names outside the mesh: what upstreams are asked, which answers are believed, and which names are never
+ * sent out.
+ */
 import { decode } from 'dns-packet';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { createForwarder, type Forwarder } from '../../agent/drivers/dns/forward.ts';
@@ -318,8 +321,8 @@ test('private names are asked only of resolvers of the site', async () => {
   expect(asked).toEqual(['world www.example.com', 'site db.corp.local']);
   isThere = false;
   const replies = ['127.0.0.1', '172.17.0.2'].map((client) => replyTo(client, 'db.corp.local'));
-  // When refused, the host's own programs ask the next server. Otherwise they would believe that the name does not
-  // exist.
+  // When refused, the host's own programs ask the next server. Otherwise they would believe that the name
+  // does not exist.
   expect((await Promise.all(replies)).map((reply) => decode(reply).rcode)).toEqual(['REFUSED', 'NXDOMAIN']);
 
   const isSite = (address: string) => isPrivateResolver({ address, port: 53 });

@@ -1,6 +1,6 @@
 /**
- * Sends queries that are nearly right over real sockets: none may end the server, stop it or make its memory grow.
- * `SHOAL_TEST_PACKETS=1000000 npx vitest run test/dns/fuzz.test.ts` sends a million.
+ * Sends queries that are nearly right over real sockets: none may end the server, stop it or make its memory
+ * grow. `SHOAL_TEST_PACKETS=1000000 npx vitest run test/dns/fuzz.test.ts` sends a million.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';

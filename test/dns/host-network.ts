@@ -1,6 +1,7 @@
 /**
- * Runs DNS on a network of its own, whose firewall rejects link-local addresses as Oracle Cloud's images do. Prints what
- * a program on the host's network and `shoal doctor` find at the start, after a reload of the firewall, and after the repair.
+ * Runs DNS on a network of its own, whose firewall rejects link-local addresses as Oracle Cloud's images do.
+ * Prints what a program on the host's network and `shoal doctor` find at the start, after a reload of the
+ * firewall, and after the repair.
  */
 import { execFileSync } from 'node:child_process';
 import { LINK_LOCAL_DNS, openDnsFirewall } from '../../agent/drivers/dns/link-local.ts';

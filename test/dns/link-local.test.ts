@@ -1,4 +1,7 @@
-/** The address that containers ask, and the host's firewall in front of it. The test has its own network, so it needs root. */
+/**
+ * The address that containers ask, and the host's firewall in front of it. The test has its own network, so
+ * it needs root.
+ */
 import { execFile, spawnSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

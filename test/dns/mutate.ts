@@ -1,6 +1,6 @@
 /**
- * Makes queries that are nearly right: each part of a message is built separately, and some are wrong. The seed fixes
- * them all.
+ * Makes queries that are nearly right: each part of a message is built separately, and some are wrong. The
+ * seed fixes them all.
  */
 import { createRandom, randomBelow } from '../../protocol/base/random.ts';
 import { DOMAIN } from '../unit/naming/mesh.ts';

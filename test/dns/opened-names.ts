@@ -1,6 +1,6 @@
 /**
- * Runs DNS for containers on a network of its own, and reloads the firewall meanwhile. Prints how many rules let
- * containers in at first, after the reload and at the end, and what was logged.
+ * Runs DNS for containers on a network of its own, and reloads the firewall meanwhile. Prints how many rules
+ * let containers in at first, after the reload and at the end, and what was logged.
  */
 import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';

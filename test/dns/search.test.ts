@@ -1,4 +1,7 @@
-/** Short names of containers are completed by the host's search domains, against a resolver on loopback (rule N10). */
+/**
+ * Short names of containers are completed by the host's search domains, against a resolver on loopback
+ * (rule N10).
+ */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { type Decoded, decode, encode } from 'dns-packet';

@@ -1,4 +1,7 @@
-/** Runs DNS in a process whose main thread stalls for as long as it is asked to, and then reports what DNS counted. */
+/**
+ * Runs DNS in a process whose main thread stalls for as long as it is asked to, and then reports what DNS
+ * counted.
+ */
 import { startDns } from '../../agent/drivers/dns/server.ts';
 import { DOMAIN, hosts, services } from '../unit/naming/mesh.ts';
 

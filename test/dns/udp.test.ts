@@ -1,4 +1,6 @@
-/** The UDP socket, with many datagrams by one system call and with one each: every client gets its own reply. */
+/**
+ * The UDP socket, with many datagrams by one system call and with one each: every client gets its own reply.
+ */
 import { createSocket, type Socket } from 'node:dgram';
 import koffi from 'koffi';
 import { afterEach, describe, expect, test, vi } from 'vitest';

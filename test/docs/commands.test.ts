@@ -1,4 +1,6 @@
-/** Each `shoal` line in a code block of the manual names a real command, and only flags that this command has. */
+/**
+ * Each `shoal` line in a code block of the manual names a real command, and only flags that this command has.
+ */
 
 import { Command } from 'commander';
 import { expect, test } from 'vitest';

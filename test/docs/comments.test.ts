@@ -1,7 +1,7 @@
 /**
- * Each `sh` block can be pasted into zsh, which by default knows no comments at its prompt. A comment behind a command becomes
- * its arguments. On a line of its own it only prints "command not found", unless it has shell syntax: an apostrophe swallows
- * the next lines, and the words after a semicolon run as a command.
+ * Each `sh` block can be pasted into zsh, which by default knows no comments at its prompt. A comment behind
+ * a command becomes its arguments. On a line of its own it only prints "command not found", unless it has
+ * shell syntax: an apostrophe swallows the next lines, and the words after a semicolon run as a command.
  */
 import { expect, test } from 'vitest';
 import { readTree } from '../style/tree.ts';

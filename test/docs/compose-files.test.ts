@@ -1,10 +1,13 @@
 /**
- * `shoal deploy --dry-run` accepts each compose file of the docs and of examples/, and finds hosts for its tasks.
+ * `shoal deploy --dry-run` accepts each compose file of the docs and of examples/, and finds hosts for its
+ * tasks.
  *
- * - A block of `yaml` with `services:` at its top level is a whole compose file. Write a fragment without that line.
+ * - A block of `yaml` with `services:` at its top level is a whole compose file. Write a fragment without
+ *   that line.
  * - A block that is indented by four spaces holds keys of a service. It must be accepted, but needs no host.
  * - Variables need a default, as in `${TAG:-1}`. External secrets and configs are stored first.
- * - Files of `env_file`, `build` and `file` are made for a block. An example must have them, unless its README names them.
+ * - Files of `env_file`, `build` and `file` are made for a block. An example must have them, unless its
+ *   README names them.
  */
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

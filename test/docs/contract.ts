@@ -1,6 +1,6 @@
 /**
- * Reads routes and types from the text of protocol/base/contract/, since types do not exist at run time. The patterns rely on the
- * formatter's layout; a test compares the routes with those that the agent serves.
+ * Reads routes and types from the text of protocol/base/contract/, since types do not exist at run time. The
+ * patterns rely on the formatter's layout; a test compares the routes with those that the agent serves.
  */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * Runs the real `shoal deploy --dry-run` in a folder. The core plans the deploy on a simulated mesh, so no Docker is needed. Files
- * and secrets that the reader of a page has to provide are made first.
+ * Runs the real `shoal deploy --dry-run` in a folder. The core plans the deploy on a simulated mesh, so no
+ * Docker is needed. Files and secrets that the reader of a page has to provide are made first.
  */
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -75,8 +75,8 @@ const externalNetworks = ({ networks = {} }: Project): string[] =>
   Object.entries(networks).flatMap(([key, network]) => (network?.external ? (network.name ?? key) : []));
 
 /**
- * Returns the output if the dry run fails, finds no host for a task or notes a mistake; else ''. `isProvided` tells whether the
- * reader is asked to make a file that is missing.
+ * Returns the output if the dry run fails, finds no host for a task or notes a mistake; else ''. `isProvided`
+ * tells whether the reader is asked to make a file that is missing.
  */
 export async function dryRunFault(
   folder: string,

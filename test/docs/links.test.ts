@@ -1,4 +1,7 @@
-/** Each link of each Markdown file leads to a file of the project, and to a heading there. Links to the web are not followed. */
+/**
+ * Each link of each Markdown file leads to a file of the project, and to a heading there. Links to the web
+ * are not followed.
+ */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';

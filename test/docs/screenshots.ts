@@ -1,7 +1,8 @@
 /**
  * `npm run screenshots`: takes the pictures in docs/images/ from three real Docker hosts, which need root.
  * Run it on an idle machine, since the pictures show its load and how long it takes to heal.
- * With a folder as argument it writes there instead: whole pages, wide and narrow, light and dark, to judge a change of the look.
+ * With a folder as argument it writes there instead: whole pages, wide and narrow, light and dark, to judge a
+ * change of the look.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';

@@ -3,8 +3,8 @@ import type { ContainerPlan } from '../../protocol/base/engine.ts';
 import { HOST, MESH } from './beds.ts';
 
 /**
- * A process with only an engine in it, for tests to kill. Arguments: engine URL, container plan as JSON. Prints the
- * first event.
+ * A process with only an engine in it, for tests to kill. Arguments: engine URL, container plan as JSON.
+ * Prints the first event.
  */
 const [url = '', container = ''] = process.argv.slice(2);
 const plan: ContainerPlan = JSON.parse(container);

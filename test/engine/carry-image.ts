@@ -3,7 +3,10 @@ import type { Engine } from '../../agent/drivers/engine/engine.ts';
 import { sendImageArchive } from '../../agent/features/images/give.ts';
 import { loadImageArchive } from '../../agent/features/images/take.ts';
 
-/** Moves an image between engines as agents do, without the layers in `chains`. Returns the bytes that travelled. */
+/**
+ * Moves an image between engines as agents do, without the layers in `chains`. Returns the bytes that
+ * travelled.
+ */
 export async function carryImage(
   source: Engine,
   target: Engine,

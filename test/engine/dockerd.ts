@@ -112,7 +112,10 @@ export async function raiseDockerd(): Promise<TestDockerd> {
     await ended;
   }
 
-  /** Freezes the daemon. The signal stops one thread after the other, and the last ones may still answer a call. */
+  /**
+   * Freezes the daemon. The signal stops one thread after the other, and the last ones may still answer a
+   * call.
+   */
   async function freeze(): Promise<void> {
     signal('SIGSTOP');
     await eventually('dockerd to stand still', 180_000, () => childrenOf(daemon?.pid).every(isStopped));
@@ -154,8 +157,8 @@ export async function raiseDockerd(): Promise<TestDockerd> {
 }
 
 /**
- * Opens namespaces that one process holds, which ends when its input does. Whatever happens to this test, the kernel
- * then kills everything inside and removes mounts and links.
+ * Opens namespaces that one process holds, which ends when its input does. Whatever happens to this test, the
+ * kernel then kills everything inside and removes mounts and links.
  */
 async function openSpace(mountDocker: string): Promise<{ pid: number; close(): Promise<void> }> {
   const setUp = `${mountDocker} && hostname shoal-test && ip link set lo up && mount -t tmpfs tmpfs /run && echo ready`;
@@ -236,8 +239,8 @@ async function removeCgroups(cgroup: string): Promise<void> {
 }
 
 /**
- * Waits until a container's program has made the file /ready. The kernel drops a signal that comes before the first
- * program of a container can handle it.
+ * Waits until a container's program has made the file /ready. The kernel drops a signal that comes before the
+ * first program of a container can handle it.
  */
 export async function untilReady(docker: Docker, name: string): Promise<void> {
   const Cmd = ['sh', '-c', 'until test -f /ready; do sleep 0.05; done'];

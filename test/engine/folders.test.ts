@@ -1,4 +1,7 @@
-/** Folders of the host in both engines: created at the first use only, kept with their files, and named when they are missing. */
+/**
+ * Folders of the host in both engines: created at the first use only, kept with their files, and named when
+ * they are missing.
+ */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

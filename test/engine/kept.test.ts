@@ -1,4 +1,6 @@
-/** Both engines start a stopped container again, and Docker tells a stop signal from other signals (rule C70). */
+/**
+ * Both engines start a stopped container again, and Docker tells a stop signal from other signals (rule C70).
+ */
 import { Readable } from 'node:stream';
 import { expect, it, onTestFinished } from 'vitest';
 import type { ContainerPlan } from '../../protocol/base/engine.ts';

@@ -20,7 +20,9 @@ export interface FaultyProxy {
   muted(): number;
   /** breaks every connection, streams too, or only those whose path contains `part` */
   cut(part?: string): void;
-  /** number of requests so far whose path contains `part` and that the engine has received, or has answered */
+  /**
+   * number of requests so far whose path contains `part` and that the engine has received, or has answered
+   */
   sent(part: string): number;
   done(part: string): number;
   close(): Promise<void>;

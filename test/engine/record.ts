@@ -50,8 +50,8 @@ export function record(engine: Engine): Recorder {
 }
 
 /**
- * Returns a filter that counts repeated reports of one outage as one. Each new reason reports it again, and which
- * call meets it first is a race.
+ * Returns a filter that counts repeated reports of one outage as one. Each new reason reports it again, and
+ * which call meets it first is a race.
  */
 export function outagesOnce(): (event: EngineEvent) => boolean {
   let isOut = false;
@@ -90,7 +90,9 @@ export const changed =
   (event: EngineEvent): event is Of<'changed'> =>
     event.event === 'changed' && event.container.name === name && agrees(event.container, expected);
 
-/** Also fits the event of the start: on a busy machine the container may have changed before it is looked at. */
+/**
+ * Also fits the event of the start: on a busy machine the container may have changed before it is looked at.
+ */
 export const shown =
   (name: string, expected: Partial<ObservedContainer>) =>
   (event: EngineEvent): event is Of<'started'> | Of<'changed'> =>

@@ -1,4 +1,7 @@
-/** The Docker driver's removal of a volume whose ended container is being removed too, against an engine with fixed answers. */
+/**
+ * The Docker driver's removal of a volume whose ended container is being removed too, against an engine with
+ * fixed answers.
+ */
 
 import { expect, it } from 'vitest';
 import { BindMountLedger } from '../../agent/drivers/engine/bind-mount-ledger.ts';

@@ -21,7 +21,10 @@ const container = (state: 'created' | 'running', claim = 'web.1|1'): ObservedCon
   ...{ id: 'abc', name: 'web.1', claim, state, health: 'none', ports: [] },
 });
 
-/** Starts web.1 while its name is taken; the engine shows `holders` one after the other when it is asked for them. */
+/**
+ * Starts web.1 while its name is taken; the engine shows `holders` one after the other when it is asked for
+ * them.
+ */
 function startAmong(...holders: ContainerNameHolder[]): Promise<ObservedContainer> {
   const connection: DockerApi = {
     call: async (what) => {

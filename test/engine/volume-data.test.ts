@@ -1,4 +1,6 @@
-/** Copies of a Docker volume under writes: consistent, and its container goes on whatever happens to the copy. */
+/**
+ * Copies of a Docker volume under writes: consistent, and its container goes on whatever happens to the copy.
+ */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

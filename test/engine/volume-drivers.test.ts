@@ -1,4 +1,7 @@
-/** A real Docker engine makes a volume with its driver, options and labels, and mounts the wanted part of it, or none. */
+/**
+ * A real Docker engine makes a volume with its driver, options and labels, and mounts the wanted part of it,
+ * or none.
+ */
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

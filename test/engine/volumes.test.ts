@@ -1,4 +1,7 @@
-/** Volumes of both engines: created once, kept with their content, and never replaced by an empty one (rule D2). */
+/**
+ * Volumes of both engines: created once, kept with their content, and never replaced by an empty one
+ * (rule D2).
+ */
 import { writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Engine, VolumeInUse } from '../../agent/drivers/engine/engine.ts';

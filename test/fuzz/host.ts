@@ -1,4 +1,7 @@
-/** A simulated host with the real loop and core, in the middle of the sample's life. Its peers are connected and say nothing by themselves. */
+/**
+ * A simulated host with the real loop and core, in the middle of the sample's life. Its peers are connected
+ * and say nothing by themselves.
+ */
 
 import { FILE_KINDS } from '../../protocol/base/contract/files.ts';
 import type { IncomingEvent } from '../../protocol/base/input.ts';

@@ -1,4 +1,6 @@
-/** `npm run fuzz`: gives changed inputs to shoal's parsers, and saves those that show a fault. See README.md. */
+/**
+ * `npm run fuzz`: gives changed inputs to shoal's parsers, and saves those that show a fault. See README.md.
+ */
 import { parseArgs } from 'node:util';
 import { Worker } from 'node:worker_threads';
 import { hashText } from '../../protocol/base/random.ts';

@@ -1,4 +1,7 @@
-/** The agent's routes that a restore uses, on a simulated host. Routes that would ask Docker, a registry or another host have stand-ins. */
+/**
+ * The agent's routes that a restore uses, on a simulated host. Routes that would ask Docker, a registry or
+ * another host have stand-ins.
+ */
 
 import { ApiError } from '../../agent/base/api-error.ts';
 import type { LocalApi } from '../../agent/between/operations/own-routes.ts';

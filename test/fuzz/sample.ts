@@ -1,4 +1,7 @@
-/** Plays the life of a small mesh in the simulator, once. Its rows are the valid samples, and h1's disk is the state that inputs meet. */
+/**
+ * Plays the life of a small mesh in the simulator, once. Its rows are the valid samples, and h1's disk is the
+ * state that inputs meet.
+ */
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import type { Command } from '../../protocol/base/input.ts';
 import type { Row } from '../../protocol/rows/records/row.ts';

@@ -31,7 +31,10 @@ export function removeFolders(): void {
   for (const folder of globSync(`${PREFIX}*`)) rmSync(folder, { recursive: true });
 }
 
-/** Returns false, the answer of `give` to a refusal. Throws unless the refusal is one line that was written for people. */
+/**
+ * Returns false, the answer of `give` to a refusal. Throws unless the refusal is one line that was written
+ * for people.
+ */
 export function refused(why: string): false {
   if (/^[^\n\r]+$/.test(why) && !RUNTIME_WORDS.test(why)) return false;
   throw new Error(`not a refusal of one line: ${JSON.stringify(why.slice(0, 300))}`);

@@ -1,4 +1,6 @@
-/** Plays the rounds in a thread of their own, so that `main.ts` can end one that hangs or fills the memory. */
+/**
+ * Plays the rounds in a thread of their own, so that `main.ts` can end one that hangs or fills the memory.
+ */
 import { parentPort, workerData } from 'node:worker_threads';
 import { inputsOf, loadSurface, placeOf, play, shrink } from './run.ts';
 import { readSaved } from './saved.ts';

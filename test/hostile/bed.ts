@@ -1,6 +1,6 @@
 /**
- * Two agents on loopback, one of them under load. The other host, clients of the socket and DNS clients check that
- * everybody is served as usual.
+ * Two agents on loopback, one of them under load. The other host, clients of the socket and DNS clients check
+ * that everybody is served as usual.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { performance } from 'node:perf_hooks';
@@ -35,8 +35,8 @@ const LOOK_MS = 150;
 /** Longest wait for an answer. A busy machine is slow without any attack. */
 const DEADLINE_MS = 120_000;
 /**
- * Memory in MB that an attack may cost. V8 frees memory late, so this is far above what is really held; without
- * limits the same attacks cost hundreds, and more the longer they last.
+ * Memory in MB that an attack may cost. V8 frees memory late, so this is far above what is really held;
+ * without limits the same attacks cost hundreds, and more the longer they last.
  */
 export const GROWTH_MB = 100;
 const MB = 1024 * 1024;
@@ -93,8 +93,8 @@ export function vitalsOf({ pid }: Agent): Vitals {
 export const SPARE = 30;
 
 /**
- * Waits until the victim has at most this many descriptors more than before the attack. Counting the attacker's
- * sockets would not do: some were never accepted by a busy victim.
+ * Waits until the victim has at most this many descriptors more than before the attack. Counting the
+ * attacker's sockets would not do: some were never accepted by a busy victim.
  */
 export const untilItHolds = (most: number, { victim }: Bed, before: Vitals): Promise<void> =>
   expect

@@ -1,4 +1,7 @@
-/** Opens many connections from one attacker, some hundred at a time, and keeps each for as long as the victim allows. */
+/**
+ * Opens many connections from one attacker, some hundred at a time, and keeps each for as long as the victim
+ * allows.
+ */
 import { connect, type NetConnectOpts, type Socket } from 'node:net';
 
 export interface Crowd {

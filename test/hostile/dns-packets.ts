@@ -22,7 +22,10 @@ export function framed(packet: Uint8Array): Buffer {
 const HEADER = Buffer.from('000701000001000000000000', 'hex');
 const IN_A = Buffer.from('00010001', 'hex');
 
-/** Names whose compression pointers lead nowhere, to themselves, to each other, forwards, or through the whole packet. */
+/**
+ * Names whose compression pointers lead nowhere, to themselves, to each other, forwards, or through the whole
+ * packet.
+ */
 export const LOOPS: readonly Buffer[] = [
   Buffer.concat([HEADER, Buffer.from('c00c', 'hex'), IN_A]),
   Buffer.concat([HEADER, Buffer.from('c00ec00c', 'hex'), IN_A]),

@@ -4,11 +4,16 @@ import { dirname } from 'node:path';
 import { BEDS_DIR, type BedState, load } from './state.ts';
 import { startTicksOf } from './teardown.ts';
 
-/** True if the test that raised a bed has ended. A bed of `npm run hosts` stays until its user takes it down. */
+/**
+ * True if the test that raised a bed has ended. A bed of `npm run hosts` stays until its user takes it down.
+ */
 export const isAbandoned = ({ isOfTest, owner }: Pick<BedState, 'isOfTest' | 'owner'>): boolean =>
   isOfTest === true && startTicksOf(owner.pid) !== owner.startTicks;
 
-/** Yields the names of abandoned beds. Each is checked when its turn comes, since another run may have taken its name. */
+/**
+ * Yields the names of abandoned beds. Each is checked when its turn comes, since another run may have taken
+ * its name.
+ */
 export function* abandonedBeds(): Generator<string> {
   for (const name of globSync('*/bed.json', { cwd: BEDS_DIR }).map((file) => dirname(file))) {
     try {

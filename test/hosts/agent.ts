@@ -10,7 +10,10 @@ import { type AgentLaunch, type BedState, type Host, hostOf, hostStateOf, update
 export const REPO = dirname(dirname(import.meta.dirname));
 export const NODE = join(REPO, 'node_modules', '.bin', 'node');
 
-/** Starts a host's agent and waits until it answers on its socket. Its flags and environment are kept for the next power on. */
+/**
+ * Starts a host's agent and waits until it answers on its socket. Its flags and environment are kept for the
+ * next power on.
+ */
 export async function startAgent(state: BedState, index: number, launch: AgentLaunch): Promise<void> {
   const host = hostOf(state, index);
   const initPid = initPidOf(state, index);
@@ -18,9 +21,9 @@ export async function startAgent(state: BedState, index: number, launch: AgentLa
     throw new Error(`${host.name}'s agent runs already: stop it first`);
   rmSync(host.shoalSocket, { force: true });
   const cwd = launch.tree ?? REPO;
-  // Rebalancing is off unless a flag asks for it: what has moved by some step of a test would depend on the speed of the machine.
-  // Tests and benchmarks shorten the watch of new tasks; `npm run hosts` keeps its default.
-  // The name server of a test has only one site, so a DNS challenge need not wait for others.
+  // Rebalancing is off unless a flag asks for it: what has moved by some step of a test would depend on the
+  // speed of the machine. Tests and benchmarks shorten the watch of new tasks; `npm run hosts` keeps its
+  // default. The name server of a test has only one site, so a DNS challenge need not wait for others.
   const env = {
     SHOAL_REBALANCE: 'off',
     SHOAL_MONITOR: process.env['SHOAL_MONITOR'] ?? '',

@@ -46,7 +46,10 @@ async function serve(
   };
 }
 
-/** `isTls`: the server has a certificate of its own, which the credentials name as their CA. It can open again after `close`. */
+/**
+ * `isTls`: the server has a certificate of its own, which the credentials name as their CA. It can open again
+ * after `close`.
+ */
 export async function startS3(
   bed: Bed,
   port = 9000,

@@ -1,4 +1,5 @@
-// A stack is backed up by restic to S3 and loses its only host. A new mesh gets all of it back from the repository (rule G8).
+// A stack is backed up by restic to S3 and loses its only host. A new mesh gets all of it back from the
+// repository (rule G8).
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';

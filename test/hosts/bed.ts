@@ -1,5 +1,5 @@
-// A bed of real Docker hosts on one machine, with their power, cables, engines and agents, for tests and for trying
-// things out.
+// A bed of real Docker hosts on one machine, with their power, cables, engines and agents, for tests and for
+// trying things out.
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { agentPidOf, findAgent, REPO, startAgent, stopAgent } from './agent.ts';
 import { loadApps } from './apps/images.ts';
@@ -30,7 +30,10 @@ export interface BedOptions {
   agents?: boolean;
   /** more flags for these agents */
   flags?: string[];
-  /** Hosts with the machine's own Docker, 20.10 on Debian 12. The others have a current one with the containerd image store. */
+  /**
+   * Hosts with the machine's own Docker, 20.10 on Debian 12. The others have a current one with the
+   * containerd image store.
+   */
   oldDocker?: number[];
   /** Hosts with the current Docker and its classic image store, as after an upgrade of Docker. */
   classicStore?: number[];
@@ -100,8 +103,8 @@ export interface Bed extends Hosts {
 
   raise(index: number, options?: RaiseOptions): Promise<void>;
   /**
-   * Lets only hosts with a common group hear each other; hosts in no group hear all. Groups may overlap: [[1, 3], [3,
-   * 2]] cuts 1 from 2 only. Replaces the last partition.
+   * Lets only hosts with a common group hear each other; hosts in no group hear all. Groups may overlap: [[1,
+   * 3], [3, 2]] cuts 1 from 2 only. Replaces the last partition.
    */
   partition(groups: number[][]): Promise<void>;
   /** Ends the partition, plugs in every cable, heals the line between sites and ends all losses. */
@@ -115,7 +118,10 @@ interface CreateOptions extends Pick<BedOptions, 'sites'> {
   more?(index: number): Partial<states.HostState>;
 }
 
-/** Reserves a subnet and stores a bed whose hosts are off. Remains of a crashed run with the same name are removed first. */
+/**
+ * Reserves a subnet and stores a bed whose hosts are off. Remains of a crashed run with the same name are
+ * removed first.
+ */
 export async function createBed(
   name: string,
   hosts: number,
@@ -132,7 +138,8 @@ export async function createBed(
     isVirtual,
     subnet,
     owner: { pid: process.pid, startTicks: startTicksOf(process.pid) },
-    // No later run reuses a name with this process's id, so `npm test` must remove such a bed if it is left behind.
+    // No later run reuses a name with this process's id, so `npm test` must remove such a bed if it is left
+    // behind.
     isOfTest: process.env.VITEST !== undefined || name.endsWith(`-${process.pid}`),
     groups: [],
     sites: sites && { ...sites, lease: 1, isCut: false, blocked: [] },

@@ -6,7 +6,10 @@ import { BEDS_DIR } from './state.ts';
 
 /** While this is 1, bridged frames pass the machine's own firewall, which may drop them. */
 export const BRIDGE_FILTER = '/proc/sys/net/bridge/bridge-nf-call-iptables';
-/** The value from before the first bed. A file outlives a killed run, and one in /run ends with the setting, at a reboot. */
+/**
+ * The value from before the first bed. A file outlives a killed run, and one in /run ends with the setting,
+ * at a reboot.
+ */
 const SAVED = '/run/shoal-test-bridge-filter';
 
 const SWITCH_OFF = `
@@ -22,7 +25,10 @@ done
 cat ${SAVED} >${BRIDGE_FILTER}
 rm ${SAVED}`;
 
-/** Beds of several processes start and end at the same time. The kernel releases this lock when its holder is killed. */
+/**
+ * Beds of several processes start and end at the same time. The kernel releases this lock when its holder is
+ * killed.
+ */
 async function runLocked(script: string): Promise<void> {
   if (existsSync(BRIDGE_FILTER)) await must(['flock', BEDS_DIR, 'sh', '-ec', script]);
 }

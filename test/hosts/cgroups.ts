@@ -30,7 +30,10 @@ export function removeParentCgroup(): void {
   }
 }
 
-/** Lets paused containers continue. With version 1 of control groups a frozen process cannot die, not even by SIGKILL. */
+/**
+ * Lets paused containers continue. With version 1 of control groups a frozen process cannot die, not even by
+ * SIGKILL.
+ */
 export function thawCgroups(bedName: string, index: number): void {
   for (const host of groupsAt(cgroupOf(bedName, index))) {
     const frozen = directoriesIn(host).map((container) => join(host, container, 'freezer.state'));
@@ -38,7 +41,10 @@ export function thawCgroups(bedName: string, index: number): void {
   }
 }
 
-/** Lists the groups at a path. Version 2 has one hierarchy at the root, version 1 has one for each controller below it. */
+/**
+ * Lists the groups at a path. Version 2 has one hierarchy at the root, version 1 has one for each controller
+ * below it.
+ */
 function groupsAt(path: string): string[] {
   const roots = [ROOT, ...directoriesIn(ROOT).map((name) => join(ROOT, name))];
   return roots.map((root) => join(root, path)).filter((group) => existsSync(group));
@@ -73,8 +79,8 @@ export function throttle(bedName: string, index: number, pid: number, share: num
 }
 
 /**
- * Sets the weight of the containers of all beds together; the default is 1. The kernel gives each agent, engine and command
- * that weight too, so on a busy machine an application under constant load would starve.
+ * Sets the weight of the containers of all beds together; the default is 1. The kernel gives each agent,
+ * engine and command that weight too, so on a busy machine an application under constant load would starve.
  */
 export function weighContainers(weight: number): void {
   const isFirstVersion = existsSync(join(ROOT, 'cpu', 'cpu.shares'));

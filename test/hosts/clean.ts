@@ -6,7 +6,9 @@ import { run } from './run.ts';
 import { BEDS_DIR, reservingBeds } from './state.ts';
 import { tearDown } from './teardown.ts';
 
-/** Takes down the beds of killed tests, and deletes the downloads and images. Throws while a bed is in use. */
+/**
+ * Takes down the beds of killed tests, and deletes the downloads and images. Throws while a bed is in use.
+ */
 export async function clean(): Promise<void> {
   if (!existsSync(BEDS_DIR)) return;
   if (process.getuid?.() !== 0) throw new Error(`only root can empty ${BEDS_DIR}`);

@@ -1,7 +1,8 @@
 /**
  * A TCP client without keepalive, which appends to FILE what becomes of its connections.
  * `client.ts FILE ADDRESS PORT TEXT` sends the text and then only waits: `open`, and later `CODE TIME`.
- * `client.ts FILE ADDRESS PORT` connects twenty times a second: `OUTCOME BEGAN ENDED` for each. Times are Unix ms.
+ * `client.ts FILE ADDRESS PORT` connects twenty times a second: `OUTCOME BEGAN ENDED` for each. Times are
+ * Unix ms.
  */
 import { appendFileSync } from 'node:fs';
 import { connect } from 'node:net';

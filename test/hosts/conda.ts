@@ -1,4 +1,5 @@
-// Gets real programs from conda-forge, once per machine. They need no libraries, so a container of any image can mount them.
+// Gets real programs from conda-forge, once per machine. They need no libraries, so a container of any image
+// can mount them.
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { FROM_CONDA } from '../programs.ts';

@@ -78,8 +78,8 @@ const event = z.object({
 });
 
 /**
- * Lists starts and ends of containers on all hosts since `sinceMs`, by default since their engines started. An engine
- * keeps only the last 256 events, so two complete lists may differ although nothing has happened.
+ * Lists starts and ends of containers on all hosts since `sinceMs`, by default since their engines started.
+ * An engine keeps only the last 256 events, so two complete lists may differ although nothing has happened.
  */
 export async function happeningsOf(bed: Hosts, sinceMs = 0): Promise<Happening[]> {
   const all = await Promise.all(bed.hosts().map((host) => happenings(host, sinceMs)));

@@ -8,8 +8,8 @@ import { running } from './containers.ts';
 import * as scene from './scenario.ts';
 
 /**
- * Appends the next number to a journal, again and again. A second writer would repeat a number. Each start on an empty volume is
- * noted.
+ * Appends the next number to a journal, again and again. A second writer would repeat a number. Each start on
+ * an empty volume is noted.
  */
 const DATABASE = `
 cd /data

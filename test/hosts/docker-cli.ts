@@ -35,7 +35,10 @@ export async function dockerIn(
 /** These arguments print `shoal` if the socket is the mesh's. */
 export const PLATFORM = ['version', '--format', '{{.Server.Platform.Name}}'];
 
-/** Runs a command for a container that exists, until its host is reached. On a busy machine a live host may answer too late. */
+/**
+ * Runs a command for a container that exists, until its host is reached. On a busy machine a live host may
+ * answer too late.
+ */
 export async function reaching(command: () => Promise<Result>): Promise<Result> {
   let said = '';
   return until('', HEAL_MS, async () => {

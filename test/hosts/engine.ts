@@ -8,8 +8,8 @@ import { hasEnded, initPidOf, kill, runsInside, startInside } from './power.ts';
 import { HEAL_MS, until } from './run.ts';
 import { type BedState, hostOf, hostStateOf, update } from './state.ts';
 
-// A bed cannot reach any registry. This proxy refuses at once, since a pull without any answer would take minutes;
-// Swarm, which tests compare with, would ask a registry before every task.
+// A bed cannot reach any registry. This proxy refuses at once, since a pull without any answer would take
+// minutes; Swarm, which tests compare with, would ask a registry before every task.
 const ENGINE_ENV = {
   HTTP_PROXY: 'http://127.0.0.1:9',
   HTTPS_PROXY: 'http://127.0.0.1:9',

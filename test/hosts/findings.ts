@@ -1,4 +1,5 @@
-// What a host finds wrong, as data: the result of `shoal doctor`, problems, warnings, events, and the codes of errors.
+// What a host finds wrong, as data: the result of `shoal doctor`, problems, warnings, events, and the codes
+// of errors.
 import type { EventInfo, NetworkCheckInfo } from '../../protocol/base/contract/api.ts';
 import type { IngressCheckInfo } from '../../protocol/base/contract/domains.ts';
 import type { Host } from './bed.ts';

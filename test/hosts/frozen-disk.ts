@@ -18,8 +18,9 @@ export async function moveToOwnDisk(bed: Bed, host: Host): Promise<void> {
 }
 
 /**
- * `fsfreeze` takes any folder and freezes the file system around it, so the script enters the folder and checks that it
- * lies in our image. It thaws when its input ends, as it does when the test is killed, and after ten minutes at the latest.
+ * `fsfreeze` takes any folder and freezes the file system around it, so the script enters the folder and
+ * checks that it lies in our image. It thaws when its input ends, as it does when the test is killed, and
+ * after ten minutes at the latest.
  */
 const FREEZE = `set -e
 cd "$1"

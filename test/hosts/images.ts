@@ -1,5 +1,5 @@
-// Makes the images that tests run, once per machine. Importing one archive twice gives two ids, and hosts tell images
-// apart by their id (rule N5).
+// Makes the images that tests run, once per machine. Importing one archive twice gives two ids, and hosts
+// tell images apart by their id (rule N5).
 import { createHash } from 'node:crypto';
 import {
   chmodSync,
@@ -17,13 +17,14 @@ import { must, run } from './run.ts';
 import { BEDS_DIR } from './state.ts';
 
 /**
- * A shell and the usual small commands. The container sleeps until it is stopped. `lookup NAME` and `getent ahosts
- * NAME` ask for names like programs with musl and with glibc. `datagrams PORT` answers each datagram with its sender's address.
+ * A shell and the usual small commands. The container sleeps until it is stopped. `lookup NAME` and
+ * `getent ahosts NAME` ask for names like programs with musl and with glibc. `datagrams PORT` answers each
+ * datagram with its sender's address.
  */
 export const BUSYBOX_IMAGE = 'shoal/busybox:test';
 /**
- * Serves /www on $PORT (80) and ends at once on TERM. /cgi-bin/host answers the container's host name, /cgi-bin/client
- * the client's address.
+ * Serves /www on $PORT (80) and ends at once on TERM. /cgi-bin/host answers the container's host name,
+ * /cgi-bin/client the client's address.
  */
 export const WEB_IMAGE = 'shoal/web:test';
 
@@ -79,7 +80,10 @@ int main(int count, char **words) {
   }
 }`;
 
-/** Returns the archive of both images for `docker load`. It is made with the engine of `dockerSocket` if it is missing. */
+/**
+ * Returns the archive of both images for `docker load`. It is made with the engine of `dockerSocket` if it is
+ * missing.
+ */
 export async function imageArchive(dockerSocket: string): Promise<string> {
   const busybox = await staticBusybox();
   const recipe = createHash('sha256')
@@ -113,7 +117,9 @@ async function makeArchive(archive: string, dockerSocket: string, busybox: strin
   }
 }
 
-/** Publishes the archive. If another bed has made one meanwhile, that one counts, and its images replace ours. */
+/**
+ * Publishes the archive. If another bed has made one meanwhile, that one counts, and its images replace ours.
+ */
 function publish(made: string, archive: string): void {
   try {
     linkSync(made, archive);

@@ -8,7 +8,9 @@ import { available } from './setup.ts';
 import { BEDS_DIR } from './state.ts';
 
 const HERE = import.meta.dirname;
-/** Raises a bed's network, without hosts. The process then ends without any cleanup, as a killed test does. */
+/**
+ * Raises a bed's network, without hosts. The process then ends without any cleanup, as a killed test does.
+ */
 const RAISE = `
 import { createBed } from '${HERE}/bed.ts';
 import { raiseBridge } from '${HERE}/network.ts';

@@ -1,4 +1,5 @@
-// Makes an image of a folder. `docker import` would compress the layer on each host, which takes seconds for a large program.
+// Makes an image of a folder. `docker import` would compress the layer on each host, which takes seconds for
+// a large program.
 import { createHash } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -12,7 +12,10 @@ export const siteFlags = (bedName: string, { index }: Host): string[] =>
 export const reachableHosts = (bed: Hosts): Host[] =>
   bed.hosts().filter(({ index }) => !isAtHome(load(bed.name), index));
 
-/** Runs `shoal init` on the first reachable host, then `shoal join` on all others at once, each with its own invite. */
+/**
+ * Runs `shoal init` on the first reachable host, then `shoal join` on all others at once, each with its own
+ * invite.
+ */
 export async function formMesh(bed: Bed): Promise<void> {
   const [first] = reachableHosts(bed);
   if (!first) return;
@@ -27,8 +30,8 @@ export async function formMesh(bed: Bed): Promise<void> {
 }
 
 /**
- * Runs a command that must succeed, and returns its output. It runs in this process, since starting Node takes longer
- * than most commands.
+ * Runs a command that must succeed, and returns its output. It runs in this process, since starting Node
+ * takes longer than most commands.
  */
 export async function tell({ name, shoalSocket }: Host, ...args: string[]): Promise<string> {
   const { code, out, err } = await shoal(args, { socket: shoalSocket });

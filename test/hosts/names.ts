@@ -73,7 +73,9 @@ function exchange(address: string, query: Uint8Array, timeoutMs: number): Promis
   });
 }
 
-/** Returns the endpoints of a service in one host's DNS (`address:port`, sorted). Null: it does not answer. */
+/**
+ * Returns the endpoints of a service in one host's DNS (`address:port`, sorted). Null: it does not answer.
+ */
 export async function endpointsAt(host: Host, service: string, timeoutMs?: number): Promise<string[] | null> {
   const reply = await ask(host, `_80._tcp.${service}.shoal.internal`, 'SRV', timeoutMs);
   if (!reply || reply.status === 'SERVFAIL') return null;

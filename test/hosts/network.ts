@@ -31,7 +31,8 @@ export async function raiseBridge(subnet: number): Promise<void> {
 }
 
 export async function addBridge(bridge: string, subnet: number): Promise<void> {
-  // A bridge without a fixed address takes one of its links, so it would change whenever a host is raised, and answers would get lost.
+  // A bridge without a fixed address takes one of its links, so it would change whenever a host is raised,
+  // and answers would get lost.
   const mac = macOf(subnet, 254);
   // Without a querier, snooping would stop multicast between the hosts after some time.
   await must(['ip', 'link', 'add', bridge, 'address', mac, 'type', 'bridge', 'mcast_snooping', '0']);
@@ -83,9 +84,9 @@ export async function removeBridge(subnet: number): Promise<void> {
 }
 
 /**
- * Sets a host's losses and partitions as the state says. Packets are dropped on arrival, since dropping them at the
- * sender would give it an error. The rules match the sender's hardware address, which includes packets of its
- * containers, and come before connection tracking.
+ * Sets a host's losses and partitions as the state says. Packets are dropped on arrival, since dropping them
+ * at the sender would give it an error. The rules match the sender's hardware address, which includes packets
+ * of its containers, and come before connection tracking.
  */
 export async function applyFaults(state: BedState, index: number, initPid: number): Promise<void> {
   // Naming the chain empties it. The rest of the table stays.
@@ -134,7 +135,10 @@ export function linkOf(subnet: number, index: number): string {
   return `shoal${subnet}h${index}`;
 }
 
-/** Makes a hardware address that is the same after every power on, so that the other hosts' rules and caches stay right. */
+/**
+ * Makes a hardware address that is the same after every power on, so that the other hosts' rules and caches
+ * stay right.
+ */
 export function macOf(subnet: number, index: number): string {
   return `02:77:00:00:${hex(subnet)}:${hex(index)}`;
 }

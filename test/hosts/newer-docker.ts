@@ -1,4 +1,5 @@
-// The Docker of test hosts, which is much newer than the machine's own. Nothing of it is installed on the machine.
+// The Docker of test hosts, which is much newer than the machine's own. Nothing of it is installed on the
+// machine.
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { must } from './run.ts';
@@ -13,8 +14,8 @@ const KEYRING = '/usr/share/keyrings/debian-archive-keyring.gpg';
 const DOWNLOAD_MS = 180_000;
 
 /**
- * Fetches the newest Docker of Debian with all that it needs, even the C library. It is kept until the folder is
- * deleted. Throws one line if that fails.
+ * Fetches the newest Docker of Debian with all that it needs, even the C library. It is kept until the folder
+ * is deleted. Throws one line if that fails.
  */
 export async function fetchNewerDocker(): Promise<void> {
   if (existsSync(NEWER_USR)) return;
@@ -31,7 +32,9 @@ export async function fetchNewerDocker(): Promise<void> {
   }
 }
 
-/** Lets apt fetch packages of Debian's unstable release with these words, and unpacks them into `work`/root. */
+/**
+ * Lets apt fetch packages of Debian's unstable release with these words, and unpacks them into `work`/root.
+ */
 export async function unpackPackages(work: string, words: string[]): Promise<void> {
   const archive = await debianArchive();
   for (const dir of ['state/lists/partial', 'archives/partial'])

@@ -1,4 +1,5 @@
-// A stand-in for this machine, with its own network and its own folder of beds. Beds beside it can't disturb a test there.
+// A stand-in for this machine, with its own network and its own folder of beds. Beds beside it can't disturb
+// a test there.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { type Result, run } from './run.ts';

@@ -1,4 +1,5 @@
-// Cuts the mesh into 1 | 2 hosts: both sides serve and accept commands, and after the heal each service runs once.
+// Cuts the mesh into 1 | 2 hosts: both sides serve and accept commands, and after the heal each service runs
+// once.
 import { expect } from 'vitest';
 import { type Bed, until } from './bed.ts';
 import { running } from './containers.ts';
@@ -23,8 +24,8 @@ const web = (replicas: number) => scene.served('shop', 'web', replicas);
 const one = (stack: string) => scene.served(stack, 'it', 1);
 
 /**
- * Returns the containers that answer at the endpoints of one host's DNS. Null: there are too few endpoints, or one
- * does not answer.
+ * Returns the containers that answer at the endpoints of one host's DNS. Null: there are too few endpoints,
+ * or one does not answer.
  */
 async function servedFrom(bed: Bed, index: number, service: scene.Served): Promise<string[] | null> {
   const endpoints = await endpointsAt(bed.host(index), `${service.name}.${service.stack}`);

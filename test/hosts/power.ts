@@ -1,7 +1,7 @@
-// The power of one host: a first process that holds its namespaces, and everything that runs in them. A host has its
-// own PID, network, mount and UTS namespaces and its own /run and /sys. When its first process is killed, the kernel kills
-// every process below it at once, containers and their shims too, and the mounts go with the last of them. So a loss
-// of power is real.
+// The power of one host: a first process that holds its namespaces, and everything that runs in them. A host
+// has its own PID, network, mount and UTS namespaces and its own /run and /sys. When its first process is
+// killed, the kernel kills every process below it at once, containers and their shims too, and the mounts go
+// with the last of them. So a loss of power is real.
 import { spawn } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { thawCgroups } from './cgroups.ts';
@@ -12,8 +12,9 @@ import { type BedState, hostOf, hostStateOf, update } from './state.ts';
 /** The constant address on which every host's agent answers DNS. */
 export const DNS_ADDRESS = '169.254.20.10';
 
-// The shell waits, and so reaps orphans as process 1 must. With a fresh /proc the host sees only its own processes.
-// A sysfs shows the network devices of the namespace that mounts it. The machine's control groups move into the new one.
+// The shell waits, and so reaps orphans as process 1 must. With a fresh /proc the host sees only its own
+// processes. A sysfs shows the network devices of the namespace that mounts it. The machine's control groups
+// move into the new one.
 const INIT = `
 set -e
 hostname "$1"
@@ -126,8 +127,8 @@ export interface Service {
   env: Record<string, string>;
 }
 
-// The shell is inside the host and ends at once, so the host's first process becomes the service's parent and reaps
-// it.
+// The shell is inside the host and ends at once, so the host's first process becomes the service's parent and
+// reaps it.
 const START_SERVICE = `
 cd "$0" || exit 1
 log=$1

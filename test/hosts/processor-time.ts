@@ -34,7 +34,9 @@ function removeOldGroups(): void {
   }
 }
 
-/** Starts to count the time of this process and its future children. Returns a function that reads the count. */
+/**
+ * Starts to count the time of this process and its future children. Returns a function that reads the count.
+ */
 export function startCounting(): () => number {
   const group = join(FILES, String(process.pid));
   mkdirSync(group, { recursive: true });

@@ -18,8 +18,8 @@ export async function placed(bed: Bed, container: Container): Promise<Placed> {
 }
 
 /**
- * Asks the HTTP server at an address from a container, and returns the client address that it sees. Null: no answer
- * within two seconds.
+ * Asks the HTTP server at an address from a container, and returns the client address that it sees. Null: no
+ * answer within two seconds.
  */
 export async function fetchFrom(bed: Bed, { container }: Placed, address: string): Promise<string | null> {
   const { host, id } = container;
@@ -49,7 +49,10 @@ export async function fromOutside(bed: Bed, by: number, address: string): Promis
   }
 }
 
-/** Returns the addresses that a container finds for a name, sorted. Throws unless musl and glibc find the same. */
+/**
+ * Returns the addresses that a container finds for a name, sorted. Throws unless musl and glibc find the
+ * same.
+ */
 export async function namesFrom(
   bed: Bed,
   { host, id }: Pick<Container, 'host' | 'id'>,

@@ -1,4 +1,5 @@
-// The program of registry-relay.ts, which runs inside a host. Arguments: its port, the registry's port, its folder.
+// The program of registry-relay.ts, which runs inside a host. Arguments: its port, the registry's port, its
+// folder.
 
 import { appendFileSync, readFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';

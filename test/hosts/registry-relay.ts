@@ -1,4 +1,5 @@
-// A relay before a bed's registry, at 127.0.0.1 of each host. It makes the registry slow, refusing or silent, and counts pulls.
+// A relay before a bed's registry, at 127.0.0.1 of each host. It makes the registry slow, refusing or silent,
+// and counts pulls.
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { NODE } from './agent.ts';

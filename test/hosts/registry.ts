@@ -1,4 +1,5 @@
-// A real registry for a bed at 127.0.0.1 of each host, where Docker needs no certificate. All hosts share one store.
+// A real registry for a bed at 127.0.0.1 of each host, where Docker needs no certificate. All hosts share one
+// store.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type Bed, ok, until, WEB_IMAGE } from './bed.ts';
@@ -24,7 +25,10 @@ export interface Registry {
   start(): Promise<void>;
   /** refuses connections from now on, on every host */
   stop(): Promise<void>;
-  /** Lets a host push an image that serves `page`, under a name of this registry. The host's own tag is removed. */
+  /**
+   * Lets a host push an image that serves `page`, under a name of this registry. The host's own tag is
+   * removed.
+   */
   push(host: number, name: string, page: string): Promise<void>;
 }
 

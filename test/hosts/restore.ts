@@ -7,8 +7,8 @@ import { deploy, HEAL_MS, hostsAt, servicesAt, untilAllAlive } from './scenario.
 export type Stacks = Readonly<Record<string, string>>;
 
 /**
- * Repairs cables, raises hosts, starts engines and agents, activates drained hosts, and leaves only these stacks
- * running. On a bed in order this takes a second.
+ * Repairs cables, raises hosts, starts engines and agents, activates drained hosts, and leaves only these
+ * stacks running. On a bed in order this takes a second.
  */
 export async function restore(bed: Bed, stacks: Stacks = {}): Promise<void> {
   await bed.healAll();

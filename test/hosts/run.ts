@@ -2,7 +2,9 @@
 import { spawn } from 'node:child_process';
 import { setTimeout as pause } from 'node:timers/promises';
 
-/** The result of a command. `code` is its exit code, 128 + n after signal n, and 124 when its time ran out. */
+/**
+ * The result of a command. `code` is its exit code, 128 + n after signal n, and 124 when its time ran out.
+ */
 export interface Result {
   code: number;
   stdout: string;
@@ -17,8 +19,8 @@ export interface RunOptions {
 }
 
 /**
- * The variables that every command of a bed gets. Nothing is inherited, since a proxy or NODE_OPTIONS of the machine
- * would make a host unlike a new one.
+ * The variables that every command of a bed gets. Nothing is inherited, since a proxy or NODE_OPTIONS of the
+ * machine would make a host unlike a new one.
  */
 export const PLAIN_ENV: Readonly<Record<string, string>> = {
   PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
@@ -77,7 +79,9 @@ function killGroup(pid: number): void {
   }
 }
 
-/** Runs a command that must succeed and returns its trimmed output. Throws one line that names the command. */
+/**
+ * Runs a command that must succeed and returns its trimmed output. Throws one line that names the command.
+ */
 export async function must(argv: readonly string[], options?: RunOptions): Promise<string> {
   return ok(await run(argv, options), argv.join(' '));
 }
@@ -92,8 +96,8 @@ export function ok(result: Result, what = 'the command'): string {
 }
 
 /**
- * Longest wait for anything that must come true. It takes seconds on an idle machine and several times as long on a
- * busy one, so what is not there by then never comes.
+ * Longest wait for anything that must come true. It takes seconds on an idle machine and several times as
+ * long on a busy one, so what is not there by then never comes.
  */
 export const HEAL_MS = 180_000;
 
@@ -101,8 +105,9 @@ export const HEAL_MS = 180_000;
 const LONGEST_PAUSE_MS = 2_000;
 
 /**
- * Waits until `check` returns something true, and returns that. It checks ten times a second, and less often when
- * checks take long, since they slow the machine down. Throws `what` and the time when `deadlineMs` has passed.
+ * Waits until `check` returns something true, and returns that. It checks ten times a second, and less often
+ * when checks take long, since they slow the machine down. Throws `what` and the time when `deadlineMs` has
+ * passed.
  */
 export async function until<T>(
   what: string,

@@ -25,7 +25,10 @@ export async function mesh(name: string, hosts: number, more: Partial<BedOptions
 /** Makes a bed's name that no other process uses, so that two runs on one machine never collide. */
 export const freeName = (name: string): string => `${name}-${process.pid}`;
 
-/** Runs the shoal CLI in this process with the agent of a host: the output that a user sees, without starting Node. */
+/**
+ * Runs the shoal CLI in this process with the agent of a host: the output that a user sees, without starting
+ * Node.
+ */
 export const cli = (host: Host, ...args: string[]): Promise<Ran> => shoal(args, { socket: host.shoalSocket });
 
 export const api = (host: Host): Client => createClient(host.shoalSocket);
@@ -118,8 +121,8 @@ export async function namesEverywhere(bed: Bed, service: Served): Promise<Map<st
 }
 
 /**
- * Waits until every live host names exactly one endpoint for each replica, the same ones everywhere, each answered by
- * a different running container. Returns those containers by task.
+ * Waits until every live host names exactly one endpoint for each replica, the same ones everywhere, each
+ * answered by a different running container. Returns those containers by task.
  */
 export async function untilServed(bed: Bed, service: Served, deadlineMs = HEAL_MS): Promise<Container[]> {
   let why = '';

@@ -1,4 +1,5 @@
-// Makes the hosts of a bed new servers for `shoal host add`, which keep their installation through a loss of power.
+// Makes the hosts of a bed new servers for `shoal host add`, which keep their installation through a loss of
+// power.
 import { writeFileSync } from 'node:fs';
 import { type Bed, bootFileOf } from './bed.ts';
 import { outsideOf } from './public/dns.ts';

@@ -8,7 +8,10 @@ import { messageOf } from './run.ts';
 
 export type Availability = { ok: true } | { ok: false; why: string };
 
-/** Tells whether beds can be raised on this machine now, and changes nothing. `SHOAL_TEST_HOSTS=0` switches them off. */
+/**
+ * Tells whether beds can be raised on this machine now, and changes nothing. `SHOAL_TEST_HOSTS=0` switches
+ * them off.
+ */
 export function available(programs = OF_HOSTS): Availability {
   const why = obstacle();
   if (why !== undefined) return { ok: false, why };
@@ -18,11 +21,16 @@ export function available(programs = OF_HOSTS): Availability {
   return { ok: false, why: `${packages.join(', ')} not installed: run npm run hosts -- setup` };
 }
 
-/** Installs what is missing for real hosts, and the programs in `more`. Returns the result of `available` afterwards. */
+/**
+ * Installs what is missing for real hosts, and the programs in `more`. Returns the result of `available`
+ * afterwards.
+ */
 export const setUp = (say: (line: string) => void, more: readonly Installed[] = []): Promise<Availability> =>
   setUpOnly(say, [...OF_HOSTS, ...more]);
 
-/** Like `setUp`, for hosts that need fewer programs. Only root on Debian and its relatives can install any. */
+/**
+ * Like `setUp`, for hosts that need fewer programs. Only root on Debian and its relatives can install any.
+ */
 export async function setUpOnly(
   say: (line: string) => void,
   programs: readonly Installed[],

@@ -1,5 +1,6 @@
-// Gives hosts the networks of clouds and homes: NAT, public addresses, and a VPN beside them. One router in a network
-// namespace of its own stands for the internet, and leads nowhere else. A shape lasts until its host loses power.
+// Gives hosts the networks of clouds and homes: NAT, public addresses, and a VPN beside them. One router in a
+// network namespace of its own stands for the internet, and leads nowhere else. A shape lasts until its host
+// loses power.
 import type { Bed } from './bed.ts';
 import { openNamespace } from './kernel/namespaces.ts';
 import { initPidOf } from './power.ts';
@@ -13,7 +14,10 @@ export interface Machine {
 }
 
 export interface Internet {
-  /** Gives the machine a private address on `wan0`, and returns its public one. `isForwarded`: 1:1 NAT; else nothing comes in. */
+  /**
+   * Gives the machine a private address on `wan0`, and returns its public one. `isForwarded`: 1:1 NAT; else
+   * nothing comes in.
+   */
   putBehindNat(machine: Machine, isForwarded: boolean): Promise<string>;
   /** Gives the machine a public address on `wan0`, and returns it. */
   connect(machine: Machine): Promise<string>;

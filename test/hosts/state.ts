@@ -25,7 +25,9 @@ const launch = z.object({
   findsAddress: z.boolean().optional(),
 });
 
-/** Debian's newest Docker with the containerd or the classic image store, or the old Docker of this machine. */
+/**
+ * Debian's newest Docker with the containerd or the classic image store, or the old Docker of this machine.
+ */
 export const DOCKER = z.enum(['containerd', 'classic', 'old']);
 export type Docker = z.infer<typeof DOCKER>;
 
@@ -133,7 +135,10 @@ export function save(state: BedState): void {
   renameSync(`${file}.new`, file);
 }
 
-/** Reads, changes and writes the state in one turn of the loop, so that operations at the same time lose nothing. */
+/**
+ * Reads, changes and writes the state in one turn of the loop, so that operations at the same time lose
+ * nothing.
+ */
 export function update(name: string, index: number, change: (host: HostState) => void): void {
   const state = load(name);
   change(hostStateOf(state, index));
@@ -141,8 +146,8 @@ export function update(name: string, index: number, change: (host: HostState) =>
 }
 
 /**
- * Takes a subnet number below `count` for a bed: one derived from its name, or the next free one, so that any two beds
- * can run side by side. A symbolic link reserves it, since making one is atomic between processes.
+ * Takes a subnet number below `count` for a bed: one derived from its name, or the next free one, so that any
+ * two beds can run side by side. A symbolic link reserves it, since making one is atomic between processes.
  */
 export function takeSubnet(name: string, count = 251): number {
   mkdirSync(BEDS_DIR, { recursive: true });

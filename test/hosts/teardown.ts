@@ -11,8 +11,8 @@ import { bedDir, load, releaseSubnet, reservingBeds, subnetsOf } from './state.t
 import { hangUp } from './vm/line.ts';
 
 /**
- * Ends every process of a bed, and deletes its links, control groups and folder. It finds them by the name alone, so
- * it also works after a crash, or when nothing is left.
+ * Ends every process of a bed, and deletes its links, control groups and folder. It finds them by the name
+ * alone, so it also works after a crash, or when nothing is left.
  */
 export async function tearDown(name: string): Promise<void> {
   const folder = bedDir(name);
@@ -42,7 +42,10 @@ export function checkNotInUse(name: string): void {
   }
 }
 
-/** Returns when a process started, in kernel ticks since boot. Empty: it has ended, even if it was not reaped yet. */
+/**
+ * Returns when a process started, in kernel ticks since boot. Empty: it has ended, even if it was not reaped
+ * yet.
+ */
 export function startTicksOf(pid: number): string {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
@@ -55,7 +58,10 @@ export function startTicksOf(pid: number): string {
 
 const NOT_KEPT = ['*.sock', '*.xfs', '*.raw', 'docker', 'node_modules', 'postgres-clients'];
 
-/** With `SHOAL_TEST_LOGS`, copies the logs, events and stores of a bed to that folder, so that failures can be examined. */
+/**
+ * With `SHOAL_TEST_LOGS`, copies the logs, events and stores of a bed to that folder, so that failures can be
+ * examined.
+ */
 async function keepLogs(folder: string): Promise<void> {
   const to = process.env.SHOAL_TEST_LOGS;
   if (to === undefined || !existsSync(folder)) return;

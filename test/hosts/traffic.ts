@@ -15,8 +15,8 @@ export interface Traffic {
   /** fewest different containers that answered in one round */
   fewest: number;
   /**
-   * requests and questions without an answer: `10.77.0.2:8080, 12 ms after it was named, given up after 3 ms`,
-   * `web.shop, asked of h1`
+   * requests and questions without an answer: `10.77.0.2:8080, 12 ms after it was named, given up after 3
+   * ms`, `web.shop, asked of h1`
    */
   unanswered: string[];
   /** every container that has answered */
@@ -25,8 +25,8 @@ export interface Traffic {
 }
 
 /**
- * Asks `host` for `service` (`web.shop`) again and again. A second client keeps using each answer for as long as its
- * time to live allows.
+ * Asks `host` for `service` (`web.shop`) again and again. A second client keeps using each answer for as long
+ * as its time to live allows.
  */
 export function startTraffic(host: Host, service: string): Traffic {
   let stopping = false;
@@ -94,7 +94,10 @@ async function request(traffic: Traffic, endpoint: string, namedAt: number): Pro
   return id;
 }
 
-/** Asks for a name, then sends requests to all its endpoints, at once and once more while the answer may still be used. */
+/**
+ * Asks for a name, then sends requests to all its endpoints, at once and once more while the answer may still
+ * be used.
+ */
 const ASK = `
 asked=0
 fetch() {
@@ -112,7 +115,10 @@ done
 rm /tmp/over
 echo "$asked asked"`;
 
-/** Does the same from inside a container, over the containers' network. `stop` resolves to the failures, then the count. */
+/**
+ * Does the same from inside a container, over the containers' network. `stop` resolves to the failures, then
+ * the count.
+ */
 export function startTrafficInside(bed: Bed, { host, id }: Container, service: string) {
   const asking = bed.docker(host, 'exec', id, 'sh', '-c', ASK, service);
   return {

@@ -1,4 +1,5 @@
-// Each of two hosts survives the loss of the other and tells of it, and they share their tasks again afterwards.
+// Each of two hosts survives the loss of the other and tells of it, and they share their tasks again
+// afterwards.
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { OF_PLAIN_HOSTS } from '../programs.ts';
 import { aboutLossOf, type Receiver, startReceiver } from '../receivers.ts';

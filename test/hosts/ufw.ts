@@ -1,4 +1,5 @@
-// Debian's ufw for single hosts of a bed. Nothing of it is installed on the machine, whose own firewall stays as it is.
+// Debian's ufw for single hosts of a bed. Nothing of it is installed on the machine, whose own firewall stays
+// as it is.
 import { existsSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Bed, ok } from './bed.ts';
@@ -17,7 +18,9 @@ const MOUNT = `cp -r "$0/etc/ufw" /run/ufw-settings
 for dir in usr etc; do mount -t overlay -o "lowerdir=$0/$dir:/$dir" overlay /$dir; done
 mount --bind /run/ufw-settings /etc/ufw`;
 
-/** Gives a host the command `ufw` and its own /etc/ufw, until it loses power. ufw needs the machine's python3. */
+/**
+ * Gives a host the command `ufw` and its own /etc/ufw, until it loses power. ufw needs the machine's python3.
+ */
 export async function installUfw(bed: Bed, index: number): Promise<void> {
   if (!existsSync(CACHE)) {
     const work = mkdtempSync(`${CACHE}-`);

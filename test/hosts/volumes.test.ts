@@ -1,4 +1,5 @@
-// A small database on real hosts: it counts on where it has stopped, whatever happens to its hosts and versions.
+// A small database on real hosts: it counts on where it has stopped, whatever happens to its hosts and
+// versions.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

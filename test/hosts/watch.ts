@@ -35,8 +35,8 @@ export function watchNames(hosts: Host[], services: string[], address: string): 
 }
 
 /**
- * Returns when the mesh first reported that a host has failed (Unix ms), by the events that `asked` gathers. Waits
- * until it does.
+ * Returns when the mesh first reported that a host has failed (Unix ms), by the events that `asked` gathers.
+ * Waits until it does.
  */
 export async function verdictOn(asked: Host, name: string): Promise<number> {
   return until(`${asked.name} tells of a verdict on ${name}`, HEAL_MS, async () => {

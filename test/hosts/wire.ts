@@ -10,7 +10,10 @@ import { load } from './state.ts';
 /** The port of the discard service, to which the ends of a recording are sent. */
 const DISCARD = 9;
 
-/** Counts the packets that contain a text while an action runs. Packets of the machine itself, the clients' place, do not count. */
+/**
+ * Counts the packets that contain a text while an action runs. Packets of the machine itself, the clients'
+ * place, do not count.
+ */
 export async function countOnWire(bed: Bed, text: string, action: () => Promise<unknown>): Promise<number> {
   const { subnet } = load(bed.name);
   const filter = `not host ${gatewayOf(subnet)} or udp port ${DISCARD}`;

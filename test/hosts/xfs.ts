@@ -21,8 +21,8 @@ export async function makeXfs(file: string): Promise<void> {
 }
 
 /**
- * Mounts the host's disk if it has one. Only the host sees the mount, which ends with its power. The disk is the whole
- * data root, since dockerd binds that folder onto itself and so hides any mount below it.
+ * Mounts the host's disk if it has one. Only the host sees the mount, which ends with its power. The disk is
+ * the whole data root, since dockerd binds that folder onto itself and so hides any mount below it.
  */
 export async function mountDisk(host: Host, initPid: number): Promise<void> {
   if (!existsSync(diskOf(host))) return;

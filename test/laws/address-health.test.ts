@@ -44,7 +44,10 @@ function placed(spec: ServiceSpec, constraint: string): ServiceSpec {
   return { ...spec, Name: `shop_${spec.Name}`, Labels, TaskTemplate };
 }
 
-/** `web` needs `db` and `api` for each answer, whether its file says so or not. The migration has ended for good. */
+/**
+ * `web` needs `db` and `api` for each answer, whether its file says so or not. The migration has ended for
+ * good.
+ */
 function shopFile(version: string, replicas: number, isDeclared: boolean): ServiceSpec[] {
   const web = service(`web:${version}`, replicas, isDeclared ? 'shop_db:service_started' : undefined);
   web.Labels = { ...web.Labels, [DOMAINS_LABEL]: 'http://shop.test:80' };

@@ -1,4 +1,7 @@
-/** Generates what a deployer may upload: archives as Docker's versions and image stores save them, with and without flaws. */
+/**
+ * Generates what a deployer may upload: archives as Docker's versions and image stores save them, with and
+ * without flaws.
+ */
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import {
   sha256Digest,

@@ -1,7 +1,8 @@
 /**
- * From any state, under constant demand and with room, the count comes to rest at or above the need, within its bounds. No
- * deploy, silence or start-up changes it, and no added replica goes to a host without CPU or memory for it (rules U20 to U23).
- * The oracle counts the engines' containers, and computes the need from the demand.
+ * From any state, under constant demand and with room, the count comes to rest at or above the need, within
+ * its bounds. No deploy, silence or start-up changes it, and no added replica goes to a host without CPU or
+ * memory for it (rules U20 to U23). The oracle counts the engines' containers, and computes the need from the
+ * demand.
  */
 
 import fc from 'fast-check';

@@ -19,8 +19,9 @@ export interface KindRows<Body> {
   place(origin: HostId): fc.Arbitrary<[id: string, group: string]>;
   body: fc.Arbitrary<Body>;
   /**
-   * Carries over the parts that an honest host keeps of its own earlier row under the same key; absent if it keeps none. The laws of order
-   * hold for honest hosts. A hostile host may break them for its own rows, and repair must still end.
+   * Carries over the parts that an honest host keeps of its own earlier row under the same key; absent if it
+   * keeps none. The laws of order hold for honest hosts. A hostile host may break them for its own rows, and
+   * repair must still end.
    */
   follow?(before: Body, next: Body): Body;
 }

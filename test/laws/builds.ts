@@ -1,7 +1,8 @@
 /**
- * The law of builds: after exit code 0 the tasks run the folder's code, or the output names `--build`, which it may only do for an
- * image that the user has supplied: under a name that the file gives, or with `shoal compose build --build-arg`. Such an image
- * is never built over. Without an edit, no container is replaced.
+ * The law of builds: after exit code 0 the tasks run the folder's code, or the output names `--build`, which
+ * it may only do for an image that the user has supplied: under a name that the file gives, or with
+ * `shoal compose build --build-arg`. Such an image is never built over. Without an edit, no container is
+ * replaced.
  */
 import { cpSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

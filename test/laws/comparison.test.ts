@@ -1,4 +1,7 @@
-/** Laws of the comparison of a release's answers with those before it (rules C29, C59, E11). Each seed makes 50 sites. */
+/**
+ * Laws of the comparison of a release's answers with those before it (rules C29, C59, E11). Each seed makes
+ * 50 sites.
+ */
 import { expect, it } from 'vitest';
 import { createRandom, randomBelow, randomFraction } from '../../protocol/base/random.ts';
 import { hostBody } from '../../protocol/membership/verdict/view.ts';

@@ -1,4 +1,7 @@
-/** A drain warns exactly if it leaves a cluster without its majority (rule C46). The oracle counts containers after the drain. */
+/**
+ * A drain warns exactly if it leaves a cluster without its majority (rule C46). The oracle counts containers
+ * after the drain.
+ */
 
 import fc from 'fast-check';
 import { expect, it } from 'vitest';

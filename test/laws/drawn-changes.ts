@@ -68,7 +68,10 @@ function drawCommand(pick: Choose): Command {
   return pick(deploy, rare);
 }
 
-/** Makes a mesh of two hosts. `informed` adds what the agent would look up, and `give` returns the answer's data or its failure. */
+/**
+ * Makes a mesh of two hosts. `informed` adds what the agent would look up, and `give` returns the answer's
+ * data or its failure.
+ */
 export function meshForChanges(seed: number) {
   const random = createRandom(seed);
   const pick: Choose = (...choices) => choices[randomBelow(random, choices.length)]!;

@@ -1,4 +1,6 @@
-/** No answer of the engine is lost while an agent starts, and an unanswered operation is repeated (rule C30). */
+/**
+ * No answer of the engine is lost while an agent starts, and an unanswered operation is repeated (rule C30).
+ */
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

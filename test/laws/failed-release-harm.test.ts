@@ -1,4 +1,7 @@
-/** Scheduled jobs and workers outlast a failed release, and a crash on a new volume is reported (rules C27, C59, D8). */
+/**
+ * Scheduled jobs and workers outlast a failed release, and a crash on a new volume is reported (rules C27,
+ * C59, D8).
+ */
 
 import fc from 'fast-check';
 import { expect, it } from 'vitest';

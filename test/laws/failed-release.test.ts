@@ -1,6 +1,7 @@
 /**
- * A service without data that served before a failed release serves again without a command, and one plain rollback
- * ends at a version that worked (rules C75, C76). The oracle reads the images of the engines' containers.
+ * A service without data that served before a failed release serves again without a command, and one plain
+ * rollback ends at a version that worked (rules C75, C76). The oracle reads the images of the engines'
+ * containers.
  */
 
 import fc from 'fast-check';

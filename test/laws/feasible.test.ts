@@ -1,4 +1,7 @@
-/** Whoever chooses a host chooses one that can run the whole group, and no task leaves its data for that (rule C71). */
+/**
+ * Whoever chooses a host chooses one that can run the whole group, and no task leaves its data for that
+ * (rule C71).
+ */
 import { describe, expect, it } from 'vitest';
 import { chooseRestoreHost } from '../../protocol/auction/placement/lost-data.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';

@@ -57,7 +57,8 @@ describe.each([FIRST_SEED, FIRST_SEED + 1])('with seed %i', (seed) => {
   });
 
   it('a repeated deploy prints only what does not work, and its new expiry', () => {
-    // Until a task can be placed, its new volume does not exist, and each deploy may be the one that starts it empty.
+    // Until a task can be placed, its new volume does not exist, and each deploy may be the one that starts
+    // it empty.
     const repeated: FindingKind[] = [
       'weak-standby',
       'no-metrics',

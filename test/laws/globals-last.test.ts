@@ -1,4 +1,7 @@
-/** A host that is drained or shuts down stops its global services last (rule V38). The oracle reads the engine's containers. */
+/**
+ * A host that is drained or shuts down stops its global services last (rule V38). The oracle reads the
+ * engine's containers.
+ */
 
 import fc from 'fast-check';
 import { expect, it } from 'vitest';

@@ -1,4 +1,7 @@
-/** Law: the agent's probe passes every good application, and stops those that serve no visitor (rules C31, C57, E24). */
+/**
+ * Law: the agent's probe passes every good application, and stops those that serve no visitor (rules C31,
+ * C57, E24).
+ */
 
 import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';

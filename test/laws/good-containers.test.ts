@@ -1,4 +1,6 @@
-/** A release whose containers work passes, whatever ran before it, and leaves no problem behind (rule C59). */
+/**
+ * A release whose containers work passes, whatever ran before it, and leaves no problem behind (rule C59).
+ */
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { createRandom, randomBelow } from '../../protocol/base/random.ts';

@@ -1,4 +1,7 @@
-/** A host whose engine hangs does not stop the update on the other hosts (rule C28). The oracle reads the engines' containers. */
+/**
+ * A host whose engine hangs does not stop the update on the other hosts (rule C28). The oracle reads the
+ * engines' containers.
+ */
 
 import { expect, it } from 'vitest';
 import { hang, recover } from '../../sim/engine/engine.ts';

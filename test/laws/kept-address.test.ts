@@ -1,4 +1,7 @@
-/** A task that stops first and stays on its host keeps its address (rule L14). The oracle reads the engine's containers. */
+/**
+ * A task that stops first and stays on its host keeps its address (rule L14). The oracle reads the engine's
+ * containers.
+ */
 
 import fc from 'fast-check';
 import { expect, it } from 'vitest';

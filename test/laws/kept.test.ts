@@ -1,4 +1,7 @@
-/** A task keeps its container through stops, starts and restarts in place, while its definition and host are the same (rule C70). */
+/**
+ * A task keeps its container through stops, starts and restarts in place, while its definition and host are
+ * the same (rule C70).
+ */
 import { expect, it } from 'vitest';
 import { type AddressRange, parseRange } from '../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';

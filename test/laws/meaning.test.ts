@@ -1,4 +1,7 @@
-/** A Compose file means the same whatever things are called, whoever deploys it, and after an upgrade (rules C67, C68). */
+/**
+ * A Compose file means the same whatever things are called, whoever deploys it, and after an upgrade
+ * (rules C67, C68).
+ */
 
 import { describe, expect, it } from 'vitest';
 import type { DeployPlan } from '../../protocol/base/contract/results.ts';

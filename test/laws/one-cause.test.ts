@@ -1,4 +1,7 @@
-/** One cause makes one headline in `shoal status`, independent causes stay apart, and no problem is lost (rule U5). */
+/**
+ * One cause makes one headline in `shoal status`, independent causes stay apart, and no problem is lost
+ * (rule U5).
+ */
 import { expect, it } from 'vitest';
 import { createStyle } from '../../cli/base/output/output.ts';
 import { drawStatus } from '../../cli/commands/status.ts';

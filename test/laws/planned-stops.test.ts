@@ -1,6 +1,6 @@
 /**
- * A planned change never takes a group below both what served before and what its budget allows, and it ends once the
- * damage does (rules C80, C81). The oracle counts the healthy containers in the engines.
+ * A planned change never takes a group below both what served before and what its budget allows, and it ends
+ * once the damage does (rules C80, C81). The oracle counts the healthy containers in the engines.
  */
 
 import fc from 'fast-check';

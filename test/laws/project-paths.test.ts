@@ -1,6 +1,7 @@
 /**
- * Each task sees the content of its read-only project path, or the path is unchanged since the last deploy, or the status
- * says so. After a rollback it sees the files of that version (rule D6). `SEEDS=100` tries more sequences.
+ * Each task sees the content of its read-only project path, or the path is unchanged since the last deploy,
+ * or the status says so. After a rollback it sees the files of that version (rule D6). `SEEDS=100` tries more
+ * sequences.
  */
 
 import { expect, it } from 'vitest';

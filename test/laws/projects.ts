@@ -1,4 +1,7 @@
-/** Generates Compose projects, deploys them to a simulated mesh as the command line would, and records what happens. */
+/**
+ * Generates Compose projects, deploys them to a simulated mesh as the command line would, and records what
+ * happens.
+ */
 
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,7 @@
-/** Law: a task is ready once its check has passed and, in an update, it answers where its predecessor did (rules C57, C89). */
+/**
+ * Law: a task is ready once its check has passed and, in an update, it answers where its predecessor did
+ * (rules C57, C89).
+ */
 
 import fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';

@@ -1,4 +1,7 @@
-/** Retiring a host takes no domain offline in silence (rule E27). The oracle keeps its own list of who answers at which address. */
+/**
+ * Retiring a host takes no domain offline in silence (rule E27). The oracle keeps its own list of who answers
+ * at which address.
+ */
 
 import { Resolver } from 'node:dns/promises';
 import fc from 'fast-check';

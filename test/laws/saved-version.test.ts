@@ -1,4 +1,7 @@
-/** A stack's backup holds the version that works with its data, and not one at which an update has stopped (rule G13). */
+/**
+ * A stack's backup holds the version that works with its data, and not one at which an update has stopped
+ * (rule G13).
+ */
 
 import fc from 'fast-check';
 import { expect, it } from 'vitest';

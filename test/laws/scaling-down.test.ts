@@ -1,6 +1,7 @@
 /**
- * Scaling down never takes a service below both what served before and what is wanted, and it ends once the damage does
- * (rule C85). The oracle reads the engines' containers, and the zones that hosts have sent to DNS.
+ * Scaling down never takes a service below both what served before and what is wanted, and it ends once the
+ * damage does (rule C85). The oracle reads the engines' containers, and the zones that hosts have sent to
+ * DNS.
  */
 
 import fc from 'fast-check';

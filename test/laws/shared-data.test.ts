@@ -1,4 +1,7 @@
-/** A first deploy never puts data that one task needs on different hosts, whichever service comes first (rule D4). */
+/**
+ * A first deploy never puts data that one task needs on different hosts, whichever service comes first
+ * (rule D4).
+ */
 
 import fc from 'fast-check';
 import { expect, it } from 'vitest';

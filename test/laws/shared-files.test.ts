@@ -1,6 +1,7 @@
 /**
- * Setting a shared secret or config during a failed update leaves all running services with one content, and the advice of
- * a refusal works (rule C75). So does a rollback of the stack (rule C51). The oracle reads the files of the engines' containers.
+ * Setting a shared secret or config during a failed update leaves all running services with one content, and
+ * the advice of a refusal works (rule C75). So does a rollback of the stack (rule C51). The oracle reads the
+ * files of the engines' containers.
  */
 
 import fc from 'fast-check';

@@ -1,4 +1,7 @@
-/** A dry run names everything that the deploy then replaces or runs. The oracle is the containers of a simulated mesh. */
+/**
+ * A dry run names everything that the deploy then replaces or runs. The oracle is the containers of a
+ * simulated mesh.
+ */
 import childProcess from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';

@@ -1,4 +1,7 @@
-/** A task without requests never overlaps with its successor, and a broken release leaves it running (rules C58, D8). */
+/**
+ * A task without requests never overlaps with its successor, and a broken release leaves it running
+ * (rules C58, D8).
+ */
 
 import fc from 'fast-check';
 import { expect, it } from 'vitest';

@@ -1,4 +1,7 @@
-/** Gives an archive to the reader of uploads, and checks with another tar library what Docker would get (rule A12). */
+/**
+ * Gives an archive to the reader of uploads, and checks with another tar library what Docker would get
+ * (rule A12).
+ */
 import { deepStrictEqual } from 'node:assert';
 import { tmpdir } from 'node:os';
 import { Readable } from 'node:stream';

@@ -1,4 +1,7 @@
-/** An upload adds one image to its stack, and changes nothing else (rule A12). `long/images/uploads.test.ts` asks real engines. */
+/**
+ * An upload adds one image to its stack, and changes nothing else (rule A12). `long/images/uploads.test.ts`
+ * asks real engines.
+ */
 import { tmpdir } from 'node:os';
 import { buffer } from 'node:stream/consumers';
 import fc from 'fast-check';

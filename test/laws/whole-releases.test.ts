@@ -1,7 +1,7 @@
 /**
- * After a release that fails, every address that answered still answers from the same data, and each serving task
- * reaches what it reached. Nothing is open that neither file opens. After a success or the advised rollback, clients
- * get what a fresh deploy of one file gives.
+ * After a release that fails, every address that answered still answers from the same data, and each serving
+ * task reaches what it reached. Nothing is open that neither file opens. After a success or the advised
+ * rollback, clients get what a fresh deploy of one file gives.
  *
  * SHOAL_TEST_SEEDS sets the number of scenarios, and SHOAL_TEST_SEED the first one.
  */

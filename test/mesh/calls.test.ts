@@ -1,4 +1,7 @@
-/** Calls between agents over real links: a command with input and output, and peers that do not know or allow a call. */
+/**
+ * Calls between agents over real links: a command with input and output, and peers that do not know or allow
+ * a call.
+ */
 import { afterEach, describe, expect, test } from 'vitest';
 import { remoteCheckup } from '../../agent/between/calls/checkup.ts';
 import { fetchEndedContainers } from '../../agent/between/calls/ended.ts';
@@ -82,7 +85,10 @@ const context = (exec: Engine['exec'] = never, isOperator = true): CallContext =
   log: () => undefined,
 });
 
-/** A command that returns its input and ends with code 3 when the input ends. It notes each `resize` and `close`. */
+/**
+ * A command that returns its input and ends with code 3 when the input ends. It notes each `resize` and
+ * `close`.
+ */
 function echo(): ExecSession & { sizes: string[]; closed: number } {
   const pieces: Uint8Array[] = [];
   let wake = (): void => undefined;

@@ -1,4 +1,7 @@
-/** No state of a connection ends the agent. These tests use real nodes, and close the layers below yamux at chosen moments. */
+/**
+ * No state of a connection ends the agent. These tests use real nodes, and close the layers below yamux at
+ * chosen moments.
+ */
 import { randomBytes } from 'node:crypto';
 import type { Connection, Libp2p, MessageStream, StreamMuxer } from '@libp2p/interface';
 import { tcp } from '@libp2p/tcp';

@@ -168,7 +168,10 @@ async function createIntruder(mesh: string): Promise<Libp2p> {
   return node;
 }
 
-/** Writes gossipsub's protobuf by hand: RPC { subscriptions: [{ subscribe, topic }], publish: [{ data, topic }] }. */
+/**
+ * Writes gossipsub's protobuf by hand: RPC { subscriptions: [{ subscribe, topic }], publish: [{ data, topic
+ * }] }.
+ */
 function gossipRpc(topic: string, data: string): Uint8Array {
   const field = (number: number, bytes: Buffer): Buffer =>
     Buffer.concat([Buffer.from([(number << 3) | 2, bytes.length]), bytes]);

@@ -99,8 +99,8 @@ export async function startNode(root: Root, options: NodeOptions = {}): Promise<
 }
 
 /**
- * Dials a port of this machine, and answers with the id of the host there, or with the reason why there is no link.
- * Tests poll it, as an attempt may run out of its time on a busy machine.
+ * Dials a port of this machine, and answers with the id of the host there, or with the reason why there is no
+ * link. Tests poll it, as an attempt may run out of its time on a busy machine.
  */
 export const dialled = (from: Mesh, port: number, address = '127.0.0.1'): Promise<string> =>
   from.dial(address, port).catch(({ message }: Error) => message);
@@ -120,12 +120,13 @@ export const fullMesh = (nodes: TestNode[]): void =>
 let round = 0;
 
 /**
- * Broadcasts markers until every node has one from every other. Then all paths of the flood work, and everything
- * flooded before has arrived. The markers are removed from the records.
+ * Broadcasts markers until every node has one from every other. Then all paths of the flood work, and
+ * everything flooded before has arrived. The markers are removed from the records.
  */
 export async function floodStands(nodes: TestNode[]): Promise<void> {
   const deadline = performance.now() + 180_000;
-  // Markers from all nodes to all others grow with the square of their number. With a short wait they would pile up.
+  // Markers from all nodes to all others grow with the square of their number. With a short wait they would
+  // pile up.
   let waitMs = Math.max(300, 2 * nodes.length ** 2);
   const heard = (node: TestNode, mark: string): boolean => node.floods.includes(mark);
   for (;;) {
@@ -166,7 +167,10 @@ export async function until(what: string, condition: () => boolean, ms = 180_000
   if (!(await happens(condition, ms))) throw new Error(`not within ${ms} ms: ${what}`);
 }
 
-/** A cable that can be cut: forwards TCP to `port` until it is frozen, and then carries nothing in either direction. */
+/**
+ * A cable that can be cut: forwards TCP to `port` until it is frozen, and then carries nothing in either
+ * direction.
+ */
 export async function cable(
   port: number,
 ): Promise<{ port: number; bytesBack(): number; freeze(): void; cut(): void }> {

@@ -1,4 +1,7 @@
-/** Removes each rule from the model, and replays the failure on the core. The whole searches are in the long topic `searches`. */
+/**
+ * Removes each rule from the model, and replays the failure on the core. The whole searches are in the long
+ * topic `searches`.
+ */
 import { describe, expect, test } from 'vitest';
 import { replay } from './replay.ts';
 import { search, setUpSpin } from './spin.ts';

@@ -30,8 +30,8 @@ type Step =
 const holdersOf = (mesh: Mesh): Host[] => mesh.hosts.filter((host) => running(host.engine).length > 0);
 
 /**
- * Translates a trail into faults from outside; the core does the rest by itself. Host 0 of the trail holds the slot. A
- * suspicion becomes a cut around the suspected host, which causes one.
+ * Translates a trail into faults from outside; the core does the rest by itself. Host 0 of the trail holds
+ * the slot. A suspicion becomes a cut around the suspected host, which causes one.
  */
 function translate(trail: string[], hosts: Host[]): Step[] {
   const host = (name: string | undefined): Host => {
@@ -50,8 +50,8 @@ function translate(trail: string[], hosts: Host[]): Step[] {
 }
 
 /**
- * Plays a trail that starts with a held slot, then heals all links, boots all hosts and waits until the mesh is at rest. For
- * a pair the third host has no power.
+ * Plays a trail that starts with a held slot, then heals all links, boots all hosts and waits until the mesh
+ * is at rest. For a pair the third host has no power.
  */
 export function replay(trail: string[], { hasPort, isPair }: { hasPort: boolean; isPair: boolean }): Replay {
   const mesh = createMesh({ hosts: 3 });

@@ -8,7 +8,9 @@ import { install } from '../packages.ts';
 
 const MODEL = join(import.meta.dirname, 'auction.pml');
 
-/** Installs spin and the named compilers if they are missing. Returns the reason why Spin cannot run, or null. */
+/**
+ * Installs spin and the named compilers if they are missing. Returns the reason why Spin cannot run, or null.
+ */
 export async function setUpSpin(...compilers: Compiler[]): Promise<string | null> {
   return (await install(console.warn, ['spin', ...compilers])) ?? null;
 }
@@ -24,9 +26,10 @@ export interface Found {
 const exec = promisify(execFile);
 
 /**
- * Kinds of search. breadth: finds the shortest way to a broken promise. depth: needs less memory. ends: depth first, and
- * also checks that no run goes round in circles. large: depth first with optimised code, for millions of states.
- * Compression (COLLAPSE) and partial order save nothing, since the only process uses global variables.
+ * Kinds of search. breadth: finds the shortest way to a broken promise. depth: needs less memory. ends: depth
+ * first, and also checks that no run goes round in circles. large: depth first with optimised code, for
+ * millions of states. Compression (COLLAPSE) and partial order save nothing, since the only process uses
+ * global variables.
  */
 type Manner = 'breadth' | 'depth' | 'ends' | 'large';
 

@@ -31,7 +31,10 @@ async function newestRelease({ kind, name, version }: Pin, registries: Registrie
   return newestOf(version, releases, kind === 'node' ? 'major' : 'minor');
 }
 
-/** Names the packages of Node.js that are older than the newest of them. Some are published late, which no update can mend. */
+/**
+ * Names the packages of Node.js that are older than the newest of them. Some are published late, which no
+ * update can mend.
+ */
 export function nodeNotes(pins: readonly Pin[]): string[] {
   const nodes = pins.filter(({ kind }) => kind === 'node');
   const versions = nodes.map(({ version }) => version);

@@ -16,7 +16,10 @@ export function versionOf(text: string): Version | null {
   return { variant: prefix + suffix, major: Number(major), minor: Number(minor), patch: Number(patch) };
 }
 
-/** Returns the newest release that has the same major or minor version as `pinned`, or `pinned` if none is newer. */
+/**
+ * Returns the newest release that has the same major or minor version as `pinned`, or `pinned` if none is
+ * newer.
+ */
 export function newestOf(pinned: string, releases: readonly string[], line: 'major' | 'minor'): string {
   let newest = pinned;
   for (const release of releases) {

@@ -1,4 +1,7 @@
-/** A busy agent stays a good member, and a new one does not wait needlessly (rules R21, R22, V23). All times are virtual. */
+/**
+ * A busy agent stays a good member, and a new one does not wait needlessly (rules R21, R22, V23). All times
+ * are virtual.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { createRandom, hash32, randomBelow } from '../../protocol/base/random.ts';

@@ -1,4 +1,7 @@
-/** Slow hosts do the same work, only later. All times are virtual. `SHOAL_TEST_SEEDS` sets the number of seeds. */
+/**
+ * Slow hosts do the same work, only later. All times are virtual. `SHOAL_TEST_SEEDS` sets the number of
+ * seeds.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { createRandom, hash32, randomBelow } from '../../protocol/base/random.ts';
@@ -18,7 +21,10 @@ function drawsOf(name: string): (least: number, most: number) => number {
   return (least, most) => least + randomBelow(random, most - least + 1);
 }
 
-/** Any three seeds in a row have each state of the last host, both shapes of a stack, and equal and different speeds. */
+/**
+ * Any three seeds in a row have each state of the last host, both shapes of a stack, and equal and different
+ * speeds.
+ */
 function inputOf(seed: number, maxTasks: number): Crowd & Stack {
   const draw = drawsOf(`overload ${seed}`);
   const slowest = draw(0, 2) === 0 ? draw(1, 12) : 12;
@@ -137,7 +143,10 @@ it.each(SEEDS.filter((seed) => seed % 3 === 1))(
   },
 );
 
-/** Plants a bug: the delays of this host's bids end only once `isOver` says so. Returns the claims that it has hit so far. */
+/**
+ * Plants a bug: the delays of this host's bids end only once `isOver` says so. Returns the claims that it has
+ * hit so far.
+ */
 function holdBids(host: Host, isOver = (_slot: string) => false): Set<string> {
   const stuck = new Set<string>();
   const works = stateOf(host).local.work;

@@ -1,4 +1,6 @@
-/** Plays runs of the simulator's default size in this process, and checks that each mesh also comes to rest. */
+/**
+ * Plays runs of the simulator's default size in this process, and checks that each mesh also comes to rest.
+ */
 import { expect, it } from 'vitest';
 import { play } from '../../sim/run/run.ts';
 

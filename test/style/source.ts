@@ -1,4 +1,7 @@
-/** Finds the imports, exports and functions of a TypeScript file, with the bundler's parser: TypeScript 7 has no API. */
+/**
+ * Finds the imports, exports and functions of a TypeScript file, with the bundler's parser: TypeScript 7 has
+ * no API.
+ */
 import { posix } from 'node:path';
 import { type ESTree, parseSync, Visitor, type VisitorObject } from 'rolldown/utils';
 import { lineOf } from './tree.ts';
@@ -19,7 +22,10 @@ export interface Import {
   /** path in the project; undefined for packages and parts of Node */
   target: string | undefined;
   line: number;
-  /** `type` does not exist at run time, `lazy` is `import()`, and `url` names a script for a thread or a process */
+  /**
+   * `type` does not exist at run time, `lazy` is `import()`, and `url` names a script for a thread or a
+   * process
+   */
   kind: 'static' | 'type' | 'lazy' | 'url';
   /** imported names; '*' means all */
   names: string[];

@@ -1,5 +1,6 @@
 /**
- * Runs the type checker, the linter and the formatter with the project's settings, on the project and on planted faults.
+ * Runs the type checker, the linter and the formatter with the project's settings, on the project and on
+ * planted faults.
  */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -74,7 +75,9 @@ function judge(tool: 'tsc' | 'biome', args: string[], files: Record<string, stri
   }
 }
 
-/** Gives each fault a file, and lets one run of the type checker judge all: its start takes most of its time. */
+/**
+ * Gives each fault a file, and lets one run of the type checker judge all: its start takes most of its time.
+ */
 function refusedByTypes(
   project: string,
   folder: string,

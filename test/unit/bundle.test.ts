@@ -1,4 +1,7 @@
-/** A checkout whose bundle fails runs its sources without a word, so only this test shows that no package can be made. */
+/**
+ * A checkout whose bundle fails runs its sources without a word, so only this test shows that no package can
+ * be made.
+ */
 import { isAscii } from 'node:buffer';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

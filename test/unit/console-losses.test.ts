@@ -1,4 +1,7 @@
-/** The map says that a lost host's tasks are served again only when they are, and measures from its last sign of life. */
+/**
+ * The map says that a lost host's tasks are served again only when they are, and measures from its last sign
+ * of life.
+ */
 import { expect, test } from 'vitest';
 import {
   isAllServed,

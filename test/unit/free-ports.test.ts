@@ -1,4 +1,7 @@
-/** An agent binds its port seconds after that was found, and again after a restart. Nobody else may get it in between. */
+/**
+ * An agent binds its port seconds after that was found, and again after a restart. Nobody else may get it in
+ * between.
+ */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';

@@ -1,4 +1,7 @@
-/** A built image from a worker is checked against its id (rule N20). `long/images/layers.test.ts` gives such archives to real engines. */
+/**
+ * A built image from a worker is checked against its id (rule N20). `long/images/layers.test.ts` gives such
+ * archives to real engines.
+ */
 import { createHash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { pack } from 'tar-stream';

@@ -1,4 +1,5 @@
-// Names of images are judged as Docker does, before anything is stored: else a host finds out, a minute later.
+// Names of images are judged as Docker does, before anything is stored: else a host finds out, a minute
+// later.
 import { describe, expect, it } from 'vitest';
 import { imageNameFault } from '../../protocol/base/formats/image-name.ts';
 import type { Command } from '../../protocol/base/input.ts';

@@ -1,4 +1,6 @@
-/** `npm test long` in a small clone: which files run at first, after recorded passes, and with `--changed`. */
+/**
+ * `npm test long` in a small clone: which files run at first, after recorded passes, and with `--changed`.
+ */
 import { execFileSync } from 'node:child_process';
 import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,7 @@
-/** `npm run outdated` against registries on loopback. They list the checkout's own pins, so no release elsewhere fails a test. */
+/**
+ * `npm run outdated` against registries on loopback. They list the checkout's own pins, so no release
+ * elsewhere fails a test.
+ */
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -22,7 +25,9 @@ let address: string;
 /** What the server lists, by package name or image path. A string is sent as it is. */
 let releases: Map<string, string[] | string>;
 
-/** Serves packages below /npm, and tags as Docker Hub does: in pages, and only with a token for that image. */
+/**
+ * Serves packages below /npm, and tags as Docker Hub does: in pages, and only with a token for that image.
+ */
 function answer(request: IncomingMessage, response: ServerResponse): void {
   const url = new URL(request.url ?? '', address);
   const json = (body: unknown): void => void response.end(JSON.stringify(body));

@@ -1,4 +1,7 @@
-/** A damaged store opens, says so in the log, and can be written again. Other hosts then refill it (test/unit/mesh/control/refill). */
+/**
+ * A damaged store opens, says so in the log, and can be written again. Other hosts then refill it
+ * (test/unit/mesh/control/refill).
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,6 @@
-/** Archives that a restore takes, archives that it refuses with nothing lost, and what a broken copy leaves. */
+/**
+ * Archives that a restore takes, archives that it refuses with nothing lost, and what a broken copy leaves.
+ */
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';

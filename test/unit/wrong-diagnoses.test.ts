@@ -1,4 +1,5 @@
-// `long/vm/readme.test.ts` expects certain words in no log. That proves nothing once their message is reworded.
+// `long/vm/readme.test.ts` expects certain words in no log. That proves nothing once their message is
+// reworded.
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

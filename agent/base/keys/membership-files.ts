@@ -23,12 +23,15 @@ import {
 
 const DAY_MS = 86_400_000;
 /**
- * Certificates last 20 years, and a membership ends by revocation. With a shorter lifetime, all hosts of a mesh
- * could expire in one night.
+ * Certificates last 20 years, and a membership ends by revocation. With a shorter lifetime, all hosts of a
+ * mesh could expire in one night.
  */
 const HOST_LIFETIME_MS = 20 * 365 * DAY_MS;
 
-/** Makes the keys and the operator certificate of a mesh's first host. The root key signs only that, and is never stored (rule T11). */
+/**
+ * Makes the keys and the operator certificate of a mesh's first host. The root key signs only that, and is
+ * never stored (rule T11).
+ */
 export function createFounderIdentity(wall: number): Identity {
   const root = generateKeys('ed25519');
   const mesh = keyId(root.publicKey, sha256);
@@ -46,9 +49,9 @@ export function initMesh(dataDir: string, wall: number): Identity {
 }
 
 /**
- * Makes this host's keys and signs its certificate with the invite's key (rule T5); no network is needed. Nothing
- * is written yet, so that a host that is never admitted does not consider itself a member. `addresses` are
- * HOST:PORT to dial.
+ * Makes this host's keys and signs its certificate with the invite's key (rule T5); no network is needed.
+ * Nothing is written yet, so that a host that is never admitted does not consider itself a member.
+ * `addresses` are HOST:PORT to dial.
  */
 export function joinMesh(
   dataDir: string,

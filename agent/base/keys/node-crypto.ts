@@ -12,8 +12,8 @@ import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import type { Crypto } from '../../../protocol/rows/trust/crypto.ts';
 
 /**
- * Size of the cache of parsed keys: parsing a key takes as long as verifying with it. A larger mesh works too, only
- * slower.
+ * Size of the cache of parsed keys: parsing a key takes as long as verifying with it. A larger mesh works
+ * too, only slower.
  */
 const MAX_PARSED_KEYS = 4096;
 

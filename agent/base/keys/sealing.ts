@@ -38,7 +38,10 @@ export function createSealing(seed: Uint8Array): SealingCrypto {
   };
 }
 
-/** Derives a key by HKDF. Heartbeats derive keys from the same secret, so each use has its own `domain` as the salt. */
+/**
+ * Derives a key by HKDF. Heartbeats derive keys from the same secret, so each use has its own `domain` as the
+ * salt.
+ */
 const derive = (secret: Uint8Array, domain: string, purpose: Uint8Array): Uint8Array =>
   new Uint8Array(hkdfSync('sha256', secret, domain, purpose, 32));
 

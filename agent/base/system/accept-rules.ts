@@ -1,4 +1,8 @@
-/** Maintains iptables rules that accept packets which other programs' rules would drop. They go into the chain that drops, since an accept in a table of our own would not help. The chain DOCKER-USER belongs to the administrator, and decides first (rule E2). */
+/**
+ * Maintains iptables rules that accept packets which other programs' rules would drop. They go into the chain
+ * that drops, since an accept in a table of our own would not help. The chain DOCKER-USER belongs to the
+ * administrator, and decides first (rule E2).
+ */
 import { readFileSync } from 'node:fs';
 import { METRICS_PORT } from '../../../protocol/base/contract/names.ts';
 import { WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
@@ -10,7 +14,10 @@ export interface AcceptRule {
   chain: string;
   /** the match in the words of `iptables -S`, without comment and target */
   match: string;
-  /** returns how many rules of other programs must come before this one in the chain, or null to leave it out; undefined: the rule is inserted first, and later rules may get ahead of it */
+  /**
+   * returns how many rules of other programs must come before this one in the chain, or null to leave it out;
+   * undefined: the rule is inserted first, and later rules may get ahead of it
+   */
   place?: (rules: readonly string[]) => number | null | undefined;
 }
 
@@ -20,7 +27,12 @@ const USER_CHAIN = 'DOCKER-USER';
 export const RULE_COMMENT = 'shoal';
 const DNS_PORT = 53;
 
-/** Lists the accept rules for the overlay network with this `range`. Docker drops packets between hosts' containers. Firewalls such as ufw drop packets to the host: DNS queries of containers whose own agent is down, and other hosts' checks of the agent's port and of the network. `links`: devices on which packets of other hosts' containers arrive without the tunnel. */
+/**
+ * Lists the accept rules for the overlay network with this `range`. Docker drops packets between hosts'
+ * containers. Firewalls such as ufw drop packets to the host: DNS queries of containers whose own agent is
+ * down, and other hosts' checks of the agent's port and of the network. `links`: devices on which packets of
+ * other hosts' containers arrive without the tunnel.
+ */
 export const overlayAcceptRules = (
   range: string,
   agentPort: number,
@@ -30,7 +42,8 @@ export const overlayAcceptRules = (
   { table: 'raw', chain: 'PREROUTING', match: `-s ${range} -d ${range}` },
   forwarded(`-s ${range} -d ${range}`),
   ...links.flatMap((link) => routedIn(`-s ${range} -d ${range} -i ${link}`)),
-  // Clients of ports that are open on every host. Our own firewall has checked the marks and the tunnel's packets.
+  // Clients of ports that are open on every host. Our own firewall has checked the marks and the tunnel's
+  // packets.
   { table: 'raw', chain: 'PREROUTING', match: `-d ${range} -i ${VXLAN_DEVICE}` },
   forwarded(`-m connmark --mark ${PORT_FWMARK_RANGE}`),
   toPort('udp', DNS_PORT, `-s ${range} -d ${range}`),
@@ -40,18 +53,24 @@ export const overlayAcceptRules = (
     `${ECHO_PORTS.first}:${ECHO_PORTS.last}`,
     ...(servesMetrics ? [METRICS_PORT] : []),
   ].map((port) => toPort('tcp', port, `-s ${range} -d ${range}`)),
-  // The tunnel's rule comes first, since nearly all packets are its own. Our own firewall has checked who sent them.
+  // The tunnel's rule comes first, since nearly all packets are its own. Our own firewall has checked who
+  // sent them.
   { table: 'filter', chain: 'INPUT', match: `-p udp -m udp --dport ${VXLAN_PORT}` },
 ];
 
-/** Lets in WireGuard's packets from any address: it answers only those of its peers, wherever a NAT router has put them. */
+/**
+ * Lets in WireGuard's packets from any address: it answers only those of its peers, wherever a NAT router has
+ * put them.
+ */
 export const WIREGUARD_ACCEPT_RULE: AcceptRule = {
   table: 'filter',
   chain: 'INPUT',
   match: `-p udp -m udp --dport ${WIREGUARD_PORT}`,
 };
 
-/** Lets hosts of other sites reach the agent, also at a listening address outside the mesh's range (rule X8). */
+/**
+ * Lets hosts of other sites reach the agent, also at a listening address outside the mesh's range (rule X8).
+ */
 export const crossSiteAcceptRule = (agentPort: number): AcceptRule =>
   toPort('tcp', agentPort, `-i ${WIREGUARD_DEVICE}`);
 
@@ -59,7 +78,8 @@ export const crossSiteAcceptRule = (agentPort: number): AcceptRule =>
 export const dnsAcceptRules = (address: string): AcceptRule[] =>
   (['udp', 'tcp'] as const).flatMap((protocol) => [
     toPort(protocol, DNS_PORT, `-d ${address}/32`),
-    // Oracle Cloud rejects what the host's own network sends to link-local addresses. The answers go to this address too.
+    // Oracle Cloud rejects what the host's own network sends to link-local addresses. The answers go to this
+    // address too.
     ...['--dport', '--sport'].map(
       (side): AcceptRule => ({
         table: 'filter',
@@ -74,7 +94,8 @@ const toPort = (protocol: 'udp' | 'tcp', port: number | string, match: string): 
   table: 'filter',
   chain: 'INPUT',
   match: `${match} -p ${protocol} -m ${protocol} --dport ${port}`,
-  // Tailscale drops senders in 100.64.0.0/10, where the range of a mesh may lie, and puts its chain first at each start.
+  // Tailscale drops senders in 100.64.0.0/10, where the range of a mesh may lie, and puts its chain first at
+  // each start.
   place: (rules) => (rules.includes('-j ts-input') ? 0 : undefined),
 });
 
@@ -92,7 +113,11 @@ const forwarded = (match: string): AcceptRule => ({
   },
 });
 
-/** Exempts packets between containers from DOCKER-USER if they arrive on the same device as outside traffic, which an administrator's rule for that device is meant to stop. The sender's host has filtered them. Clients of published ports are never exempt. */
+/**
+ * Exempts packets between containers from DOCKER-USER if they arrive on the same device as outside traffic,
+ * which an administrator's rule for that device is meant to stop. The sender's host has filtered them.
+ * Clients of published ports are never exempt.
+ */
 const routedIn = (match: string): AcceptRule[] =>
   ['! --ctstate DNAT', '--ctdir REPLY'].map((state) => ({
     table: 'filter',
@@ -118,7 +143,11 @@ export function hasLegacyTables(): boolean {
   }
 }
 
-/** Makes the rules with the comment `mark` equal to `wanted`. Docker's rules may be in the tables of either flavour of iptables, and packets pass both. If `isWhole` is false, only the table that Docker uses is checked, since each table costs a process and takes the lock that Docker waits for. */
+/**
+ * Makes the rules with the comment `mark` equal to `wanted`. Docker's rules may be in the tables of either
+ * flavour of iptables, and packets pass both. If `isWhole` is false, only the table that Docker uses is
+ * checked, since each table costs a process and takes the lock that Docker waits for.
+ */
 export async function syncAcceptRules(
   mark: string,
   wanted: readonly AcceptRule[],
@@ -150,7 +179,8 @@ async function bringTable(
 ): Promise<boolean> {
   const iptables = (...words: string[]) => execTool(tool, ['-w', '-t', table, ...words]);
   const own = wanted.filter((opening) => opening.table === table);
-  // Rules are inserted by number, and another program may have changed the chain meanwhile. So check once more after a change.
+  // Rules are inserted by number, and another program may have changed the chain meanwhile. So check once
+  // more after a change.
   for (let round = 0; round < 2; round++) {
     const listed = await iptables('-S').catch((error) =>
       error instanceof ToolTimedOut ? Promise.reject(error) : null,
@@ -163,7 +193,10 @@ async function bringTable(
   return true;
 }
 
-/** Lists the arguments of the iptables commands that bring a table from its `listed` lines to the `wanted` rules with this mark. */
+/**
+ * Lists the arguments of the iptables commands that bring a table from its `listed` lines to the `wanted`
+ * rules with this mark.
+ */
 export function iptablesChanges(
   listed: readonly string[],
   mark: string,
@@ -202,7 +235,10 @@ export function iptablesChanges(
 
 const isForeign = (rule: string): boolean => !/--comment shoal(?:-\w+)? -j /.test(rule);
 
-/** Lists the commands that put a rule behind `ahead` rules of other programs, and changes `rules` as they would. */
+/**
+ * Lists the commands that put a rule behind `ahead` rules of other programs, and changes `rules` as they
+ * would.
+ */
 function moveTo(ahead: number, chain: string, rules: string[], rule: string): string[] {
   const foreignBefore = (at: number): number => rules.slice(0, at).filter(isForeign).length;
   const copies = rules.flatMap((one, at) => (one === rule ? at : []));

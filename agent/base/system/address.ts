@@ -13,8 +13,8 @@ type Devices = ReturnType<typeof networkInterfaces>;
 export const isWildcardAddress = (listen: string): boolean => listen === '0.0.0.0' || listen === '::';
 
 /**
- * Picks the address to advertise: the one the agent listens on, else that of the default route's device. Other
- * devices may belong to hypervisors or VPNs.
+ * Picks the address to advertise: the one the agent listens on, else that of the default route's device.
+ * Other devices may belong to hypervisors or VPNs.
  */
 export function addressToAdvertise(
   listen: string,
@@ -26,7 +26,10 @@ export function addressToAdvertise(
   return (all.find(({ device }) => device === outward) ?? all[0])?.address ?? NOBODYS;
 }
 
-/** Returns the advertised address if a device has it. Otherwise, as behind NAT, returns that of the default route. */
+/**
+ * Returns the advertised address if a device has it. Otherwise, as behind NAT, returns that of the default
+ * route.
+ */
 export function interfaceAddress({ advertise, listen }: Pick<Settings, 'advertise' | 'listen'>): string {
   const all = Object.values(networkInterfaces()).flatMap((entries) => entries ?? []);
   return all.some(({ address }) => address === advertise) ? advertise : addressToAdvertise(listen.address);
@@ -46,7 +49,10 @@ export const hostAddresses = (
 
 const isLinkLocal = (address: string): boolean => address.startsWith('169.254.');
 
-/** Names the device of the default route with the lowest metric. Undefined: there is no such route, or not yet. */
+/**
+ * Names the device of the default route with the lowest metric. Undefined: there is no such route, or not
+ * yet.
+ */
 export function defaultRouteDevice(
   routes = existsSync(ROUTES) ? readFileSync(ROUTES, 'utf8') : '',
 ): string | undefined {

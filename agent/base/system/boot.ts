@@ -8,8 +8,8 @@ import { writeStateFile } from '../state-file.ts';
 const KERNEL_BOOT_ID = '/proc/sys/kernel/random/boot_id';
 
 /**
- * Combines the kernel's boot id with a marker file of our own, since test hosts in namespaces share one kernel and
- * boot separately.
+ * Combines the kernel's boot id with a marker file of our own, since test hosts in namespaces share one
+ * kernel and boot separately.
  */
 export function readBootId(runDir: string): string {
   const kernel = existsSync(KERNEL_BOOT_ID) ? readFileSync(KERNEL_BOOT_ID, 'utf8').trim() : 'no-boot-id';
@@ -20,8 +20,9 @@ export function readBootId(runDir: string): string {
 }
 
 /**
- * Returns a number that rises with every start of the agent, so that heartbeats of earlier starts cannot be replayed.
- * The number is kept beside the key, as the store may be lost. If the file is lost too, the clock's seconds raise it.
+ * Returns a number that rises with every start of the agent, so that heartbeats of earlier starts cannot be
+ * replayed. The number is kept beside the key, as the store may be lost. If the file is lost too, the clock's
+ * seconds raise it.
  */
 export function incrementStartCount(dataDir: string, wall: number): number {
   const starts = Math.max(storedStarts(dataDir) + 1, Math.floor(wall / 1000));
@@ -30,8 +31,8 @@ export function incrementStartCount(dataDir: string, wall: number): number {
 }
 
 /**
- * Raises the start count above the count that another host has used with this host's key. False: the file could not
- * be written.
+ * Raises the start count above the count that another host has used with this host's key. False: the file
+ * could not be written.
  */
 export const raiseStoredStartCount = (dataDir: string, told: number): boolean =>
   keepStarts(dataDir, startCountAbove(storedStarts(dataDir), told));

@@ -1,4 +1,7 @@
-/** Reads cron expressions with croner. The library is loaded at the first use, so an agent without schedules never runs it. */
+/**
+ * Reads cron expressions with croner. The library is loaded at the first use, so an agent without schedules
+ * never runs it.
+ */
 import { createRequire } from 'node:module';
 import type { Cron } from 'croner';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';

@@ -1,6 +1,6 @@
 /**
- * Enforces a listener's connection limit by closing idle connections. The address with the most connections loses
- * its oldest. If new connections were refused instead, one attacker could lock out all clients.
+ * Enforces a listener's connection limit by closing idle connections. The address with the most connections
+ * loses its oldest. If new connections were refused instead, one attacker could lock out all clients.
  */
 import type { Server, Socket } from 'node:net';
 
@@ -12,7 +12,9 @@ export interface ConnectionLimits {
 }
 
 export interface ConnectionLimiter {
-  /** Marks this connection as busy, which protects it from eviction, until the returned function is called. */
+  /**
+   * Marks this connection as busy, which protects it from eviction, until the returned function is called.
+   */
   occupy(socket: Socket): () => void;
 }
 

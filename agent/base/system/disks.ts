@@ -9,7 +9,10 @@ const bytesOf = ({ blocks, bfree, bavail, bsize }: StatsFs): DiskSpace => ({
   freeBytes: bavail * bsize,
 });
 
-/** Leaves out folders that this process cannot see, such as the engine's folders when the agent runs in a container. */
+/**
+ * Leaves out folders that this process cannot see, such as the engine's folders when the agent runs in a
+ * container.
+ */
 export async function diskSpaces(folders: readonly string[]): Promise<DiskSpace[]> {
   const found = await Promise.all(folders.map((folder) => statfs(folder).catch(() => null)));
   return found.flatMap((disk) => (disk ? bytesOf(disk) : []));

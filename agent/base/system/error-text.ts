@@ -3,7 +3,10 @@ export const errorText = (error: unknown): string => (error instanceof Error ? e
 
 export const firstLineOf = (error: unknown): string => errorText(error).split('\n')[0] ?? '';
 
-/** Characters that a long text keeps of each end, since engines quote a whole command before they name the fault. */
+/**
+ * Characters that a long text keeps of each end, since engines quote a whole command before they name the
+ * fault.
+ */
 const START = 100;
 const END = 199;
 

@@ -3,7 +3,10 @@ import { execFile } from 'node:child_process';
 
 const MAX_MEASURE_MS = 100_000;
 
-/** Null if the folder cannot be measured. `du` fails if a file goes while it counts, but still prints the sum of the others. */
+/**
+ * Null if the folder cannot be measured. `du` fails if a file goes while it counts, but still prints the sum
+ * of the others.
+ */
 export const folderBytes = (folder: string): Promise<number | null> =>
   new Promise((resolve) =>
     execFile('du', ['-skx', folder], { timeout: MAX_MEASURE_MS }, (_, output) => {

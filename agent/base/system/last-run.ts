@@ -25,7 +25,10 @@ function causeOf(last: Run, now: Omit<Run, 'hasStopped'>): AgentStart['cause'] {
   return last.version === now.version ? 'restart' : 'upgrade';
 }
 
-/** Notes that this run has begun. `start` is undefined without a note of the last one. Call `end` at an orderly stop. */
+/**
+ * Notes that this run has begun. `start` is undefined without a note of the last one. Call `end` at an
+ * orderly stop.
+ */
 export function openRunRecord(
   dataDir: string,
   now: Omit<Run, 'hasStopped'>,

@@ -7,10 +7,15 @@ export const WIREGUARD_DEVICE = 'shoalwg';
 /** Docker's bridge; the second one is used while containers move to other addresses */
 export const BRIDGES = ['shoal0', 'shoal1'] as const;
 export const OVERLAY_DEVICES: readonly string[] = [...BRIDGES, VXLAN_DEVICE, WIREGUARD_DEVICE];
-/** Name prefix of the veth through which the firewall is checked. Docker's own names continue in lower case after `veth`. */
+/**
+ * Name prefix of the veth through which the firewall is checked. Docker's own names continue in lower case
+ * after `veth`.
+ */
 export const PROBE_VETH_PREFIX = 'vethS';
 
-/** True for our devices and Docker's own bridges, where only containers of this host are and no other host. */
+/**
+ * True for our devices and Docker's own bridges, where only containers of this host are and no other host.
+ */
 export const isContainerInterface = (device: string): boolean =>
   OVERLAY_DEVICES.includes(device) || /^(docker|br-[0-9a-f]{12}$)/.test(device);
 
@@ -30,12 +35,18 @@ export const NFT_PORTS_TABLE = 'shoal-ports';
 /** table for the addresses of services */
 export const NFT_SERVICE_IP_TABLE = 'shoal-addresses';
 
-/** Linux gives clients ports from this number on. The fast path recognises the server's end of a connection by a lower port. */
+/**
+ * Linux gives clients ports from this number on. The fast path recognises the server's end of a connection by
+ * a lower port.
+ */
 export const MIN_EPHEMERAL_PORT = 32_768;
 /** Mark of packets that a client with a lower port sends to the address of a service. */
 export const LOW_SOURCE_PORT_FWMARK = 0x5b000000;
 
-/** Mark of connections to ports that are open on every host. Its lower 16 bits are the number of the host that has taken the connection, if not this one. */
+/**
+ * Mark of connections to ports that are open on every host. Its lower 16 bits are the number of the host that
+ * has taken the connection, if not this one.
+ */
 export const PORT_FWMARK = 0x5a000000;
 /** all values of `PORT_FWMARK` as value/mask, in the syntax of `ip` and `iptables` */
 export const PORT_FWMARK_RANGE = '0x5a000000/0xffff0000';

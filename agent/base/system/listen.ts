@@ -1,6 +1,6 @@
 /**
- * Checks before the start that the mesh's ports are free. If a port is taken, the error names the program that uses
- * it.
+ * Checks before the start that the mesh's ports are free. If a port is taken, the error names the program
+ * that uses it.
  */
 import { createSocket } from 'node:dgram';
 import { createServer, isIPv6 } from 'node:net';

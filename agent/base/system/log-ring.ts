@@ -1,4 +1,7 @@
-/** Keeps the last lines of a log in memory. A reader holds only its position, so a slow one loses lines and buffers none. */
+/**
+ * Keeps the last lines of a log in memory. A reader holds only its position, so a slow one loses lines and
+ * buffers none.
+ */
 import { EventEmitter, once } from 'node:events';
 import { shorten } from '../../../protocol/base/text/shorten.ts';
 

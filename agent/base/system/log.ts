@@ -11,8 +11,8 @@ export type Log = (level: Level, text: string, data?: Record<string, unknown>) =
 export const recentLog = new LogRing();
 
 export function createLog(level: string, name: string, out: NodeJS.WriteStream = process.stdout): Log {
-  // Ignore write errors: a closed terminal or a full disk must only lose lines. Errors of pino's own stream would
-  // keep the process from exiting.
+  // Ignore write errors: a closed terminal or a full disk must only lose lines. Errors of pino's own stream
+  // would keep the process from exiting.
   out.on('error', () => undefined);
   const logger = out.isTTY
     ? null
@@ -28,8 +28,8 @@ export function createLog(level: string, name: string, out: NodeJS.WriteStream =
 }
 
 /**
- * Removes control characters, so that text from outside cannot send escape sequences to the terminal. Line breaks
- * of a stack trace stay.
+ * Removes control characters, so that text from outside cannot send escape sequences to the terminal. Line
+ * breaks of a stack trace stay.
  */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: these are what is taken out
 const harmless = (text: string): string => text.replace(/[\x00-\x09\x0b-\x1f\x7f-\x9f]+/g, ' ');

@@ -1,6 +1,7 @@
 /**
  * Returns memory that Node would keep to the system. This is optional: it needs Linux with glibc, and koffi's
- * binary to call the C library. `cli/base/process/agent-process.ts` has the settings that keep the heaps small.
+ * binary to call the C library. `cli/base/process/agent-process.ts` has the settings that keep the heaps
+ * small.
  */
 import { readFileSync } from 'node:fs';
 
@@ -13,8 +14,8 @@ export async function startMemoryTrimming(): Promise<() => void> {
   if (!libc) return () => undefined;
   // glibc keeps freed blocks, such as the buffers of compilers and streams, until `malloc_trim` is called.
   const trimming = setInterval(() => libc.trim(0), EVERY_MS).unref();
-  // Drop the pages of the Node binary: half are used only at startup. The kernel pages in again the pages that are
-  // still needed.
+  // Drop the pages of the Node binary: half are used only at startup. The kernel pages in again the pages
+  // that are still needed.
   const dropping = setTimeout(() => {
     for (const { start, bytes } of libc.program) libc.advise(start, bytes, MADV_DONTNEED);
   }, EVERY_MS).unref();
@@ -35,8 +36,8 @@ async function openLibc() {
 }
 
 /**
- * Finds the read-only mappings of a file that are unchanged. A mapping with anonymous pages was changed by the
- * loader, and dropping its pages would undo that.
+ * Finds the read-only mappings of a file that are unchanged. A mapping with anonymous pages was changed by
+ * the loader, and dropping its pages would undo that.
  */
 export function findCleanMappings(smaps: string, file: string): { start: bigint; bytes: bigint }[] {
   return smaps.split(/^(?=[0-9a-f]+-)/m).flatMap((part) => {

@@ -1,4 +1,7 @@
-/** Tells which file system a path is on. Reading the mount tables never waits for a file server, unlike accessing the path. */
+/**
+ * Tells which file system a path is on. Reading the mount tables never waits for a file server, unlike
+ * accessing the path.
+ */
 
 import { lstatSync, readFileSync, readlinkSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
@@ -28,7 +31,10 @@ export const readActiveMounts = (): MountEntry[] => read('/proc/self/mounts');
 
 export const readFstabMounts = (): MountEntry[] => read('/etc/fstab');
 
-/** Returns the mount that a path without symbolic links lies on. A later mount hides the earlier ones at and below its point. */
+/**
+ * Returns the mount that a path without symbolic links lies on. A later mount hides the earlier ones at and
+ * below its point.
+ */
 export const mountContaining = (path: string, mounts = readActiveMounts()): MountEntry =>
   mounts.reduce<MountEntry>(
     (found, mount) =>
@@ -37,13 +43,19 @@ export const mountContaining = (path: string, mounts = readActiveMounts()): Moun
   );
 
 const ANSWER_MS = 1_500;
-/** Most pending checks. Each check of a hung server blocks one of Node's four IO threads, which the agent needs to store rows. */
+/**
+ * Most pending checks. Each check of a hung server blocks one of Node's four IO threads, which the agent
+ * needs to store rows.
+ */
 const MAX_QUESTIONS = 2;
 const MAX_LINKS = 40;
 /** by mount point; the answer stays false for as long as the server has not answered */
 const questions = new Map<string, Promise<boolean>>();
 
-/** Returns the network mount that the path leads to, also through symbolic links, without contacting its server. */
+/**
+ * Returns the network mount that the path leads to, also through symbolic links, without contacting its
+ * server.
+ */
 function serverOf(path: string, mounts: MountEntry[], links = 0): MountEntry | null {
   const names = path.split('/').filter(Boolean);
   for (let length = 1; length <= names.length && links < MAX_LINKS; length++) {
@@ -57,7 +69,10 @@ function serverOf(path: string, mounts: MountEntry[], links = 0): MountEntry | n
   return null;
 }
 
-/** False if the path is on a file server that does not answer. Call this first: accessing such a path would block the agent. */
+/**
+ * False if the path is on a file server that does not answer. Call this first: accessing such a path would
+ * block the agent.
+ */
 export async function isResponsive(path: string, mounts = readActiveMounts()): Promise<boolean> {
   const point = serverOf(path, mounts)?.point;
   if (point === undefined) return true;

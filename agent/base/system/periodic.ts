@@ -11,8 +11,8 @@ const jobs = new Set<{ seconds: number; ranAt: number; run(): void }>();
 let timer: NodeJS.Timeout | undefined;
 
 /**
- * Runs the job every `seconds` seconds, until the returned function is called. A run may be up to half a second
- * early. The timer does not keep the process alive.
+ * Runs the job every `seconds` seconds, until the returned function is called. A run may be up to half a
+ * second early. The timer does not keep the process alive.
  */
 export function everySeconds(seconds: number, run: () => void): () => void {
   const job = { seconds, ranAt: performance.now(), run };

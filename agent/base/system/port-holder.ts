@@ -13,8 +13,8 @@ export interface PortHolder {
 const HOLDING = { tcp: '0A', udp: '07' } as const;
 
 /**
- * Returns null if the port is free, or if its process is not visible because it belongs to another user or runs
- * outside our container.
+ * Returns null if the port is free, or if its process is not visible because it belongs to another user or
+ * runs outside our container.
  */
 async function portHolder(protocol: PortProtocol, port: number): Promise<PortHolder | null> {
   const tables = await Promise.all([protocol, `${protocol}6`].map(readTable));

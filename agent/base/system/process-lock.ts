@@ -1,6 +1,6 @@
 /**
- * Named locks that only one process of this machine may hold. They are abstract sockets, since lock files would
- * outlive a crash.
+ * Named locks that only one process of this machine may hold. They are abstract sockets, since lock files
+ * would outlive a crash.
  */
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
@@ -10,14 +10,16 @@ const ANSWER_MS = 1_000;
 
 export interface ProcessLock {
   /**
-   * the process that holds the lock, as ` (process 12)`, or '' if it does not answer; null: we hold the lock until
-   * `release`
+   * the process that holds the lock, as ` (process 12)`, or '' if it does not answer; null: we hold the lock
+   * until `release`
    */
   holder: string | null;
   release(): void;
 }
 
-/** Takes a lock within this network namespace. Agents in containers on the host's network see the lock too. */
+/**
+ * Takes a lock within this network namespace. Agents in containers on the host's network see the lock too.
+ */
 export async function acquireProcessLock(name: string): Promise<ProcessLock> {
   // Every user of this machine can connect, so each connection is closed at once and its errors are ignored.
   const server = createServer((client) => {

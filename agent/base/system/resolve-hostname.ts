@@ -1,4 +1,7 @@
-/** Resolves a name in a process of its own. Node's lookup cannot be cancelled, and without DNS it would delay the agent's exit. */
+/**
+ * Resolves a name in a process of its own. Node's lookup cannot be cancelled, and without DNS it would delay
+ * the agent's exit.
+ */
 import { execFile } from 'node:child_process';
 import { isIP } from 'node:net';
 import { promisify } from 'node:util';

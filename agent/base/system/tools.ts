@@ -1,4 +1,6 @@
-/** Runs the programs that configure the host. They get whole lists on standard input, and no shell is used. */
+/**
+ * Runs the programs that configure the host. They get whole lists on standard input, and no shell is used.
+ */
 
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { statSync } from 'node:fs';
@@ -22,7 +24,10 @@ const PACKAGES = {
 
 export type SystemTool = keyof typeof PACKAGES;
 
-/** Long enough for a host that is busy after a reboot. If a tool times out, a starting agent continues without what that tool should have set up. */
+/**
+ * Long enough for a host that is busy after a reboot. If a tool times out, a starting agent continues without
+ * what that tool should have set up.
+ */
 const TIMEOUT_MS = 40_000;
 
 /** The program was killed at its timeout. This does not show whether the host supports what was asked. */

@@ -1,6 +1,6 @@
 /**
- * A channel: one of our programs runs as a child process on two hosts, with a link between the two children. The data
- * passes neither agent, and is encrypted by native code.
+ * A channel: one of our programs runs as a child process on two hosts, with a link between the two children.
+ * The data passes neither agent, and is encrypted by native code.
  */
 import type { Socket } from 'node:net';
 import { waitForDrain } from '../../drivers/engine/writing.ts';
@@ -14,7 +14,10 @@ export interface BulkChannel<T> {
   child: RpcProxy<T>;
   /** false: no separate connection could be made, so the data goes over the call, which is slow */
   isDirect: boolean;
-  /** Ends both children and the call at once. Data under way is lost, so the side that receives the last message closes. */
+  /**
+   * Ends both children and the call at once. Data under way is lost, so the side that receives the last
+   * message closes.
+   */
   close(): void;
   /** resolves when this host's child and its process group are gone; never rejects */
   ended: Promise<void>;
@@ -24,8 +27,8 @@ const CLOSED = 'the copy was stopped';
 const LOST = 'the connection broke';
 
 /**
- * Both hosts call this on the stream of an accepted call, which then belongs to the channel. `agent` has the methods
- * that the child may call. Rejects with one line.
+ * Both hosts call this on the stream of an accepted call, which then belongs to the channel. `agent` has the
+ * methods that the child may call. Rejects with one line.
  */
 export async function openBulkChannel<T>(
   stream: CallStream,
@@ -80,7 +83,10 @@ function channelOf<T>(child: BulkChild<T>, isDirect: boolean, endPeer: () => voi
   };
 }
 
-/** Carries the link over the call. An empty message ends one direction: the end of both would close the call too early. */
+/**
+ * Carries the link over the call. An empty message ends one direction: the end of both would close the call
+ * too early.
+ */
 function relay(socket: Socket, stream: CallStream): void {
   socket.allowHalfOpen = true;
   socket.on('error', () => undefined);

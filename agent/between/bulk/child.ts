@@ -7,8 +7,9 @@ import { createRpcEndpoint, type RpcMessage, type RpcProxy } from './remote.ts';
 import { upgradeToTls } from './tls.ts';
 
 /**
- * Serves the methods that `make` returns to the agent. `link` leads to the other child. Its end proves nothing, since a
- * killed peer looks the same. The process exits when the channel or the agent ends (rule B2).
+ * Serves the methods that `make` returns to the agent. `link` leads to the other child. Its end proves
+ * nothing, since a killed peer looks the same. The process exits when the channel or the agent ends
+ * (rule B2).
  */
 export function runAsBulkChild<Agent>(make: (link: Duplex, agent: RpcProxy<Agent>) => object): void {
   const methods = Promise.withResolvers<object>();

@@ -1,4 +1,7 @@
-/** The carrier (a child process) that moves the payload between a client's socket and another host. Its agent writes all other frames to the same socket. */
+/**
+ * The carrier (a child process) that moves the payload between a client's socket and another host. Its agent
+ * writes all other frames to the same socket.
+ */
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { EXEC_FRAME, execFrame, execFrameReader } from '../../../protocol/base/formats/exec-frames.ts';

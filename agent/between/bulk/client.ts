@@ -1,4 +1,7 @@
-/** Lets a carrier share the socket of a client, so that the payload of the client's session does not pass this agent. */
+/**
+ * Lets a carrier share the socket of a client, so that the payload of the client's session does not pass this
+ * agent.
+ */
 
 import type { ExecOutput, ExecSession } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
@@ -10,7 +13,10 @@ import { remoteBulkSession, type StartBulkCarrier } from './session.ts';
 const PROGRAM = new URL('./client-carrier.ts', import.meta.url);
 const GONE = 'the caller is gone';
 
-/** Begins a session on another host for a client of the API. `read`: the payload is the output; `write`: the input. */
+/**
+ * Begins a session on another host for a client of the API. `read`: the payload is the output; `write`: the
+ * input.
+ */
 export async function openClientBulkSession(
   stream: CallStream,
   call: string,

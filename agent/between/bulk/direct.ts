@@ -1,4 +1,7 @@
-/** Lets the two agents of a call agree on a separate TCP connection, and on a key for this connection alone (rule B1). */
+/**
+ * Lets the two agents of a call agree on a separate TCP connection, and on a key for this connection alone
+ * (rule B1).
+ */
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { encode } from '../../../protocol/base/wire/codec.ts';
@@ -47,7 +50,11 @@ async function dial(
   }
 }
 
-/** The listening host decides last, since only it knows that the connection has reached the right program. Its child begins the TLS handshake, because its agent reads the socket until that child starts, and would swallow earlier bytes. */
+/**
+ * The listening host decides last, since only it knows that the connection has reached the right program. Its
+ * child begins the TLS handshake, because its agent reads the socket until that child starts, and would
+ * swallow earlier bytes.
+ */
 async function listen(
   stream: CallStream,
   second: Extract<BulkConnector, { expect: unknown }>,

@@ -1,6 +1,6 @@
 /**
- * The payload of a session on the link between two children: pieces with their length before them, and a length of 0
- * at the end. Without that mark a killed sender would look like the end of the data (rule B3).
+ * The payload of a session on the link between two children: pieces with their length before them, and a
+ * length of 0 at the end. Without that mark a killed sender would look like the end of the data (rule B3).
  */
 import type { Duplex } from 'node:stream';
 import { waitForDrain } from '../../drivers/engine/writing.ts';
@@ -8,7 +8,9 @@ import { waitForDrain } from '../../drivers/engine/writing.ts';
 const HEADER_BYTES = 4;
 const BROKEN = 'the connection broke';
 
-/** Resolves when the link can take more. An empty piece ends the payload. Drops the piece if the link is gone. */
+/**
+ * Resolves when the link can take more. An empty piece ends the payload. Drops the piece if the link is gone.
+ */
 export async function sendPayloadChunk(link: Duplex, bytes: Uint8Array): Promise<void> {
   if (!link.writable) return;
   const header = Buffer.allocUnsafe(HEADER_BYTES);

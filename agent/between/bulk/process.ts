@@ -41,7 +41,9 @@ interface Ends extends BulkChildInit {
   client?: Socket | undefined;
 }
 
-/** `agent`: the methods that the child may call, or a promise of them. Throws if no process can be started. */
+/**
+ * `agent`: the methods that the child may call, or a promise of them. Throws if no process can be started.
+ */
 export function startBulkChild<T>(
   program: URL,
   agent: object,
@@ -86,7 +88,10 @@ function reasonIn(said: string): string | undefined {
   return last?.startsWith('Node.js v') ? lines.findLast((line) => /^\[?\w*Error\b/.test(line)) : last;
 }
 
-/** Resolves at the exit, to a function that tells its reason. The child's last words may arrive a moment later. */
+/**
+ * Resolves at the exit, to a function that tells its reason. The child's last words may arrive a moment
+ * later.
+ */
 function exitOf(child: ChildProcess): Promise<() => string> {
   let said = '';
   child.stderr?.on('data', (text) => {
@@ -103,7 +108,10 @@ function exitOf(child: ChildProcess): Promise<() => string> {
   );
 }
 
-/** Kills what the child has started, such as `tar`. A zombie that nobody reaps stays in the group, so the wait has a limit. */
+/**
+ * Kills what the child has started, such as `tar`. A zombie that nobody reaps stays in the group, so the wait
+ * has a limit.
+ */
 async function endGroup(pid: number): Promise<void> {
   for (let waitedMs = 0; waitedMs < GROUP_MS; waitedMs += LOOK_MS) {
     const isLeft = killGroup(pid);

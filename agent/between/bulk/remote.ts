@@ -1,7 +1,9 @@
 /** Lets an agent and its child process call each other's methods, over Node's channel between the two. */
 import { firstLineOf } from '../../base/system/error-text.ts';
 
-/** The methods of an object in the other process. Arguments and results are copied as by `structuredClone`. */
+/**
+ * The methods of an object in the other process. Arguments and results are copied as by `structuredClone`.
+ */
 export type RpcProxy<T> = {
   [Name in keyof T]: T[Name] extends (...args: infer Args) => infer Result
     ? (...args: Args) => Promise<Awaited<Result>>
@@ -20,7 +22,9 @@ export interface RpcEndpoint<T> {
   end(why: string): void;
 }
 
-/** `own`: the methods that the other process may call. Requests wait, in order, until this promise resolves. */
+/**
+ * `own`: the methods that the other process may call. Requests wait, in order, until this promise resolves.
+ */
 export function createRpcEndpoint<T>(
   send: (message: RpcMessage) => void,
   own: Promise<object>,

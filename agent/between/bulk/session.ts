@@ -1,4 +1,7 @@
-/** Sessions whose payload goes over a separate connection between two child processes, the carriers. Refusals, errors and the exit code stay on the call. Without such a connection, the payload goes over the call too. */
+/**
+ * Sessions whose payload goes over a separate connection between two child processes, the carriers. Refusals,
+ * errors and the exit code stay on the call. Without such a connection, the payload goes over the call too.
+ */
 import type { Socket } from 'node:net';
 import { flag, object, optional } from '../../../protocol/base/wire/shape.ts';
 import type { ExecSession } from '../../drivers/engine/engine.ts';
@@ -9,7 +12,10 @@ import { type DirectConnection, openDirectConnection } from './direct.ts';
 import type { BulkLinkMethods } from './payload.ts';
 import { type BulkChild, startBulkChild } from './process.ts';
 
-/** A carrier takes about 60 MB, and a hundred hosts may ask for one image at once. Further sessions go over their calls. */
+/**
+ * A carrier takes about 60 MB, and a hundred hosts may ask for one image at once. Further sessions go over
+ * their calls.
+ */
 const MAX_CARRIERS = 4;
 const ENDED = 'the connection broke';
 
@@ -35,7 +41,9 @@ export interface BulkCarrier<T> extends BulkChild<T> {
 
 const wish = object({ bulk: optional(flag) });
 
-/** Like `serveSession`. `start` gets a carrier that runs `program`, or null if the payload goes over the call. */
+/**
+ * Like `serveSession`. `start` gets a carrier that runs `program`, or null if the payload goes over the call.
+ */
 export async function serveBulkSession<T>(
   request: unknown,
   stream: CallStream,

@@ -1,4 +1,6 @@
-/** Encrypts and authenticates a connection by TLS 1.3 with a pre-shared key, in Node's native code (rule B1). */
+/**
+ * Encrypts and authenticates a connection by TLS 1.3 with a pre-shared key, in Node's native code (rule B1).
+ */
 import type { Socket } from 'node:net';
 import { connect, createServer, type TLSSocket } from 'node:tls';
 

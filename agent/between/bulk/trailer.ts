@@ -1,6 +1,6 @@
 /**
- * The trailer of a saved volume: 512 bytes after the tar, with the tar's length and checksum. Programs that read a
- * tar stop before the trailer. A truncated file has no trailer.
+ * The trailer of a saved volume: 512 bytes after the tar, with the tar's length and checksum. Programs that
+ * read a tar stop before the trailer. A truncated file has no trailer.
  */
 import { createHash } from 'node:crypto';
 
@@ -30,7 +30,9 @@ export function createTrailerBuilder(): TrailerBuilder {
   };
 }
 
-/** Ends the output of a backup that has failed. Otherwise a restore could take that output for a plain tar. */
+/**
+ * Ends the output of a backup that has failed. Otherwise a restore could take that output for a plain tar.
+ */
 export const FAILED_BACKUP_TRAILER = Buffer.from('shoal volume: this backup has failed\n');
 
 /** Splits the trailer off streamed data, and checks how the data ends. */
@@ -40,11 +42,17 @@ export interface TrailerVerifier {
   length(): number;
   /** true if the data ends with a trailer that matches its length and checksum */
   isWhole(): boolean;
-  /** true if two or more whole blocks of zeros, and nothing else, follow from this block on, as at the end of a plain tar */
+  /**
+   * true if two or more whole blocks of zeros, and nothing else, follow from this block on, as at the end of
+   * a plain tar
+   */
   isZeroFrom(block: number): boolean;
 }
 
-/** Returns the length without the zeros at the end. Databases have long runs of zeros, so native code skips most of them. */
+/**
+ * Returns the length without the zeros at the end. Databases have long runs of zeros, so native code skips
+ * most of them.
+ */
 function lengthBeforeZeros(bytes: Uint8Array): number {
   let end = bytes.length;
   while (end >= ZEROS.length && ZEROS.equals(bytes.subarray(end - ZEROS.length, end))) end -= ZEROS.length;

@@ -32,7 +32,9 @@ export const answeredOnly = <T>(asked: readonly HostAnswer<T>[]) => asked.filter
 export const hostsNotLeft = (member: Pick<AskContext, 'loop'>): HostId[] =>
   member.loop.read((state) => knownHosts(state).filter((host) => hostState(state, host) !== 'left'));
 
-/** Resolves after `ms` at the latest, unless a host is known to be slow. Hosts that have failed are not asked. */
+/**
+ * Resolves after `ms` at the latest, unless a host is known to be slow. Hosts that have failed are not asked.
+ */
 export const askHosts = <T>(
   member: AskContext,
   hosts: HostId[],
@@ -65,7 +67,10 @@ async function ask<T>(member: AskContext, host: HostId, ms: number, ways: Ways<T
 const OVERDUE_MS = 300;
 const LOOK_MS = 25;
 
-/** Stops waiting for a host whose kernel no longer acknowledges packets, seconds before any verdict (rule N24). Settles as `answer` does, or rejects once nothing gets through to the host. */
+/**
+ * Stops waiting for a host whose kernel no longer acknowledges packets, seconds before any verdict
+ * (rule N24). Settles as `answer` does, or rejects once nothing gets through to the host.
+ */
 function rejectIfUnreachable<T>({ mesh, loop }: CallerContext, host: HostId, answer: Promise<T>): Promise<T> {
   const over = new AbortController();
   const isSilent = (): boolean =>

@@ -1,6 +1,7 @@
 /**
- * The call `attach`: the input and output of a one-off command on another host. It has the messages of `exec`, but an
- * empty message ends the input. The end of the stream cannot, since an agent that shuts down also ends its streams.
+ * The call `attach`: the input and output of a one-off command on another host. It has the messages of
+ * `exec`, but an empty message ends the input. The end of the stream cannot, since an agent that shuts down
+ * also ends its streams.
  */
 import { object, optional, text } from '../../../protocol/base/wire/shape.ts';
 import type { Engine, ExecSession, TerminalSize } from '../../drivers/engine/engine.ts';

@@ -28,7 +28,10 @@ import { acceptCall, beginCall, type CalledHost, receiveMessage } from './openin
 const MAX_TARGETS = 500;
 const port = integer(1, 65_535);
 const echo = nullable(object({ address: text(60), port }));
-/** The first answer of a host. Callers accept only short texts in `faults`, so `whole` repeats the faults in full. */
+/**
+ * The first answer of a host. Callers accept only short texts in `faults`, so `whole` repeats the faults in
+ * full.
+ */
 const opened = object({
   faults: list(text(500), 20),
   whole: optional(list(text(4_000), 20)),
@@ -71,8 +74,8 @@ export interface CheckupContext {
 }
 
 /**
- * Takes part in a network check. The caller names only hosts, and this host looks up their addresses itself. So a
- * caller cannot make this host probe other addresses in its private networks.
+ * Takes part in a network check. The caller names only hosts, and this host looks up their addresses itself.
+ * So a caller cannot make this host probe other addresses in its private networks.
  */
 export async function serveCheckup(
   { network, firewall, engine, targetOf }: CheckupContext,

@@ -1,6 +1,6 @@
 /**
- * The call `docker`: a connection to the engine of another host. The first message names the engine's API version;
- * all later messages are plain bytes.
+ * The call `docker`: a connection to the engine of another host. The first message names the engine's API
+ * version; all later messages are plain bytes.
  */
 import { Duplex } from 'node:stream';
 import { decode, encode } from '../../../protocol/base/wire/codec.ts';

@@ -26,7 +26,10 @@ const answer = object({
 
 const LOOK_MS = 50;
 
-/** An agent that has just started waits for its engine's list: that always comes, or the engine counts as down. */
+/**
+ * An agent that has just started waits for its engine's list: that always comes, or the engine counts as
+ * down.
+ */
 export async function ownEndedContainers(
   read: Loop['read'],
   service: string,

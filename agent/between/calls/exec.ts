@@ -1,4 +1,7 @@
-/** The call `exec`: a command in a container of another host. Input and output go at the pace of the slower side. */
+/**
+ * The call `exec`: a command in a container of another host. Input and output go at the pace of the slower
+ * side.
+ */
 import { decode, encode } from '../../../protocol/base/wire/codec.ts';
 import {
   bytes,
@@ -55,7 +58,8 @@ export async function serveSession(begin: () => Promise<ExecSession>, stream: Ca
   } catch (error) {
     return refuseCall(stream, 'NOT_RUNNING', firstLineOf(error));
   }
-  // The caller may have left while the session began. A copy that stayed open would block its volume until the agent restarts.
+  // The caller may have left while the session began. A copy that stayed open would block its volume until
+  // the agent restarts.
   if (stream.closed.aborted) return session.close();
   stream.closed.addEventListener('abort', () => session.close(), { once: true });
   await acceptCall(stream);
@@ -64,8 +68,8 @@ export async function serveSession(begin: () => Promise<ExecSession>, stream: Ca
 }
 
 /**
- * Passes the caller's input to the session. The caller ends its half of the stream with the input; `closed` tells
- * when the caller is gone.
+ * Passes the caller's input to the session. The caller ends its half of the stream with the input; `closed`
+ * tells when the caller is gone.
  */
 async function takeInput(stream: CallStream, session: ExecSession): Promise<void> {
   try {

@@ -1,4 +1,6 @@
-/** Opens a call between hosts: the request, then one answer that accepts it or gives the reason in one line. */
+/**
+ * Opens a call between hosts: the request, then one answer that accepts it or gives the reason in one line.
+ */
 
 import { type ErrorCode, FAILURE_KINDS, type FailureKind } from '../../../protocol/base/contract/errors.ts';
 import { failure, isErrorCode } from '../../../protocol/base/failures/errors.ts';

@@ -1,4 +1,7 @@
-/** Defines a call that changes something, and whose answer only says whether it succeeded. A host may also call itself. */
+/**
+ * Defines a call that changes something, and whose answer only says whether it succeeded. A host may also
+ * call itself.
+ */
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { Validator } from '../../../protocol/base/wire/shape.ts';
 import { ApiError } from '../../base/api-error.ts';

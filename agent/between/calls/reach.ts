@@ -16,8 +16,8 @@ export interface CallerContext {
 const REACH_MS = 2_000;
 
 /**
- * Opens the call. The timeout covers only the opening; the call itself lasts until `signal` aborts, which may take
- * days.
+ * Opens the call. The timeout covers only the opening; the call itself lasts until `signal` aborts, which may
+ * take days.
  */
 export const openCallTo = (
   member: CallerContext,

@@ -1,4 +1,7 @@
-/** Gives a slow host more time for its answers: its timeouts double after one has expired while the host was alive. */
+/**
+ * Gives a slow host more time for its answers: its timeouts double after one has expired while the host was
+ * alive.
+ */
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { hostState } from '../../../protocol/membership/verdict/view.ts';
 import { timeoutError, withTimeout } from '../../base/waiting.ts';

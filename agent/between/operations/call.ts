@@ -1,4 +1,7 @@
-/** Carries an operation over a call: the request goes there as JSON in pieces, and each line comes back as one message. */
+/**
+ * Carries an operation over a call: the request goes there as JSON in pieces, and each line comes back as one
+ * message.
+ */
 
 import { z } from 'zod';
 import type { Caller } from '../../../protocol/base/contract/rights.ts';

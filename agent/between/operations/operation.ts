@@ -1,6 +1,7 @@
 /**
- * Runs an operation: a long change that goes on to its end when its client is gone. The operation only reports; this file turns the
- * reports into the lines of protocol/base/contract/operations.ts, for a client or for another agent.
+ * Runs an operation: a long change that goes on to its end when its client is gone. The operation only
+ * reports; this file turns the reports into the lines of protocol/base/contract/operations.ts, for a client
+ * or for another agent.
  */
 import type { Failure } from '../../../protocol/base/contract/errors.ts';
 import type { OperationProgress } from '../../../protocol/base/contract/operations.ts';
@@ -12,7 +13,9 @@ import { CallRefused } from '../calls/opening.ts';
 export type OnProgress<Own = never> = (news: OperationProgress | Own) => void;
 export type Operation<T, Own = never> = (report: OnProgress<Own>) => Promise<T>;
 
-/** The last progress is repeated at this interval, so that a reader can tell a long step from a lost agent. */
+/**
+ * The last progress is repeated at this interval, so that a reader can tell a long step from a lost agent.
+ */
 const REPEAT_MS = 3_000;
 
 /** Never rejects. The operation does not wait for `write`, since a reader that hangs must not hold it up. */

@@ -1,4 +1,7 @@
-/** The routes of this agent as an operation sees them: the request that began it, and the routes that it may call in turn. */
+/**
+ * The routes of this agent as an operation sees them: the request that began it, and the routes that it may
+ * call in turn.
+ */
 import type { ApiRoutes } from '../../../protocol/base/contract/api.ts';
 import type { Caller } from '../../../protocol/base/contract/rights.ts';
 import type { JsonRoute } from '../../../protocol/base/contract/routes.ts';

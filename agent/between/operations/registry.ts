@@ -1,4 +1,7 @@
-/** Keeps the operations that clients have begun on this agent, so that any client can list, follow and cancel them. */
+/**
+ * Keeps the operations that clients have begun on this agent, so that any client can list, follow and cancel
+ * them.
+ */
 
 import { randomBytes } from 'node:crypto';
 import type { Failure } from '../../../protocol/base/contract/errors.ts';
@@ -21,7 +24,10 @@ export interface PlannedOperation<T, Own = never> {
 /** The clients that follow an operation now. */
 export interface OperationFollowers<Own> {
   count(): number;
-  /** Sends a line without storing it, and resolves once all followers have taken it. So output of any size needs no memory here. */
+  /**
+   * Sends a line without storing it, and resolves once all followers have taken it. So output of any size
+   * needs no memory here.
+   */
   pass(line: Own): Promise<void>;
 }
 
@@ -30,8 +36,8 @@ export interface OperationRegistry {
   begin(planned: PlannedOperation<object, object>, caller: string | null, user?: string): string;
   list(): OperationInfo[];
   /**
-   * Throws for an unknown id. The returned function writes the lines so far and then the new ones, until the operation ends or
-   * `gone` aborts.
+   * Throws for an unknown id. The returned function writes the lines so far and then the new ones, until the
+   * operation ends or `gone` aborts.
    */
   follow(id: string): (write: (line: object) => Promise<void>, gone: AbortSignal) => Promise<void>;
   cancel(id: string): OperationInfo;
@@ -157,7 +163,9 @@ function take(entry: Entry, written: object, log: Log): void {
   for (const send of entry.followers) void send(line);
 }
 
-/** Each follower has its own queue, so a reader that hangs holds up neither the operation nor other readers. */
+/**
+ * Each follower has its own queue, so a reader that hangs holds up neither the operation nor other readers.
+ */
 async function follow(
   entry: Entry,
   write: (line: object) => Promise<void>,

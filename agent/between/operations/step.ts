@@ -26,8 +26,8 @@ const named = (host: string, error: unknown): ApiError =>
 export const keepOriginalError = (_host: string, error: unknown): unknown => error;
 
 /**
- * The result has the type that the call's contract gives it. Once `signal` has aborted, its reason is the failure. That failure is
- * `OutcomeUnknown` if another host may have taken the step all the same.
+ * The result has the type that the call's contract gives it. Once `signal` has aborted, its reason is the
+ * failure. That failure is `OutcomeUnknown` if another host may have taken the step all the same.
  */
 export async function runStepOnHost<T>(
   member: AskContext,

@@ -27,7 +27,10 @@ function split(credentials: string | null): { blocks: string[]; lines: string[] 
 
 const HEADING = /^\[\s*(?:profile\s+)?(.*?)\s*\](?:\s*[#;].*)?$/;
 
-/** Reads the format of `~/.aws/credentials`. Returns the lines above all profiles, and the lines of the only or the default profile. */
+/**
+ * Reads the format of `~/.aws/credentials`. Returns the lines above all profiles, and the lines of the only
+ * or the default profile.
+ */
 function ofOneProfile(lines: readonly string[]): string[] {
   const profiles = new Set(lines.flatMap((line) => HEADING.exec(line)?.[1] ?? []));
   if (profiles.size > 1 && !profiles.has('default'))
@@ -49,11 +52,17 @@ function pairOf(line: string): [key: string, value: string] | null {
   return key === undefined ? null : [key, quoted ?? written.replace(/(?<=\S)\s+[#;].*/, '').trim()];
 }
 
-/** Returns the variable for a key, which Amazon's files write in lower case. Undefined if restic has no use for it. */
+/**
+ * Returns the variable for a key, which Amazon's files write in lower case. Undefined if restic has no use
+ * for it.
+ */
 const variableOf = (key: string): string | undefined =>
   /^aws_[a-z_]+$/i.test(key) ? key.toUpperCase() : key.toLowerCase() === 'region' ? 'AWS_REGION' : undefined;
 
-/** Both keys are required. Without them restic would ask the metadata service of a cloud for the keys of the host. */
+/**
+ * Both keys are required. Without them restic would ask the metadata service of a cloud for the keys of the
+ * host.
+ */
 function forS3(credentials: string | null): ResticAccess {
   const { blocks, lines } = split(credentials);
   const env: Record<string, string> = {};

@@ -1,4 +1,7 @@
-/** Makes one backup for the backup duty: reads the secrets on this host, and has the hosts with the data run the steps. */
+/**
+ * Makes one backup for the backup duty: reads the secrets on this host, and has the hosts with the data run
+ * the steps.
+ */
 
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { ActionOutcome } from '../../../protocol/control/duties/duty.ts';
@@ -57,7 +60,10 @@ async function describe(member: BackupContext, { name, kind, settings }: BackupP
   return { stack: null, images: [], mesh, stacks: mesh.stacks };
 }
 
-/** Saves from the standby if there is one. If the standby host fails, for example to reach the repository, the host of the data saves it. */
+/**
+ * Saves from the standby if there is one. If the standby host fails, for example to reach the repository, the
+ * host of the data saves it.
+ */
 async function save(work: Try, { host, volumes, commands, standby }: BackupPart): Promise<SavedVolumes> {
   const { member, common, signal } = work;
   if (standby)
@@ -99,7 +105,8 @@ async function backUp(
   const volumes = saved
     .flatMap((part) => part.volumes)
     .map((one) => ({ ...one, hostnames: read((state) => volumeHostnames(state, one.name)) }));
-  // Deleting locks the repository, so the mesh's own backup deletes the old backups of all its stacks at once.
+  // Deleting locks the repository, so the mesh's own backup deletes the old backups of all its stacks at
+  // once.
   const deletes = isScheduled && (plan.kind === 'mesh' || !plan.isOfMesh);
   const keep = deletes ? plan.settings.keep : undefined;
   const supersedes = read((state) => isLastBackupSuperseded(state, plan));

@@ -1,4 +1,7 @@
-/** Makes the temporary copies that restic reads on the host of the data: mirrors of folders, and plain copies of single files. */
+/**
+ * Makes the temporary copies that restic reads on the host of the data: mirrors of folders, and plain copies
+ * of single files.
+ */
 import { mkdirSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';

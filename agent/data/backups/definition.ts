@@ -1,4 +1,7 @@
-/** Collects what a stack's backup holds besides volumes: services, networks, configs, secrets, logins, the rules of its domains, and the names of images. */
+/**
+ * Collects what a stack's backup holds besides volumes: services, networks, configs, secrets, logins, the
+ * rules of its domains, and the names of images.
+ */
 
 import { specForNextRun } from '../../../protocol/auction/jobs/job-files.ts';
 import type { Backup } from '../../../protocol/base/contract/backup.ts';
@@ -34,12 +37,18 @@ import { toBackupFile } from '../../features/inputs/file-input.ts';
 import { objectsToBackUp } from './desired-state.ts';
 import type { BackupContext } from './request.ts';
 
-/** A stack's part of the file that `shoal backup` writes. `isEncrypted`: the mesh encrypted the traffic between containers. */
+/**
+ * A stack's part of the file that `shoal backup` writes. `isEncrypted`: the mesh encrypted the traffic
+ * between containers.
+ */
 type Definition = Omit<Backup, 'rows' | 'keys'> & { isEncrypted: boolean; expires?: true };
 
 const ASK_MS = 15_000;
 
-/** Throws a one-line error if this host cannot read a file of the stack, since the backup could not restore the stack. */
+/**
+ * Throws a one-line error if this host cannot read a file of the stack, since the backup could not restore
+ * the stack.
+ */
 export async function describeStack(
   member: BackupContext,
   stack: string,
@@ -85,7 +94,11 @@ export function stackDefinition(state: State, stack: string): Definition {
   };
 }
 
-/** Returns one version of each file: the newest that a service uses, since a rollback may have returned to an older one. After a stopped update, the configs from before it are preferred. The secrets from before it are not, since the data may need a newer one (rule G13). */
+/**
+ * Returns one version of each file: the newest that a service uses, since a rollback may have returned to an
+ * older one. After a stopped update, the configs from before it are preferred. The secrets from before it are
+ * not, since the data may need a newer one (rule G13).
+ */
 function filesOf(state: State, specs: ServiceSpec[], formerSpecs: ServiceSpec[]): FileVersion[] {
   const uses = specs.flatMap(fileUses);
   const formerConfigs = formerSpecs.flatMap(fileUses).filter(({ kind }) => kind === 'config');
@@ -108,8 +121,8 @@ function filesOf(state: State, specs: ServiceSpec[], formerSpecs: ServiceSpec[])
 }
 
 /**
- * Lists the built images, and those that no host is known to have from a registry, as after `docker load`. An image that no host has cannot be
- * saved, and its tasks must pull it anyway.
+ * Lists the built images, and those that no host is known to have from a registry, as after `docker load`. An
+ * image that no host has cannot be saved, and its tasks must pull it anyway.
  */
 async function imagesToSave(member: BackupContext, { services }: Definition): Promise<string[]> {
   const specs = services.map(({ spec }) => spec);

@@ -1,4 +1,6 @@
-/** Collects all that operators have asked for, for the file of `shoal backup` and for the mesh's repository. */
+/**
+ * Collects all that operators have asked for, for the file of `shoal backup` and for the mesh's repository.
+ */
 
 import type { FileInBackup, ObjectInBackup } from '../../../protocol/base/contract/backup.ts';
 import { FILE_KINDS } from '../../../protocol/base/contract/files.ts';
@@ -53,7 +55,10 @@ export const objectsToBackUp = (state: State, isWithKeys: boolean): ObjectInBack
     }),
   );
 
-/** Lists the newest version of each file. After a stopped update, lists the configs from before that update instead (rule G13). */
+/**
+ * Lists the newest version of each file. After a stopped update, lists the configs from before that update
+ * instead (rule G13).
+ */
 const filesOf = (state: State, isWithKeys: boolean, formerUses: FileUse[]): FileInBackup[] =>
   FILE_KINDS.filter((kind) => FILES_API_TYPES[kind].isInBackups).flatMap((kind) =>
     listStoredFiles(state, kind).map((file) => {

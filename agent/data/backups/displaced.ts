@@ -13,7 +13,10 @@ export function expiredReleaseBackups(all: readonly ResticSnapshot[], now: numbe
     .map(({ id }) => id);
 }
 
-/** Takes out of `old`, the ids that `keep` would delete, each superseded backup whose replacement stays. `all` has the oldest first. */
+/**
+ * Takes out of `old`, the ids that `keep` would delete, each superseded backup whose replacement stays. `all`
+ * has the oldest first.
+ */
 export function sparingSuperseded(all: readonly ResticSnapshot[], old: readonly string[]): Set<string> {
   const left = new Set(old);
   const newestFirst = all.filter(({ isManifest }) => isManifest).reverse();

@@ -19,7 +19,10 @@ export class ResticFailed extends Error {
 
 const TRIES = 3;
 
-/** Returns the reason once restic has failed a few times to open the repository, else null. restic itself would retry for 15 minutes. */
+/**
+ * Returns the reason once restic has failed a few times to open the repository, else null. restic itself
+ * would retry for 15 minutes.
+ */
 export function whyResticCannotOpen(errors: string): string | null {
   const tries = [...errors.matchAll(/\(<config\/.*returned error, retrying after \S+ (.*)\n/g)];
   return tries.length < TRIES ? null : `the repository cannot be opened: ${oneLine(tries.at(-1)?.[1] ?? '')}`;

@@ -1,6 +1,6 @@
 /**
- * The layout of a repository. A backup is one snapshot for each volume and image, and a last one with the manifest (rule G3). Their
- * host name is that of the stack or volume, so it stays when the data moves.
+ * The layout of a repository. A backup is one snapshot for each volume and image, and a last one with the
+ * manifest (rule G3). Their host name is that of the stack or volume, so it stays when the data moves.
  */
 import { z } from 'zod';
 import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
@@ -9,7 +9,10 @@ import { type ResticContext, type ResticOptions, runRestic } from './restic.ts';
 
 export const MANIFEST_PATH = '/backup/manifest.json';
 export const MANIFEST_TAG = 'manifest';
-/** The manifest of a pre-release backup has this tag in place of the usual one, since restic cannot leave a tag out of what `keep` counts (rule G15). */
+/**
+ * The manifest of a pre-release backup has this tag in place of the usual one, since restic cannot leave a
+ * tag out of what `keep` counts (rule G15).
+ */
 export const BEFORE_RELEASE_TAG = 'before-release';
 export const SUPERSEDES_TAG = 'supersedes';
 
@@ -20,7 +23,10 @@ const saved = { snapshot: z.string().regex(/^[0-9a-f]{64}$/), path: z.string().s
 
 export const hostnamesShape = z.array(z.tuple([z.string(), z.string()]));
 
-/** `host`: the name of the host that had the volume; `takenAt`: the moment of the pause, in Unix ms; `isFile`: a bind mount of a single file */
+/**
+ * `host`: the name of the host that had the volume; `takenAt`: the moment of the pause, in Unix ms; `isFile`:
+ * a bind mount of a single file
+ */
 export const manifestVolumeShape = z.object({
   ...saved,
   name: z.string(),

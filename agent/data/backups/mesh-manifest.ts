@@ -1,4 +1,7 @@
-/** The manifest of a mesh backup, which is its last snapshot. It holds all that a new mesh needs besides the backups of the stacks (rule U12). */
+/**
+ * The manifest of a mesh backup, which is its last snapshot. It holds all that a new mesh needs besides the
+ * backups of the stacks (rule U12).
+ */
 import { z } from 'zod';
 import type { Backup } from '../../../protocol/base/contract/backup.ts';
 import type { MeshBackupSettings, ResticRepo } from '../../../protocol/base/contract/backups.ts';
@@ -18,7 +21,10 @@ import { backupSettingsShape, repositoryShape } from './request.ts';
 import type { ResticContext } from './restic.ts';
 
 const content = z.object({
-  /** as in the file of `shoal backup --keys`, but without rows and the host's keys. A restore checks it like such a file. */
+  /**
+   * as in the file of `shoal backup --keys`, but without rows and the host's keys. A restore checks it like
+   * such a file.
+   */
   backup: z.custom<Backup>((value) => typeof value === 'object' && value !== null),
   settings: backupSettingsShape.extend({
     to: z.string(),
@@ -55,7 +61,9 @@ function lastingPart(state: State): Backup {
   return { ...all, services, files, volumes, rows: [], keys: null };
 }
 
-/** Returns an error message if this host cannot read a secret, since the backup could not restore the mesh. */
+/**
+ * Returns an error message if this host cannot read a secret, since the backup could not restore the mesh.
+ */
 export function meshManifestContent(
   state: State,
   settings: MeshBackupSettings,

@@ -45,7 +45,10 @@ export async function removeMeshBackup(member: Core): Promise<void> {
 const otherHolds = ({ loop }: Core, from = ''): BackupHold[] =>
   loop.read(backupHoldsOf).filter((one) => !isHoldFromRepo(one, from));
 
-/** Stops backups to the addresses of `hold`, until `resumeBackups` names the first of these addresses (rule U14). */
+/**
+ * Stops backups to the addresses of `hold`, until `resumeBackups` names the first of these addresses
+ * (rule U14).
+ */
 export const addBackupHold = (member: Core, hold: BackupHold): Promise<unknown> =>
   store(member, backupHoldType, [...otherHolds(member, hold.addresses[0]), hold]);
 
@@ -66,7 +69,9 @@ export async function recordRestoredTime(member: Core, part: string, at: number)
   await store(member, backupHoldType, holds.map(renew));
 }
 
-/** Throws unless the host may open the repository. Call this before a repository is sent to a host (rule U13). */
+/**
+ * Throws unless the host may open the repository. Call this before a repository is sent to a host (rule U13).
+ */
 export function expectRepoAccess(
   { loop }: { loop: Pick<Loop, 'read'> },
   repository: ResticRepo,

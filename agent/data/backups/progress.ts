@@ -1,4 +1,7 @@
-/** The call `backupProgress`: tells how much of each volume a host has saved. No row holds that, since it changes each second. */
+/**
+ * The call `backupProgress`: tells how much of each volume a host has saved. No row holds that, since it
+ * changes each second.
+ */
 import { list, object, text } from '../../../protocol/base/wire/shape.ts';
 import { backupParts } from '../../../protocol/views/backups/contents.ts';
 import type { BackupPlan } from '../../../protocol/views/backups/plans.ts';
@@ -38,7 +41,10 @@ async function askLines(member: AskContext, plan: BackupPlan): Promise<string[]>
   return answeredOnly(asked).flatMap(({ answer }) => answer);
 }
 
-/** Returns a function that gives the latest progress lines of backups. Hosts that run an older release or do not answer give none. */
+/**
+ * Returns a function that gives the latest progress lines of backups. Hosts that run an older release or do
+ * not answer give none.
+ */
 export function watchBackupProgress(member: AskContext): (plans: BackupPlan[]) => Promise<string[]> {
   let lines: string[] = [];
   let askedAt = performance.now();

@@ -1,4 +1,7 @@
-/** The first and the last step of a backup: opens the repository, and writes the manifest and deletes old backups. */
+/**
+ * The first and the last step of a backup: opens the repository, and writes the manifest and deletes old
+ * backups.
+ */
 import { createHash } from 'node:crypto';
 import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
 import { repositoryKind } from '../../../protocol/base/formats/backups.ts';
@@ -28,7 +31,10 @@ export interface OpenedRepository {
   at: number;
 }
 
-/** Removes stale locks, and shows a wrong address or password before any task is paused. No other step of this backup may run here. */
+/**
+ * Removes stale locks, and shows a wrong address or password before any task is paused. No other step of this
+ * backup may run here.
+ */
 export async function openRepository(
   member: BackupContext,
   { repository, mayInit, isTrial }: BackupStepOf<'open'>,
@@ -48,7 +54,10 @@ export async function openRepository(
   return { hasRepository: true, at };
 }
 
-/** Tests write access: `cat` locks the repository while it reads. A lock of another restic that deletes old backups is no error, since the settings are right. */
+/**
+ * Tests write access: `cat` locks the repository while it reads. A lock of another restic that deletes old
+ * backups is no error, since the settings are right.
+ */
 async function writeLock(
   member: BackupContext,
   repository: ResticRepo,
@@ -61,7 +70,10 @@ async function writeLock(
   }
 }
 
-/** Lists the snapshots of this backup's name. The mesh's backup lists all, since it also deletes those of its stacks. */
+/**
+ * Lists the snapshots of this backup's name. The mesh's backup lists all, since it also deletes those of its
+ * stacks.
+ */
 const listFor = (
   member: BackupContext,
   { repository, run }: BackupStepOf<'finish'>,
@@ -139,8 +151,8 @@ export async function finishBackup(
 }
 
 /**
- * Applies `keep` to the manifests of this mesh, and then deletes the snapshots without a manifest (rule G3). The new backup is
- * complete by then, so a failure is only a warning.
+ * Applies `keep` to the manifests of this mesh, and then deletes the snapshots without a manifest (rule G3).
+ * The new backup is complete by then, so a failure is only a warning.
  */
 async function deleteOld(
   member: BackupContext,
@@ -189,7 +201,8 @@ async function deleteOld(
       );
       const chosen = groups.flatMap(({ remove }) => remove ?? []).map(({ id }) => id);
       const old = sparingSuperseded(all, [...chosen, ...expiredReleaseBackups(own, run.at)]);
-      // restic only chooses, and shoal deletes. After a clock was set back, restic would delete the new backup.
+      // restic only chooses, and shoal deletes. After a clock was set back, restic would delete the new
+      // backup.
       const isSpared = (at: number): boolean => !keep.last && !keep.hourly && run.at - at < DAY_MS;
       await forget(own.filter(({ id, at }) => old.has(id) && !isSpared(at)).map(({ id }) => id));
     }

@@ -40,13 +40,19 @@ export interface ResticOptions {
   owner?: string;
 }
 
-/** The first line of the input writes the secrets, so neither `docker inspect` nor a disk has them (rule G5). */
+/**
+ * The first line of the input writes the secrets, so neither `docker inspect` nor a disk has them (rule G5).
+ */
 const SCRIPT = `umask 077 && IFS= read -r line && eval "$line" && umask 022 || exit
 exec 3<&0
 restic "$@" <&3 &
 trap 'kill $!; wait' TERM
 wait $!`;
-/** `restic unlock` treats a lock as stale if the lock has restic's own host name and a pid that no process has. All commands of one owner on one host have the same host name and a low pid above 1. This line uses up those pids first. */
+/**
+ * `restic unlock` treats a lock as stale if the lock has restic's own host name and a pid that no process
+ * has. All commands of one owner on one host have the same host name and a low pid above 1. This line uses up
+ * those pids first.
+ */
 const SKIP_IDS = 'n=0; while [ $((n += 1)) -le 100 ]; do (:); done\n';
 /** Time for restic to remove its lock. */
 const STOP_SECONDS = 10;
@@ -152,7 +158,10 @@ async function feed(socket: Duplex, line: string, input: ResticOptions['input'])
   socket.end();
 }
 
-/** Returns the output of restic. Throws a one-line error, which is a `ResticFailed` if restic's exit code is not 0. */
+/**
+ * Returns the output of restic. Throws a one-line error, which is a `ResticFailed` if restic's exit code is
+ * not 0.
+ */
 export async function runRestic(
   host: ResticContext,
   repository: ResticRepo,

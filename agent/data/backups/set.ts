@@ -1,4 +1,7 @@
-/** The operation that gives the mesh a repository. It stores nothing unless the live operator hosts can write there. */
+/**
+ * The operation that gives the mesh a repository. It stores nothing unless the live operator hosts can write
+ * there.
+ */
 import { z } from 'zod';
 import type {
   MeshBackupResult,
@@ -39,7 +42,10 @@ const setBody = z.strictObject({
   init: z.boolean().default(false),
 });
 
-/** Warns if the newest backup is of another mesh. An operator who sets an old repository on new hosts may expect the data to be back. */
+/**
+ * Warns if the newest backup is of another mesh. An operator who sets an old repository on new hosts may
+ * expect the data to be back.
+ */
 async function foreignNotes(
   member: BackupContext,
   repository: ResticRepo,
@@ -60,7 +66,8 @@ export function beginMeshBackupSetup(
   const { repository: given, init, keep, ...asked } = readBody(setBody, body);
   const { read } = member.loop;
   refuseWorker(member);
-  // Settings that are not given stay. Otherwise new credentials would bring back the default `keep` and delete backups.
+  // Settings that are not given stay. Otherwise new credentials would bring back the default `keep` and
+  // delete backups.
   const held = read(meshBackupOf) ?? { to: given.to, schedule: DEFAULT_BACKUP_CRON, keep: DEFAULT_RETENTION };
   const repository = { ...given, image: given.image ?? held.image };
   const settings: MeshBackupSettings = {

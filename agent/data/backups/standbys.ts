@@ -1,4 +1,7 @@
-/** Backs up the standbys that this host keeps for another one, so that the backup does not affect the tasks (rule G2). */
+/**
+ * Backs up the standbys that this host keeps for another one, so that the backup does not affect the tasks
+ * (rule G2).
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import { acquireMirrorCopy, type MirrorCopy } from '../mirror/copies.ts';
@@ -9,7 +12,10 @@ import { backUpSources, type SavedVolumes } from './snapshot.ts';
 
 const LOOK_MS = 500;
 
-/** Waits until all standbys are from the same moment, after the start of the backup. An older standby would lack writes that the backup's time promises. */
+/**
+ * Waits until all standbys are from the same moment, after the start of the backup. An older standby would
+ * lack writes that the backup's time promises.
+ */
 export async function saveStandbys(
   member: BackupContext,
   request: BackupStepOf<'standbys'>,

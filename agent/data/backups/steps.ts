@@ -40,7 +40,10 @@ function perform(member: BackupContext, request: BackupStep, options: BackupStep
   }
 }
 
-/** Runs one step of a backup. A later backup of the same name ends an earlier one, whose host has lost the duty. `body` is untrusted. */
+/**
+ * Runs one step of a backup. A later backup of the same name ends an earlier one, whose host has lost the
+ * duty. `body` is untrusted.
+ */
 export async function runBackupStep(
   member: BackupContext,
   body: unknown,

@@ -22,7 +22,10 @@ interface Trial {
   init: string;
 }
 
-/** Throws a one-line error. The first host creates the repository before the others try, since two hosts that create it at once damage it. */
+/**
+ * Throws a one-line error. The first host creates the repository before the others try, since two hosts that
+ * create it at once damage it.
+ */
 export async function tryRepository(
   member: BackupContext,
   { name, repository, hosts, mayInit, init }: Trial,

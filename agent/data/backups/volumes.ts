@@ -1,4 +1,7 @@
-/** Saves the volumes of this host. restic reads a copy that was made in one short pause, so the tasks run on meanwhile (rule G2). */
+/**
+ * Saves the volumes of this host. restic reads a copy that was made in one short pause, so the tasks run on
+ * meanwhile (rule G2).
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';

@@ -1,4 +1,7 @@
-/** Runs a drill: makes a clone from backups or standbys, waits until it is healthy, runs the checks, and removes it. */
+/**
+ * Runs a drill: makes a clone from backups or standbys, waits until it is healthy, runs the checks, and
+ * removes it.
+ */
 
 import { desiredSlots, servingClaim } from '../../../protocol/auction/slots/slots.ts';
 import type { DrillOptions, DrillResult } from '../../../protocol/base/contract/clones.ts';
@@ -36,7 +39,10 @@ const failed = (message: string): ApiError => new ApiError('NOT_RUNNING', messag
 const busy = (stack: string, host: string): ApiError =>
   new ApiError('BUSY', `${host} is running or removing a drill of ${stack}: wait for it to finish`);
 
-/** Throws if another host runs a drill of the stack. The caller has registered its own drill first, so two drills that begin together cannot both go on. */
+/**
+ * Throws if another host runs a drill of the stack. The caller has registered its own drill first, so two
+ * drills that begin together cannot both go on.
+ */
 async function expectNoOther(member: CloneStepContext, stack: string): Promise<void> {
   const others = member.loop.read((state) =>
     liveHosts(state).filter((host) => host !== state.self && isOperator(state, host)),
@@ -170,7 +176,10 @@ async function store(member: CloneStepContext, name: string, value: object): Pro
 
 const isBusy = (error: unknown): boolean => error instanceof ApiError && error.failure.code === 'BUSY';
 
-/** `given` overrides the stack's drill settings. A drill with overrides tests something else than the scheduled drills, so it does not replace their stored result (rule Q6). */
+/**
+ * `given` overrides the stack's drill settings. A drill with overrides tests something else than the
+ * scheduled drills, so it does not replace their stored result (rule Q6).
+ */
 export async function runDrill(work: CloneRun, stack: string, given: DrillOptions): Promise<DrillResult> {
   const { member, signal } = work;
   const settings = member.loop.read(drillPlans).find(({ name }) => name === stack)?.settings;

@@ -49,7 +49,9 @@ export function planOrThrow(
   return orFail(member.loop.read((state) => planClone(state, stack, as, choice)));
 }
 
-/** Finds volumes of these names that no record lists, such as those of Compose. A deploy would take them over. */
+/**
+ * Finds volumes of these names that no record lists, such as those of Compose. A deploy would take them over.
+ */
 export async function findUnrecordedVolumes(
   member: CloneStepContext,
   names: string[],
@@ -70,7 +72,10 @@ const cloned = (
   takenAt: isoText(takenAt),
 });
 
-/** Restores all volumes that one backup holds from that backup, even if a newer one finishes meanwhile. A volume that was rolled back since is the exception (rule G12). */
+/**
+ * Restores all volumes that one backup holds from that backup, even if a newer one finishes meanwhile. A
+ * volume that was rolled back since is the exception (rule G12).
+ */
 async function fillFromBackups(
   work: CloneRun,
   copies: readonly CloneCopy[],
@@ -88,7 +93,8 @@ async function fillFromBackups(
       const { unread, ...newest } = await findVolumeBackup(member, volume, {}, signal);
       for (const why of unread) report({ note: `another backup of ${volume} could not be read: ${why}` });
       backup = newest;
-      // If this volume has skipped a newer backup, do not reuse its choice: the newer backup may be right for the next volume.
+      // If this volume has skipped a newer backup, do not reuse its choice: the newer backup may be right for
+      // the next volume.
       if (newest.notes.length === 0) found.push(backup);
     }
     const saved = backup.manifest.volumes.find(isOwn)!;

@@ -151,7 +151,10 @@ async function check(
   return { code: await session.exitCode(), output: oneLine(output) };
 }
 
-/** Waits until this host has heard that the volume's services are gone. Otherwise it would start their tasks, and create the volume again. */
+/**
+ * Waits until this host has heard that the volume's services are gone. Otherwise it would start their tasks,
+ * and create the volume again.
+ */
 async function remove({ engine, loop }: CloneStepContext, volume: string): Promise<object> {
   const userOf = () => loop.read((state) => volumeUsers(state, volume)[0]);
   await until(() => userOf() === undefined, BRIEF_WAIT);

@@ -97,7 +97,10 @@ const unprotectedDomain = (
     .flatMap((result) => accessRuleDomain(result) ?? [])
     .find((domain) => specs.some((spec) => routesUnder(domain, spec).length > 0));
 
-/** Records which host has the volume's files, or that none has them. A dry run asks too, since only the hosts know. */
+/**
+ * Records which host has the volume's files, or that none has them. A dry run asks too, since only the hosts
+ * know.
+ */
 async function restoreVolume(
   routes: LocalApi,
   { name: volume, hostName, isShared, isGlobal = false, at, hostnames }: SavedVolumeRecord & { at: string },
@@ -127,8 +130,8 @@ async function restoreVolume(
 }
 
 /**
- * Restores one item after the other and records its error, so that a refused service does not stop the others. `begin` is called
- * before each change, and ends the restore if it throws.
+ * Restores one item after the other and records its error, so that a refused service does not stop the
+ * others. `begin` is called before each change, and ends the restore if it throws.
  */
 export async function applyRestore(
   routes: LocalApi,

@@ -17,8 +17,8 @@ import type { StoredBackup } from './request.ts';
 import { firstMountedVolume, planVolumeRecord, savedVolumeRecords, unmountedNote } from './volumes.ts';
 
 /**
- * Volumes come first: a service that is created before the host of its data is known would begin with an empty volume.
- * Then come the files, settings and networks that services need.
+ * Volumes come first: a service that is created before the host of its data is known would begin with an
+ * empty volume. Then come the files, settings and networks that services need.
  */
 export const planRestoreChanges = (
   stored: StoredBackup,

@@ -1,4 +1,7 @@
-/** Restores the setting for encryption. No service of an encrypted mesh is restored while its traffic would be plain. */
+/**
+ * Restores the setting for encryption. No service of an encrypted mesh is restored while its traffic would be
+ * plain.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { decode } from '../../../protocol/base/wire/codec.ts';
 import { describeMixedEncryption } from '../../../protocol/base/words/encryption.ts';
@@ -17,7 +20,10 @@ export const isEncryptionChange = ({ type, name }: RestoreChange): boolean =>
 export const ENCRYPTION_RESTORE_ERROR =
   "the backup's network encryption could not be restored: fix that error first, or run `shoal network encrypt off` to restore without encryption";
 
-/** Waits until the live hosts have switched to encryption. Throws a one-line error if they cannot, also in a dry run. */
+/**
+ * Waits until the live hosts have switched to encryption. Throws a one-line error if they cannot, also in a
+ * dry run.
+ */
 export async function restoreEncryption(
   routes: LocalApi,
   { objects = [] }: StoredBackup,

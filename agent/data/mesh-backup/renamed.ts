@@ -1,4 +1,7 @@
-/** Fits a backup to new hosts. By `--host OLD=NEW`, a new host takes the place of a lost one with another name. Pure. */
+/**
+ * Fits a backup to new hosts. By `--host OLD=NEW`, a new host takes the place of a lost one with another
+ * name. Pure.
+ */
 
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { PUBLIC_ADDRESS_LABEL, SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
@@ -14,7 +17,10 @@ function constraintsOf(spec: ServiceSpec): string[] {
   return Array.isArray(given) && given.every((text) => typeof text === 'string') ? given : [];
 }
 
-/** `OLD=` says that no host takes the place of OLD, so its settings are dropped. `all`: the backups that are restored together. */
+/**
+ * `OLD=` says that no host takes the place of OLD, so its settings are dropped. `all`: the backups that are
+ * restored together.
+ */
 export function withRenamedHosts(
   stored: StoredBackup,
   pairs: readonly string[],
@@ -68,7 +74,10 @@ function readPair(
   return [old, fresh];
 }
 
-/** For a backup of another mesh, drops public addresses, sites and drains. They describe machines that this mesh does not have (rule D38). */
+/**
+ * For a backup of another mesh, drops public addresses, sites and drains. They describe machines that this
+ * mesh does not have (rule D38).
+ */
 export function adaptToMesh(stored: StoredBackup, mesh: string): StoredBackup {
   if (stored.mesh === mesh) return stored;
   const hosts = stored.hosts.flatMap((host) => {

@@ -1,4 +1,7 @@
-/** The operation that restores a backup: brings back what the mesh has lost or holds in an older state, and names what is still missing. */
+/**
+ * The operation that restores a backup: brings back what the mesh has lost or holds in an older state, and
+ * names what is still missing.
+ */
 import type { Backup, HostInfo } from '../../../protocol/base/contract/api.ts';
 import type { RestoredItem } from '../../../protocol/base/contract/restore.ts';
 import { failure } from '../../../protocol/base/failures/errors.ts';
@@ -14,8 +17,8 @@ import { readRestoreFileRequest, type StoredBackup } from './request.ts';
 import { blockedServices } from './waiting.ts';
 
 /**
- * Refuses the backup of another mesh if this mesh has services that the backup does not know. A second restore, after
- * further hosts have joined, passes: the mesh then has only the services of the first restore.
+ * Refuses the backup of another mesh if this mesh has services that the backup does not know. A second
+ * restore, after further hosts have joined, passes: the mesh then has only the services of the first restore.
  */
 export function refuseForeignBackup(stored: StoredBackup, held: Backup): void {
   const known = new Set(stored.services.map(({ name }) => name));

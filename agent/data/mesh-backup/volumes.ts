@@ -11,7 +11,10 @@ import { sharedFoldersOf } from '../../../protocol/model/services/shared-folders
 import { type CurrentHost, findCurrentHost, type RestoreChange, type RestorePolicy } from './change.ts';
 import type { StoredBackup } from './request.ts';
 
-/** Lists the named volumes and writable bind mounts. The specification is not checked yet, so any part may be missing. */
+/**
+ * Lists the named volumes and writable bind mounts. The specification is not checked yet, so any part may be
+ * missing.
+ */
 function mountsOf(
   spec: ServiceSpec,
 ): { source: string; isRemote: boolean; isWritten: boolean; isDeclared: boolean }[] {
@@ -47,7 +50,10 @@ const isOfSource = (source: string, volume: string): boolean =>
     ? (volume.match(/\d+/g) ?? []).some((slot) => fillSlotTemplate(source, slot) === volume)
     : volume === source || volume.replace(/\.\d+$/, '') === source;
 
-/** Returns the first of `volumes` that the service mounts. Each replica has its own volume: `data`, `data.2` ... */
+/**
+ * Returns the first of `volumes` that the service mounts. Each replica has its own volume: `data`, `data.2`
+ * ...
+ */
 export const firstMountedVolume = (spec: ServiceSpec, volumes: Iterable<string>): string | undefined => {
   const sources = dataOf(spec);
   return [...volumes].find((name) => sources.some((source) => isOfSource(source, name)));
@@ -79,7 +85,11 @@ export function isBorrowed(
 
 export type SavedVolumeRecord = NonNullable<StoredBackup['volumes']>[number] & { isGlobal?: boolean };
 
-/** Lists the volumes whose files were on the hosts. Volumes on a file server are left out, since they were not lost with the hosts. The backup has no entry for the volumes of a global service, which have no single host, so they are added here. */
+/**
+ * Lists the volumes whose files were on the hosts. Volumes on a file server are left out, since they were not
+ * lost with the hosts. The backup has no entry for the volumes of a global service, which have no single
+ * host, so they are added here.
+ */
 export function savedVolumeRecords({ services, volumes = [] }: StoredBackup): SavedVolumeRecord[] {
   const specs = services.map(({ spec }) => spec);
   const remote = specs.flatMap(mountsOf).filter(({ isRemote }) => isRemote);
@@ -103,8 +113,8 @@ export function savedVolumeRecords({ services, volumes = [] }: StoredBackup): Sa
 }
 
 /**
- * `create` means that the agent is to look for the files, and `update` that it is to record their host. `isWanted`: a service with
- * this volume is restored.
+ * `create` means that the agent is to look for the files, and `update` that it is to record their host.
+ * `isWanted`: a service with this volume is restored.
  */
 export function planVolumeRecord(
   saved: SavedVolumeRecord,
@@ -137,8 +147,8 @@ export function planVolumeRecord(
 }
 
 /**
- * Returns the service at position `at`, and the services to create that share a volume with it. They are created
- * together: otherwise the first service's replicas would each get their own volume.
+ * Returns the service at position `at`, and the services to create that share a volume with it. They are
+ * created together: otherwise the first service's replicas would each get their own volume.
  */
 export const withVolumeSharers = (
   { services }: StoredBackup,

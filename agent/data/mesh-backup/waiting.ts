@@ -7,7 +7,9 @@ import type { LocalApi } from '../../between/operations/own-routes.ts';
 /** Placement filters whose refusal lasts until an operator acts. */
 const LASTING = ['data', 'constraint'];
 
-/** Returns the reason for each blocked service, by its name. `liveHosts`: the number of hosts that are alive. */
+/**
+ * Returns the reason for each blocked service, by its name. `liveHosts`: the number of hosts that are alive.
+ */
 export async function blockedServices(
   routes: LocalApi,
   specs: readonly ServiceSpec[],

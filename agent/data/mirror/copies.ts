@@ -141,7 +141,10 @@ export async function removeMirror(
   });
 }
 
-/** Hands the folder of the newest complete copy to `use`, and then removes the mirror. If `use` throws, the mirror stays. */
+/**
+ * Hands the folder of the newest complete copy to `use`, and then removes the mirror. If `use` throws, the
+ * mirror stays.
+ */
 async function consume(
   engine: Engine,
   volume: string,
@@ -186,7 +189,11 @@ export const moveMirrorTo = (
     await syncFolder(dirname(into));
   });
 
-/** Turns the newest complete copy into a volume, by default the one that it mirrors. Containers with that volume are stopped meanwhile. `keep`: the mirror stays. `aside` is the folder with the volume's former files, if it had any (rule M9). */
+/**
+ * Turns the newest complete copy into a volume, by default the one that it mirrors. Containers with that
+ * volume are stopped meanwhile. `keep`: the mirror stays. `aside` is the folder with the volume's former
+ * files, if it had any (rule M9).
+ */
 export async function installMirror(
   context: Installer,
   volume: string,

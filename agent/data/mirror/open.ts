@@ -40,7 +40,11 @@ export interface MirrorOptions {
   pauseLimitMs?: number | undefined;
 }
 
-/** `running` sends while the tasks write, and makes no complete copy. `frozen` does the same, and then takes the rest in one short freeze. For `stopped` the caller keeps the writers stopped, and checks its freeze afterwards (rule M4). */
+/**
+ * `running` sends while the tasks write, and makes no complete copy. `frozen` does the same, and then takes
+ * the rest in one short freeze. For `stopped` the caller keeps the writers stopped, and checks its freeze
+ * afterwards (rule M4).
+ */
 export type SyncFreezeMode = 'running' | 'frozen' | 'stopped';
 
 export interface SyncResult {
@@ -56,7 +60,10 @@ export interface Mirror {
   totalBytes: number;
   /** false: the data goes through both agents, which is slow */
   isDirect: boolean;
-  /** Resolves when the other host has the changes on its disk. One sync at a time; a failed sync closes the mirror. */
+  /**
+   * Resolves when the other host has the changes on its disk. One sync at a time; a failed sync closes the
+   * mirror.
+   */
   sync(kind: SyncFreezeMode): Promise<SyncResult>;
   close(): Promise<void>;
 }

@@ -1,4 +1,7 @@
-/** The files in the folder of one mirror, which the code calls `home`. Complete copies are numbered in rising order. */
+/**
+ * The files in the folder of one mirror, which the code calls `home`. Complete copies are numbered in rising
+ * order.
+ */
 import { join } from 'node:path';
 
 export const mirrorDataPath = (home: string): string => join(home, 'data');

@@ -22,7 +22,10 @@ export const pauseTooLongError = ({ volumes, limitMs, advice }: PauseRequest): P
     `the tasks would pause for more than ${limitMs / 1_000} s to copy ${volumes.join(', ')}: ${advice(limitMs)}`,
   );
 
-/** Runs `capture` during one freeze. `capture` gets the time that is left, and returns false if that was too short. */
+/**
+ * Runs `capture` during one freeze. `capture` gets the time that is left, and returns false if that was too
+ * short.
+ */
 export function whileFrozen(
   engine: Engine,
   pause: PauseRequest,

@@ -214,9 +214,9 @@ function catalogOf(
 const REFLINK = 'cp -aT --reflink=always "$1" "$2" 2>/dev/null; find "$2" -type s -delete';
 
 /**
- * Fills an empty mirror with reflinks of the files that this host has of the volume: the volume itself, or else its
- * standby. The reflinks take no room and need not be sent. Errors are ignored, since the first sync compares every block.
- * Returns true if the mirror may now have reflinks.
+ * Fills an empty mirror with reflinks of the files that this host has of the volume: the volume itself, or
+ * else its standby. The reflinks take no room and need not be sent. Errors are ignored, since the first sync
+ * compares every block. Returns true if the mirror may now have reflinks.
  */
 async function seedMirror(
   engine: Engine,

@@ -57,13 +57,18 @@ export async function openSnapshot(context: SnapshotContext, options: Options): 
   };
 }
 
-/** Throws if a volume has moved to another host while its snapshot was taken. The snapshot would have outdated data. */
+/**
+ * Throws if a volume has moved to another host while its snapshot was taken. The snapshot would have outdated
+ * data.
+ */
 export function expectVolumesHere({ loop }: MirrorContext, volumes: readonly string[]): void {
   const moved = loop.read((state) => volumes.find((name) => volumeHome(state, name) !== state.self));
   if (moved !== undefined) throw new Error(`${moved} has moved to another host in the meantime`);
 }
 
-/** Removes the copies that a killed agent has left, as soon as the engine answers (rule D21). Never throws. */
+/**
+ * Removes the copies that a killed agent has left, as soon as the engine answers (rule D21). Never throws.
+ */
 export function removeLeftSnapshots(engine: Engine, beforeMs = Date.now()): Promise<void> {
   async function remove(): Promise<void> {
     for (const { volume, purpose, touchedAtMs } of await listMirrors({ engine }))

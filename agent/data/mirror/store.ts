@@ -1,4 +1,7 @@
-/** The mirrors that a host stores. They lie in one volume of the engine, with a catalog that says which copies are complete. The mirror of a bind mount lies beside its folder, since a rename cannot leave a file system. */
+/**
+ * The mirrors that a host stores. They lie in one volume of the engine, with a catalog that says which copies
+ * are complete. The mirror of a bind mount lies beside its folder, since a rename cannot leave a file system.
+ */
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
@@ -28,7 +31,9 @@ export interface CompleteCopy {
 export interface CatalogEntry {
   volume: string;
   purpose: MirrorPurpose;
-  /** The first copy is in the folder, and the others wait in journals. Empty: the folder has no complete copy. */
+  /**
+   * The first copy is in the folder, and the others wait in journals. Empty: the folder has no complete copy.
+   */
   copies: CompleteCopy[];
   /** the volumes that were taken in the same freeze as the newest copy, with this one */
   together: string[];
@@ -82,7 +87,9 @@ export function mirrorFolder({ root }: MirrorStore, volume: string, purpose: Mir
 
 const catalogOf = ({ root }: MirrorStore): string => join(root, 'catalog.json');
 
-/** A mirror without its folder has no copy: the folder was installed just before a crash, or deleted by hand. */
+/**
+ * A mirror without its folder has no copy: the folder was installed just before a crash, or deleted by hand.
+ */
 export function readCatalog(store: MirrorStore): CatalogEntry[] {
   const file = catalogOf(store);
   const all: CatalogEntry[] = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : [];
@@ -99,8 +106,8 @@ export const catalogEntry = (
   readCatalog(store).find((one) => one.volume === volume && one.purpose === purpose);
 
 /**
- * Changes the records of some volumes in one step that outlasts a loss of power. Null deletes a record. The agent goes
- * on meanwhile, since a flush may take seconds on a disk that receives a copy.
+ * Changes the records of some volumes in one step that outlasts a loss of power. Null deletes a record. The
+ * agent goes on meanwhile, since a flush may take seconds on a disk that receives a copy.
  */
 export const updateCatalog = (
   store: MirrorStore,
@@ -130,7 +137,10 @@ const syncedCopies = (store: MirrorStore, volume: string, purpose: MirrorPurpose
 export const hasReaders = (store: MirrorStore, volume: string, purpose: MirrorPurpose): boolean =>
   store.readers.has(mirrorFolder(store, volume, purpose));
 
-/** Deletes the indexes and journals of copies that are applied. `isIdle`: no sender is connected, so the files of an unfinished sync are deleted too. */
+/**
+ * Deletes the indexes and journals of copies that are applied. `isIdle`: no sender is connected, so the files
+ * of an unfinished sync are deleted too.
+ */
 export async function sweepMirror(
   store: MirrorStore,
   volume: string,
@@ -151,7 +161,10 @@ export async function sweepMirror(
   }
 }
 
-/** Applies the journals of a mirror, oldest first. Call this within `store.inTurn`, and only if the mirror has no reader. */
+/**
+ * Applies the journals of a mirror, oldest first. Call this within `store.inTurn`, and only if the mirror has
+ * no reader.
+ */
 export async function applyJournals(
   store: MirrorStore,
   volume: string,
@@ -177,7 +190,10 @@ export async function applyJournals(
   }
 }
 
-/** Brings the folders of volumes that were taken together up to date, unless one of them is being read (rule M3). */
+/**
+ * Brings the folders of volumes that were taken together up to date, unless one of them is being read
+ * (rule M3).
+ */
 export async function catchUpMirror(
   store: MirrorStore,
   volume: string,
@@ -192,7 +208,10 @@ export async function catchUpMirror(
 export const catchUpSoon = (store: MirrorStore, volume: string, purpose: MirrorPurpose): void =>
   void store.inTurn(() => catchUpMirror(store, volume, purpose)).catch(() => undefined);
 
-/** Runs a program such as `cp` or `rm`. Node's own file functions fail on names that are not UTF-8, and would keep the agent busy. */
+/**
+ * Runs a program such as `cp` or `rm`. Node's own file functions fail on names that are not UTF-8, and would
+ * keep the agent busy.
+ */
 export const runTool = (program: string, ...args: string[]): Promise<void> =>
   new Promise((resolve, reject) => {
     execFile(program, args, (error, _, said) =>

@@ -1,4 +1,6 @@
-/** Moves volumes by a mirror: syncs while the tasks run, and a last one for what has changed since (rule M10). */
+/**
+ * Moves volumes by a mirror: syncs while the tasks run, and a last one for what has changed since (rule M10).
+ */
 
 import type { MoveProgress } from '../../../protocol/base/contract/moves.ts';
 import { formatBytes as size } from '../../../protocol/base/text/bytes.ts';
@@ -16,7 +18,10 @@ const SHORT_SYNC_MS = 1_000;
 const SHRINKING = 0.75;
 /** The operator is told if the tasks will be down for longer. */
 const LONG_STOP_MS = 10_000;
-/** Timeout for a last sync without progress. The time of the sync before it is added, since scans and flushes report none. */
+/**
+ * Timeout for a last sync without progress. The time of the sync before it is added, since scans and flushes
+ * report none.
+ */
 const STALL_MS = 60_000;
 
 const slowNote = (host: string): string =>
@@ -31,7 +36,10 @@ export async function syncUntilShort(sync: (isFirst: boolean) => Promise<number>
   }
 }
 
-/** Throws `MirrorUnsupported` if one of the hosts cannot copy blocks, and a one-line error if the target lacks room or refuses. */
+/**
+ * Throws `MirrorUnsupported` if one of the hosts cannot copy blocks, and a one-line error if the target lacks
+ * room or refuses.
+ */
 export async function openBlockTransfer(moving: ActiveMove): Promise<MoveTransfer> {
   const { member, host, name, volumes, bytesPerSecond, over } = moving;
   const progress = moveProgressReporter(moving);
@@ -90,7 +98,10 @@ export async function openBlockTransfer(moving: ActiveMove): Promise<MoveTransfe
   };
 }
 
-/** Aborts the move after `ms`. Otherwise the tasks would stay down for as long as a disk or the data connection hangs (rule M10). */
+/**
+ * Aborts the move after `ms`. Otherwise the tasks would stay down for as long as a disk or the data
+ * connection hangs (rule M10).
+ */
 function abortLater({ name, over }: ActiveMove, ms: number): NodeJS.Timeout {
   const why = `the last sync made no progress for ${Math.round(ms / 1_000)} s, so the tasks are starting again: check the disks and the network of ${name} and of their host`;
   return setTimeout(() => over.abort(new Error(why)), ms);

@@ -1,4 +1,7 @@
-/** The call `moveLive`, which asks the host with a volume to move it. Each piece of its output is one report as JSON. */
+/**
+ * The call `moveLive`, which asks the host with a volume to move it. Each piece of its output is one report
+ * as JSON.
+ */
 import { z } from 'zod';
 import { integer, object, optional, text } from '../../../protocol/base/wire/shape.ts';
 import { OutcomeUnknown } from '../../base/api-error.ts';

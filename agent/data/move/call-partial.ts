@@ -34,7 +34,10 @@ const ask = (member: PartialsContext, hosts: Iterable<HostId>, drop?: { volume: 
 const holdersOf = (volumes: readonly VolumeInfo[]): HostId[] =>
   volumes.flatMap(({ copies }) => copies.map(({ hostId }) => hostId));
 
-/** A target's own answer overrides what sources say about it: it may have got the whole volume since, or from another source. */
+/**
+ * A target's own answer overrides what sources say about it: it may have got the whole volume since, or from
+ * another source.
+ */
 export function mergePartialMoves(asked: readonly HostAnswer<UnfinishedMove[]>[]): UnfinishedMove[] {
   const answers = answeredOnly(asked);
   return answers.flatMap(({ host: teller, answer: moves }) =>
@@ -59,7 +62,10 @@ export async function withPartialMoves(
   });
 }
 
-/** Has the target delete what has arrived, and then has `sources` forget the move. Returns the reason if the target did not delete it. */
+/**
+ * Has the target delete what has arrived, and then has `sources` forget the move. Returns the reason if the
+ * target did not delete it.
+ */
 export async function dropPartialMove(
   member: PartialsContext,
   drop: { volume: string; host: HostId },

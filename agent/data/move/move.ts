@@ -29,7 +29,10 @@ import type { ActiveMove, MoveContext, MoveEvent, MoveTransfer } from './way.ts'
 
 export interface MoveRequest {
   volume: string;
-  /** name or id of the new host; default: the target of an interrupted move, or else the host that suits the volume's tasks best */
+  /**
+   * name or id of the new host; default: the target of an interrupted move, or else the host that suits the
+   * volume's tasks best
+   */
   to?: string | undefined;
   bytesPerSecond?: number | undefined;
 }
@@ -55,8 +58,8 @@ const STARTING_MS = 60_000;
 const HELD_MS = 15_000;
 
 /**
- * Moves a volume. The tasks stop before the last sync, so the copy has what they write while they stop. If the move
- * fails, they go on or start again on this host.
+ * Moves a volume. The tasks stop before the last sync, so the copy has what they write while they stop. If
+ * the move fails, they go on or start again on this host.
  */
 export async function moveVolume(
   member: MoveContext,
@@ -207,7 +210,8 @@ async function handOver(
     for (const folder of filled.filter(isBindPath))
       tell({ note: `the old folder ${folder} stays on ${from}, where changes no longer reach the tasks` });
     for (const mark of marks) if (mark.status === 'fulfilled') tryOr(undefined, mark.value);
-    // Keep the freeze until the starts that began before the handover have ended. Otherwise a container would run on the former copy.
+    // Keep the freeze until the starts that began before the handover have ended. Otherwise a container would
+    // run on the former copy.
     await until(() => !loop.read(startsTaskWithoutData), { everyMs: LOOK_MS, forMs: STARTING_MS });
   } finally {
     await Promise.all(freezes.map((freeze) => freeze.release()));

@@ -1,4 +1,7 @@
-/** The moves that have begun and not succeeded. The target keeps what has arrived for a day, so that the next move sends only the rest. The source lists the move too, so `volume ls` and `volume rm` find it (rule M11). */
+/**
+ * The moves that have begun and not succeeded. The target keeps what has arrived for a day, so that the next
+ * move sends only the rest. The source lists the move too, so `volume ls` and `volume rm` find it (rule M11).
+ */
 import { readFileSync } from 'node:fs';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';

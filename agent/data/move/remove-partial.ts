@@ -24,7 +24,10 @@ async function drop(
     : [`${move.host} keeps the data of an unfinished move of ${name} until ${move.until}: ${why}`];
 }
 
-/** Deletes the interrupted move to the host that the request names; null if there is none. A complete copy on the same host is spared, since the error of an interrupted move recommends this command. */
+/**
+ * Deletes the interrupted move to the host that the request names; null if there is none. A complete copy on
+ * the same host is spared, since the error of an interrupted move recommends this command.
+ */
 export async function removeNamedPartialMove(
   member: PartialsContext,
   request: RouteRequest,
@@ -45,7 +48,10 @@ export async function removeNamedPartialMove(
   return { removed: volume.name, hosts: [move.host], notes };
 }
 
-/** Deletes all interrupted moves of a volume, unless the request names a host. Returns notes on those that stay. */
+/**
+ * Deletes all interrupted moves of a volume, unless the request names a host. Returns notes on those that
+ * stay.
+ */
 export async function removeAllPartialMoves(
   member: PartialsContext,
   request: RouteRequest,

@@ -24,7 +24,8 @@ export async function prepareMoveSource({ engine, loop }: MoveContext, volume: s
   await expectMountVisible(engine, volume);
   const real = realpathSync(folder);
   expectMovableFolder(volume, real);
-  // The target knows nothing of the folder's past, and would start the task on an empty replacement (rule D25).
+  // The target knows nothing of the folder's past, and would start the task on an empty replacement
+  // (rule D25).
   await engine.folders?.book.expectMeant(
     [{ path: volume, isWritten: true }],
     loop.read((state) => hostName(state, state.self)),

@@ -1,6 +1,6 @@
 /**
- * The call `takeVolumes`: the target's side of a move. The target reserves the volumes before anything is copied, and
- * puts their mirrors in their place when the source says so.
+ * The call `takeVolumes`: the target's side of a move. The target reserves the volumes before anything is
+ * copied, and puts their mirrors in their place when the source says so.
  */
 import { dirname } from 'node:path';
 import type { HostId } from '../../../protocol/base/identity.ts';

@@ -1,4 +1,7 @@
-/** The parts that both ways of moving files share: by blocks while the tasks run, and as a tar where a host cannot copy blocks. */
+/**
+ * The parts that both ways of moving files share: by blocks while the tasks run, and as a tar where a host
+ * cannot copy blocks.
+ */
 import type { MoveProgress } from '../../../protocol/base/contract/moves.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { Engine, VolumeFreeze } from '../../drivers/engine/engine.ts';
@@ -34,7 +37,9 @@ export interface ActiveMove {
 export interface MoveTransfer {
   /** Copies as much as can be copied while the tasks run. */
   whileRunning(): Promise<void>;
-  /** Copies the rest, and resolves when the target has the volumes in place. `freezes`: one for each volume. */
+  /**
+   * Copies the rest, and resolves when the target has the volumes in place. `freezes`: one for each volume.
+   */
   whileStopped(freezes: readonly VolumeFreeze[]): Promise<void>;
   /** the bytes sent so far */
   sent(): number;
@@ -44,7 +49,9 @@ export interface MoveTransfer {
 
 const PROGRESS_MS = 500;
 
-/** Returns a function that passes progress on with its speed, twice a second at most and at each new stage. */
+/**
+ * Returns a function that passes progress on with its speed, twice a second at most and at each new stage.
+ */
 export function moveProgressReporter({
   name,
   tell,

@@ -1,4 +1,7 @@
-/** The operation that replaces a Compose project. The agent of the project's host does the work, so the loss of this host does no harm. */
+/**
+ * The operation that replaces a Compose project. The agent of the project's host does the work, so the loss
+ * of this host does no harm.
+ */
 import type { ReplaceComposeResult } from '../../../protocol/base/contract/operations.ts';
 import { OutcomeUnknown } from '../../base/api-error.ts';
 import { appendToError, type Operation } from '../../between/operations/operation.ts';

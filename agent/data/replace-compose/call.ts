@@ -1,4 +1,7 @@
-/** The call `composeProject`: counts the containers that a Compose project, and the stack of its name, have on another host. */
+/**
+ * The call `composeProject`: counts the containers that a Compose project, and the stack of its name, have on
+ * another host.
+ */
 import { integer, object, text } from '../../../protocol/base/wire/shape.ts';
 import { queryCall } from '../../between/calls/question.ts';
 import type { DockerApi } from '../../drivers/engine/docker/connection.ts';

@@ -26,7 +26,10 @@ interface Inspected {
   Mounts: { Type: string; Name?: string; Source: string; Destination: string; RW: boolean }[] | null;
 }
 
-/** Counts containers on one host: the project's running ones, all of the project's, and the tasks of the stack that have not ended. */
+/**
+ * Counts containers on one host: the project's running ones, all of the project's, and the tasks of the stack
+ * that have not ended.
+ */
 export interface ComposeCounts {
   running: number;
   all: number;

@@ -27,7 +27,10 @@ export const hostsWithContainers = (
 export const hostNamesText = ({ loop }: ComposeContext, hosts: readonly HostId[]): string =>
   loop.read((state) => hosts.map((host) => hostName(state, host)).sort()).join(' and ');
 
-/** If several hosts run a project of this name, chooses this host's. `others` names the rest. Throws a one-line error if none runs or the choice is unclear. */
+/**
+ * If several hosts run a project of this name, chooses this host's. `others` names the rest. Throws a
+ * one-line error if none runs or the choice is unclear.
+ */
 export async function findComposeProject(
   member: ComposeContext,
   stack: string,

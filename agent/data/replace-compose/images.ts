@@ -1,4 +1,7 @@
-/** Makes the images of a replacement present on the hosts that will run them, while the Compose project still serves. */
+/**
+ * Makes the images of a replacement present on the hosts that will run them, while the Compose project still
+ * serves.
+ */
 
 import { pullOf } from '../../../protocol/auction/images/pull.ts';
 import type { ProgressRow } from '../../../protocol/base/contract/operations.ts';
@@ -16,7 +19,10 @@ import type { OnProgress } from '../../between/operations/operation.ts';
 import { type ImagePull, type PreparedImage, prepareImageOn } from '../../features/images/prepare.ts';
 import type { ReplaceContext } from './journal.ts';
 
-/** Throws a one-line error if a host cannot get an image, or if no bytes move for `DEFAULT_WAIT_TIMEOUT_MS` or a longer `timeoutMs`. */
+/**
+ * Throws a one-line error if a host cannot get an image, or if no bytes move for `DEFAULT_WAIT_TIMEOUT_MS` or
+ * a longer `timeoutMs`.
+ */
 export async function prepareImages(
   member: ReplaceContext,
   plan: ComposeReplacePlan,

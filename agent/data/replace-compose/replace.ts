@@ -64,7 +64,10 @@ export const replaceCompose =
     });
   };
 
-/** Goes on with the replacements that an earlier agent has left: it waits for a stack that was deployed, and undoes all others. */
+/**
+ * Goes on with the replacements that an earlier agent has left: it waits for a stack that was deployed, and
+ * undoes all others.
+ */
 export function resumeReplacements(member: ReplaceContext): void {
   const { docker, journal, log } = member;
   if (!docker) return;
@@ -125,7 +128,8 @@ async function scratchOf(
   connection: DockerApi,
   containers: ComposeContainer[],
 ): Promise<string[]> {
-  // The probe's container is named after its owner, so this owner must differ from the engine's to avoid a clash.
+  // The probe's container is named after its owner, so this owner must differ from the engine's to avoid a
+  // clash.
   const owner = { mesh: () => identity.mesh, host: `${identity.host}-compose` };
   const scratch: string[] = [];
   for (const { imageId, data } of containers)
@@ -177,7 +181,10 @@ async function carryOut(
   });
 }
 
-/** Runs the rest of a replacement, and undoes all of it if that fails. The log has the outcome, since the client may be gone. */
+/**
+ * Runs the rest of a replacement, and undoes all of it if that fails. The log has the outcome, since the
+ * client may be gone.
+ */
 async function orUndo<T>(
   member: ReplaceContext,
   docker: DockerApi,

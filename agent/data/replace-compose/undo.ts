@@ -1,4 +1,7 @@
-/** Undoes a replacement: the whole new stack ends first, and only then does the Compose project start again (rule D17). */
+/**
+ * Undoes a replacement: the whole new stack ends first, and only then does the Compose project start again
+ * (rule D17).
+ */
 
 import { slotService } from '../../../protocol/base/slot.ts';
 import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
@@ -23,7 +26,10 @@ import { askForComposeCounts, hostNamesText, hostsWithContainers } from './find.
 import type { ComposeJournalEntry, ReplaceContext } from './journal.ts';
 
 const AGAIN_MS = 500;
-/** Timeout for a host that does not say whether its tasks have ended, for the start of a container, and for its first health check. */
+/**
+ * Timeout for a host that does not say whether its tasks have ended, for the start of a container, and for
+ * its first health check.
+ */
 const TIMEOUT_MS = 60_000;
 
 /** Returns the state in which it leaves the project, in words. Rejects only if the agent ends. */
@@ -55,7 +61,8 @@ export async function undoReplacement(
       member.closing.throwIfAborted();
       faults.push(`${container.name}: ${oneLineOf(error)}`);
     });
-  // The engine goes on with a stop that an earlier agent has asked for, and would end a container that looks as if it still ran.
+  // The engine goes on with a stop that an earlier agent has asked for, and would end a container that looks
+  // as if it still ran.
   const stopping = containers.filter(({ id }) => entry.stopping.includes(id));
   await Promise.all(stopping.map((one) => attempt(one, () => stopComposeContainer(docker, one))));
   await Promise.all(containers.map((one) => attempt(one, () => setRestartPolicy(docker, one, one.policy))));
@@ -81,7 +88,10 @@ async function removeStack(member: ReplaceContext, stack: string): Promise<void>
   if (isThere) await submit(member, { command: 'removeStack', stack });
 }
 
-/** Throws while a task of the stack may run. This host has the data, so it must answer. Other hosts must answer only if `awaitsAll` is true. */
+/**
+ * Throws while a task of the stack may run. This host has the data, so it must answer. Other hosts must
+ * answer only if `awaitsAll` is true.
+ */
 async function expectEnded(member: ReplaceContext, stack: string, awaitsAll: boolean): Promise<void> {
   const { self, live, isStartingOne } = member.loop.read((state) => ({
     self: state.self,

@@ -50,7 +50,10 @@ const problems = (standings: readonly ServiceProgress[]): string[] => [
     ),
 ];
 
-/** Resolves when all tasks run steadily. Throws a one-line error if a task has failed for good, or the time is up. */
+/**
+ * Resolves when all tasks run steadily. Throws a one-line error if a task has failed for good, or the time is
+ * up.
+ */
 export async function untilRunning(
   member: WaitContext,
   wanted: readonly DeployedService[],
@@ -99,7 +102,8 @@ async function watch(
   stop: AbortSignal,
   see: (standings: ServiceProgress[]) => void,
 ): Promise<void> {
-  // Watch all tasks for a while: the replacement can be undone only now, so one passed health check is not enough.
+  // Watch all tasks for a while: the replacement can be undone only now, so one passed health check is not
+  // enough.
   const judgeNow = createDeployWait(wanted, { watchesAll: true, domains: [], ...limits });
   const start = performance.now();
   let last: string | undefined;

@@ -1,4 +1,7 @@
-/** The steps that the restores of stacks and of volumes share: the choice of a backup, and a look at the data that hosts have. */
+/**
+ * The steps that the restores of stacks and of volumes share: the choice of a backup, and a look at the data
+ * that hosts have.
+ */
 
 import { z } from 'zod';
 import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
@@ -85,7 +88,10 @@ export async function planRefills(
   );
 }
 
-/** Throws before a worker would get the password of a whole mesh, or a stalled host would stop tasks that it cannot start again. */
+/**
+ * Throws before a worker would get the password of a whole mesh, or a stalled host would stop tasks that it
+ * cannot start again.
+ */
 export function checkRestoreHost(
   member: RestoreContext,
   { isOfMesh }: RestoreSource,
@@ -116,7 +122,9 @@ export function formerCopyNote(member: RestoreContext, volume: string, former: H
   return `the copy of ${volume} on ${name} may be newer than the backup. It is kept: if ${name} comes back, \`shoal volume use ${volume} ${name}\` switches to that copy`;
 }
 
-/** Says what a person should know before these volumes get the data of a backup, also if no question is asked. */
+/**
+ * Says what a person should know before these volumes get the data of a backup, also if no question is asked.
+ */
 export function warnOfRestore(
   { loop }: RestoreContext,
   fills: readonly { name: string; host: HostId; saved: { takenAt: number }; isReplacing: boolean }[],

@@ -69,7 +69,10 @@ export function mapSavedSpecs(
   return { ...definition, stored: { ...definition.stored, services } };
 }
 
-/** Leaves out the services that a deploy has removed, since they are not lost. A renamed one would run beside its successor. */
+/**
+ * Leaves out the services that a deploy has removed, since they are not lost. A renamed one would run beside
+ * its successor.
+ */
 export function withoutPrunedServices(state: State, definition: SavedStack): SavedStack {
   const { stack, stored } = definition;
   const present = stackServices(state, stack).map(({ name }) => name);
@@ -82,7 +85,10 @@ export function withoutPrunedServices(state: State, definition: SavedStack): Sav
   return { ...definition, stored: { ...stored, services } };
 }
 
-/** Lists the changes for everything but the files of volumes. Throws if another stack has the name of a service. */
+/**
+ * Lists the changes for everything but the files of volumes. Throws if another stack has the name of a
+ * service.
+ */
 export async function planStackChanges(
   routes: LocalApi,
   { stack, stored, saved }: SavedStack,
@@ -104,7 +110,10 @@ export async function planStackChanges(
     .map((change) => withoutOverwrite(change, stack, held));
 }
 
-/** Whatever exists stays as it is (rule G7), except the configs and secrets that a removed stack has left behind. */
+/**
+ * Whatever exists stays as it is (rule G7), except the configs and secrets that a removed stack has left
+ * behind.
+ */
 function withoutOverwrite(
   change: RestoreChange,
   stack: string,
@@ -162,7 +171,9 @@ export async function applyChangesOrThrow(
   return results;
 }
 
-/** Creates the files and networks, and then all services at once, so that `depends_on` holds from the start. */
+/**
+ * Creates the files and networks, and then all services at once, so that `depends_on` holds from the start.
+ */
 export async function restoreSavedStack(
   routes: LocalApi,
   definition: SavedStack,
@@ -196,7 +207,10 @@ export async function restoreSavedStack(
   };
 }
 
-/** Refuses a stack from an encrypted mesh until the operator has turned encryption on or off here. Encryption is a setting of the whole mesh. */
+/**
+ * Refuses a stack from an encrypted mesh until the operator has turned encryption on or off here. Encryption
+ * is a setting of the whole mesh.
+ */
 export function refuseUnencryptedRestore(member: Core, definition: SavedStack): void {
   if (
     !definition.isEncrypted ||

@@ -1,4 +1,7 @@
-/** Keeps a wildcard's access rule in a stack's backup from locking the domains of other stacks (rule E22). Pure. */
+/**
+ * Keeps a wildcard's access rule in a stack's backup from locking the domains of other stacks (rule E22).
+ * Pure.
+ */
 
 import type { Backup } from '../../../protocol/base/contract/api.ts';
 import { isWildcard } from '../../../protocol/base/formats/route.ts';
@@ -38,7 +41,10 @@ const namesOfOthers = (held: Contents, stack: string): string[] => [
   ...objectsIn(held, publishedConsoleType).map(({ value }) => value.domain),
 ];
 
-/** Replaces a new wildcard rule that would cover other stacks' domains by rules on the stack's own domains. Throws if those cannot stand in for it. */
+/**
+ * Replaces a new wildcard rule that would cover other stacks' domains by rules on the stack's own domains.
+ * Throws if those cannot stand in for it.
+ */
 export function narrowWildcardRule(
   change: RestoreChange,
   stack: string,

@@ -1,4 +1,7 @@
-/** Brings a volume or an image from a backup to a host. That host reads the repository itself, so no data passes through the mesh. */
+/**
+ * Brings a volume or an image from a backup to a host. That host reads the repository itself, so no data
+ * passes through the mesh.
+ */
 
 import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
 import { unknownRestoreMessage } from '../../../protocol/base/formats/backups.ts';
@@ -25,13 +28,21 @@ export interface VolumeFill {
   /** otherwise a volume that has data is refused */
   mayReplace?: boolean;
   isInner?: boolean;
-  /** volumes that are restored together have the same number, so that their previous files are kept as a set */
+  /**
+   * volumes that are restored together have the same number, so that their previous files are kept as a set
+   */
   batch?: number;
-  /** true if the operator has neither named a time nor asked to overwrite data, so newer backups are not superseded */
+  /**
+   * true if the operator has neither named a time nor asked to overwrite data, so newer backups are not
+   * superseded
+   */
   rejectsNothing?: boolean;
 }
 
-/** Writes the files, and makes their host the volume's home. Returns the note on the former files. Throws a one-line error. The volume is then unchanged, unless the error says otherwise. */
+/**
+ * Writes the files, and makes their host the volume's home. Returns the note on the former files. Throws a
+ * one-line error. The volume is then unchanged, unless the error says otherwise.
+ */
 export async function fillVolume(
   member: RestoreContext,
   {

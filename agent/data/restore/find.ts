@@ -38,7 +38,9 @@ export const toIsoSecond = (ms: number): string => `${new Date(ms).toISOString()
 
 export const floorToSecond = (ms: number): number => Math.floor(ms / 1000) * 1000;
 
-/** Throws a one-line error if the dates cannot tell which backup is the newest. `all` has the oldest first. */
+/**
+ * Throws a one-line error if the dates cannot tell which backup is the newest. `all` has the oldest first.
+ */
 export function refuseFutureBackups(all: readonly Pick<ResticSnapshot, 'at'>[], now: number): void {
   const ahead = all.findLast((one) => isFutureDated(one, now));
   const past = all.findLast((one) => !isFutureDated(one, now));
@@ -56,7 +58,11 @@ interface Chosen {
   earlier?: { name: string; at: number }[];
 }
 
-/** Reads the newest backup whose data is from `atMs` or before, or that started in that very second (rule G9). Only the manifest has the time of each volume. `of`: the only volume that counts. Without `atMs`, superseded backups of a volume are chosen last (rule G12). */
+/**
+ * Reads the newest backup whose data is from `atMs` or before, or that started in that very second (rule G9).
+ * Only the manifest has the time of each volume. `of`: the only volume that counts. Without `atMs`,
+ * superseded backups of a volume are chosen last (rule G12).
+ */
 export async function chooseBackup<One extends ResticSnapshot & { repository: ResticRepo }>(
   member: RestoreContext,
   all: readonly One[],
@@ -76,7 +82,8 @@ export async function chooseBackup<One extends ResticSnapshot & { repository: Re
     if (skipped && of !== undefined && volumes.length === 0) continue;
     if (floorToSecond(one.at) !== atMs && floorToSecond(newestDataTime({ at: one.at, volumes })) > atMs)
       continue;
-    // An operator who names another mesh's repository, or is still restoring from it, wants the newest data of that mesh.
+    // An operator who names another mesh's repository, or is still restoring from it, wants the newest data
+    // of that mesh.
     const isHeld = member.loop.read((state) => whyBackupsPaused(state, one.repository.to)) !== null;
     const isForeign = (from !== undefined || isHeld) && one.mesh !== member.identity.mesh;
     const good = volumes.filter((volume) => isForeign || !isSupersededBackup(member, volume));
@@ -190,7 +197,10 @@ function noBackup(
   return new ApiError('NOT_FOUND', `${to} has no backup of ${subject}${others}`);
 }
 
-/** Returns the newest backup of a stack whose data is from `atMs` or before. `foreign`: the newest earlier backup that another mesh has made. Throws a one-line error. */
+/**
+ * Returns the newest backup of a stack whose data is from `atMs` or before. `foreign`: the newest earlier
+ * backup that another mesh has made. Throws a one-line error.
+ */
 export async function findStackBackup(
   member: RestoreContext,
   stack: string,
@@ -235,7 +245,10 @@ function holding(all: readonly ResticSnapshot[], volume: string): ResticSnapshot
   return all.filter((one) => one.isManifest && runs.has(runOf(one)));
 }
 
-/** Returns the newest backup with this volume, its own or its stack's, which may be in different repositories. `unread`: the failures of repositories that may have a newer one. Throws a one-line error. */
+/**
+ * Returns the newest backup with this volume, its own or its stack's, which may be in different repositories.
+ * `unread`: the failures of repositories that may have a newer one. Throws a one-line error.
+ */
 export async function findVolumeBackup(
   member: RestoreContext,
   volume: string,

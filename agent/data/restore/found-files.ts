@@ -1,4 +1,7 @@
-/** Builds the error that asks the operator to choose between a backup and existing files, which may be newer or older (rule G7). */
+/**
+ * Builds the error that asks the operator to choose between a backup and existing files, which may be newer
+ * or older (rule G7).
+ */
 
 import type { BackupSelector } from '../../../protocol/base/contract/recover.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
@@ -22,7 +25,9 @@ export interface ExistingFiles {
   hosts: HostId[];
 }
 
-/** If several hosts have files, the one with the latest change counts. A host of release 0.7 reports no time. */
+/**
+ * If several hosts have files, the one with the latest change counts. A host of release 0.7 reports no time.
+ */
 async function choiceText(
   member: RestoreContext,
   { name, saved, hosts }: ExistingFiles,

@@ -1,4 +1,7 @@
-/** The operation that brings a whole mesh back: settings, volumes, services, DNS names, and last its backups (rules D37 to D39). */
+/**
+ * The operation that brings a whole mesh back: settings, volumes, services, DNS names, and last its backups
+ * (rules D37 to D39).
+ */
 
 import { z } from 'zod';
 import type { RecoveredItem, RestoredMesh } from '../../../protocol/base/contract/recover.ts';
@@ -166,7 +169,10 @@ async function restore(
   };
 }
 
-/** Pauses backups, since a backup of a half-restored mesh would become the newest one. If this mesh already has another repository, it keeps that one. */
+/**
+ * Pauses backups, since a backup of a half-restored mesh would become the newest one. If this mesh already
+ * has another repository, it keeps that one.
+ */
 async function pauseBackups(
   { member, from }: MeshWork,
   { whole }: FoundMeshBackup,
@@ -202,7 +208,10 @@ async function finishBackups(
   return { ...item, result: fault === null ? 'restored' : 'missing', detail: fault };
 }
 
-/** Tests that the mesh's repository is writable, since a restore only reads it, and on few hosts. The trial duty tests the repositories of stacks. */
+/**
+ * Tests that the mesh's repository is writable, since a restore only reads it, and on few hosts. The trial
+ * duty tests the repositories of stacks.
+ */
 async function whyUnwritable({ member, from, cancelled }: MeshWork): Promise<string | null> {
   const { read } = member.loop;
   const plan = read(backupPlans).find(({ kind }) => kind === 'mesh');
@@ -230,7 +239,10 @@ async function change(
   return results.map(resultItem);
 }
 
-/** A rehearsal gets no key to a zone. It gets no alert target either, since its heartbeats would hide an outage of the old mesh. */
+/**
+ * A rehearsal gets no key to a zone. It gets no alert target either, since its heartbeats would hide an
+ * outage of the old mesh.
+ */
 async function restoreSettings(
   work: RestoreRun,
   { rest, settings }: MeshRestorePlan,

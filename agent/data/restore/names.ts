@@ -25,7 +25,10 @@ export interface OldMeshDomain {
   name: string;
   /** the old mesh answers at this name */
   answers: boolean;
-  /** old: its records carry the old mesh's mark · own: this mesh keeps them, or will · manual: shoal has not written them · unread: the zone gave no answer */
+  /**
+   * old: its records carry the old mesh's mark · own: this mesh keeps them, or will · manual: shoal has not
+   * written them · unread: the zone gave no answer
+   */
   records: 'old' | 'own' | 'manual' | 'unread';
 }
 

@@ -1,4 +1,7 @@
-/** Takes an existing stack back to a backup. It stays stopped until all its data and its release are those of the backup (rule D36). */
+/**
+ * Takes an existing stack back to a backup. It stays stopped until all its data and its release are those of
+ * the backup (rule D36).
+ */
 
 import { isStopping, stopAllowanceMs } from '../../../protocol/auction/start-order/stopping.ts';
 import type { RecoveredItem } from '../../../protocol/base/contract/recover.ts';
@@ -50,7 +53,10 @@ function specToRestore(state: State, { stack, stored }: SavedStack, saved: Servi
   return withPresentProtection(saved, present, after);
 }
 
-/** Throws if another stack writes one of the volumes. The confirmation names only this stack, so no other may lose its writes unnoticed. */
+/**
+ * Throws if another stack writes one of the volumes. The confirmation names only this stack, so no other may
+ * lose its writes unnoticed.
+ */
 function refuseShared({ member }: RestoreRun, { stack, stored, saved }: SavedStack): void {
   const others = member.loop.read(({ services }) =>
     [...services.values()].filter((one) => one.stack !== stack && !isStopped(one)),
@@ -105,7 +111,9 @@ async function startRelease(work: RestoreRun, definition: SavedStack, added: str
   return { notes, services: await start(work, namesOf(running)) };
 }
 
-/** Lists the commands that have set content which this restore replaces. No deploy brings that content back. */
+/**
+ * Lists the commands that have set content which this restore replaces. No deploy brings that content back.
+ */
 function commandsToRepeat({ table }: State, items: readonly RecoveredItem[]): string[] {
   return items.flatMap(({ type, name, result }) => {
     if (result !== 'restored' || (type !== 'config' && type !== 'secret')) return [];

@@ -1,4 +1,6 @@
-/** Decides which backup supplies each part of a mesh, and checks all of it before the first change (rule D37). */
+/**
+ * Decides which backup supplies each part of a mesh, and checks all of it before the first change (rule D37).
+ */
 
 import type { RecoveredItem } from '../../../protocol/base/contract/recover.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
@@ -50,7 +52,10 @@ function wholeOf({ mesh, whole }: FoundMeshBackup): StoredBackup {
   );
 }
 
-/** A stack's services and secrets come only from the backup that has its data, even if that one cannot be read now. */
+/**
+ * A stack's services and secrets come only from the backup that has its data, even if that one cannot be read
+ * now.
+ */
 function restOf(
   whole: StoredBackup,
   { stacks, unread }: FoundMeshBackup,
@@ -81,7 +86,10 @@ function restOf(
   return { ...whole, services, files, volumes };
 }
 
-/** A volume comes from the stack that writes it, else from a backup of its own, and from a reader only if no stack writes it (rule D35). */
+/**
+ * A volume comes from the stack that writes it, else from a backup of its own, and from a reader only if no
+ * stack writes it (rule D35).
+ */
 function chooseSupplies(
   whole: StoredBackup,
   stacks: readonly StackBackup[],

@@ -1,4 +1,6 @@
-/** Gives the services of a backup the protection that their volumes and their stack have now (rule G11). Pure. */
+/**
+ * Gives the services of a backup the protection that their volumes and their stack have now (rule G11). Pure.
+ */
 
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { labelsOfClass } from '../../../protocol/base/formats/label-classes.ts';
@@ -37,7 +39,10 @@ function holdersOf({ saved, held, present, after }: Services, volume: string): S
   return [held, ...leaving];
 }
 
-/** Collects the entries for the volumes of the saved service. Entries that the service has now keep their order. */
+/**
+ * Collects the entries for the volumes of the saved service. Entries that the service has now keep their
+ * order.
+ */
 function ofVolumes<Entry>(
   services: Services,
   entriesOf: (spec: ServiceSpec) => readonly Entry[],

@@ -1,4 +1,7 @@
-/** Keeps a rehearsal away from the old mesh's file servers, and its stale data away from a later restore (rule D39). */
+/**
+ * Keeps a rehearsal away from the old mesh's file servers, and its stale data away from a later restore
+ * (rule D39).
+ */
 import { STOPPED_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
@@ -26,7 +29,10 @@ export function stoppedForRehearsal(stored: StoredBackup): StoredBackup {
   return { ...stored, services };
 }
 
-/** Returns the backup time of each stack and volume after this restore. Throws if the restore would keep one that an earlier try has taken from another backup. */
+/**
+ * Returns the backup time of each stack and volume after this restore. Throws if the restore would keep one
+ * that an earlier try has taken from another backup.
+ */
 export function planRestoredTimes(
   { member }: RestoreRun,
   { stacks, steps }: MeshRestorePlan,

@@ -1,4 +1,7 @@
-/** Gives the existing services, configs and secrets of a stack the versions that belong to the data of a backup (rule D36). */
+/**
+ * Gives the existing services, configs and secrets of a stack the versions that belong to the data of a
+ * backup (rule D36).
+ */
 
 import type { Backup } from '../../../protocol/base/contract/api.ts';
 import type { RecoveredItem } from '../../../protocol/base/contract/recover.ts';
@@ -16,7 +19,10 @@ import type { RestoreChange } from '../mesh-backup/change.ts';
 import { applyChangesOrThrow, planStackChanges, type SavedStack, toStackItem } from './definition.ts';
 import type { RestoreRun } from './steps.ts';
 
-/** True if the restore takes this item back to the backup's version. Logins, the keys of repositories, and files that another stack uses must go on working, so they keep their present content. */
+/**
+ * True if the restore takes this item back to the backup's version. Logins, the keys of repositories, and
+ * files that another stack uses must go on working, so they keep their present content.
+ */
 function goesBack({ type, name }: RestoreChange, stack: string, { services }: Backup): boolean {
   if (type !== 'config' && type !== 'secret') return type === 'service';
   const specs = services.map(({ spec }) => spec);
@@ -25,7 +31,10 @@ function goesBack({ type, name }: RestoreChange, stack: string, { services }: Ba
   return !others.flatMap(fileUses).some((use) => use.kind === type && use.name === name);
 }
 
-/** Describes the changes of a service as a deploy does. A file counts only if its content is restored, whichever version the backup names. */
+/**
+ * Describes the changes of a service as a deploy does. A file counts only if its content is restored,
+ * whichever version the backup names.
+ */
 function withDetail(
   change: RestoreChange,
   { stored }: SavedStack,
@@ -68,7 +77,10 @@ export async function restoreRelease(
   return [...results, ...services.map((one) => withDetail(one, definition, held, others))].map(toStackItem);
 }
 
-/** Services that were restored from a backup file wait for their data, and must not start on the data of another release. So this restores their release too. Returns null if the stack is not waiting. */
+/**
+ * Services that were restored from a backup file wait for their data, and must not start on the data of
+ * another release. So this restores their release too. Returns null if the stack is not waiting.
+ */
 export async function restoreReleaseIfWaiting(
   { member, routes, dryRun }: RestoreRun,
   definition: SavedStack,

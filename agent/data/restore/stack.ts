@@ -1,4 +1,7 @@
-/** The operation that brings a stack back from a scheduled backup. Data comes first, so that no task starts on an empty volume (rule G8). */
+/**
+ * The operation that brings a stack back from a scheduled backup. Data comes first, so that no task starts on
+ * an empty volume (rule G8).
+ */
 
 import { z } from 'zod';
 import type { RecoveredItem, RestoredStack } from '../../../protocol/base/contract/recover.ts';

@@ -80,7 +80,10 @@ export const volumeBackupsOf = (
     return { name: saved.name, hostName, isShared, repository, isOfMesh, saved };
   });
 
-/** Throws before anything is changed if a volume has no host, or has files that a person must decide about (rule G7). */
+/**
+ * Throws before anything is changed if a volume has no host, or has files that a person must decide about
+ * (rule G7).
+ */
 export async function planRestoreSteps(
   work: RestoreRun,
   specs: ServiceSpec[],
@@ -117,7 +120,10 @@ export async function planRestoreSteps(
 
 const goesBack = ({ overwrite, atMs }: RestoreRun): boolean => overwrite || atMs !== undefined;
 
-/** Adds each volume to `filled` once it is whole. Returns the notes on the previous files, which it has reported already. */
+/**
+ * Adds each volume to `filled` once it is whole. Returns the notes on the previous files, which it has
+ * reported already.
+ */
 export async function restoreVolumes(
   work: RestoreRun,
   steps: readonly RestoreStep[],
@@ -128,7 +134,8 @@ export async function restoreVolumes(
   const notes: string[] = [];
   const batch = Math.floor(Date.now());
   const rejectsNothing = !goesBack(work);
-  // If the restore breaks off, a deploy waits for these volumes, and the next try knows that no deploy has created them.
+  // If the restore breaks off, a deploy waits for these volumes, and the next try knows that no deploy has
+  // created them.
   for (const { action, name: volume, hostName, isShared } of steps)
     if (
       action === 'fill' &&
@@ -161,7 +168,10 @@ export async function restoreVolumes(
   return notes;
 }
 
-/** Hosts fetch a built image from each other. They would ask a registry for any other, so each host loads that itself. */
+/**
+ * Hosts fetch a built image from each other. They would ask a registry for any other, so each host loads that
+ * itself.
+ */
 export async function restoreImages(work: RestoreRun, backup: StackBackup): Promise<RecoveredItem[]> {
   const { member, dryRun, report, cancelled } = work;
   const { repository, manifest, definition } = backup;
@@ -192,7 +202,10 @@ function imageItem(name: string, keepers: readonly string[] = [], isKept = false
   return { type: 'image', name, result: isKept ? 'kept' : 'restored', detail };
 }
 
-/** `isForeign`: the backup is of another mesh, so a volume that a deploy has created here is no later state of it. */
+/**
+ * `isForeign`: the backup is of another mesh, so a volume that a deploy has created here is no later state of
+ * it.
+ */
 export function restoredVolumeItem(
   member: RestoreContext,
   step: RestoreStep,
@@ -215,7 +228,10 @@ export function restoredVolumeItem(
   return { ...item, result: 'missing', detail };
 }
 
-/** The value of `--at` for the newest backup from before this restore. `latest` skips those that the restore supersedes (rule G12). */
+/**
+ * The value of `--at` for the newest backup from before this restore. `latest` skips those that the restore
+ * supersedes (rule G12).
+ */
 function timeBefore(work: RestoreRun, volume: string): string {
   if (!goesBack(work)) return 'latest';
   const restoredAt = work.dryRun ? 0 : work.member.loop.read((state) => lastRewindAt(state, volume));

@@ -203,7 +203,10 @@ async function writeFile(writing: Writing, into: VolumeTarget): Promise<string |
   }
 }
 
-/** True if an outer bind mount has just brought these files. A link there may lead to older ones. `batch` is the start of the restore. */
+/**
+ * True if an outer bind mount has just brought these files. A link there may lead to older ones. `batch` is
+ * the start of the restore.
+ */
 const isJustRestored = (real: string, { isInner = false, batch = 0 }: VolumeTarget): boolean =>
   isInner && statSync(real).birthtimeMs >= batch;
 

@@ -1,4 +1,7 @@
-/** Sets the former data of a volume aside as another volume. Docker cannot rename a volume, so the folder changes its place. */
+/**
+ * Sets the former data of a volume aside as another volume. Docker cannot rename a volume, so the folder
+ * changes its place.
+ */
 import { readdirSync } from 'node:fs';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { moveFolderContents } from '../../drivers/engine/replace-folder.ts';
@@ -11,8 +14,8 @@ export const hasVolume = async (engine: Pick<Engine, 'volumes'>, name: string): 
   (await engine.volumes([name], false)).length > 0;
 
 /**
- * Gives the files of `volume` to the volume `as`, and deletes the emptied one. Can be repeated after a crash at any point.
- * Returns false if neither volume exists.
+ * Gives the files of `volume` to the volume `as`, and deletes the emptied one. Can be repeated after a crash
+ * at any point. Returns false if neither volume exists.
  */
 export async function setVolumeAside(engine: Volumes, volume: string, as: string): Promise<boolean> {
   if (!(await hasVolume(engine, volume))) return hasVolume(engine, as);

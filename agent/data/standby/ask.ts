@@ -1,4 +1,7 @@
-/** Asks the hosts of standbys for the times of their copies. The records tell only whether a copy is late, so that a sync writes no row. */
+/**
+ * Asks the hosts of standbys for the times of their copies. The records tell only whether a copy is late, so
+ * that a sync writes no row.
+ */
 
 import { standbyOf, volumesWithStandby } from '../../../protocol/auction/standby/info.ts';
 import type { VolumeInfo } from '../../../protocol/base/contract/volume-info.ts';

@@ -1,4 +1,7 @@
-/** Carries out a manual failover. For a fenced volume the standby host does it, since only that host knows when all leases have expired (rule D29). */
+/**
+ * Carries out a manual failover. For a fenced volume the standby host does it, since only that host knows
+ * when all leases have expired (rule D29).
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { mustStandbyHostFailOver } from '../../../protocol/auction/standby/fail-over.ts';
@@ -29,7 +32,10 @@ export const failOverCall = commandCall(
     submit(member, { command: 'takeOver', volume, host: member.identity.host, caller }),
 );
 
-/** Asks the standby host until the volume is its own. Returns false if the primary still has a lease after that should have expired. */
+/**
+ * Asks the standby host until the volume is its own. Returns false if the primary still has a lease after
+ * that should have expired.
+ */
 async function askStandbyHost(
   member: StandbyContext,
   { volume, host, caller, user }: FailOver,
@@ -56,7 +62,10 @@ async function askStandbyHost(
   return isGiven || isTaken();
 }
 
-/** Even a forced failover first waits for the primary's lease to expire, if the volume has a fence that can work. */
+/**
+ * Even a forced failover first waits for the primary's lease to expire, if the volume has a fence that can
+ * work.
+ */
 export async function failOverByHand(
   member: StandbyContext,
   wanted: FailOver,

@@ -1,4 +1,7 @@
-/** Protects a standby whose primary now has another folder, as when its task has started again on a disk that is not mounted (rule F6). */
+/**
+ * Protects a standby whose primary now has another folder, as when its task has started again on a disk that
+ * is not mounted (rule F6).
+ */
 import { primaryCopyOf } from '../../../protocol/auction/standby/sets.ts';
 import { object, text } from '../../../protocol/base/wire/shape.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
@@ -19,7 +22,10 @@ import { listStandbys, reportStandbys } from './stored.ts';
 
 const ASK_MS = 10_000;
 
-/** Returns why these folders of the primary must not replace the standbys, or null. The core then sets such a standby aside. */
+/**
+ * Returns why these folders of the primary must not replace the standbys, or null. The core then sets such a
+ * standby aside.
+ */
 export async function guardReplacedFolders(
   member: StandbyContext,
   sync: StandbyOrigin,
@@ -38,7 +44,10 @@ export async function guardReplacedFolders(
     : `the folder of ${first.volume} on its primary has been replaced, so the old standby copy is set aside before the next sync`;
 }
 
-/** Throws unless the primary still has the standby's folder. A former standby host gets no sync that would tell it. */
+/**
+ * Throws unless the primary still has the standby's folder. A former standby host gets no sync that would
+ * tell it.
+ */
 export async function expectSamePrimaryFolder(member: StandbyContext, volume: string): Promise<void> {
   const primary = member.loop.read((state) => primaryCopyOf(state, volume)?.host);
   const held = (await listStandbys(member)).find((one) => one.volume === volume);

@@ -14,8 +14,8 @@ interface Cleared {
 }
 
 /**
- * Can be repeated after a crash at any point. A note on disk tells that the former volume is set aside; otherwise a second
- * try would take an installed standby for former data.
+ * Can be repeated after a crash at any point. A note on disk tells that the former volume is set aside;
+ * otherwise a second try would take an installed standby for former data.
  */
 export async function installStandby(
   member: Pick<StandbyContext, 'engine' | 'standby'>,

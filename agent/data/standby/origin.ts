@@ -1,4 +1,7 @@
-/** The note that is stored with a standby: the host and the folders that it was made from, and the `line` number that tells this data from earlier volumes of the same names (rule F6). */
+/**
+ * The note that is stored with a standby: the host and the folders that it was made from, and the `line`
+ * number that tells this data from earlier volumes of the same names (rule F6).
+ */
 
 import { type BigIntStats, lstatSync, readFileSync } from 'node:fs';
 import type { LocalStandby } from '../../../protocol/base/contract/standby.ts';
@@ -21,7 +24,10 @@ export interface StandbyOrigin extends Pick<LocalStandby, 'from' | 'line'> {
 
 const NANOSECOND_DIGITS = 9;
 
-/** Identifies a folder by inode and birth time, since device numbers change between boots. A system without birth times may report the ctime instead, so a birth time that equals the ctime is left out. */
+/**
+ * Identifies a folder by inode and birth time, since device numbers change between boots. A system without
+ * birth times may report the ctime instead, so a birth time that equals the ctime is left out.
+ */
 const idOf = ({ ino, birthtimeNs, ctimeNs }: BigIntStats): string =>
   `${ino}:${birthtimeNs === ctimeNs ? 0 : birthtimeNs}`;
 
@@ -30,7 +36,10 @@ function isSame(a: string, b: string): boolean {
   return inodeA === inodeB && (birthA === birthB || fits(birthA, birthB) || fits(birthB, birthA));
 }
 
-/** True if the birth time `rough` is unknown, or is `exact` in whole seconds, as shoal 0.4 noted it on hosts with Rust's coreutils. */
+/**
+ * True if the birth time `rough` is unknown, or is `exact` in whole seconds, as shoal 0.4 noted it on hosts
+ * with Rust's coreutils.
+ */
 const fits = (rough = '', exact = ''): boolean =>
   rough === '0' || rough === exact.slice(0, -NANOSECOND_DIGITS);
 
@@ -69,7 +78,10 @@ export function decodeOrigin(note: string | undefined): StandbyOrigin | null {
   return { from, line: Number(line), sources: new Map(sources) };
 }
 
-/** True if a sync comes from the same host as the standby but from another folder, and no restore has replaced the standby's folder by that one. */
+/**
+ * True if a sync comes from the same host as the standby but from another folder, and no restore has replaced
+ * the standby's folder by that one.
+ */
 export function isSourceReplaced(
   standby: StandbyOrigin | null,
   sync: StandbyOrigin,

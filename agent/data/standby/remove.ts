@@ -12,7 +12,10 @@ import type { StandbyContext } from './open.ts';
 const LOOK_MS = 100;
 const SENT_MS = 5_000;
 
-/** Returns the standbys that `volume rm` deletes: all, or the one on `host` unless that host also has an ordinary copy. */
+/**
+ * Returns the standbys that `volume rm` deletes: all, or the one on `host` unless that host also has an
+ * ordinary copy.
+ */
 export function standbysToRemove({ copies, standby }: VolumeInfo, host: string | null): StandbyCopy[] {
   const isMeant = (copy: { host: string; hostId: string }): boolean =>
     [copy.host, copy.hostId].includes(host ?? copy.host);
@@ -20,8 +23,10 @@ export function standbysToRemove({ copies, standby }: VolumeInfo, host: string |
 }
 
 /**
- * Throws before anything is deleted if a service still asks for these standbys, or if they are the last data of a service.
- * `asked`: the hosts of the volume's copies. Returns the hosts that have deleted theirs, and a note for each other one.
+ * Throws before anything is deleted if a service still asks for these standbys, or if they are the last data
+ * of a service.
+ * `asked`: the hosts of the volume's copies. Returns the hosts that have deleted theirs, and a note for each
+ * other one.
  */
 export async function removeStandbys(
   member: StandbyContext,

@@ -9,7 +9,10 @@ import { lastPauseOf } from '../volumes/last-pause.ts';
 import type { StandbyContext, StandbySender } from './open.ts';
 import { encodeOrigin, identifyFolder } from './origin.ts';
 
-/** An open mirror costs a child process on both hosts. It stays open only if syncs are at least this frequent, or the volumes reach `OPEN_FROM_BYTES`. */
+/**
+ * An open mirror costs a child process on both hosts. It stays open only if syncs are at least this frequent,
+ * or the volumes reach `OPEN_FROM_BYTES`.
+ */
 const OPEN_UP_TO_MS = 10_000;
 /** On xfs and btrfs an open mirror reads only the changed parts of a changed file. */
 const OPEN_FROM_BYTES = 1024 ** 3;
@@ -117,7 +120,10 @@ export function longPauseBackoffMs(
   return Math.min(firstMs * 2 ** (longPauses - 1), Math.max(firstMs, AFTER_LONG_PAUSE.mostMs));
 }
 
-/** Returns a function to call after each sync. Its warning begins and ends only when two pauses in a row agree, so that one slow moment is no alert. */
+/**
+ * Returns a function to call after each sync. Its warning begins and ends only when two pauses in a row
+ * agree, so that one slow moment is no alert.
+ */
 function pauseWatch({ engine }: StandbyContext, [volume = '']: string[]): () => string | undefined {
   let wasLong = false;
   let warning: string | undefined;

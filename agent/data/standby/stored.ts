@@ -17,7 +17,10 @@ export const listStandbys = async (
       : [];
   });
 
-/** Tells the core what the disk has now, and returns that. Reports take turns, so that an older list never follows a newer one. */
+/**
+ * Tells the core what the disk has now, and returns that. Reports take turns, so that an older list never
+ * follows a newer one.
+ */
 export function reportStandbys(member: StandbyContext): Promise<LocalStandby[]> {
   const { standby } = member;
   const report = standby.report.then(async () => {

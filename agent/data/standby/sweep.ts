@@ -1,4 +1,7 @@
-/** Deletes first copies that were never completed, once this host is no longer their standby host. The core knows only of complete copies. */
+/**
+ * Deletes first copies that were never completed, once this host is no longer their standby host. The core
+ * knows only of complete copies.
+ */
 import { standbyPlan } from '../../../protocol/model/volumes/standbys.ts';
 import { listMirrors, removeMirror } from '../mirror/copies.ts';
 import type { StandbyContext } from './open.ts';

@@ -1,4 +1,7 @@
-/** Asks the core what the loss or the drain of hosts would do. The hosts first tell which images and standby copies they have. */
+/**
+ * Asks the core what the loss or the drain of hosts would do. The hosts first tell which images and standby
+ * copies they have.
+ */
 import { setImmediate } from 'node:timers/promises';
 import type { WhatIfReport } from '../../../protocol/base/contract/whatif.ts';
 import { whatIf } from '../../../protocol/control/whatif/answer.ts';
@@ -21,7 +24,10 @@ let last: Promise<unknown> = Promise.resolve();
 
 export type WhatIfContext = StandbyContext & { images: Pick<ImageManager, 'platforms'> };
 
-/** `isForAlert`: if a host does not list its images, all images count as available, since an alert cannot carry a note about that gap. */
+/**
+ * `isForAlert`: if a host does not list its images, all images count as available, since an alert cannot
+ * carry a note about that gap.
+ */
 export async function askWhatIf(
   member: WhatIfContext,
   questions: readonly WhatIfScenario[],

@@ -1,4 +1,7 @@
-/** The carrier: a child process that streams the files of a volume to or from another host. It runs `tar`, and makes or checks the checksum. */
+/**
+ * The carrier: a child process that streams the files of a volume to or from another host. It runs `tar`, and
+ * makes or checks the checksum.
+ */
 import type { Duplex } from 'node:stream';
 import { runAsBulkChild } from '../../between/bulk/child.ts';
 import { bulkLinkMethods, receivePayload, sendPayload } from '../../between/bulk/payload.ts';

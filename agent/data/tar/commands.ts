@@ -15,7 +15,10 @@ export interface BackupHooks {
   after?: string | undefined;
 }
 
-/** A script that runs its argument once it reads a line, or silently once its input ends. So the `after` command runs even if the agent dies (rule D21). */
+/**
+ * A script that runs its argument once it reads a line, or silently once its input ends. So the `after`
+ * command runs even if the agent dies (rule D21).
+ */
 const AT_THE_END = 'read -r line || exec >/dev/null 2>&1; exec sh -c "$1"';
 
 const begin = (engine: Engine, container: string, script: string[], input: boolean): Promise<ExecSession> =>
@@ -44,7 +47,10 @@ export async function freezeByHooks(engine: Engine, commands: BackupHooks): Prom
   return { isLoose: true, check: async () => undefined, commit: async () => undefined, release };
 }
 
-/** Throws a one-line error with the end of the command's output if it fails. The error omits the command, which may contain a password. */
+/**
+ * Throws a one-line error with the end of the command's output if it fails. The error omits the command,
+ * which may contain a password.
+ */
 async function expectSuccess(session: ExecSession, flag: string): Promise<void> {
   let said = '';
   for await (const { bytes } of session.output) said = (said + Buffer.from(bytes).toString()).slice(-1_000);

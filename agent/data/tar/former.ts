@@ -21,7 +21,10 @@ export type SetAsideContext = {
 
 const MIN_FREE_BYTES = 5 * 1024 ** 3;
 
-/** True if a restore's note suggests `shoal volume revert`. Notes on bind mounts and on volumes of global services do not. */
+/**
+ * True if a restore's note suggests `shoal volume revert`. Notes on bind mounts and on volumes of global
+ * services do not.
+ */
 export const noteOffersRevert = (note: string): boolean => note.includes('`shoal volume revert ');
 
 /** True if a restore's note says that the former files of this bind mount were kept. */
@@ -53,8 +56,8 @@ export function formerFilesNote(volume: string, path: string): string {
 }
 
 /**
- * Puts the staging folder in the volume's place, and returns a note on the previous files. One rename takes them to
- * their final place, so no crash leaves them where a cleanup would delete them.
+ * Puts the staging folder in the volume's place, and returns a note on the previous files. One rename takes
+ * them to their final place, so no crash leaves them where a cleanup would delete them.
  */
 export async function replaceKeepingFormer(
   keeper: SetAsideContext,

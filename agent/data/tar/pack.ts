@@ -2,7 +2,9 @@ import { createTrailerBuilder, FAILED_BACKUP_TRAILER } from '../../between/bulk/
 import type { Engine, VolumeFreeze } from '../../drivers/engine/engine.ts';
 import { spawnTarCreate } from './tar.ts';
 
-/** Timeout for a reader that takes no data, such as a suspended program. After that the paused tasks resume. */
+/**
+ * Timeout for a reader that takes no data, such as a suspended program. After that the paused tasks resume.
+ */
 const TIMEOUT_MS = 60_000;
 
 export async function expectVolume(engine: Engine, volume: string): Promise<void> {
@@ -20,7 +22,10 @@ export async function* packVolume(
   yield* packFiles(await engine.volumeFolder(volume), freeze, over);
 }
 
-/** Yields the files of a folder as a tar with a trailer. Throws a one-line error if a task may have written meanwhile, and as soon as `over` aborts. */
+/**
+ * Yields the files of a folder as a tar with a trailer. Throws a one-line error if a task may have written
+ * meanwhile, and as soon as `over` aborts.
+ */
 export async function* packFiles(
   folder: string,
   freeze: Omit<VolumeFreeze, 'commit'>,

@@ -17,8 +17,8 @@ interface ReadOptions {
 }
 
 /**
- * Streams the files of a volume in the format of `writeVolume`. Tasks that write to the volume pause for a `snapshot`,
- * or for the whole time if that fails. With `commands` they do not pause.
+ * Streams the files of a volume in the format of `writeVolume`. Tasks that write to the volume pause for a
+ * `snapshot`, or for the whole time if that fails. With `commands` they do not pause.
  */
 export async function readVolume(
   engine: Engine,

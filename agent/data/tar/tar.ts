@@ -19,8 +19,8 @@ export const spawnTarCreate = (folder: string, mayChange = false): TarProcess =>
   run('tar', ['-C', folder, ...KEPT, '--sparse', '-cf', '-', '.'], mayChange ? 1 : 0);
 
 /**
- * Lists each entry with its block number on standard output. GNU tar keeps all files inside an empty folder: it drops a
- * leading slash, refuses `..`, and makes the links that lead out only at the end.
+ * Lists each entry with its block number on standard output. GNU tar keeps all files inside an empty folder:
+ * it drops a leading slash, refuses `..`, and makes the links that lead out only at the end.
  */
 export const spawnTarExtract = (folder: string): TarProcess =>
   run('tar', ['-C', folder, ...KEPT, LARGE_READS, '--block-number', '-xvpf', '-']);

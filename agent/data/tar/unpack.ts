@@ -15,7 +15,10 @@ interface Listing {
   endBlock?: number;
 }
 
-/** Throws a one-line error unless all files have arrived. A backup proves that by its trailer. Any other tar proves it by its end-of-archive marker, and is taken only with `mayBePlain`. */
+/**
+ * Throws a one-line error unless all files have arrived. A backup proves that by its trailer. Any other tar
+ * proves it by its end-of-archive marker, and is taken only with `mayBePlain`.
+ */
 export async function unpackArchive(
   input: AsyncIterable<Buffer>,
   folder: string,

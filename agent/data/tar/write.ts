@@ -21,9 +21,9 @@ import { syncDisk } from './tar.ts';
 import { unpackArchive } from './unpack.ts';
 
 /**
- * Writes a volume from an archive. The files are unpacked beside the volume, and replace it only when all have
- * arrived. `mayReplace`: this is a restore, which replaces existing files and restarts their tasks. A `carrier`
- * receives the archive in place of the session's input.
+ * Writes a volume from an archive. The files are unpacked beside the volume, and replace it only when all
+ * have arrived. `mayReplace`: this is a restore, which replaces existing files and restarts their tasks. A
+ * `carrier` receives the archive in place of the session's input.
  */
 export async function writeVolume(
   engine: Engine & VolumeArrivals,
@@ -97,14 +97,18 @@ export async function beginVolumeArrival(
   }
 }
 
-/** Throws unless the target of a move is empty, or has a copy of an earlier move that nobody has used or changed. */
+/**
+ * Throws unless the target of a move is empty, or has a copy of an earlier move that nobody has used or
+ * changed.
+ */
 async function expectReplaceable(
   volume: string,
   arrival: VolumeArrival,
   loop?: SetAsideContext['loop'],
 ): Promise<void> {
   if (readdirSync(arrival.real).length === 0) return;
-  // After a restore or a `volume use` since the move, the files must stay although they have the spare mark (rule D20).
+  // After a restore or a `volume use` since the move, the files must stay although they have the spare mark
+  // (rule D20).
   const mustKeep = loop?.read((state) => mayHaveOwnWritesHere(state, volume));
   if (!mustKeep && (await isUnchangedSpare(volume, arrival))) return;
   if (isBindPath(volume))
@@ -166,7 +170,10 @@ function hasFiles(folder: string): boolean {
   return entries.some((entry) => !entry.isDirectory() || hasFiles(join(folder, entry.name)));
 }
 
-/** Makes the staging folder. An archive without an entry for its top folder leaves the volume's owner and mode. */
+/**
+ * Makes the staging folder. An archive without an entry for its top folder leaves the volume's owner and
+ * mode.
+ */
 export async function createStagingFolder(folder: string): Promise<void> {
   const found = statSync(folder);
   if (!found.isDirectory()) throw new Error(`${folder} is not a folder: copy the file to its host yourself`);
@@ -178,8 +185,8 @@ export async function createStagingFolder(folder: string): Promise<void> {
 }
 
 /**
- * A mount point cannot be renamed. A file system that is mounted below the folder would be emptied together with
- * the former files.
+ * A mount point cannot be renamed. A file system that is mounted below the folder would be emptied together
+ * with the former files.
  */
 function refuseMounts(folder: string): void {
   const table = '/proc/self/mountinfo';
@@ -195,7 +202,10 @@ function refuseMounts(folder: string): void {
     );
 }
 
-/** Refuses the result of `tar -cf - data`, which would put the files one folder too deep. A database would start empty. */
+/**
+ * Refuses the result of `tar -cf - data`, which would put the files one folder too deep. A database would
+ * start empty.
+ */
 function refuseNested(folder: string): void {
   const [only, ...others] = readdirSync(stagingFolder(folder), { withFileTypes: true });
   if (!only?.isDirectory() || others.length > 0) return;

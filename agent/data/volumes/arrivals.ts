@@ -1,6 +1,7 @@
 /**
- * Keeps a list of the volumes whose files are being written on this host, and cleans up after each copy, also after a
- * loss of power. A volume that a copy has created is hidden from deploys and tasks until it has all its files (rule D21).
+ * Keeps a list of the volumes whose files are being written on this host, and cleans up after each copy, also
+ * after a loss of power. A volume that a copy has created is hidden from deploys and tasks until it has all
+ * its files (rule D21).
  */
 
 import { existsSync, readdirSync, readFileSync, realpathSync, renameSync, rmdirSync } from 'node:fs';
@@ -20,7 +21,10 @@ import {
 } from '../../drivers/engine/replace-folder.ts';
 import { isUnchangedSpare } from './spare.ts';
 
-/** Where the files go that a restore replaces. `name` is their set-aside volume, if any. `path` is missing until that volume exists. */
+/**
+ * Where the files go that a restore replaces. `name` is their set-aside volume, if any. `path` is missing
+ * until that volume exists.
+ */
 interface Place {
   path?: string;
   name?: string | undefined;
@@ -31,7 +35,10 @@ export interface VolumeArrival {
   folder: string;
   /** the same folder with symbolic links resolved */
   real: string;
-  /** Records where the former files go, so that the next agent finds them. Call this before the place is created, and again before the folder is renamed to it. */
+  /**
+   * Records where the former files go, so that the next agent finds them. Call this before the place is
+   * created, and again before the folder is renamed to it.
+   */
   willKeepAt(place: Place): void;
   /** Cleans up. `isWhole`: the new files are in place, so the mesh is to list this copy. Never throws. */
   end(isWhole: boolean): Promise<void>;
@@ -43,7 +50,9 @@ export interface VolumeArrivals {
 }
 
 interface Entry {
-  /** `new`: the copy has created the volume; `existing`: the volume was there; `whole`: all files are in place */
+  /**
+   * `new`: the copy has created the volume; `existing`: the volume was there; `whole`: all files are in place
+   */
   stage: 'new' | 'existing' | 'whole';
   real?: string;
   /** the places that were tried for the former files, in their order */
@@ -165,7 +174,10 @@ function arrivalList(engine: Engine, file: string, note: Note) {
   return { arrive, tidyAll, close, isHidden: (volume: string) => entries.get(volume)?.stage === 'new' };
 }
 
-/** Deletes the staging folders, and a volume that an interrupted copy has created. Returns true if a complete copy stays that the mesh may not know. */
+/**
+ * Deletes the staging folders, and a volume that an interrupted copy has created. Returns true if a complete
+ * copy stays that the mesh may not know.
+ */
 async function cleanUp(engine: Engine, volume: string, { stage, real, places }: Entry): Promise<boolean> {
   if (real !== undefined) {
     // An agent that dies between the two renames of a restore leaves the volume without a folder.
@@ -178,7 +190,8 @@ async function cleanUp(engine: Engine, volume: string, { stage, real, places }: 
   if (stage !== 'new') return stage === 'whole' || (real !== undefined && hasReplaceableMark(real));
   if ((await engine.volumes([volume], false)).length === 0) return false;
   const folder = await engine.volumeFolder(volume);
-  // Files with the spare mark come from a move whose source has not heard that they arrived. Those of a bind mount stay.
+  // Files with the spare mark come from a move whose source has not heard that they arrived. Those of a bind
+  // mount stay.
   const isSpareCopy = !isBindPath(volume) && (await isUnchangedSpare(volume, { folder, real: folder }));
   if (readdirSync(folder).length > 0 && !isSpareCopy) return true;
   try {

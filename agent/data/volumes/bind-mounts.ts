@@ -4,7 +4,10 @@ import { isWithin } from '../../../protocol/base/formats/folder.ts';
 import { readActiveMounts } from '../../base/system/mounts.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 
-/** A move installs a folder by a rename, and copies only one file system. `real`: the path with symbolic links resolved. */
+/**
+ * A move installs a folder by a rename, and copies only one file system. `real`: the path with symbolic links
+ * resolved.
+ */
 export function expectMovableFolder(volume: string, real: string): void {
   if (!statSync(real).isDirectory())
     throw new Error(
@@ -17,7 +20,10 @@ export function expectMovableFolder(volume: string, real: string): void {
     );
 }
 
-/** Throws if the agent runs in a container that does not see the bind mount. Otherwise a move would send an empty folder, or put the files where no task finds them. */
+/**
+ * Throws if the agent runs in a container that does not see the bind mount. Otherwise a move would send an
+ * empty folder, or put the files where no task finds them.
+ */
 export async function expectMountVisible(
   { folders }: Pick<Engine, 'folders'>,
   volume: string,

@@ -1,4 +1,7 @@
-/** The call `presentFiles`: looks for files inside folders of a host, and reveals nothing about paths outside them. */
+/**
+ * The call `presentFiles`: looks for files inside folders of a host, and reveals nothing about paths outside
+ * them.
+ */
 import { lstatSync } from 'node:fs';
 import { join } from 'node:path';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';

@@ -1,4 +1,7 @@
-/** The calls `folders` and `acceptFolder`: inspect the bind mounts of another host, and accept a replaced folder as the operator asks (rule D25). */
+/**
+ * The calls `folders` and `acceptFolder`: inspect the bind mounts of another host, and accept a replaced
+ * folder as the operator asks (rule D25).
+ */
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { flag, list, object, oneOf, text } from '../../../protocol/base/wire/shape.ts';
 import { ApiError } from '../../base/api-error.ts';

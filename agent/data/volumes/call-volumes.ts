@@ -75,7 +75,8 @@ export const askVolumes = (
 
 /** Deletes a volume of this host, then records the deletion. Throws ApiError. */
 export async function removeVolumeHere(member: Core & { engine: Engine }, volume: string): Promise<void> {
-  // Tasks that have moved to another host may still be ending here, so a volume in use is tried again for a while.
+  // Tasks that have moved to another host may still be ending here, so a volume in use is tried again for a
+  // while.
   const pace = {
     everyMs: RETRY_MS,
     forMs: ENDING_MS,

@@ -1,6 +1,6 @@
 /**
- * Searches all hosts for the volumes that a command needs, before shoal creates empty volumes of these names (rule
- * D3).
+ * Searches all hosts for the volumes that a command needs, before shoal creates empty volumes of these names
+ * (rule D3).
  */
 
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';

@@ -15,7 +15,10 @@ async function lastChangeBelow(folder: string): Promise<number> {
   return last;
 }
 
-/** Ignores the top folder, which the rename of a set-aside volume has changed. Returns 0 if the time is unknown, and the core then uses a time of its own. */
+/**
+ * Ignores the top folder, which the rename of a set-aside volume has changed. Returns 0 if the time is
+ * unknown, and the core then uses a time of its own.
+ */
 export const lastWriteOfAside = (engine: Pick<Engine, 'volumeFolder'>, volume: string): Promise<number> =>
   engine
     .volumeFolder(volume)

@@ -1,4 +1,7 @@
-/** Looks for the files of a volume that a backup names. If they are not there, its tasks wait for them (rule D22). */
+/**
+ * Looks for the files of a volume that a backup names. If they are not there, its tasks wait for them
+ * (rule D22).
+ */
 import { z } from 'zod';
 import { allowedRestoreHosts } from '../../../protocol/auction/placement/lost-data.ts';
 import type { LocateResult } from '../../../protocol/base/contract/backup.ts';

@@ -1,4 +1,6 @@
-/** The work on data that this agent does now, so that it does none twice at once. A lock ends with its agent. */
+/**
+ * The work on data that this agent does now, so that it does none twice at once. A lock ends with its agent.
+ */
 export const createDataLocks = () => ({
   /** the volumes of each move, by the signal that aborts when the move is given up or ends */
   moved: new Map<AbortSignal, readonly string[]>(),

@@ -1,4 +1,6 @@
-/** Decides whether copies of a volume may be deleted, and says what follows from their deletion (rule D20). */
+/**
+ * Decides whether copies of a volume may be deleted, and says what follows from their deletion (rule D20).
+ */
 import type { VolumeInfo } from '../../../protocol/base/contract/api.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
@@ -10,8 +12,9 @@ import type { StoredVolume } from '../../drivers/engine/engine.ts';
 type Copies = VolumeInfo['copies'];
 
 /**
- * Throws before anything is deleted if a service uses the data, a host does not answer, or older data would take the place of the
- * present one. A volume that is missing on its host may be removed even while a service names it. `asked`: the hosts of all copies.
+ * Throws before anything is deleted if a service uses the data, a host does not answer, or older data would
+ * take the place of the present one. A volume that is missing on its host may be removed even while a service
+ * names it. `asked`: the hosts of all copies.
  */
 export function refuseUnsafeRemoval(
   state: State,
@@ -52,7 +55,10 @@ export function refuseUnsafeRemoval(
     );
 }
 
-/** Returns a function that says what tasks lose if another host becomes the home. Call this while the records have the former home. */
+/**
+ * Returns a function that says what tasks lose if another host becomes the home. Call this while the records
+ * have the former home.
+ */
 export function olderCopyNotes(state: State, volume: VolumeInfo): (next: HostId) => string[] {
   const { name, hostId: home, copies, isRemote } = volume;
   const others = home === null || isRemote ? [] : copies.filter(({ hostId }) => hostId !== home);

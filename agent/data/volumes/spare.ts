@@ -23,11 +23,17 @@ function stampOf(folder: string): string {
   return `${ino}:${birthtimeNs}:${mtimeNs}`;
 }
 
-/** Marks the copy that is about to be installed, and the folder that it replaces, since the agent may die before the rename. */
+/**
+ * Marks the copy that is about to be installed, and the folder that it replaces, since the agent may die
+ * before the rename.
+ */
 export const markStagedSpare = ({ folder, real }: Folder): void =>
   writeFileSync(replaceableMarkPath(folder), [real, stagingFolder(real)].map(stampOf).join(' '));
 
-/** Prepares the spare mark of a move's source before the last sync, so that each write which the target may lack is newer than the mark. Returns the function that sets the mark. */
+/**
+ * Prepares the spare mark of a move's source before the last sync, so that each write which the target may
+ * lack is newer than the mark. Returns the function that sets the mark.
+ */
 export function prepareSpareMark(folder: string): () => void {
   const draft = hiddenSiblingPath(folder, 'stopped');
   writeFileSync(draft, stampOf(folder));

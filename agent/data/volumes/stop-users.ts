@@ -5,6 +5,9 @@ import type { Engine } from '../../drivers/engine/engine.ts';
 
 const PACE = { everyMs: 100, forMs: 30_000, when: (error: unknown) => error instanceof VolumeFrozen };
 
-/** Retries while the volume is frozen: restoring one volume begins a standby sync, which also pauses the volume that is restored next. The engine waits for such a pause only if it has frozen the cgroups itself. */
+/**
+ * Retries while the volume is frozen: restoring one volume begins a standby sync, which also pauses the
+ * volume that is restored next. The engine waits for such a pause only if it has frozen the cgroups itself.
+ */
 export const stopVolumeUsers = (engine: Pick<Engine, 'freezeVolume'>, volume: string) =>
   retry(() => engine.freezeVolume(volume, 'stop'), PACE);

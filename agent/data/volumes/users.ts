@@ -11,7 +11,10 @@ import { lostVolumesOf } from '../../../protocol/model/volumes/lost.ts';
 import { anonymousUseOf, slotVolumes, volumeUsers } from '../../../protocol/model/volumes/of-slot.ts';
 import { entriesOf } from '../../../protocol/rows/records/table.ts';
 
-/** The slots that have the volume. A global service has other data on each host, so only its slot on `host` counts. */
+/**
+ * The slots that have the volume. A global service has other data on each host, so only its slot on `host`
+ * counts.
+ */
 export const slotsWithVolume = (state: State, volume: string, host: HostId): Slot[] =>
   volumeUsers(state, volume).flatMap((service) =>
     desiredSlots(state, service).filter(
@@ -22,7 +25,9 @@ export const slotsWithVolume = (state: State, volume: string, host: HostId): Slo
     ),
   );
 
-/** Leaves out the tasks that have ended for good, and the commands of `shoal run`, since neither starts again. */
+/**
+ * Leaves out the tasks that have ended for good, and the commands of `shoal run`, since neither starts again.
+ */
 export const tasksToRestart = (state: State, volume: string, host: HostId): RestartedTask[] =>
   slotsWithVolume(state, volume, host).flatMap((slot) => {
     const service = state.services.get(slotService(slot));
@@ -30,14 +35,18 @@ export const tasksToRestart = (state: State, volume: string, host: HostId): Rest
       ({ row, body }) => body.finished && service && isWantedIn(state, service, slot, row.group),
     );
     if (!service || isOneOff(service) || hasEnded) return [];
-    // The task stays down if it has other lost volumes. The task of a global service waits for `volume forget`.
+    // The task stays down if it has other lost volumes. The task of a global service waits for
+    // `volume forget`.
     if (lostVolumesOf(state, service, slot).some((name) => name !== volume || isGlobal(service.spec)))
       return [];
     const containerId = onceHealthyClaim(state, slot)?.body.containerId ?? null;
     return { serviceId: service.id, slot: slotIndex(slot), containerId };
   });
 
-/** Lists the tasks that get new containers when these volumes move or go back. Global and scheduled ones do not follow. */
+/**
+ * Lists the tasks that get new containers when these volumes move or go back. Global and scheduled ones do
+ * not follow.
+ */
 export function tasksFollowingVolumes(state: State, volumes: readonly string[]): RestartedTask[] {
   const tasks = volumes
     .flatMap((volume) => tasksToRestart(state, volume, ''))

@@ -1,4 +1,7 @@
-/** Looks whether this host has the volumes that no running task would miss, and tells the core (rules C50, U16). */
+/**
+ * Looks whether this host has the volumes that no running task would miss, and tells the core (rules C50,
+ * U16).
+ */
 import { stoppedServiceVolumes } from '../../../protocol/auction/slots/stopped-data.ts';
 import { sameValue } from '../../../protocol/base/wire/same.ts';
 import { formerVolumesHere } from '../../../protocol/model/volumes/advice.ts';

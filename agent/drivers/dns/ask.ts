@@ -24,13 +24,16 @@ export interface DnsQuestion {
 }
 
 /**
- * True if the answer is about the name. SERVFAIL, NOTIMP and REFUSED are about the upstream, so another upstream
- * may succeed.
+ * True if the answer is about the name. SERVFAIL, NOTIMP and REFUSED are about the upstream, so another
+ * upstream may succeed.
  */
 export const isFinalAnswer = ({ rcode }: UpstreamAnswer): boolean =>
   rcode !== RCODE.SERVFAIL && rcode !== RCODE.NOTIMP && rcode !== RCODE.REFUSED;
 
-/** A question that every resolver answers at once, if only by a refusal: the root's name server, without recursion. */
+/**
+ * A question that every resolver answers at once, if only by a refusal: the root's name server, without
+ * recursion.
+ */
 const ROOT: DnsQuestion = {
   question: Buffer.from([0, 0, nsRecordType.code, 0, CLASS_IN]),
   flags: 0,
@@ -42,8 +45,8 @@ export const isUpstreamAlive = async (upstream: DnsAddress): Promise<boolean> =>
   (await ask(ROOT, upstream, ATTEMPT_MS)) !== undefined;
 
 /**
- * Asks the upstreams in turn. Undefined: none answered in time. With several upstreams, `unanswered` is called for
- * each that timed out.
+ * Asks the upstreams in turn. Undefined: none answered in time. With several upstreams, `unanswered` is
+ * called for each that timed out.
  */
 export async function askUpstreams(
   asked: DnsQuestion,
@@ -67,8 +70,8 @@ export async function askUpstreams(
 }
 
 /**
- * Asks one upstream. Servers without EDNS are asked again without it (RFC 6891 6.2.2), and truncated answers are
- * fetched over TCP.
+ * Asks one upstream. Servers without EDNS are asked again without it (RFC 6891 6.2.2), and truncated answers
+ * are fetched over TCP.
  */
 async function ask(
   asked: DnsQuestion,

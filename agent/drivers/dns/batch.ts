@@ -1,6 +1,6 @@
 /**
- * Receives and sends many datagrams with one system call each, which halves the cost of an answer. It is optional: it
- * needs Linux and koffi's binary to call the C library.
+ * Receives and sends many datagrams with one system call each, which halves the cost of an answer. It is
+ * optional: it needs Linux and koffi's binary to call the C library.
  */
 import { getSystemErrorName } from 'node:util';
 import { MAX_UDP_BYTES } from '../../../protocol/network/dns/wire.ts';
@@ -32,13 +32,13 @@ export interface DatagramBatcher {
   /** Opens an IPv4 socket and returns its descriptor. Throws the system's error with its code. */
   open(at: DnsAddress): number;
   /**
-   * Clears SO_REUSEADDR, so that no other program can bind the port. Node sets that option on a descriptor that it
-   * is given.
+   * Clears SO_REUSEADDR, so that no other program can bind the port. Node sets that option on a descriptor
+   * that it is given.
    */
   keep(descriptor: number): void;
   /**
-   * Takes the datagrams that wait at a socket, up to a limit, and sends the replies together. A packet is valid until
-   * `take` returns.
+   * Takes the datagrams that wait at a socket, up to a limit, and sends the replies together. A packet is
+   * valid until `take` returns.
    */
   exchange(descriptor: number, take: DatagramHandler): void;
 }
@@ -88,7 +88,8 @@ function batchBy(koffi: typeof import('koffi').default): DatagramBatcher {
         });
         isOpen = false;
       }
-      // sendmmsg stops at a datagram that cannot be sent, as without a route. Skip that one and send the rest.
+      // sendmmsg stops at a datagram that cannot be sent, as without a route. Skip that one and send the
+      // rest.
       for (let sent = 0; sent < ready; )
         sent += Math.max(
           1,

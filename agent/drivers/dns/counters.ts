@@ -17,7 +17,10 @@ export const countQuery = (words: DnsCounters, outcome: CountedQueryOutcome): vo
 };
 
 export interface DnsMetrics {
-  /** greatest age of the zone since the last call: the DNS thread goes on answering while the main thread stalls */
+  /**
+   * greatest age of the zone since the last call: the DNS thread goes on answering while the main thread
+   * stalls
+   */
   staleSeconds: number;
   questions: Record<CountedQueryOutcome, number>;
 }
@@ -27,7 +30,10 @@ export function readQueryCounts(words: DnsCounters): DnsMetrics['questions'] {
   return { reply, forward, drop };
 }
 
-/** Measures the longest time between two calls of `note` by the main thread. `take` returns that time in seconds and resets it. */
+/**
+ * Measures the longest time between two calls of `note` by the main thread. `take` returns that time in
+ * seconds and resets it.
+ */
 export function createStallMeter(): { note(): void; take(): number } {
   let notedAt = performance.now();
   let longestMs = 0;

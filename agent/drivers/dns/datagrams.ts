@@ -1,7 +1,12 @@
-/** Memory for datagrams in the layout that Linux' recvmmsg and sendmmsg need: each with its length and its sender or receiver. */
+/**
+ * Memory for datagrams in the layout that Linux' recvmmsg and sendmmsg need: each with its length and its
+ * sender or receiver.
+ */
 import type { DnsAddress } from './messages.ts';
 
-/** Positions in bytes on every 64-bit architecture, in struct mmsghdr, struct iovec and struct sockaddr_in. */
+/**
+ * Positions in bytes on every 64-bit architecture, in struct mmsghdr, struct iovec and struct sockaddr_in.
+ */
 export const MMSGHDR = { bytes: 64, name: 0, nameBytes: 8, vector: 16, vectors: 24, length: 56 } as const;
 const VECTOR = { bytes: 16, data: 0, length: 8 } as const;
 const NAME = { bytes: 16, port: 2, address: 4 } as const;

@@ -16,8 +16,9 @@ export interface OutgoingQuery {
 }
 
 /**
- * Makes a query with a random id, which a forger has to guess together with the random source port (RFC 5452).
- * `flags` are the client's flags that also go upstream; `opt` describes EDNS and is empty for servers without EDNS.
+ * Makes a query with a random id, which a forger has to guess together with the random source port (RFC
+ * 5452). `flags` are the client's flags that also go upstream; `opt` describes EDNS and is empty for servers
+ * without EDNS.
  */
 export function buildDnsQuery(question: Buffer, flags: number, opt: Uint8Array): OutgoingQuery {
   const head = Buffer.alloc(4);
@@ -28,8 +29,8 @@ export function buildDnsQuery(question: Buffer, flags: number, opt: Uint8Array):
 }
 
 /**
- * True if the reply has the id and question of the query. Other replies are late or forged; some servers leave the
- * question out of errors.
+ * True if the reply has the id and question of the query. Other replies are late or forged; some servers
+ * leave the question out of errors.
  */
 function answers({ packet, question }: OutgoingQuery, reply: Buffer): boolean {
   if (reply.length < HEADER_BYTES || (reply[2]! & RESPONSE_BIT) === 0) return false;

@@ -13,7 +13,9 @@ import { askUpstreams, type DnsQuestion, isFinalAnswer, isUpstreamAlive } from '
 import { createDnsCache } from './cache.ts';
 import type { DnsAddress } from './messages.ts';
 
-/** Limits on outstanding queries, in total and for one client, so that no client can block the other clients. */
+/**
+ * Limits on outstanding queries, in total and for one client, so that no client can block the other clients.
+ */
 const MAX_OUTSTANDING = 512;
 const MAX_OUTSTANDING_PER_CLIENT = 128;
 const DNS_PORT = 53;
@@ -142,15 +144,15 @@ interface SilentUpstreams {
   /** Returns the upstreams with silent ones last, else in their order. */
   order(upstreams: readonly DnsAddress[]): DnsAddress[];
   /**
-   * Records that an upstream did not answer. The queried name may be the cause, so a test query decides whether the
-   * upstream is down.
+   * Records that an upstream did not answer. The queried name may be the cause, so a test query decides
+   * whether the upstream is down.
    */
   note(upstream: DnsAddress): void;
 }
 
 /**
- * Remembers upstreams that do not answer, and asks them last. Otherwise a dead upstream would delay every uncached
- * name.
+ * Remembers upstreams that do not answer, and asks them last. Otherwise a dead upstream would delay every
+ * uncached name.
  */
 function trackSilentUpstreams(
   answers: (upstream: DnsAddress) => Promise<boolean>,

@@ -11,8 +11,8 @@ export function frameDnsMessage(message: Uint8Array): Buffer {
 
 /**
  * Collects chunks and passes whole messages to `take`. False: the stream is not DNS (a length of 0 or over
- * `longest`), so close the connection. While `isFull`, the remaining bytes are buffered; pass an empty chunk to
- * resume.
+ * `longest`), so close the connection. While `isFull`, the remaining bytes are buffered; pass an empty chunk
+ * to resume.
  */
 export function createDeframer(
   take: (message: Buffer) => void,

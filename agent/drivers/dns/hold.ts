@@ -1,11 +1,16 @@
-/** Delays the queries that a new agent cannot answer yet, for containers that have no other agent to ask (rule N13). */
+/**
+ * Delays the queries that a new agent cannot answer yet, for containers that have no other agent to ask
+ * (rule N13).
+ */
 import { RCODE } from '../../../protocol/network/dns/wire.ts';
 import type { DnsResponder } from './respond.ts';
 
 export const QUERY_HOLD_SECONDS = 10;
 const MAX_HELD = 1_000;
 
-/** Delays these clients' queries that would get SERVFAIL, and answers them at `release` or after a timeout. */
+/**
+ * Delays these clients' queries that would get SERVFAIL, and answers them at `release` or after a timeout.
+ */
 export function holdQueries(
   clients: readonly string[],
   answer: DnsResponder,

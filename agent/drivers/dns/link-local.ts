@@ -1,6 +1,6 @@
 /**
- * The DNS server's address for containers. It is the same on every host and for every bridge, as with Kubernetes'
- * NodeLocal DNSCache, and belongs to the loopback device.
+ * The DNS server's address for containers. It is the same on every host and for every bridge, as with
+ * Kubernetes' NodeLocal DNSCache, and belongs to the loopback device.
  */
 import { CONNREFUSED, Resolver, TIMEOUT } from 'node:dns/promises';
 import { readFile } from 'node:fs/promises';
@@ -12,8 +12,8 @@ import { execTool } from '../../base/system/tools.ts';
 export const LINK_LOCAL_DNS = '169.254.20.10';
 
 /**
- * The address for this host's own programs. It always exists, so without an agent a question is refused at once and
- * the next resolver is asked.
+ * The address for this host's own programs. It always exists, so without an agent a question is refused at
+ * once and the next resolver is asked.
  */
 export const LOOPBACK_DNS = '127.0.20.10';
 
@@ -37,8 +37,8 @@ export async function ensureLinkLocal(): Promise<string | null> {
 }
 
 /**
- * Adds firewall rules that allow DNS queries from containers. Otherwise a default-deny firewall would block all
- * their lookups, also of internet names.
+ * Adds firewall rules that allow DNS queries from containers. Otherwise a default-deny firewall would block
+ * all their lookups, also of internet names.
  */
 export async function openDnsFirewall(): Promise<void> {
   if (isPresent()) await syncAcceptRules(MARK, dnsAcceptRules(LINK_LOCAL_DNS), false);

@@ -1,6 +1,6 @@
 /**
- * Opens every address that DNS listens on, for UDP and TCP on the same port. If port 53 is taken, another port is
- * used; each failure is returned with its reason.
+ * Opens every address that DNS listens on, for UDP and TCP on the same port. If port 53 is taken, another
+ * port is used; each failure is returned with its reason.
  */
 import { portHolderText } from '../../base/system/port-holder.ts';
 import type { DatagramBatcher } from './batch.ts';

@@ -42,8 +42,8 @@ export async function openDns(
 }
 
 /**
- * Returns the address that containers of this host ask, if there is one. The link-local address is preferred: it is
- * the same on every host.
+ * Returns the address that containers of this host ask, if there is one. The link-local address is preferred:
+ * it is the same on every host.
  */
 export function containerDnsAddress({ bound }: Dns): string | undefined {
   const usable = bound.filter(({ address, port }) => port === 53 && !address.startsWith('127.'));
@@ -53,8 +53,8 @@ export function containerDnsAddress({ bound }: Dns): string | undefined {
 const KERNEL_DEVICES = '/sys/class/net';
 
 /**
- * True if only containers are connected to this bridge. Docker may use any bridge, such as `br0`, and other ports may
- * lead to whole hosts.
+ * True if only containers are connected to this bridge. Docker may use any bridge, such as `br0`, and other
+ * ports may lead to whole hosts.
  */
 function hasOnlyContainers(device: string, kernel: string): boolean {
   try {
@@ -65,7 +65,10 @@ function hasOnlyContainers(device: string, kernel: string): boolean {
   }
 }
 
-/** Lists this host's addresses and the subnets of its container bridges. A client from there runs on this host (rule N2). */
+/**
+ * Lists this host's addresses and the subnets of its container bridges. A client from there runs on this host
+ * (rule N2).
+ */
 export function localSubnets(devices = networkInterfaces(), kernel = KERNEL_DEVICES): string[] {
   const found = ['127.0.0.0/8'];
   for (const [name, entries] of Object.entries(devices)) {
@@ -102,7 +105,11 @@ export function keepDnsFirewallOpen({ bound }: Dns, everyMs = OPEN_EVERY_MS): ()
   };
 }
 
-/** Returns a function that tells DNS when the local subnets have changed; DNS then rebuilds its answers. The function does nothing if it is given the address of a container in a known subnet, because listing network devices is slow while the engine adds some. */
+/**
+ * Returns a function that tells DNS when the local subnets have changed; DNS then rebuilds its answers. The
+ * function does nothing if it is given the address of a container in a known subnet, because listing network
+ * devices is slow while the engine adds some.
+ */
 export function createSubnetUpdater(dns: Dns): (started?: string) => void {
   let told = '';
   let known = new BlockList();

@@ -1,4 +1,6 @@
-/** Raises the priority of the DNS thread. Its answers take microseconds, so other threads are hardly delayed. */
+/**
+ * Raises the priority of the DNS thread. Its answers take microseconds, so other threads are hardly delayed.
+ */
 import { readlinkSync } from 'node:fs';
 import { setPriority } from 'node:os';
 import { basename } from 'node:path';
@@ -6,8 +8,8 @@ import { basename } from 'node:path';
 const THREAD_PRIORITY = -10;
 
 /**
- * Raises the priority of this thread alone, which Linux allows. Without permission the thread keeps its normal
- * priority.
+ * Raises the priority of this thread alone, which Linux allows. Without permission the thread keeps its
+ * normal priority.
  */
 export function raiseDnsPriority(): void {
   try {
@@ -29,8 +31,8 @@ const SLICE_AT = 24;
 const SLICE_NS = 100_000n;
 
 /**
- * Shortens this thread's time slice, so that Linux 6.12 and later runs it sooner; its share of the CPU stays the
- * same. Returns the present slice, or undefined if it cannot be read.
+ * Shortens this thread's time slice, so that Linux 6.12 and later runs it sooner; its share of the CPU stays
+ * the same. Returns the present slice, or undefined if it cannot be read.
  */
 export async function shortenTimeSlice(): Promise<bigint | undefined> {
   const [set, get] = (process.platform === 'linux' && CALLS[process.arch]) || [];

@@ -1,6 +1,7 @@
 /**
- * Limits UDP answers to addresses outside the mesh, which may be forged (response rate limiting, BCP 140). Over the
- * limit, every second answer is empty and asks for TCP, which cannot be forged; the others are dropped.
+ * Limits UDP answers to addresses outside the mesh, which may be forged (response rate limiting, BCP 140).
+ * Over the limit, every second answer is empty and asks for TCP, which cannot be forged; the others are
+ * dropped.
  */
 
 /** Answers per second to one /24 or IPv6 address, and the burst size. */

@@ -24,7 +24,10 @@ export interface ExternalDns {
   world: Forwarder;
   /** asks the upstreams that may know private names */
   site: Forwarder;
-  /** like `site`, but without upstreams on this host: a local client may be such an upstream, and would get its own query back */
+  /**
+   * like `site`, but without upstreams on this host: a local client may be such an upstream, and would get
+   * its own query back
+   */
   siteBeyondHost: Forwarder;
   searchDomains(): readonly string[];
 }
@@ -56,8 +59,8 @@ export function createResponder(
     const isOfSite = verdict === 'forwardToSite';
     const isAvailable =
       verdict !== 'reply' && forwarderFor(outside, client, resolvers, isOfSite) !== undefined;
-    // Refuse instead of saying that the name does not exist: this host's own programs then ask the next server of
-    // resolv.conf.
+    // Refuse instead of saying that the name does not exist: this host's own programs then ask the next
+    // server of resolv.conf.
     if (isOfSite && !isAvailable && isLoopback(client)) setRcode(reply, RCODE.REFUSED);
     const search =
       verdict === 'reply' ? undefined : planSearch(zone, packet, client, reply, outside.searchDomains());
@@ -90,7 +93,10 @@ function forwarderFor(
   return forwarder.available() ? forwarder : undefined;
 }
 
-/** Makes a responder with the upstreams of the settings. `bound`: our own addresses, which must not be upstreams. */
+/**
+ * Makes a responder with the upstreams of the settings. `bound`: our own addresses, which must not be
+ * upstreams.
+ */
 export function responderFromSettings(
   zone: MeshZone,
   { upstreams, words }: Pick<DnsWorkerSettings, 'upstreams' | 'words'>,

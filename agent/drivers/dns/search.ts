@@ -7,10 +7,16 @@ import { rcodeOf } from './exchange.ts';
 /** After this time a short name counts as unknown. It is long enough to repeat one lost packet. */
 const SEARCH_MS = 2_000;
 
-/** Forwards one query. `refusal` is the prepared negative reply, which is returned if there is no resolver to ask. */
+/**
+ * Forwards one query. `refusal` is the prepared negative reply, which is returned if there is no resolver to
+ * ask.
+ */
 export type ForwardQuery = (refusal: Uint8Array, isOfSite: boolean, limit: number) => Promise<Uint8Array>;
 
-/** Chooses the reply. A failing resolver never makes it SERVFAIL: musl would then wait for 5 s, and the name is most often a service that is not deployed. */
+/**
+ * Chooses the reply. A failing resolver never makes it SERVFAIL: musl would then wait for 5 s, and the name
+ * is most often a service that is not deployed.
+ */
 export async function trySearchDomains(
   { isSingleLabel, names }: DomainSearch,
   refusal: Uint8Array,
@@ -32,7 +38,8 @@ export async function trySearchDomains(
   }
   const plain = await inTime(asItStands);
   if (plain && rcodeOf(plain) === RCODE.NOERROR) return plain;
-  // A name without an IPv6 address exists all the same. After "no such name", musl would drop its IPv4 address too.
+  // A name without an IPv6 address exists all the same. After "no such name", musl would drop its IPv4
+  // address too.
   return exists ? withRcode(refusal, RCODE.NOERROR) : missing;
 }
 

@@ -1,4 +1,7 @@
-/** The main thread's side of DNS: keeps the zone, sends it to the DNS thread, and replaces that thread when it dies. */
+/**
+ * The main thread's side of DNS: keeps the zone, sends it to the DNS thread, and replaces that thread when it
+ * dies.
+ */
 
 import type { HostId } from '../../../protocol/base/identity.ts';
 import {
@@ -16,8 +19,8 @@ import type { DnsAddress, DnsListenResult, DnsWorkerSettings, FailedAddress } fr
 import { startDnsThread } from './thread.ts';
 
 /**
- * A thread that twice in a row dies within this time of its start is restarted with backoff. Otherwise the restart
- * is immediate.
+ * A thread that twice in a row dies within this time of its start is restarted with backoff. Otherwise the
+ * restart is immediate.
  */
 const YOUNG_MS = 1_000;
 const MAX_PAUSE_MS = 1_000;
@@ -27,7 +30,10 @@ export interface DnsOptions {
   listen: DnsAddress[];
   domain: string;
   self: HostId;
-  /** this host's addresses and subnets (CIDR), whose clients get container addresses: 127.0.0.0/8, 172.17.0.0/16 */
+  /**
+   * this host's addresses and subnets (CIDR), whose clients get container addresses: 127.0.0.0/8,
+   * 172.17.0.0/16
+   */
   localSubnets: string[];
   /** resolvers for names outside the domain; absent: those of the host's resolv.conf; []: forward nothing */
   upstreams?: DnsAddress[];
@@ -78,7 +84,10 @@ export async function startDns(options: DnsOptions): Promise<Dns> {
 
   /** every address that a thread has listened on, or failed to listen on */
   const places: DnsAddress[] = [];
-  /** the main thread's stand-in on the ports of a dead thread; resolves to the function that stops the stand-in */
+  /**
+   * the main thread's stand-in on the ports of a dead thread; resolves to the function that stops the
+   * stand-in
+   */
   let deputy: Promise<() => void> | null = null;
 
   function onEnd(cause: string, ageMs: number): void {

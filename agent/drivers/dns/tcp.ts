@@ -1,6 +1,6 @@
 /**
- * A TCP listener of the DNS server (RFC 7766): many questions on a connection, answers in any order, idle connections
- * are closed.
+ * A TCP listener of the DNS server (RFC 7766): many questions on a connection, answers in any order, idle
+ * connections are closed.
  */
 import { createServer, type Server, type Socket } from 'node:net';
 import { limitConnections } from '../../base/system/connection-limit.ts';

@@ -3,7 +3,10 @@ import { Worker } from 'node:worker_threads';
 import type { DnsListenResult, DnsWorkerSettings, ToDnsWorker } from './messages.ts';
 
 export interface DnsThread {
-  /** Call this first, and once. Resolves when every address is bound or has failed, and rejects when the thread ends before. */
+  /**
+   * Call this first, and once. Resolves when every address is bound or has failed, and rejects when the
+   * thread ends before.
+   */
   serve(settings: DnsWorkerSettings): Promise<void>;
   tell(message: ToDnsWorker): void;
   end(): Promise<unknown>;

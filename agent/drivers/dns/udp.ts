@@ -47,8 +47,8 @@ export async function listenDnsUdp(
 }
 
 /**
- * Makes the function that sends replies. It returns true while the kernel has not taken the reply, which must not
- * change until then.
+ * Makes the function that sends replies. It returns true while the kernel has not taken the reply, which must
+ * not change until then.
  */
 function createSend(socket: Socket): (reply: Uint8Array, to: DnsAddress) => boolean {
   let queued = 0;

@@ -1,4 +1,7 @@
-/** Finds the resolvers for names outside the mesh: the host's resolvers, except this DNS server, and its search domains. */
+/**
+ * Finds the resolvers for names outside the mesh: the host's resolvers, except this DNS server, and its
+ * search domains.
+ */
 import { readFileSync, statSync } from 'node:fs';
 import { BlockList, isIP, isIPv6 } from 'node:net';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
@@ -27,7 +30,9 @@ SITE.addSubnet('100.64.0.0', 10);
 SITE.addSubnet('fc00::', 7, 'ipv6');
 SITE.addSubnet('fe80::', 10, 'ipv6');
 
-/** True if the resolver is on this host or has a private address, so that it may be asked for private names. */
+/**
+ * True if the resolver is on this host or has a private address, so that it may be asked for private names.
+ */
 export const isPrivateResolver = ({ address }: DnsAddress): boolean =>
   SITE.check(address.replace(/%.*$/, ''), isIPv6(address) ? 'ipv6' : 'ipv4');
 
@@ -52,8 +57,8 @@ export interface ResolverConfig {
 }
 
 /**
- * Returns the present settings: the `fixed` upstreams if given, else the host's, read again when their file changes. `bound` are
- * our own addresses, left out so that no question comes back to us.
+ * Returns the present settings: the `fixed` upstreams if given, else the host's, read again when their file
+ * changes. `bound` are our own addresses, left out so that no question comes back to us.
  */
 export function createUpstreamSource(
   fixed: DnsAddress[] | undefined,
@@ -88,7 +93,9 @@ export function chooseUpstreams(resolvConf: string, resolvedConf: string, own: S
     .map((address) => ({ address, port: DNS_PORT }));
 }
 
-/** Lists our own addresses with port 53. On another port, the resolver at the same address is another program. */
+/**
+ * Lists our own addresses with port 53. On another port, the resolver at the same address is another program.
+ */
 function ownAddresses(bound: DnsAddress[]): Set<string> {
   return new Set(bound.filter(({ port }) => port === DNS_PORT).map(({ address }) => address));
 }

@@ -1,4 +1,7 @@
-/** The DNS thread: it owns the sockets and a copy of the zone, so that nothing the agent does delays an answer. */
+/**
+ * The DNS thread: it owns the sockets and a copy of the zone, so that nothing the agent does delays an
+ * answer.
+ */
 import { type MessagePort, parentPort } from 'node:worker_threads';
 import { applyDelta, createMeshZone, setLocalSubnets } from '../../../protocol/network/dns/zone.ts';
 import { createDatagramBatcher } from './batch.ts';

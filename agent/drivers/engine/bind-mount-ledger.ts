@@ -1,4 +1,7 @@
-/** Records on disk which file or folder each bind mount's path referred to, so that no task gets a different one unnoticed (rule D25). */
+/**
+ * Records on disk which file or folder each bind mount's path referred to, so that no task gets a different
+ * one unnoticed (rule D25).
+ */
 import { mkdirSync, readFileSync, realpathSync, type Stats, statSync } from 'node:fs';
 import type { BindMountPlan, StaleBindMount } from '../../../protocol/base/engine.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
@@ -40,7 +43,9 @@ export const fileChangeStamp = ({ size, mtimeMs }: Stats): string => `${size}:${
 /** These file systems make up the numbers of inodes at each mount. */
 const WITHOUT_INODES = /^(fuse.*|cifs|smb3?|vfat|exfat|9p|virtiofs|vboxsf)$/;
 
-/** Null if the path is missing, or if this agent may not look at it. `id` is empty if nothing identifies it. */
+/**
+ * Null if the path is missing, or if this agent may not look at it. `id` is empty if nothing identifies it.
+ */
 export const identifyPath = (path: string): { point: string; type: string; id: string } | null =>
   tryOr(null, () => {
     const stats = statSync(path, { bigint: true });
@@ -70,7 +75,10 @@ export class BindMountLedger {
     return point !== before || type === 'autofs';
   }
 
-  /** Throws one line unless a task may start with these folders. It throws StartBlocked for a task that no other host can take, so that it waits; other tasks fail here. */
+  /**
+   * Throws one line unless a task may start with these folders. It throws StartBlocked for a task that no
+   * other host can take, so that it waits; other tasks fail here.
+   */
   async expectMeant(folders: readonly BindMountPlan[], host: string): Promise<void> {
     for (const folder of folders) {
       const why = (await isResponsive(folder.path))

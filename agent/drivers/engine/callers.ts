@@ -1,4 +1,6 @@
-/** Delays the start of a one-off command until its client has attached, so that no output is lost (rule D13). */
+/**
+ * Delays the start of a one-off command until its client has attached, so that no output is lost (rule D13).
+ */
 import type { ContainerPlan } from '../../../protocol/base/engine.ts';
 import {
   AWAITS_ATTACH_LABEL,

@@ -62,7 +62,10 @@ export interface StoredVolume {
   device?: string;
 }
 
-/** `pause` halts the containers that write a volume. `stop` ends all containers with the volume, as `docker stop` does. */
+/**
+ * `pause` halts the containers that write a volume. `stop` ends all containers with the volume, as
+ * `docker stop` does.
+ */
 export type FreezeMethod = 'pause' | 'stop';
 
 /** Docker's grace period for a container that sets none. */
@@ -74,7 +77,10 @@ export interface VolumeFreeze {
   isLoose?: true;
   /** rejects with one line if a container may have written since the freeze began */
   check(): Promise<void>;
-  /** The last check before the data is moved. From now on the stopped containers stay stopped, even if the agent dies. */
+  /**
+   * The last check before the data is moved. From now on the stopped containers stay stopped, even if the
+   * agent dies.
+   */
   commit(): Promise<void>;
   /** unpauses the containers, or lets their tasks start again */
   release(): Promise<void>;
@@ -96,7 +102,10 @@ export interface RegistryLogin {
   password: string;
 }
 
-/** `identitytoken`: a token that replaces the password from now on; `unchecked`: why the registry could not be asked */
+/**
+ * `identitytoken`: a token that replaces the password from now on; `unchecked`: why the registry could not be
+ * asked
+ */
 export interface LoginCheck {
   identitytoken?: string | undefined;
   unchecked?: string;
@@ -105,8 +114,8 @@ export interface LoginCheck {
 /** A container engine, as the agent uses it. The results of operations are events. */
 export interface Engine {
   /**
-   * Connects, then reports `up`, `inventory` and events. It reconnects for ever, with growing pauses, and reports each outage
-   * once, as `down` with a reason in one line.
+   * Connects, then reports `up`, `inventory` and events. It reconnects for ever, with growing pauses, and
+   * reports each outage once, as `down` with a reason in one line.
    */
   start(report: (event: EngineEvent) => void): void;
   /**
@@ -116,23 +125,30 @@ export interface Engine {
   perform(op: EngineOp): void;
   /** Output of one of our containers, oldest line first. Throws one line if there is no such container. */
   logs(containerName: string, options: LogOptions): AsyncIterable<EngineLogLine>;
-  /** Where this host reaches a TCP port of one of our running containers now. Rejects with one line if it can't. */
+  /**
+   * Where this host reaches a TCP port of one of our running containers now. Rejects with one line if it
+   * can't.
+   */
   endpoint(containerName: string, port: number): Promise<{ host: string; port: number }>;
   /** Runs a command in one of our running containers. Rejects with one line if it cannot start. */
   exec(containerName: string, options: ExecOptions): Promise<ExecSession>;
   /**
-   * Lets the one-off command of the service with this id start, and returns its session. Rejects with one line if no such
-   * start waits here, or if it fails. Closing the session kills a command that has input, and leaves any other running.
+   * Lets the one-off command of the service with this id start, and returns its session. Rejects with one
+   * line if no such start waits here, or if it fails. Closing the session kills a command that has input, and
+   * leaves any other running.
    */
   attach(service: string, size?: TerminalSize): Promise<ExecSession>;
   /**
-   * Resolves a tag to its digest at the registry. Never throws, and answers within 17 s. `login` wins over the stored
-   * logins. Null: this engine has no images.
+   * Resolves a tag to its digest at the registry. Never throws, and answers within 17 s. `login` wins over
+   * the stored logins. Null: this engine has no images.
    */
   readTag(query: TagQuery, login?: object): Promise<TagAnswer | null>;
   /** Asks a registry whether it accepts a login. Rejects with one line if not. */
   checkLogin(login: RegistryLogin): Promise<LoginCheck>;
-  /** Reads or writes files of one of our containers, see `copy.ts`. Rejects with one line if that is impossible. */
+  /**
+   * Reads or writes files of one of our containers, see `copy.ts`. Rejects with one line if that is
+   * impossible.
+   */
   copy(containerName: string, options: CopyOptions): Promise<ExecSession>;
   /** Always true for an engine that uses no images. Rejects with one line if the engine is down. */
   hasImage(image: string): Promise<boolean>;
@@ -142,40 +158,60 @@ export interface Engine {
   loadImage(image: string, data: Readable): Promise<void>;
   /** Digests of the uncompressed layers of an image, from the bottom up. Rejects with one line. */
   imageLayers(image: string): Promise<string[]>;
-  /** Chain keys of the layers that this engine has, see `image-archive.ts`. Empty if the engine does not answer. */
+  /**
+   * Chain keys of the layers that this engine has, see `image-archive.ts`. Empty if the engine does not
+   * answer.
+   */
   layerChains(): Promise<string[]>;
   /** Load of this host, 0 to 1000. */
   usage(): Promise<HostUsage>;
-  /** Load of each of our running containers, measured for a moment. Rejects with one line if the engine is down. */
+  /**
+   * Load of each of our running containers, measured for a moment. Rejects with one line if the engine is
+   * down.
+   */
   containerUsage(): Promise<ContainerUsage[]>;
-  /** The counters of these running containers, by id; cheap enough for every few seconds. Leaves out those that cannot be read. */
+  /**
+   * The counters of these running containers, by id; cheap enough for every few seconds. Leaves out those
+   * that cannot be read.
+   */
   counters?(containers: readonly { id: string; name: string }[]): Promise<Map<string, ContainerCounters>>;
   /**
    * Lists the named volumes that exist, even if shoal did not create them. Measuring sizes may take minutes.
-   * `keys` adds the volumes that have one of these keys in a Compose project. Rejects with one line if the engine is down.
+   * `keys` adds the volumes that have one of these keys in a Compose project. Rejects with one line if the
+   * engine is down.
    */
   volumes(names: readonly string[], isMeasured: boolean, keys?: readonly string[]): Promise<StoredVolume[]>;
   /**
-   * Deletes a volume if it exists, but never a bind mount's folder. Ended containers of this host that mount it go too.
-   * Rejects with VolumeInUse if another container uses the volume.
+   * Deletes a volume if it exists, but never a bind mount's folder. Ended containers of this host that mount
+   * it go too. Rejects with VolumeInUse if another container uses the volume.
    */
   removeVolume(name: string): Promise<void>;
-  /** The folder of this host with the files of a volume, which is created, with `labels`, if it does not exist. Rejects with one line. */
+  /**
+   * The folder of this host with the files of a volume, which is created, with `labels`, if it does not
+   * exist. Rejects with one line.
+   */
   volumeFolder(name: string, labels?: Record<string, string>): Promise<string>;
   /** Pauses (by default) or stops the containers of a volume. Rejects with one line if that is impossible. */
   freezeVolume(name: string, means?: FreezeMethod): Promise<VolumeFreeze>;
   /**
-   * Freezes the cgroups of the containers that write these volumes; they thaw soon after `limitMs` even if the agent
-   * dies (rule M6). One such freeze at a time. Null or absent: the cgroups are out of reach, so use `freezeVolume`.
+   * Freezes the cgroups of the containers that write these volumes; they thaw soon after `limitMs` even if
+   * the agent dies (rule M6). One such freeze at a time. Null or absent: the cgroups are out of reach, so use
+   * `freezeVolume`.
    */
   freezeWriters?(volumes: readonly string[], limitMs: number): Promise<BriefFreeze | null>;
-  /** Returns a function that reads the TCP ports on which this container listens, except on loopback. Null: its sockets cannot be read. */
+  /**
+   * Returns a function that reads the TCP ports on which this container listens, except on loopback. Null:
+   * its sockets cannot be read.
+   */
   listening?(id: string, isRetry: boolean): Promise<(() => Promise<number[]>) | null>;
   /** True while this agent keeps the container with this id paused. */
   isFrozen?(id: string): boolean;
   /** Lists the running containers that write these volumes, of any owner. Absent: the engine cannot tell. */
   writers?(volumes: readonly string[]): Promise<VolumeWriter[]>;
-  /** The bind mounts of this host. `find` describes these paths, and the running containers of these services. Absent: the engine mounts nothing. */
+  /**
+   * The bind mounts of this host. `find` describes these paths, and the running containers of these services.
+   * Absent: the engine mounts nothing.
+   */
   folders?: {
     book: {
       knows(path: string): boolean;
@@ -187,7 +223,10 @@ export interface Engine {
     /** False if the agent runs in a container, and this existing path is only that container's. */
     isOnHost(path: string): Promise<boolean>;
   };
-  /** Tells for each path at which a container would get an anonymous volume whether that outlives updates. Empty if the image is not here. */
+  /**
+   * Tells for each path at which a container would get an anonymous volume whether that outlives updates.
+   * Empty if the image is not here.
+   */
   unnamedPaths?(image: string, options: ContainerOptions): Promise<Map<string, boolean>>;
   /** Lists the requirements that this host does not meet. Absent: the engine runs no tasks. */
   lacks?(requirements: readonly HostRequirement[]): Promise<HostRequirement[]>;
@@ -195,7 +234,10 @@ export interface Engine {
   faults?(): string[];
   /** Connects to the engine's Docker API. Absent: the engine has none. */
   dial?: DialEngine;
-  /** For a child process that reaches Docker itself. `containerFor` returns the container's id, and rejects as `copy` does. */
+  /**
+   * For a child process that reaches Docker itself. `containerFor` returns the container's id, and rejects as
+   * `copy` does.
+   */
   docker?: { target: DockerTarget; containerFor(name: string, copy: CopyOptions): Promise<string> };
   /** Closes connections and watchers, and leaves all containers alone. */
   close(): Promise<void>;
@@ -204,7 +246,9 @@ export interface Engine {
 export interface EngineOptions {
   /** folder for the containers of the engine `process:`, if its URL names none */
   processDir?: string;
-  /** file that lists the containers that are paused or stopped for a copy, for the watchdog and the next agent */
+  /**
+   * file that lists the containers that are paused or stopped for a copy, for the watchdog and the next agent
+   */
   pausedFile?: string;
   /** file that records which folder each bind mount's path has referred to */
   foldersFile?: string;
@@ -230,7 +274,10 @@ export interface EngineSetup {
   watchArrival?: TrackImageArrival | undefined;
 }
 
-/** A container cannot start yet: one of its volumes is written by another container, is being copied, or is not the folder that has its data (rules D16, D14, D25). */
+/**
+ * A container cannot start yet: one of its volumes is written by another container, is being copied, or is
+ * not the folder that has its data (rules D16, D14, D25).
+ */
 export class StartBlocked extends Error {}
 
 /** Another copy has frozen the volume. */

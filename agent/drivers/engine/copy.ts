@@ -1,12 +1,15 @@
 /**
- * Copying files from and to a container. Engines offer a copy as an exec session whose input or output is a tar
- * archive.
+ * Copying files from and to a container. Engines offer a copy as an exec session whose input or output is a
+ * tar archive.
  */
 import type { ContainerPathStat } from '../../../protocol/base/contract/api.ts';
 import type { ExecSession } from './exec.ts';
 
 export interface CopyOptions {
-  /** `look`: describe the path as JSON; `read`: the path and everything below it; `write`: unpack into that folder */
+  /**
+   * `look`: describe the path as JSON; `read`: the path and everything below it; `write`: unpack into that
+   * folder
+   */
   action: 'look' | 'read' | 'write';
   /** absolute */
   path: string;
@@ -21,7 +24,10 @@ export const OUTPUT_ONLY_SESSION: Omit<ExecSession, 'output'> = {
   close: () => undefined,
 };
 
-/** Returns a session that only reports the result of a write. `failure` resolves to a one-line error, or null. `noteOf` returns a line for the user after a success. */
+/**
+ * Returns a session that only reports the result of a write. `failure` resolves to a one-line error, or null.
+ * `noteOf` returns a line for the user after a success.
+ */
 export const resultSession = (
   failure: Promise<string | null>,
   noteOf?: () => string | undefined,
@@ -34,7 +40,10 @@ export const resultSession = (
   exitCode: async () => ((await failure) === null ? 0 : 1),
 });
 
-/** Wraps work as a session without output, for data that travels by another connection. The work begins when the output is read. */
+/**
+ * Wraps work as a session without output, for data that travels by another connection. The work begins when
+ * the output is read.
+ */
 export const workSession = (work: () => Promise<void>): ExecSession => ({
   ...OUTPUT_ONLY_SESSION,
   output: { [Symbol.asyncIterator]: () => ({ next: async () => ({ done: true, value: await work() }) }) },
@@ -47,8 +56,8 @@ export async function* readSessionOutput(session: ExecSession): AsyncIterable<Ui
 }
 
 /**
- * Gives all of `source` to a session that only takes data, and waits for its result. Rejects as soon as either
- * fails. `count` gets the bytes so far.
+ * Gives all of `source` to a session that only takes data, and waits for its result. Rejects as soon as
+ * either fails. `count` gets the bytes so far.
  */
 export async function feedSession(
   target: ExecSession,
@@ -70,7 +79,10 @@ export async function feedSession(
   });
 }
 
-/** Waits for a session that only takes data. Rejects with the session's error line, prefixed by `host` if given. */
+/**
+ * Waits for a session that only takes data. Rejects with the session's error line, prefixed by `host` if
+ * given.
+ */
 export async function awaitSessionSuccess(session: ExecSession, host?: string): Promise<void> {
   let why = '';
   for await (const { bytes } of session.output) why += Buffer.from(bytes).toString();

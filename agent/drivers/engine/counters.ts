@@ -1,4 +1,7 @@
-/** The counters that the kernel keeps for a container. Its files never wait for a disk, so they are read synchronously. */
+/**
+ * The counters that the kernel keeps for a container. Its files never wait for a disk, so they are read
+ * synchronously.
+ */
 import { closeSync, openSync, readSync } from 'node:fs';
 
 /** Totals since the container started, and its present memory. Null: this figure cannot be read. */

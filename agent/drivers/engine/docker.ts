@@ -124,7 +124,8 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
         setTimeout(() => events.runs(name, id) && events.tell({ event: 'oom', name }), DYING_MS).unref();
       }
       if (action === 'destroy') observer.forget(id);
-      // A rename changes two names at once. An event for each would make the container seem gone, so list them all.
+      // A rename changes two names at once. An event for each would make the container seem gone, so list
+      // them all.
       if (action === 'rename') perform({ op: 'inventory' });
       else observe(name, action === 'start' ? id : undefined);
     },

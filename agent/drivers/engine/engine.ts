@@ -24,8 +24,8 @@ export type { HostUsage } from './host-usage.ts';
 export type { ContainerOwner } from './owner.ts';
 
 /**
- * Opens the engine with this URL: `unix:///path`, `tcp://host:port`, `process:DIR` or `none`. Throws one line for any other URL.
- * An engine that does not answer is no error here; it is reported as `down`.
+ * Opens the engine with this URL: `unix:///path`, `tcp://host:port`, `process:DIR` or `none`. Throws one line
+ * for any other URL. An engine that does not answer is no error here; it is reported as `down`.
  */
 export function openEngine(url: string, owner: ContainerOwner, options: EngineOptions = {}): Engine {
   const setup: EngineSetup = {
@@ -54,7 +54,9 @@ export function engineDialer(url: string): DialEngine {
   return address.kind === 'docker' ? dialDocker(address.target) : dialWithoutDocker;
 }
 
-/** Address of a Docker engine on this machine, whose networks belong to this kernel. Null for other engines. */
+/**
+ * Address of a Docker engine on this machine, whose networks belong to this kernel. Null for other engines.
+ */
 export function localDocker(url: string): DockerTarget | null {
   const address = readEngineUrl(url);
   return address.kind === 'docker' && address.target.socketPath !== undefined ? address.target : null;

@@ -35,8 +35,14 @@ export interface ExecSession {
   resize(size: TerminalSize): void;
   /** the caller stops listening: this host frees all resources of the command */
   close(): void;
-  /** Present if another process writes the payload to the client's socket, before `output` begins. Call it first. */
+  /**
+   * Present if another process writes the payload to the client's socket, before `output` begins. Call it
+   * first.
+   */
   carryOutput?(client: Socket): void;
-  /** Present if another process reads the client's input, in place of `write`. Resolves at its end; `rest` is its start. */
+  /**
+   * Present if another process reads the client's input, in place of `write`. Resolves at its end; `rest` is
+   * its start.
+   */
   carryInput?(client: Socket, rest: Uint8Array): Promise<void>;
 }

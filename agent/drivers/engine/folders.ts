@@ -6,14 +6,17 @@ import type { StoredVolume } from './contract.ts';
 import { missingVolumeError } from './missing-volume.ts';
 import { recoverFolderSwap } from './replace-folder.ts';
 
-/** True if the path does not exist. False if this agent may not access it: the engine may have more permissions. */
+/**
+ * True if the path does not exist. False if this agent may not access it: the engine may have more
+ * permissions.
+ */
 export const isPathMissing = (path: string): boolean =>
   tryOr(false, () => statSync(path, { throwIfNoEntry: false }) === undefined);
 
 /**
- * Creates a folder at its first use, since Docker refuses to mount a missing folder. Later the folder must exist:
- * an empty replacement would hide the loss of its data (rule D2). `name` is the volume's name, for the error
- * message.
+ * Creates a folder at its first use, since Docker refuses to mount a missing folder. Later the folder must
+ * exist: an empty replacement would hide the loss of its data (rule D2). `name` is the volume's name, for the
+ * error message.
  */
 export function ensureFolder(path: string, mayCreate: boolean, name = path): void {
   recoverFolderSwap(path);

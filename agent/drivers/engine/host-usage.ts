@@ -2,7 +2,10 @@ import { readFileSync } from 'node:fs';
 import { cpus, freemem, totalmem } from 'node:os';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 
-/** Load of the whole host, 0 to 1000 each: CPU of all cores since the last call, and memory that is not available. */
+/**
+ * Load of the whole host, 0 to 1000 each: CPU of all cores since the last call, and memory that is not
+ * available.
+ */
 export interface HostUsage {
   cpuMille: number;
   memoryMille: number;
@@ -36,7 +39,10 @@ export function hostUsageReader(): () => Promise<HostUsage> {
 const mille = (part: number, whole: number): number =>
   whole <= 0 ? 0 : Math.min(1000, Math.max(0, Math.round((part / whole) * 1000)));
 
-/** Reads synchronously: files in /proc never wait for a disk, and this saves five round trips to the thread pool. */
+/**
+ * Reads synchronously: files in /proc never wait for a disk, and this saves five round trips to the thread
+ * pool.
+ */
 const readProc = (name: string): string => tryOr('', () => readFileSync(`/proc/${name}`, 'utf8'));
 
 function cpuTicks(): CpuTicks {

@@ -1,4 +1,8 @@
-/** Keeps a command from mistaking interrupted input for complete input. The socket closes when the agent dies, which looks like the end of the input. So a shell keeps the socket open too, and kills the command before closing it (rule D13). */
+/**
+ * Keeps a command from mistaking interrupted input for complete input. The socket closes when the agent dies,
+ * which looks like the end of the input. So a shell keeps the socket open too, and kills the command before
+ * closing it (rule D13).
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Writable } from 'node:stream';
@@ -14,7 +18,9 @@ export interface GuardedStdin {
   release(): void;
 }
 
-/** `kill`: the command line that kills the command. It runs when the shell's own input closes without a line. */
+/**
+ * `kill`: the command line that kills the command. It runs when the shell's own input closes without a line.
+ */
 export async function killOnBrokenStdin(socket: Writable, kill: string[]): Promise<GuardedStdin> {
   // A command may stop reading its input. What is written afterwards is dropped.
   socket.on('error', () => undefined);

@@ -1,6 +1,9 @@
 import { settledWithin } from '../../base/waiting.ts';
 
-/** Runs tasks with the same key one after another, in order. Tasks with different keys do not wait for each other. */
+/**
+ * Runs tasks with the same key one after another, in order. Tasks with different keys do not wait for each
+ * other.
+ */
 export interface KeyedQueue {
   run(key: string, task: () => Promise<void>): Promise<void>;
   /** like `run`, but returns false and never runs the task if it is still queued after `ms` */

@@ -8,7 +8,9 @@ export interface LinePiece {
   isPartial?: true;
 }
 
-/** Splits a byte stream into lines. No character is cut, neither between two chunks nor between two pieces. */
+/**
+ * Splits a byte stream into lines. No character is cut, neither between two chunks nor between two pieces.
+ */
 export interface LineSplitter {
   push(chunk: Buffer): LinePiece[];
   /** bytes after the last newline, kept for the next chunk */

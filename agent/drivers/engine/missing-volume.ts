@@ -1,6 +1,9 @@
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
 
-/** The error of a start whose volume is gone: an empty replacement would hide the loss (rule D2). `protocol/model/volumes/advice.ts` adds what to do. */
+/**
+ * The error of a start whose volume is gone: an empty replacement would hide the loss (rule D2).
+ * `protocol/model/volumes/advice.ts` adds what to do.
+ */
 export const missingVolumeError = (name: string): string =>
   `${isBindPath(name) ? 'bind mount' : 'volume'} ${name} is missing: is its disk mounted?`;
 

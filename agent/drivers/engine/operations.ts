@@ -23,9 +23,14 @@ export interface EngineDriver {
   outage(): string | null;
   /** makes an image present; an engine without images does nothing */
   pull(image: string, policy?: PullPolicy, platform?: string): Promise<void>;
-  /** creates and starts, or adopts a running container; between its steps it asks whether a stop has arrived */
+  /**
+   * creates and starts, or adopts a running container; between its steps it asks whether a stop has arrived
+   */
   start(plan: ContainerPlan, unwanted: () => boolean): Promise<ObservedContainer>;
-  /** one attempt; returns when no container with that name and claim is left, or only the ended one that is to stay */
+  /**
+   * one attempt; returns when no container with that name and claim is left, or only the ended one that is to
+   * stay
+   */
   stop(op: StopOp): Promise<void>;
   /** one attempt to freeze a container or let it go on; nothing to do if it does not run (rule F8) */
   fence(name: string, isFrozen: boolean): Promise<void>;
@@ -39,21 +44,27 @@ export interface EngineOpRunner {
   perform(op: EngineOp): void;
   /**
    * Inspects a container after its queued operations are done, and reports what changed. `started` is the
-   * container's id if its start is the only reason. The inspect is skipped if our own start operation has already
-   * reported that.
+   * container's id if its start is the only reason. The inspect is skipped if our own start operation has
+   * already reported that.
    */
   observe(name: string, started?: string): void;
   /** Lists the requirements that this host does not meet, without an event. */
   lacks(requirements: readonly HostRequirement[]): Promise<HostRequirement[]>;
 }
 
-/** More parallel starts only make each start slower. A start that hangs frees its place after `releaseAfterMs`. */
+/**
+ * More parallel starts only make each start slower. A start that hangs frees its place after
+ * `releaseAfterMs`.
+ */
 const STARTS = { width: 4, releaseAfterMs: 15_000 };
 /** Stops mostly wait for their containers' grace period, so they free their places early. */
 const STOPS = { width: 16, releaseAfterMs: 1_000 };
 const PULLS = { width: 3, releaseAfterMs: 60_000 };
 
-/** Delays after a start at which a container is inspected again, since a program fills its anonymous volumes soon after it starts. Later the regular inventory shows their content. */
+/**
+ * Delays after a start at which a container is inspected again, since a program fills its anonymous volumes
+ * soon after it starts. Later the regular inventory shows their content.
+ */
 const FILLED_MS = [1_000, 4_000, 15_000];
 
 interface OperationContext {
@@ -72,15 +83,22 @@ interface OperationContext {
   missingOf: ReturnType<typeof requirementChecker>;
   /** a list has failed and is being repeated */
   isListingAgain: boolean;
-  /** containers that wait to be inspected, by name; the value is the id if the container's start is the only reason */
+  /**
+   * containers that wait to be inspected, by name; the value is the id if the container's start is the only
+   * reason
+   */
   observing: Map<string, string | undefined>;
-  /** the last operation for each name, so that a stop cancels a pending start, and the same stop is not queued twice */
+  /**
+   * the last operation for each name, so that a stop cancels a pending start, and the same stop is not queued
+   * twice
+   */
   latest: Map<string, { stops: ClaimId | null; keeps: boolean }>;
 }
 
 /**
- * Turns operations into events. Operations on one container run in order; operations on different containers run in
- * parallel. A stop is retried until the container is gone. `closing` ends everything without further events.
+ * Turns operations into events. Operations on one container run in order; operations on different containers
+ * run in parallel. A stop is retried until the container is gone. `closing` ends everything without further
+ * events.
  */
 export function createEngineOpRunner(
   driver: EngineDriver,
@@ -242,7 +260,10 @@ async function stopUntilGone(context: OperationContext, op: StopOp): Promise<Obs
   return null;
 }
 
-/** Inspects a container and reports its state. Changes that arrive while the container is busy share one inspect. */
+/**
+ * Inspects a container and reports its state. Changes that arrive while the container is busy share one
+ * inspect.
+ */
 async function observe(context: OperationContext, name: string, started?: string): Promise<void> {
   const { driver, events, log, byName, observing } = context;
   const isQueued = observing.has(name);
@@ -264,8 +285,8 @@ async function observe(context: OperationContext, name: string, started?: string
 }
 
 /**
- * Lists the containers, and retries until the engine answers. If the engine goes down, the retries end: its next
- * `up` brings a new inventory.
+ * Lists the containers, and retries until the engine answers. If the engine goes down, the retries end: its
+ * next `up` brings a new inventory.
  */
 async function inventory(context: OperationContext): Promise<void> {
   const first = await list(context);
@@ -279,7 +300,10 @@ async function inventory(context: OperationContext): Promise<void> {
   context.isListingAgain = false;
 }
 
-/** Null if the list was reported, or if the engine is down and will report it after its next start. Otherwise the reason. */
+/**
+ * Null if the list was reported, or if the engine is down and will report it after its next start. Otherwise
+ * the reason.
+ */
 async function list({ driver, events }: OperationContext): Promise<string | null> {
   if (driver.outage() !== null) return null;
   try {

@@ -19,13 +19,19 @@ export interface ContainerOwner {
 
 export type Labels = Record<string, string>;
 
-/** Whether the labels name this agent's mesh and host. Containers of other owners are never touched (rule C11). */
+/**
+ * Whether the labels name this agent's mesh and host. Containers of other owners are never touched
+ * (rule C11).
+ */
 export function isOurContainer(owner: ContainerOwner, labels: Labels): boolean {
   const mesh = owner.mesh();
   return mesh !== null && labels[MESH_ID_LABEL] === mesh && labels[HOST_ID_LABEL] === owner.host;
 }
 
-/** The labels of a new container. The agent's labels win, so that no specification can hand a container to another agent. */
+/**
+ * The labels of a new container. The agent's labels win, so that no specification can hand a container to
+ * another agent.
+ */
 export function containerLabels(
   owner: ContainerOwner,
   mesh: string,
@@ -40,7 +46,10 @@ export function containerLabels(
   return { ...labels, ...own };
 }
 
-/** Whether the labels come from an image that was made from one of our containers. Such an image passes its labels on. */
+/**
+ * Whether the labels come from an image that was made from one of our containers. Such an image passes its
+ * labels on.
+ */
 export const areLabelsInherited = (labels: Labels, ofImage: Labels): boolean =>
   [CLAIM_LABEL, CONTAINER_NAME_LABEL].every((label) => labels[label] === ofImage[label]);
 

@@ -28,8 +28,8 @@ import { ensureVolumeFolder, listProcessVolumes, removeProcessVolume } from './p
 import { createEventReporter } from './reporter.ts';
 
 /**
- * The built-in engine. A container is a process of this host with its own folder below `dir`. Images are only labels, and limits,
- * resolvers and networks have no effect.
+ * The built-in engine. A container is a process of this host with its own folder below `dir`. Images are only
+ * labels, and limits, resolvers and networks have no effect.
  */
 export function openProcessEngine(dir: string, { owner, log, timing }: EngineSetup): Engine {
   const closing = new AbortController();

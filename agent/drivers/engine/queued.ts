@@ -1,4 +1,7 @@
-/** Wraps an engine so that operations wait for its start. A joining host asks earlier, when nothing listens for the answers. */
+/**
+ * Wraps an engine so that operations wait for its start. A joining host asks earlier, when nothing listens
+ * for the answers.
+ */
 import type { EngineOp } from '../../../protocol/base/engine.ts';
 import type { Engine } from './contract.ts';
 

@@ -7,7 +7,9 @@ import { basename, dirname, join } from 'node:path';
 export const hiddenSiblingPath = (folder: string, what: string): string =>
   join(dirname(folder), `.${basename(folder)}.shoal-${what}`);
 
-/** The staging folder for new files. It is on the same file system, so that a rename can replace the folder. */
+/**
+ * The staging folder for new files. It is on the same file system, so that a rename can replace the folder.
+ */
 export const stagingFolder = (folder: string): string => hiddenSiblingPath(folder, 'new');
 
 const formerFolder = (folder: string): string => hiddenSiblingPath(folder, 'old');
@@ -17,7 +19,10 @@ const replaced = new Map<string, BigIntStats>();
 /** Returns the stats of the old folder that this process has last replaced at this path. */
 export const replacedFolderStats = (folder: string): BigIntStats | undefined => replaced.get(folder);
 
-/** Replaces the folder by its staging folder. The old files move to `former`; `removeReplacedFolder` deletes the default one. */
+/**
+ * Replaces the folder by its staging folder. The old files move to `former`; `removeReplacedFolder` deletes
+ * the default one.
+ */
 export async function swapInStagingFolder(folder: string, former = formerFolder(folder)): Promise<void> {
   await removeReplacedFolder(folder);
   replaced.set(folder, lstatSync(folder, { bigint: true }));
@@ -33,7 +38,10 @@ export async function swapInStagingFolder(folder: string, former = formerFolder(
 export const removeReplacedFolder = (folder: string): Promise<void> =>
   rm(formerFolder(folder), { recursive: true, force: true });
 
-/** Puts the folder in the place of the empty folder `to`, and leaves an empty one behind. `recoverFolderSwap` completes that after a crash. */
+/**
+ * Puts the folder in the place of the empty folder `to`, and leaves an empty one behind. `recoverFolderSwap`
+ * completes that after a crash.
+ */
 export async function moveFolderContents(folder: string, to: string): Promise<void> {
   await removeReplacedFolder(folder);
   mkdirSync(formerFolder(folder));
@@ -41,7 +49,10 @@ export async function moveFolderContents(folder: string, to: string): Promise<vo
   recoverFolderSwap(folder);
 }
 
-/** Returns the path of the file that marks a folder as a copy of data whose home is another host. A move may replace the copy until somebody uses or changes it. */
+/**
+ * Returns the path of the file that marks a folder as a copy of data whose home is another host. A move may
+ * replace the copy until somebody uses or changes it.
+ */
 export const replaceableMarkPath = (folder: string): string => hiddenSiblingPath(folder, 'spare');
 
 export const hasReplaceableMark = (folder: string): boolean => existsSync(replaceableMarkPath(folder));

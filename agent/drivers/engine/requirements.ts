@@ -1,4 +1,7 @@
-/** Finds the host requirements of services that this host does not meet: paths, shared folders, GPUs, runtimes, platforms and images. */
+/**
+ * Finds the host requirements of services that this host does not meet: paths, shared folders, GPUs,
+ * runtimes, platforms and images.
+ */
 
 import { stat } from 'node:fs/promises';
 import type { HostRequirement } from '../../../protocol/base/engine.ts';
@@ -16,8 +19,8 @@ export interface EngineTraits extends MachineType {
 type Look = (path: string) => Promise<boolean>;
 
 /**
- * Returns a function that lists the missing host requirements. Paths are checked one at a time, so a hung file
- * server blocks only one thread of Node's pool. The agent needs the other threads to store rows.
+ * Returns a function that lists the missing host requirements. Paths are checked one at a time, so a hung
+ * file server blocks only one thread of Node's pool. The agent needs the other threads to store rows.
  */
 export function requirementChecker(look: Look = isThere, hasImage: Look = async () => true) {
   const exists = unlessHanging(look);
@@ -56,8 +59,8 @@ async function isHere(
 const TIMEOUT_MS = 5_000;
 
 /**
- * Adds a timeout to path checks. A path that hangs counts as missing, since no task could use it. While that check
- * hangs, all other paths count as present. Otherwise new services would wait for the hung path.
+ * Adds a timeout to path checks. A path that hangs counts as missing, since no task could use it. While that
+ * check hangs, all other paths count as present. Otherwise new services would wait for the hung path.
  */
 function unlessHanging(look: Look): Look {
   let hanging: string | null = null;
@@ -91,7 +94,10 @@ async function hasGpu(exists: Look): Promise<boolean> {
   return false;
 }
 
-/** Another architecture counts if this CPU runs its programs natively, or if QEMU emulates it through binfmt_misc. */
+/**
+ * Another architecture counts if this CPU runs its programs natively, or if QEMU emulates it through
+ * binfmt_misc.
+ */
 async function canRun(platform: string, traits: EngineTraits, exists: Look): Promise<boolean> {
   if (runsNatively(platform, traits)) return true;
   for (const name of emulatorNames(platform, traits))

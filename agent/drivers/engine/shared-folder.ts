@@ -4,7 +4,9 @@ import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { isNetworkFileSystem } from '../../../protocol/base/formats/folder.ts';
 import { mountContaining, readFstabMounts } from '../../base/system/mounts.ts';
 
-/** True if the shared folder is mounted. `point` is its mount point on other hosts, or `/` if they have none. */
+/**
+ * True if the shared folder is mounted. `point` is its mount point on other hosts, or `/` if they have none.
+ */
 export function isShareMounted(path: string, point: string): boolean {
   const real = tryOr(null, () => realpathSync(path));
   if (real === null) return false;

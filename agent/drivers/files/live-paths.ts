@@ -1,4 +1,8 @@
-/** Mounts a project's own path into a container instead of the stored copy (rule D6). The mount's source is a symlink, which Docker follows at each start. So a restarted container can get either the path or the copy, and a record beside the link says which. */
+/**
+ * Mounts a project's own path into a container instead of the stored copy (rule D6). The mount's source is a
+ * symlink, which Docker follows at each start. So a restarted container can get either the path or the copy,
+ * and a record beside the link says which.
+ */
 
 import { readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -16,7 +20,10 @@ import type { FileContent } from './write.ts';
 
 const RECORD = 'live.json';
 
-/** Creates the symlink to the project's path, unless that path cannot be mounted. Returns null if the plan has no project path. */
+/**
+ * Creates the symlink to the project's path, unless that path cannot be mounted. Returns null if the plan has
+ * no project path.
+ */
 export function linkLivePath(
   place: string,
   { version, livePath: path }: FileMountPlan,
@@ -34,7 +41,10 @@ export function linkLivePath(
 export const recordLivePaths = (folder: string, paths: DirectMount[]): void =>
   writeFileSync(join(folder, RECORD), JSON.stringify(paths), { mode: 0o600 });
 
-/** Adds to each container of an event which project paths it has mounted. `roots` lists the folders that have a subfolder for each container. */
+/**
+ * Adds to each container of an event which project paths it has mounted. `roots` lists the folders that have
+ * a subfolder for each container.
+ */
 export function withLivePathRecords(event: EngineEvent, roots: () => string[]): EngineEvent {
   function completed(container: ObservedContainer): ObservedContainer {
     const records = roots().flatMap((root) =>

@@ -1,4 +1,6 @@
-/** Looks at a project's file or folder on this host: can it be mounted, and does it equal a copy (rule D6)? */
+/**
+ * Looks at a project's file or folder on this host: can it be mounted, and does it equal a copy (rule D6)?
+ */
 
 import { lstatSync, readdirSync, readFileSync, realpathSync, type Stats, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +14,10 @@ import type { FileContent } from './write.ts';
 /** Metadata by absolute path. */
 export type TreeStats = Map<string, Stats>;
 
-/** Lists a path with all that is below it, but not much more than a copy can have. Links are followed, as for the copy. */
+/**
+ * Lists a path with all that is below it, but not much more than a copy can have. Links are followed, as for
+ * the copy.
+ */
 export function statTree(root: string): TreeStats {
   const listing: TreeStats = new Map();
   const add = (path: string): void => {
@@ -28,11 +33,18 @@ export function statTree(root: string): TreeStats {
 
 export const inodeIdOf = (stats: Stats): string => identityWithoutDevice(fileIdentity(stats));
 
-/** True if a project's path may be mounted directly. It may not with SELinux, where Docker would relabel the user's files, nor with a snap, which sees only parts of its host, nor if the path has become a symlink, which may lead anywhere. */
+/**
+ * True if a project's path may be mounted directly. It may not with SELinux, where Docker would relabel the
+ * user's files, nor with a snap, which sees only parts of its host, nor if the path has become a symlink,
+ * which may lead anywhere.
+ */
 export const isMountable = (path: string, { hasSelinux, isSnap }: EngineConfinement): boolean =>
   !hasSelinux && !isSnap && tryOr(false, () => realpathSync(path) === path);
 
-/** True if a symlink below `root` points outside it. That link would be broken in a container, whereas the copy contains its target. */
+/**
+ * True if a symlink below `root` points outside it. That link would be broken in a container, whereas the
+ * copy contains its target.
+ */
 export const hasEscapingSymlink = (root: string): boolean =>
   [...statTree(root).keys()].some((path) =>
     tryOr(false, () => lstatSync(path).isSymbolicLink() && !isWithin(realpathSync(path), root)),

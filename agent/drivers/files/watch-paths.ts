@@ -1,4 +1,7 @@
-/** Watches the project paths that deploys have copied from this host, and tells the core when they change (rule D6). */
+/**
+ * Watches the project paths that deploys have copied from this host, and tells the core when they change
+ * (rule D6).
+ */
 
 import { type FSWatcher, watch } from 'node:fs';
 import { basename, dirname } from 'node:path';
@@ -18,7 +21,10 @@ interface Core {
   post(event: IncomingEvent): void;
 }
 
-/** Interval of polling, since the kernel reports no change that is made on a file server or in a parent folder. */
+/**
+ * Interval of polling, since the kernel reports no change that is made on a file server or in a parent
+ * folder.
+ */
 const CHECK_MS = 60_000;
 
 interface Watched {

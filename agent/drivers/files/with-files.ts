@@ -1,6 +1,6 @@
 /**
- * Wraps an engine so that its containers get their configs and secrets as read-only bind mounts, from a folder per
- * container. Secret files are kept in memory, and are deleted when the container ends.
+ * Wraps an engine so that its containers get their configs and secrets as read-only bind mounts, from a
+ * folder per container. Secret files are kept in memory, and are deleted when the container ends.
  */
 
 import { existsSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync } from 'node:fs';
@@ -106,8 +106,8 @@ function withMounts(
 }
 
 /**
- * Creates and fills a folder atomically. An existing folder is kept: it has the same content, and its container may
- * be running.
+ * Creates and fills a folder atomically. An existing folder is kept: it has the same content, and its
+ * container may be running.
  */
 function fill(folder: string, write: (into: string) => void): void {
   if (existsSync(folder)) return;
@@ -127,8 +127,8 @@ const foldersOf = ({ configs, secrets }: ConfigFileStorage): string[] =>
   tryOr([configs], () => [configs, secrets()]);
 
 /**
- * Removes a container's files, and the parent folder once it is empty, so that a host that leaves keeps nothing in
- * memory.
+ * Removes a container's files, and the parent folder once it is empty, so that a host that leaves keeps
+ * nothing in memory.
  */
 function forget(places: ConfigFileStorage, container: string | undefined): void {
   if (container === undefined) return;

@@ -17,7 +17,8 @@ export function writeConfigFile(
   root = { uid: 0, gid: 0 },
 ): void {
   const own = (place: string, owner: { uid?: number; gid?: number; mode: number }): void => {
-    // Only root can change a file's owner. A non-root agent runs its processes as its own user, who can read the files anyway.
+    // Only root can change a file's owner. A non-root agent runs its processes as its own user, who can read
+    // the files anyway.
     if (process.getuid?.() === 0) chownSync(place, root.uid + (owner.uid ?? 0), root.gid + (owner.gid ?? 0));
     chmodSync(place, owner.mode);
   };

@@ -27,7 +27,10 @@ export function encryptHeartbeat(datagram: Uint8Array, sender: HostId, key: KeyO
   return Buffer.concat([...header, cipher.update(datagram), cipher.final(), cipher.getAuthTag()]);
 }
 
-/** Returns undefined unless the bytes were encrypted with one of the keys that `keysOf` finds for their sender. */
+/**
+ * Returns undefined unless the bytes were encrypted with one of the keys that `keysOf` finds for their
+ * sender.
+ */
 export function decryptHeartbeat(
   bytes: Uint8Array,
   keysOf: (prefix: string) => KeyObject[],

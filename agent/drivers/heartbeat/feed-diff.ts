@@ -1,6 +1,6 @@
 /**
- * Finds the changes of a feed that must be sent to the worker. Most feeds change only the digest, which the worker
- * reads from shared memory.
+ * Finds the changes of a feed that must be sent to the worker. Most feeds change only the digest, which the
+ * worker reads from shared memory.
  */
 
 import { sameValue } from '../../../protocol/base/wire/same.ts';

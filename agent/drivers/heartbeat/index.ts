@@ -42,7 +42,9 @@ export interface Heartbeat {
   close(): Promise<void>;
 }
 
-/** Resolves once the socket is bound, and rejects if it cannot be. The thread does not keep the process alive. */
+/**
+ * Resolves once the socket is bound, and rejects if it cannot be. The thread does not keep the process alive.
+ */
 export async function startHeartbeat(options: HeartbeatOptions): Promise<Heartbeat> {
   checkOptions(options);
   const { identity, dhPrivateKey, report } = options;

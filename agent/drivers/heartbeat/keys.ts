@@ -1,4 +1,7 @@
-/** Makes the keys of each pair of hosts: X25519 between their certified keys, then HKDF-SHA256 with the mesh and both ids. */
+/**
+ * Makes the keys of each pair of hosts: X25519 between their certified keys, then HKDF-SHA256 with the mesh
+ * and both ids.
+ */
 import {
   createHmac,
   createPrivateKey,
@@ -77,7 +80,8 @@ function agree(
     // With raw bytes as its key, each HMAC would take five times as long.
     return { mac: createSecretKey(material.subarray(0, 32)), cipher: createSecretKey(material.subarray(32)) };
   } catch {
-    // The peer's key has the wrong length or a low order. Without a shared key its datagrams count as unknown.
+    // The peer's key has the wrong length or a low order. Without a shared key its datagrams count as
+    // unknown.
     return null;
   }
 }

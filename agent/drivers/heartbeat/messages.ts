@@ -19,8 +19,8 @@ export interface HeartbeatWorkerData {
 }
 
 /**
- * A feed without `peers` means that the peers have not changed: copying thousands between threads takes time. The
- * digest is in shared memory.
+ * A feed without `peers` means that the peers have not changed: copying thousands between threads takes time.
+ * The digest is in shared memory.
  */
 export type ToHeartbeatWorker = Omit<HeartbeatFeed, 'peers' | 'digest'> & { peers?: HeartbeatFeed['peers'] };
 

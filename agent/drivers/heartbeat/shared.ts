@@ -1,6 +1,6 @@
 /**
- * Memory shared by the main thread and the heartbeat worker. The memory outlives a worker. All times in it are
- * milliseconds of the same clock.
+ * Memory shared by the main thread and the heartbeat worker. The memory outlives a worker. All times in it
+ * are milliseconds of the same clock.
  */
 
 import type { Millis } from '../../../protocol/base/time.ts';
@@ -27,7 +27,10 @@ export type HeartbeatMemory = Int32Array<SharedArrayBuffer>;
 export const createHeartbeatMemory = (): HeartbeatMemory =>
   new Int32Array(new SharedArrayBuffer((FIRST_COUNTER + COUNTERS.length) * Int32Array.BYTES_PER_ELEMENT));
 
-/** Milliseconds since the start of the process, the same in all its threads. 32 bits hold differences of up to 24 days. */
+/**
+ * Milliseconds since the start of the process, the same in all its threads. 32 bits hold differences of up to
+ * 24 days.
+ */
 const clockWord = (): number => performance.now() | 0;
 
 export const markMainLoopAlive = (words: HeartbeatMemory, agoMs: Millis = 0): void => {
@@ -38,8 +41,8 @@ export const mainLoopStallMs = (words: HeartbeatMemory): Millis =>
   Math.max(0, (clockWord() - Atomics.load(words, MAIN_TURN)) | 0);
 
 /**
- * Stores the counter of the last datagram. A new worker continues from this value, since peers reject a reused
- * counter as a replay.
+ * Stores the counter of the last datagram. A new worker continues from this value, since peers reject a
+ * reused counter as a replay.
  */
 export const storeLastCounter = (words: HeartbeatMemory, counter: number): void => {
   Atomics.store(words, LAST_COUNTER, counter | 0);
@@ -48,8 +51,8 @@ export const storeLastCounter = (words: HeartbeatMemory, counter: number): void 
 export const loadLastCounter = (words: HeartbeatMemory): number => Atomics.load(words, LAST_COUNTER) >>> 0;
 
 /**
- * Stores the digest of the rows in shared memory. The digest changes with each row, and a message would wake the
- * worker each time.
+ * Stores the digest of the rows in shared memory. The digest changes with each row, and a message would wake
+ * the worker each time.
  */
 export function storeDigest(words: HeartbeatMemory, [high, low]: HeartbeatDigest): void {
   Atomics.store(words, DIGEST, high | 0);
@@ -57,8 +60,8 @@ export function storeDigest(words: HeartbeatMemory, [high, low]: HeartbeatDigest
 }
 
 /**
- * The two halves may come from different digests. That is harmless: a repair starts only when digests differ for a
- * while.
+ * The two halves may come from different digests. That is harmless: a repair starts only when digests differ
+ * for a while.
  */
 export const loadDigest = (words: HeartbeatMemory): HeartbeatDigest => [
   Atomics.load(words, DIGEST) >>> 0,

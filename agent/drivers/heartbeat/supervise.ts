@@ -2,8 +2,8 @@
 import type { Worker } from 'node:worker_threads';
 
 /**
- * A thread that dies within this time of its start is restarted with backoff, so that a crash loop does not use up
- * the CPU and fill the log.
+ * A thread that dies within this time of its start is restarted with backoff, so that a crash loop does not
+ * use up the CPU and fill the log.
  */
 const YOUNG_MS = 1_000;
 const FIRST_PAUSE_MS = 100;

@@ -1,4 +1,7 @@
-/** The heartbeat thread: a socket, a clock and the pure heartbeat machine. Nothing that the main thread does delays it. */
+/**
+ * The heartbeat thread: a socket, a clock and the pure heartbeat machine. Nothing that the main thread does
+ * delays it.
+ */
 
 import type { KeyObject } from 'node:crypto';
 import { readlinkSync } from 'node:fs';
@@ -44,8 +47,8 @@ function feed(own: ToHeartbeatWorker): void {
 }
 
 /**
- * Passes the digest from shared memory to the machine if it has changed. Call this before any input that may send
- * datagrams.
+ * Passes the digest from shared memory to the machine if it has changed. Call this before any input that may
+ * send datagrams.
  */
 function feedDigest(): void {
   const [high, low] = loadDigest(words);
@@ -58,7 +61,8 @@ function planTick(): void {
   clearTimeout(planned?.timer);
   // Node's timers fire up to 1 ms early.
   const ms = Math.max(0, Math.ceil(at - performance.now())) + 1;
-  // Tick after the loop has read the socket: datagrams that arrived while this thread waited for a CPU must count first.
+  // Tick after the loop has read the socket: datagrams that arrived while this thread waited for a CPU must
+  // count first.
   planned = { at, timer: setTimeout(() => setImmediate(tick), ms) };
 }
 
@@ -101,7 +105,10 @@ function clocks(): { now: number; wall: number } {
   return { now: performance.now(), wall: Date.now() };
 }
 
-/** Raises the priority of the calling thread alone. Needs Linux and root or CAP_SYS_NICE; otherwise nothing changes. */
+/**
+ * Raises the priority of the calling thread alone. Needs Linux and root or CAP_SYS_NICE; otherwise nothing
+ * changes.
+ */
 function raiseThreadPriority(): void {
   try {
     const thread = Number(readlinkSync('/proc/thread-self').split('/').at(-1));

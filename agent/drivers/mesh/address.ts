@@ -17,8 +17,8 @@ const peerIdOf = (publicKey: Uint8Array): string =>
   peerIdFromPublicKey(publicKeyFromRaw(publicKey)).toString();
 
 /**
- * Returns the remote address of a connection. For an inbound connection the port is the peer's source port, not its
- * listening port.
+ * Returns the remote address of a connection. For an inbound connection the port is the peer's source port,
+ * not its listening port.
  */
 export function remoteAddress(connection: Connection): { address: string; port: number } {
   const parts = connection.remoteAddr.getComponents();

@@ -24,8 +24,8 @@ export function trackedCallStream(
 }
 
 /**
- * Limits the unread bytes of all calls that a member has opened. Calls that this host opened do not count: the logs
- * of a hundred tasks may all wait for one slow reader.
+ * Limits the unread bytes of all calls that a member has opened. Calls that this host opened do not count:
+ * the logs of a hundred tasks may all wait for one slow reader.
  */
 export function limitUnreadBytes(link: MeshLink, stream: Stream): ReadLimits {
   let unread = 0;

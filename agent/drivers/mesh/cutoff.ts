@@ -1,6 +1,6 @@
 /**
- * Ends the connections of revoked keys, and refuses their calls and floods (rule T2). A removed host still passes the
- * handshake: its short link carries only messages, so that the core can tell it of its removal.
+ * Ends the connections of revoked keys, and refuses their calls and floods (rule T2). A removed host still
+ * passes the handshake: its short link carries only messages, so that the core can tell it of its removal.
  */
 import type { Connection } from '@libp2p/interface';
 import type { MeshCertificate } from '../../../protocol/rows/trust/certificate.ts';
@@ -21,7 +21,10 @@ const SHORT_LINK_MS = 3_000;
 
 const REMOVED = 'that host was removed from the mesh';
 
-/** Closes a new link of a revoked key, at once or after a short time. Returns false if it is closed at once: the core must then not hear of it. */
+/**
+ * Closes a new link of a revoked key, at once or after a short time. Returns false if it is closed at once:
+ * the core must then not hear of it.
+ */
 export function screenNewLink(
   { standing, short }: RevocationState,
   { chain, connection }: MeshLink,
@@ -36,7 +39,10 @@ export function screenNewLink(
   return found !== 'void';
 }
 
-/** Closes the connections whose key was revoked after their handshake, with all their calls. Replaced connections are included. */
+/**
+ * Closes the connections whose key was revoked after their handshake, with all their calls. Replaced
+ * connections are included.
+ */
 export function closeRevokedLinks({ table, standing, short }: RevocationState): void {
   for (const { host, chain, connection } of [...table.guests])
     if (host !== undefined && !short.has(connection) && standing(chain) !== 'member')

@@ -1,4 +1,7 @@
-/** Detects dead links (rule V28). Only the TCP acknowledgements of the other host's kernel count, because they also arrive while its agent is busy or a long queue drains, and from hosts of any version. */
+/**
+ * Detects dead links (rule V28). Only the TCP acknowledgements of the other host's kernel count, because they
+ * also arrive while its agent is busy or a long queue drains, and from hosts of any version.
+ */
 import { Socket } from 'node:net';
 import type { MeshLink } from './links.ts';
 import { type TcpInfo, tcpInfo } from './tcp-info.ts';
@@ -7,7 +10,10 @@ import { type TcpInfo, tcpInfo } from './tcp-info.ts';
 const KEEPALIVE_MS = 5_000;
 const DEAD_MS = 8_000;
 
-/** For each link that waits for an acknowledgement: its acknowledged bytes, and when that number was first seen. */
+/**
+ * For each link that waits for an acknowledgement: its acknowledged bytes, and when that number was first
+ * seen.
+ */
 const waits = new WeakMap<MeshLink, { ackedBytes: number; since: number }>();
 
 function socketOf({ connection }: MeshLink): Socket {
@@ -20,7 +26,10 @@ export function enableTcpKeepalive(link: MeshLink): void {
   socketOf(link).setKeepAlive(true, KEEPALIVE_MS);
 }
 
-/** Returns for how long an acknowledgement has been overdue, counted from the first call that saw the link wait. */
+/**
+ * Returns for how long an acknowledgement has been overdue, counted from the first call that saw the link
+ * wait.
+ */
 export function ackOverdueMs(link: MeshLink, info: TcpInfo | null = tcpInfo(socketOf(link))): number {
   if (!info?.isWaiting) {
     waits.delete(link);

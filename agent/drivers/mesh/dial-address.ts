@@ -1,4 +1,6 @@
-/** Dials a member whose id is not known yet, as that of an invite, and says in one line why that has failed. */
+/**
+ * Dials a member whose id is not known yet, as that of an invite, and says in one line why that has failed.
+ */
 import type { Connection } from '@libp2p/interface';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { backoffMs } from '../../base/waiting.ts';
@@ -12,7 +14,10 @@ const DIAL_MS = 5_000;
 
 type Connect = (address: ReturnType<typeof toMultiaddr>, signal: AbortSignal) => Promise<Connection>;
 
-/** Returns a function that dials an address. Its timeout for an address doubles after each dial that timed out although the port was open. */
+/**
+ * Returns a function that dials an address. Its timeout for an address doubles after each dial that timed out
+ * although the port was open.
+ */
 export function addressDialler(table: LinkTable, connect: Connect) {
   const late = new Map<string, number>();
   return async (address: string, port: number): Promise<HostId> => {

@@ -87,7 +87,10 @@ export function redial(dialler: Dialler, host: HostId): void {
   schedule(dialler, host, Math.random() * FIRST_RETRY_MS + (dialler.ownHost < host ? 0 : POLITENESS_MS));
 }
 
-/** Returns the current link or opens a new link. Rejects with one line when the host is unknown or does not answer. */
+/**
+ * Returns the current link or opens a new link. Rejects with one line when the host is unknown or does not
+ * answer.
+ */
 function linkTo(dialler: Dialler, host: HostId): Promise<MeshLink> {
   const current = activeLink(dialler.table, host);
   if (current) return Promise.resolve(current);
@@ -99,8 +102,8 @@ function linkTo(dialler: Dialler, host: HostId): Promise<MeshLink> {
 }
 
 /**
- * Opens a stream to a host, and tries once more if the link ends or is replaced meanwhile. A connection that the peer
- * has just closed may still look open here, so it is aborted first.
+ * Opens a stream to a host, and tries once more if the link ends or is replaced meanwhile. A connection that
+ * the peer has just closed may still look open here, so it is aborted first.
  */
 export async function openStreamTo(
   dialler: Dialler,
@@ -160,8 +163,8 @@ async function attempt(dialler: Dialler, host: HostId, neighbour: Neighbour): Pr
 }
 
 /**
- * Returns the backoff before the next attempt, with jitter so that not all neighbours of a returning host dial at
- * once.
+ * Returns the backoff before the next attempt, with jitter so that not all neighbours of a returning host
+ * dial at once.
  */
 const retryDelay = (failures: number): number =>
   backoffMs(FIRST_RETRY_MS, LAST_RETRY_MS, failures - 1) * (0.5 + Math.random() / 2);
@@ -185,7 +188,10 @@ async function openLink(dialler: Dialler, host: HostId): Promise<MeshLink> {
   }
 }
 
-/** Dials and waits for a link. The peer may reach us first while our dial hangs: the first link counts. For a host that is alive, the timeout doubles after each dial that has timed out. */
+/**
+ * Dials and waits for a link. The peer may reach us first while our dial hangs: the first link counts. For a
+ * host that is alive, the timeout doubles after each dial that has timed out.
+ */
 async function dialAndWait({ table, connect, late }: Dialler, target: PeerEndpoint): Promise<MeshLink> {
   const lateDials = table.lives(target.address) ? (late.get(target.host) ?? 0) : 0;
   const signal = AbortSignal.timeout(backoffMs(MIN_HANDSHAKE_MS, MAX_HANDSHAKE_MS, lateDials));

@@ -1,15 +1,15 @@
 /**
- * Rate-limits the flooded messages of one neighbour. A neighbour relays the rows of many hosts, so the limits are
- * about ten times a busy mesh's needs (rule R16). Excess messages are neither read nor relayed; repair delivers
- * their rows later.
+ * Rate-limits the flooded messages of one neighbour. A neighbour relays the rows of many hosts, so the limits
+ * are about ten times a busy mesh's needs (rule R16). Excess messages are neither read nor relayed; repair
+ * delivers their rows later.
  */
 import { type RateLimit, type TokenBucket, takeTokens } from '../../../protocol/base/budget.ts';
 
 const BYTES: RateLimit = { perSecond: 2 * 1024 * 1024, atOnce: 8 * 1024 * 1024 };
 const MESSAGES: RateLimit = { perSecond: 400, atOnce: 2_000 };
 /**
- * Allowance for messages above the limits. Receiving them costs time too, so a neighbour that sends still more is
- * refused for a while.
+ * Allowance for messages above the limits. Receiving them costs time too, so a neighbour that sends still
+ * more is refused for a while.
  */
 const EXCESS: RateLimit = { perSecond: 50, atOnce: 1_000 };
 

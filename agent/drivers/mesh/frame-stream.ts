@@ -1,8 +1,13 @@
-/** Sends and receives whole messages over a libp2p stream: 4 bytes of length (big-endian), then that many bytes. */
+/**
+ * Sends and receives whole messages over a libp2p stream: 4 bytes of length (big-endian), then that many
+ * bytes.
+ */
 import type { Stream } from '@libp2p/interface';
 import type { BulkConnector } from './second-connection.ts';
 
-/** Largest message in either direction. It bounds the memory that a hostile member can make us use at once. */
+/**
+ * Largest message in either direction. It bounds the memory that a hostile member can make us use at once.
+ */
 export const MAX_FRAME_BYTES = 1024 * 1024;
 
 const HEADER_BYTES = 4;
@@ -14,9 +19,15 @@ const MAX_PIECES = 1_024;
 const WRITE_AHEAD_BYTES = 256 * 1024;
 /** One call between two hosts: messages go both ways, and a slow reader slows the writer down. */
 export interface CallStream {
-  /** Returns the next message, or undefined when the peer has ended its side. Throws one line if the stream broke. */
+  /**
+   * Returns the next message, or undefined when the peer has ended its side. Throws one line if the stream
+   * broke.
+   */
   read(): Promise<Uint8Array | undefined>;
-  /** Resolves when the stream can take more. Throws one line if the stream is closed or the message is over 1 MiB. */
+  /**
+   * Resolves when the stream can take more. Throws one line if the stream is closed or the message is over 1
+   * MiB.
+   */
   write(message: Uint8Array): Promise<void>;
   /** Ends this side. Messages already written still arrive. */
   end(): Promise<void>;
@@ -45,8 +56,8 @@ export interface ReadLimits {
 }
 
 /**
- * Calls `onFrame` for each message and waits for its promise. `onEnd` gets no error only if the peer closed its side:
- * libp2p ends a stream cleanly when a process dies, and a cut log must not look complete.
+ * Calls `onFrame` for each message and waits for its promise. `onEnd` gets no error only if the peer closed
+ * its side: libp2p ends a stream cleanly when a process dies, and a cut log must not look complete.
  */
 export function readFrames(
   stream: Stream,
@@ -94,7 +105,8 @@ export function readFrames(
 
 /** Resolves when the stream can take more. Throws if it closes before. */
 export async function waitUntilWritable(stream: Stream): Promise<void> {
-  // Do not use libp2p's onDrain(): its promise stays resolved after the first time, so writers would no longer wait.
+  // Do not use libp2p's onDrain(): its promise stays resolved after the first time, so writers would no
+  // longer wait.
   if (stream.writeBufferLength < WRITE_AHEAD_BYTES) return;
   const { promise, resolve } = Promise.withResolvers<void>();
   const settle = (): void => resolve();
@@ -161,7 +173,10 @@ export function createCallStream(stream: Stream, limits: ReadLimits = {}, joined
   };
 }
 
-/** Joins small messages that are written in one go, such as the lines of a log. Otherwise each is encrypted and sent by itself. */
+/**
+ * Joins small messages that are written in one go, such as the lines of a log. Otherwise each is encrypted
+ * and sent by itself.
+ */
 function joinWrites(stream: Stream, mostBytes: number): { add(bytes: Uint8Array): void; flush(): void } {
   let waiting: Uint8Array[] = [];
   let waitingBytes = 0;
@@ -190,9 +205,9 @@ function joinWrites(stream: Stream, mostBytes: number): { add(bytes: Uint8Array)
 const resuming = new WeakMap<Stream, boolean>();
 
 /**
- * Pauses or resumes an open stream; libp2p throws for a closed stream. A pause during resume() is deferred until
- * resume() has returned. Otherwise libp2p would keep granting the sender new windows until the buffer is full and
- * the stream breaks.
+ * Pauses or resumes an open stream; libp2p throws for a closed stream. A pause during resume() is deferred
+ * until resume() has returned. Otherwise libp2p would keep granting the sender new windows until the buffer
+ * is full and the stream breaks.
  */
 function setReading(stream: Stream, reading: boolean): void {
   if (resuming.has(stream)) {

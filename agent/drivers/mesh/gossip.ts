@@ -1,4 +1,8 @@
-/** Floods messages to all members over one gossipsub topic, on the links to the ring neighbours. gossipsub learns of a peer only when its link is added here, and an incoming stream waits until its connection has passed the handshake (rule T1). */
+/**
+ * Floods messages to all members over one gossipsub topic, on the links to the ring neighbours. gossipsub
+ * learns of a peer only when its link is added here, and an incoming stream waits until its connection has
+ * passed the handshake (rule T1).
+ */
 import { hash } from 'node:crypto';
 import {
   type GossipSub,
@@ -25,7 +29,9 @@ const MAX_FLOOD_BYTES = MAX_FRAME_BYTES - 1024;
 /** A neighbour's stream is closed when this much is unread, so that the backlog does not fill our memory. */
 const MAX_BACKLOG_BYTES = 16 * 1024 * 1024;
 const OPEN_STREAM_MS = 10_000;
-/** Failed checks in a row (one a second) before a link's flood is set up again, and before the link is closed. */
+/**
+ * Failed checks in a row (one a second) before a link's flood is set up again, and before the link is closed.
+ */
 const LOOKS_BEFORE_REBUILD = 3;
 const LOOKS_BEFORE_CLOSING = 15;
 
@@ -94,7 +100,9 @@ export async function publishFlood(gossip: FloodPubsub, bytes: Uint8Array): Prom
   await gossip.pubsub?.publish(FLOOD_TOPIC, bytes);
 }
 
-/** Lets the flood use this link. The peer becomes a direct peer, which gets every message and is never pruned. */
+/**
+ * Lets the flood use this link. The peer becomes a direct peer, which gets every message and is never pruned.
+ */
 export function addFloodLink(gossip: FloodPubsub, link: MeshLink): void {
   gossip.attached.add(link);
   directPeers(gossip)?.add(peerOf(link));
@@ -112,13 +120,15 @@ export function removeFloodLink(gossip: FloodPubsub, link: MeshLink): void {
 export const hasInboundGossip = (gossip: FloodPubsub, link: MeshLink): boolean =>
   (gossip.streams.get(link)?.inbound.size ?? 0) > 0;
 
-/** Repairs the flood; call it once a second. gossipsub does not replace a lost stream of an open connection. */
+/**
+ * Repairs the flood; call it once a second. gossipsub does not replace a lost stream of an open connection.
+ */
 export function repairFloodStreams(gossip: FloodPubsub): void {
   const subscribed = new Set(gossip.pubsub?.getSubscribers(FLOOD_TOPIC).map((peer) => peer.toString()));
   for (const link of gossip.attached) {
     const streams = streamsOf(gossip, link);
-    // gossipsub closes its stream when it has lost the peer's stream. Abort that half-closed stream, which is of no
-    // use.
+    // gossipsub closes its stream when it has lost the peer's stream. Abort that half-closed stream, which is
+    // of no use.
     if (streams.writing && streams.writing.writeStatus !== 'writable')
       streams.writing.abort(new Error('half closed'));
     const up = streams.outbound !== undefined && streams.inbound.size > 0 && subscribed.has(peerOf(link));
@@ -171,8 +181,8 @@ function dismiss(gossip: FloodPubsub, link: MeshLink): void {
 }
 
 /**
- * Opens the stream to a peer. gossipsub would open the streams of all peers in turn, so a frozen neighbour would
- * block the other neighbours.
+ * Opens the stream to a peer. gossipsub would open the streams of all peers in turn, so a frozen neighbour
+ * would block the other neighbours.
  */
 function openOutbound(gossip: FloodPubsub, link: MeshLink): Promise<Stream> {
   const streams = streamsOf(gossip, link);
@@ -252,8 +262,8 @@ const parts = (components: GossipSubComponents): Omit<GossipSubComponents, 'regi
 });
 
 /**
- * Makes the message id from a hash of the data. With an id from origin and counter, a member could suppress another
- * member's message.
+ * Makes the message id from a hash of the data. With an id from origin and counter, a member could suppress
+ * another member's message.
  */
 const digest = (data: Uint8Array | undefined): Buffer =>
   hash('sha256', data ?? new Uint8Array(0), 'buffer').subarray(0, 16);
@@ -272,7 +282,8 @@ const OPTIONS: Parameters<typeof gossipsub>[0] = {
   floodPublish: false,
   doPX: false,
   tagMeshPeers: false,
-  // Direct peers carry the flood, so no mesh is built. D is 1, since gossipsub reads 0 as "all" when it publishes.
+  // Direct peers carry the flood, so no mesh is built. D is 1, since gossipsub reads 0 as "all" when it
+  // publishes.
   D: 1,
   Dlo: 0,
   Dhi: 1,
@@ -285,8 +296,8 @@ const OPTIONS: Parameters<typeof gossipsub>[0] = {
   pruneBackoff: 10_000,
   // Our own dialler keeps the links. gossipsub has no addresses to dial.
   directConnectTicks: Number.MAX_SAFE_INTEGER,
-  // Scoring must not silence members: many may share an address (tests, NAT), and rows are checked when they are
-  // merged. So scores need not decay each second either.
+  // Scoring must not silence members: many may share an address (tests, NAT), and rows are checked when they
+  // are merged. So scores need not decay each second either.
   scoreParams: { IPColocationFactorWeight: 0, behaviourPenaltyWeight: 0, decayInterval: 60_000 },
   maxInboundDataLength: MAX_FRAME_BYTES,
   maxOutboundBufferSize: MAX_BACKLOG_BYTES,

@@ -1,7 +1,7 @@
 /**
- * The handshake, on the first stream of every connection (rule T1): both hosts show their certificate chain, and the
- * host with the lower id decides whether to use this connection. So two hosts that dial each other at once agree on one
- * connection, and a host that restarts replaces its old connection.
+ * The handshake, on the first stream of every connection (rule T1): both hosts show their certificate chain,
+ * and the host with the lower id decides whether to use this connection. So two hosts that dial each other at
+ * once agree on one connection, and a host that restarts replaces its old connection.
  */
 
 import { escapeBreaks } from '../../../protocol/base/text/line-breaks.ts';
@@ -12,7 +12,10 @@ import type { CallStream } from './frame-stream.ts';
 
 export const HANDSHAKE_PROTOCOL = '/shoal/certificate/1';
 
-/** Checks the peer's encoded chain. Returns its host id and an admission for it (rule T10), or why it is refused. */
+/**
+ * Checks the peer's encoded chain. Returns its host id and an admission for it (rule T10), or why it is
+ * refused.
+ */
 export type CheckPeerChain = (
   chain: Uint8Array,
   admissions: readonly Uint8Array[],

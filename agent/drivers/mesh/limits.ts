@@ -1,4 +1,7 @@
-/** Time limits of dials and handshakes. They are short, so that dead hosts and strangers cost little, and long for a slow member. */
+/**
+ * Time limits of dials and handshakes. They are short, so that dead hosts and strangers cost little, and long
+ * for a slow member.
+ */
 import type { ConnectionGater, MultiaddrConnection } from '@libp2p/interface';
 
 export const MIN_HANDSHAKE_MS = 3_000;
@@ -13,7 +16,10 @@ export const handshakeTimeoutMs = (
   { remoteAddr }: Pick<MultiaddrConnection, 'remoteAddr'>,
 ): number => (lives(remoteAddr.getComponents()[0]?.value ?? '') ? MAX_HANDSHAKE_MS : MIN_HANDSHAKE_MS);
 
-/** Ends inbound connections whose encryption is not set up in time. libp2p itself has only one limit for all peers. */
+/**
+ * Ends inbound connections whose encryption is not set up in time. libp2p itself has only one limit for all
+ * peers.
+ */
 export function timeOutHandshakes(lives: IsMemberAliveAt): ConnectionGater {
   const timers = new WeakMap<MultiaddrConnection, NodeJS.Timeout>();
   return {

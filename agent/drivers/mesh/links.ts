@@ -1,4 +1,7 @@
-/** Tracks which connections belong to members, and which connection is in use for each host. `awaitVerifiedLink` blocks every stream until its connection has passed the certificate handshake. */
+/**
+ * Tracks which connections belong to members, and which connection is in use for each host.
+ * `awaitVerifiedLink` blocks every stream until its connection has passed the certificate handshake.
+ */
 
 import type { Connection } from '@libp2p/interface';
 import type { HostId } from '../../../protocol/base/identity.ts';
@@ -28,7 +31,9 @@ export interface LinkEvents {
   down(link: MeshLink): void;
 }
 
-/** A connection with the state of its handshake. It belongs to no member until it has passed the handshake. */
+/**
+ * A connection with the state of its handshake. It belongs to no member until it has passed the handshake.
+ */
 export interface TrackedConnection {
   readonly connection: Connection;
   readonly link: PromiseWithResolvers<MeshLink>;
@@ -43,7 +48,9 @@ export interface TrackedConnection {
 
 export interface LinkTable {
   readonly guests: Set<TrackedConnection>;
-  /** all connections, also closed connections, so that a dial that was refused at once still learns the reason */
+  /**
+   * all connections, also closed connections, so that a dial that was refused at once still learns the reason
+   */
   readonly seen: WeakMap<Connection, TrackedConnection>;
   readonly active: Map<HostId, MeshLink>;
   readonly waiting: Map<HostId, Set<(link: MeshLink) => void>>;
@@ -70,7 +77,10 @@ export const createLinkTable = (events: LinkEvents, lives: IsMemberAliveAt): Lin
 
 export const activeLink = (table: LinkTable, host: HostId): MeshLink | undefined => table.active.get(host);
 
-/** Resolves when the connection is in use. Rejects if it is refused, spare, late or gone, or if too many streams wait for it. */
+/**
+ * Resolves when the connection is in use. Rejects if it is refused, spare, late or gone, or if too many
+ * streams wait for it.
+ */
 export function awaitVerifiedLink(table: LinkTable, connection: Connection): Promise<MeshLink> {
   const guest = trackConnection(table, connection);
   if (guest.host !== undefined) return guest.link.promise;
@@ -111,7 +121,9 @@ export function failHandshake(guest: TrackedConnection, why: Error): void {
   guest.greeted.reject(why);
 }
 
-/** Decides, on the host with the lower id, whether a new connection to a host replaces the current connection. */
+/**
+ * Decides, on the host with the lower id, whether a new connection to a host replaces the current connection.
+ */
 export function shouldReplaceLink(table: LinkTable, host: HostId): boolean {
   const current = table.active.get(host);
   return current?.connection.status !== 'open' || performance.now() - current.since > CROSSING_MS;

@@ -1,6 +1,6 @@
 /**
- * The mesh as the agent sees it: hosts, messages, floods and calls; libp2p is used only behind this file. Connections
- * carry nothing else until both sides have checked each other's certificates.
+ * The mesh as the agent sees it: hosts, messages, floods and calls; libp2p is used only behind this file.
+ * Connections carry nothing else until both sides have checked each other's certificates.
  */
 
 import type { Connection, Libp2p, Stream } from '@libp2p/interface';
@@ -64,8 +64,8 @@ export type { CallStream } from './frame-stream.ts';
 
 export interface MeshEvents {
   /**
-   * A host is connected: certificates are verified, and the link works both ways. For an inbound link, `port` is
-   * the peer's source port.
+   * A host is connected: certificates are verified, and the link works both ways. For an inbound link, `port`
+   * is the peer's source port.
    */
   peerUp(
     host: HostId,
@@ -73,7 +73,10 @@ export interface MeshEvents {
   ): void;
   /** The last connection to a host has ended. */
   peerDown(host: HostId): void;
-  /** A host sent a message with send(). If this returns a promise, no more is read from that host until it resolves. */
+  /**
+   * A host sent a message with send(). If this returns a promise, no more is read from that host until it
+   * resolves.
+   */
   frame(from: HostId, bytes: Uint8Array): Promise<void> | undefined;
   /** A flooded message arrived; `from` is the neighbour that passed it on. */
   flood(from: HostId, bytes: Uint8Array): void;
@@ -86,24 +89,32 @@ export interface Mesh {
   start(): Promise<void>;
   /** Sets the ring neighbours. They are dialled until they answer, and carry the flood. */
   setLinks(targets: readonly PeerEndpoint[]): void;
-  /** Sets the addresses of all members, for on-demand links, which carry no flood and close after 30 s idle. */
+  /**
+   * Sets the addresses of all members, for on-demand links, which carry no flood and close after 30 s idle.
+   */
   know(targets: readonly PeerEndpoint[]): void;
   /** Dials a member whose id is not known yet. Rejects with one line. */
   dial(address: string, port: number): Promise<HostId>;
   /** Connects to a host that is not a member, if it has that address. Never throws. */
   visit(target: PeerEndpoint): void;
   /**
-   * Sends a message of up to 1 MiB, at most once, and in order within one connection. Never throws: messages that
-   * cannot be delivered are logged.
+   * Sends a message of up to 1 MiB, at most once, and in order within one connection. Never throws: messages
+   * that cannot be delivered are logged.
    */
   send(host: HostId, bytes: Uint8Array): void;
-  /** Sends a message to every member, once each. The same bytes are not sent again within 2 minutes. Never throws. */
+  /**
+   * Sends a message to every member, once each. The same bytes are not sent again within 2 minutes. Never
+   * throws.
+   */
   broadcast(bytes: Uint8Array): void;
   /** Opens a call. Rejects with one line when the host cannot be reached. */
   call(host: HostId, signal: AbortSignal): Promise<CallStream>;
   /** Ends every connection to that host now. A neighbour is dialled again. */
   drop(host: HostId): void;
-  /** For how long the host's kernel has owed an acknowledgement; 0 without a link. Exact only if it is called often. */
+  /**
+   * For how long the host's kernel has owed an acknowledgement; 0 without a link. Exact only if it is called
+   * often.
+   */
   overdueMs(host: HostId): number;
   close(): Promise<void>;
   /** the port in use, once started */
@@ -121,7 +132,10 @@ export interface MeshOptions {
   listen: SocketAddress;
   events: MeshEvents;
   admitter?: HandshakeContext['admitter'];
-  /** returns a peer's membership; called for each call, and for all connections once a second and when the members change */
+  /**
+   * returns a peer's membership; called for each call, and for all connections once a second and when the
+   * members change
+   */
   standing?: (chain: MeshCertificate[]) => MembershipStatus;
   lives?: IsMemberAliveAt;
   /** Unix ms */
@@ -390,7 +404,10 @@ async function receiveCall(parts: Parts, stream: Stream, connection: Connection)
   );
 }
 
-/** Returns the link behind a stream. If the connection belongs to no member, the stream is closed and the result is undefined. */
+/**
+ * Returns the link behind a stream. If the connection belongs to no member, the stream is closed and the
+ * result is undefined.
+ */
 async function admitted(stream: Stream, link: Promise<MeshLink>): Promise<MeshLink | undefined> {
   try {
     return await link;

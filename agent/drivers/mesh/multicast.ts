@@ -1,13 +1,13 @@
 /**
- * Sends and receives multicast announcements among the agents on this host's network. Does nothing if multicast
- * does not work.
+ * Sends and receives multicast announcements among the agents on this host's network. Does nothing if
+ * multicast does not work.
  */
 import { createSocket, type Socket } from 'node:dgram';
 import { type TokenBucket, takeTokens } from '../../../protocol/base/budget.ts';
 
 /**
- * A multicast address for private use (RFC 2365). The port belongs to no single agent, so agents that share a kernel
- * can share it.
+ * A multicast address for private use (RFC 2365). The port belongs to no single agent, so agents that share a
+ * kernel can share it.
  */
 export const MULTICAST_GROUP = { address: '239.255.79.46', port: 7947 };
 /** Rate limit for received announcements, since non-members may send any number. */
@@ -21,7 +21,10 @@ export interface Multicast {
   close(): Promise<void>;
 }
 
-/** Opens the socket. `own` returns this host's present address, which selects the network and may change while the agent runs. */
+/**
+ * Opens the socket. `own` returns this host's present address, which selects the network and may change while
+ * the agent runs.
+ */
 export function openMulticast(
   own: () => string,
   heard: (bytes: Uint8Array, address: string) => void,

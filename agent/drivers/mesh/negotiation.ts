@@ -1,7 +1,7 @@
 /**
- * Limits the length of libp2p's protocol negotiation lines, which it reads before a peer is authenticated. libp2p
- * reads a line's length prefix without a limit, and some 100 kB of 0xff would block the agent for seconds. Here
- * such a line closes its connection or stream.
+ * Limits the length of libp2p's protocol negotiation lines, which it reads before a peer is authenticated.
+ * libp2p reads a line's length prefix without a limit, and some 100 kB of 0xff would block the agent for
+ * seconds. Here such a line closes its connection or stream.
  */
 
 import { Socket } from 'node:net';
@@ -33,8 +33,8 @@ export const limitNegotiationLines = (): ConnectionProtector => ({
 });
 
 /**
- * Wraps Noise so that the handshake must also select the multiplexer. Agents always do that, so a peer that would
- * negotiate the multiplexer afterwards is refused.
+ * Wraps Noise so that the handshake must also select the multiplexer. Agents always do that, so a peer that
+ * would negotiate the multiplexer afterwards is refused.
  */
 export const noiseRequiringMuxer =
   (...options: Parameters<typeof noise>): ((...parts: Parameters<Encryption>) => ConnectionEncrypter) =>
@@ -99,7 +99,10 @@ function subarrayOf(data: unknown): Uint8Array {
   throw new Error('libp2p has changed: its data are not bytes, so its lines cannot be checked');
 }
 
-/** Parses varint-prefixed lines from chunks of any size. Returns false once a length prefix has too many bytes. */
+/**
+ * Parses varint-prefixed lines from chunks of any size. Returns false once a length prefix has too many
+ * bytes.
+ */
 function createLineCheck(isLast: (line: string) => boolean): (bytes: Uint8Array) => boolean {
   let isOver = false;
   let length: number[] = [];
@@ -128,7 +131,12 @@ function createLineCheck(isLast: (line: string) => boolean): (bytes: Uint8Array)
   };
 }
 
-/** Drops the frames that yamux sends by itself after the connection has closed: when a paused reader resumes, in a microtask after it has opened a stream, and when it is aborted. Nobody catches the error there, so it would end the agent. Streams still get their `close` event, and a writer of data still gets its error. Checking first would not work: Noise only learns by a write that its socket is closing. */
+/**
+ * Drops the frames that yamux sends by itself after the connection has closed: when a paused reader resumes,
+ * in a microtask after it has opened a stream, and when it is aborted. Nobody catches the error there, so it
+ * would end the agent. Streams still get their `close` event, and a writer of data still gets its error.
+ * Checking first would not work: Noise only learns by a write that its socket is closing.
+ */
 function dropFramesAfterClose(muxer: StreamMuxer, connection: MessageStream): void {
   const sendFrame: unknown = Reflect.get(muxer, 'sendFrame');
   if (typeof sendFrame !== 'function') throw new Error('libp2p has changed: it has no sendFrame');
@@ -143,7 +151,10 @@ function dropFramesAfterClose(muxer: StreamMuxer, connection: MessageStream): vo
   });
 }
 
-/** Corks the socket, so that all writes of one tick are sent with one system call. libp2p writes a message's length, body and tag separately, and each packet would wake the other host. */
+/**
+ * Corks the socket, so that all writes of one tick are sent with one system call. libp2p writes a message's
+ * length, body and tag separately, and each packet would wake the other host.
+ */
 function coalesceWrites(connection: object): void {
   const socket: unknown = Reflect.get(connection, 'socket');
   if (!(socket instanceof Socket)) throw new Error('libp2p has changed: its connection has no socket');
@@ -162,10 +173,15 @@ function coalesceWrites(connection: object): void {
   interceptMethod(connection, 'sendReset', flush);
 }
 
-/** A small part of the smallest window, 256 KiB, so that a sender never waits for an update that is held back. */
+/**
+ * A small part of the smallest window, 256 KiB, so that a sender never waits for an update that is held back.
+ */
 const HELD_BACK_BYTES = 16 * 1024;
 
-/** Lets an open stream update its window only when it has received some kilobytes. libp2p's yamux would answer each piece of data with an update, which doubles the packets of small messages. */
+/**
+ * Lets an open stream update its window only when it has received some kilobytes. libp2p's yamux would answer
+ * each piece of data with an update, which doubles the packets of small messages.
+ */
 function batchWindowUpdates(stream: { protocol?: string }): void {
   interceptMethod(stream, 'sendWindowUpdate', () => {
     const receivedBytes = Reflect.get(stream, 'recvWindow') - Reflect.get(stream, 'recvWindowCapacity');

@@ -1,6 +1,6 @@
 /**
- * Sends messages to single hosts, in order. Each host has its own queue and stream, so that a slow host delays no
- * other host.
+ * Sends messages to single hosts, in order. Each host has its own queue and stream, so that a slow host
+ * delays no other host.
  */
 import type { Stream } from '@libp2p/interface';
 import type { HostId } from '../../../protocol/base/identity.ts';
@@ -37,8 +37,8 @@ export const createOutbox = (options: Pick<Outbox, 'open' | 'log'>): Outbox => (
 });
 
 /**
- * Queues a message. Never throws: messages that cannot be delivered are dropped and logged, and repair brings their
- * rows later.
+ * Queues a message. Never throws: messages that cannot be delivered are dropped and logged, and repair brings
+ * their rows later.
  */
 export function enqueueMessage(outbox: Outbox, host: HostId, message: Uint8Array): void {
   if (message.length > MAX_FRAME_BYTES) {
@@ -62,8 +62,8 @@ export function enqueueMessage(outbox: Outbox, host: HostId, message: Uint8Array
 }
 
 /**
- * Drops the stream of a link that has ended or was replaced. The next message opens a new stream on the current
- * link.
+ * Drops the stream of a link that has ended or was replaced. The next message opens a new stream on the
+ * current link.
  */
 export function dropOutboxStream(outbox: Outbox, link: MeshLink): void {
   const queue = outbox.queues.get(link.host);
@@ -95,7 +95,9 @@ async function drain(outbox: Outbox, host: HostId, queue: Queue): Promise<void> 
   }
 }
 
-/** Sends over a stream. If the stream breaks, its messages are lost, and the next message gets a new stream. */
+/**
+ * Sends over a stream. If the stream breaks, its messages are lost, and the next message gets a new stream.
+ */
 async function sendOver(stream: Stream, message: Uint8Array): Promise<void> {
   try {
     stream.send(encodeFrame(message));

@@ -3,7 +3,10 @@ import { connect } from 'node:net';
 
 export type TcpProbeResult = 'open' | 'refused' | 'timeout' | 'unreachable';
 
-/** Connects and closes at once without sending anything. Never throws; a name that does not resolve is `unreachable`. */
+/**
+ * Connects and closes at once without sending anything. Never throws; a name that does not resolve is
+ * `unreachable`.
+ */
 export function probeTcp(address: string, port: number, timeoutMs: number): Promise<TcpProbeResult> {
   return new Promise((resolve) => {
     const socket = connect({ host: address, port });

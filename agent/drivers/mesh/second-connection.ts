@@ -1,7 +1,7 @@
 /**
- * A second TCP connection between two linked hosts, for bulk data, on the mesh's own port. The host that dialled the
- * link dials this connection too, so it passes the same NAT and firewall. Its first bytes are a ticket that the
- * listener has issued.
+ * A second TCP connection between two linked hosts, for bulk data, on the mesh's own port. The host that
+ * dialled the link dials this connection too, so it passes the same NAT and firewall. Its first bytes are a
+ * ticket that the listener has issued.
  */
 import { connect, Server, type Socket } from 'node:net';
 import type { Transport } from '@libp2p/interface';
@@ -24,7 +24,10 @@ export const SOCKET_OPTIONS = { noDelay: true, keepAlive: true, keepAliveInitial
 const MARK = Buffer.from('\0shoal bulk 1\n');
 const HELLO_BYTES = MARK.length + TICKET_BYTES;
 const DIAL_MS = 3_000;
-/** Limits for new connections that wait for their first bytes here. All others go to libp2p, which has limits of its own. */
+/**
+ * Limits for new connections that wait for their first bytes here. All others go to libp2p, which has limits
+ * of its own.
+ */
 const HELLO_MS = 2_000;
 const MAX_WAITING = 64;
 
@@ -56,7 +59,9 @@ function dial(
   });
 }
 
-/** Intercepts the expected bulk connections at the transport's listeners. All other connections go to libp2p. */
+/**
+ * Intercepts the expected bulk connections at the transport's listeners. All other connections go to libp2p.
+ */
 export function acceptBulkConnections(transport: Transport, expected: PendingBulkTickets): Transport {
   const createListener = transport.createListener.bind(transport);
   transport.createListener = (options) => {

@@ -16,7 +16,10 @@ export async function resolveSeeds(seeds: SocketAddress[]): Promise<SocketAddres
 }
 
 export interface Seeds {
-  /** dials all addresses of all names, except the addresses in `linked`; a name that is still being tried is skipped */
+  /**
+   * dials all addresses of all names, except the addresses in `linked`; a name that is still being tried is
+   * skipped
+   */
   dial(linked: SocketAddress[]): void;
 }
 

@@ -1,4 +1,7 @@
-/** Answers the mesh's questions about peers from the core's rows, and looks for the hosts that this host has removed (rule T2). */
+/**
+ * Answers the mesh's questions about peers from the core's rows, and looks for the hosts that this host has
+ * removed (rule T2).
+ */
 
 import type { State, StateReader } from '../../../protocol/base/state.ts';
 import { removedHostsToDial } from '../../../protocol/gossip/removed.ts';
@@ -21,13 +24,19 @@ export function membershipOfChain(state: State, chain: MeshCertificate[]): Membe
   return restsOnRevoked(state, chain) ? 'void' : 'member';
 }
 
-/** Dials removed hosts until the returned function is called. Two sides that have removed each other would otherwise never meet. */
+/**
+ * Dials removed hosts until the returned function is called. Two sides that have removed each other would
+ * otherwise never meet.
+ */
 export const keepDiallingRemovedHosts = (mesh: Mesh, read: StateReader): (() => void) =>
   everySeconds(VISIT_EVERY_S, () => {
     for (const target of read(removedHostsToDial)) mesh.visit(target);
   });
 
-/** True if the heartbeats of a member with this address, or behind this router, arrive, here or at its observers. */
+/**
+ * True if the heartbeats of a member with this address, or behind this router, arrive, here or at its
+ * observers.
+ */
 export const isMemberAliveAt = (state: State, address: string): boolean =>
   knownHosts(state).some(
     (host) =>

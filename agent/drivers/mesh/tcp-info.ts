@@ -1,4 +1,7 @@
-/** Reads what the kernel knows about a TCP connection. This needs Linux, and koffi's binary to call the C library. */
+/**
+ * Reads what the kernel knows about a TCP connection. This needs Linux, and koffi's binary to call the C
+ * library.
+ */
 import type { Socket } from 'node:net';
 
 export interface TcpInfo {

@@ -63,7 +63,10 @@ const REPORTS = { perSecond: 0.1, atOnce: 10 };
 /** Bytes that a peer may send before it is admitted: a certificate chain and a short message. */
 const GREETING_BYTES = 96 * 1024;
 
-/** Handles a new connection. The dialler starts the handshake; the listener closes the connection if none comes in time. */
+/**
+ * Handles a new connection. The dialler starts the handshake; the listener closes the connection if none
+ * comes in time.
+ */
 export function beginHandshake(welcoming: HandshakeContext, connection: Connection): void {
   const guest = trackConnection(welcoming.table, connection);
   if (connection.direction === 'inbound') return;
@@ -133,8 +136,9 @@ function judge(
 }
 
 /**
- * Returns the time for checking certificates: this host's clock, unless a certificate is from the future. A machine
- * without a clock battery starts in 1970, and a peer may have joined while the clocks were ahead (rule R20).
+ * Returns the time for checking certificates: this host's clock, unless a certificate is from the future. A
+ * machine without a clock battery starts in 1970, and a peer may have joined while the clocks were ahead
+ * (rule R20).
  */
 const judgedAt = (welcoming: HandshakeContext, chain: MeshCertificate[]): number =>
   Math.max(welcoming.wall(), welcoming.chain[0]?.notBefore ?? 0, chain[0]?.notBefore ?? 0);

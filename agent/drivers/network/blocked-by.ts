@@ -1,4 +1,8 @@
-/** Finds which firewall of this host drops packets, and the command that lets them pass. It ignores the chains of iptables, since `../system/firewall-openings.ts` has added accept rules there. Those rules do not affect other tables. */
+/**
+ * Finds which firewall of this host drops packets, and the command that lets them pass. It ignores the chains
+ * of iptables, since `../system/firewall-openings.ts` has added accept rules there. Those rules do not affect
+ * other tables.
+ */
 import { isOurChain, readNftChains } from './ruleset.ts';
 
 /** Packets that must pass, in the syntax of each firewall. */
@@ -24,7 +28,8 @@ export async function firewallFixCommand(passage: RequiredTraffic): Promise<stri
     return [...passage.firewalld.map((words) => `--permanent ${words}`), '--reload']
       .map((words) => `firewall-cmd ${words}`)
       .join(' && ');
-  // Chains that drop by their policy are the likeliest cause. Others may still drop by a rule, if they have one.
+  // Chains that drop by their policy are the likeliest cause. Others may still drop by a rule, if they have
+  // one.
   const dropping = here.filter(({ isDropping }) => isDropping);
   return (dropping.length > 0 ? dropping : here.filter(({ rules }) => rules.length > 0))
     .flatMap(({ name, rules }) =>

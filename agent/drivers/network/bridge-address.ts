@@ -13,7 +13,10 @@ export interface BridgeAddress {
 /** The mesh's containers are on the overlay network if there is one, else on Docker's own bridge. */
 const DEVICES = [...BRIDGES, 'docker0'];
 
-/** Null: this host has none of these bridges. This asks `ip`, since Node does not list bridges without containers. */
+/**
+ * Null: this host has none of these bridges. This asks `ip`, since Node does not list bridges without
+ * containers.
+ */
 export async function findBridge(): Promise<BridgeAddress | null> {
   const listed = await execTool('ip', ['-o', '-4', 'address', 'show']);
   for (const device of DEVICES) {
@@ -23,7 +26,10 @@ export async function findBridge(): Promise<BridgeAddress | null> {
   return null;
 }
 
-/** Returns the last address of the subnet, with its prefix. Docker and the mesh hand out addresses from the first one on. */
+/**
+ * Returns the last address of the subnet, with its prefix. Docker and the mesh hand out addresses from the
+ * first one on.
+ */
 export function lastAddressOfSubnet({ address, bits }: BridgeAddress): string {
   const broadcast = ((parseIpv4(address) ?? 0) | (2 ** (32 - bits) - 1)) >>> 0;
   return `${ipv4Bytes(broadcast - 1).join('.')}/${bits}`;

@@ -21,7 +21,9 @@ interface Network {
   Options: Record<string, string>;
 }
 
-/** Finds or makes the network of a block. Networks of earlier blocks are removed once no container uses them. */
+/**
+ * Finds or makes the network of a block. Networks of earlier blocks are removed once no container uses them.
+ */
 export async function ensureBridge(
   connection: DockerApi,
   block: IpBlock,
@@ -40,7 +42,10 @@ export async function ensureBridge(
   return { name, block, former };
 }
 
-/** Throws if Docker's bridges are not on this machine, as with rootless engines, virtual machines or an agent in a container. */
+/**
+ * Throws if Docker's bridges are not on this machine, as with rootless engines, virtual machines or an agent
+ * in a container.
+ */
 async function checkOwnKernel(connection: DockerApi): Promise<void> {
   const query = { filters: JSON.stringify({ driver: ['bridge'] }) };
   const found = await listNetworks(connection, query);
@@ -89,8 +94,8 @@ async function createNetwork(
     CheckDuplicate: true,
     Driver: 'bridge',
     Labels: { [BRIDGE_SUBNET_LABEL]: blockCidr(block) },
-    // Docker gives the last 16 addresses to containers that are attached by hand. The mesh chooses the addresses
-    // below.
+    // Docker gives the last 16 addresses to containers that are attached by hand. The mesh chooses the
+    // addresses below.
     IPAM: {
       Config: [
         { Subnet: blockCidr(block), Gateway: addressIn(block, 1), IPRange: `${addressIn(block, 240)}/28` },
@@ -98,7 +103,8 @@ async function createNetwork(
     },
     Options: {
       [BRIDGE_OPTION]: BRIDGES.find(isFree) ?? BRIDGES[0],
-      // Packets between containers keep their addresses. Our own rule masquerades packets that leave the mesh.
+      // Packets between containers keep their addresses. Our own rule masquerades packets that leave the
+      // mesh.
       'com.docker.network.bridge.enable_ip_masquerade': 'false',
       'com.docker.network.driver.mtu': String(mtu),
     },
@@ -113,8 +119,8 @@ interface NetworkRequest {
 }
 
 /**
- * Creates the network so that other hosts' packets get in: Docker 28 drops them without this mode, and our firewall
- * decides who may reach whom. Docker 27 refuses the mode but does not need it; older ones ignore it.
+ * Creates the network so that other hosts' packets get in: Docker 28 drops them without this mode, and our
+ * firewall decides who may reach whom. Docker 27 refuses the mode but does not need it; older ones ignore it.
  */
 async function createOpen(connection: DockerApi, request: NetworkRequest): Promise<void> {
   const create = (body: NetworkRequest) =>

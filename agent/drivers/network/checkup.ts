@@ -22,7 +22,9 @@ export interface LocalCheckupReport {
   faults: string[];
   /** why this host does not use the fast path; absent if it does, or if its version does not report this */
   hindrance?: string | undefined;
-  /** where other hosts can send large packets during the check; null: this host is not on the overlay network */
+  /**
+   * where other hosts can send large packets during the check; null: this host is not on the overlay network
+   */
   echo: { address: string; port: number } | null;
 }
 

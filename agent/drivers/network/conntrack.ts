@@ -1,6 +1,6 @@
 /**
- * Lists and deletes flows of the kernel's connection tracking by netlink, as the program `conntrack` does. The numbers are from
- * linux/netlink.h and linux/netfilter/nfnetlink_conntrack.h.
+ * Lists and deletes flows of the kernel's connection tracking by netlink, as the program `conntrack` does.
+ * The numbers are from linux/netlink.h and linux/netfilter/nfnetlink_conntrack.h.
  */
 import {
   encodeAttribute,
@@ -50,7 +50,10 @@ const IP = { source: 1, destination: 2 };
 const PROTOCOL = { number: 1, sourcePort: 2, destinationPort: 3 };
 const FILTER = { originalFlags: 1, protocolNumber: 8 };
 
-/** Selects the IPv4 flows of a protocol. `isUnanswered`: the caller wants only flows without a reply, so the kernel may leave the others out. */
+/**
+ * Selects the IPv4 flows of a protocol. `isUnanswered`: the caller wants only flows without a reply, so the
+ * kernel may leave the others out.
+ */
 export interface FlowFilter {
   protocol: 'tcp' | 'udp';
   isUnanswered?: true;
@@ -115,7 +118,10 @@ function flowOf(attributes: NetlinkAttributes, protocol: number): ConntrackFlow 
   return reply && { original, reply, tcpState, mark: attributes.get(CTA.mark)?.readUInt32BE() ?? 0 };
 }
 
-/** Copies the attributes that name one flow. The original tuple must be among them: a deletion without one flushes the whole table. */
+/**
+ * Copies the attributes that name one flow. The original tuple must be among them: a deletion without one
+ * flushes the whole table.
+ */
 const keyOf = (attributes: NetlinkAttributes): Buffer =>
   Buffer.concat(
     [NLA_F_NESTED | CTA.original, CTA.zone, CTA.id].flatMap((type) => {

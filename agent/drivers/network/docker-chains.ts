@@ -1,6 +1,6 @@
 /**
- * Looks for Docker's iptables chains. Docker makes them only when it starts, and a reload of the host's firewall
- * deletes them; then no container with a published port can start.
+ * Looks for Docker's iptables chains. Docker makes them only when it starts, and a reload of the host's
+ * firewall deletes them; then no container with a published port can start.
  */
 import { readdir, readFile } from 'node:fs/promises';
 import { hasLegacyTables } from '../../base/system/accept-rules.ts';
@@ -9,7 +9,10 @@ import { type DockerApi, getField, stringField } from '../engine/docker/connecti
 
 const ASK_MS = 2_000;
 
-/** Names the table in which packets no longer lead to Docker's chains. Null: all chains are there. Rejects if iptables is too slow. */
+/**
+ * Names the table in which packets no longer lead to Docker's chains. Null: all chains are there. Rejects if
+ * iptables is too slow.
+ */
 export async function findLostDockerChains(): Promise<string | null> {
   const tools: SystemTool[] = hasLegacyTables()
     ? ['iptables', 'iptables-nft', 'iptables-legacy']
@@ -31,13 +34,19 @@ async function missingOf(tool: SystemTool): Promise<string | null> {
   return null;
 }
 
-/** True if the FORWARD policy drops packets while Docker's rules are gone, as after `iptables -F`. Without Docker's rules, the agent adds no accept rules either. */
+/**
+ * True if the FORWARD policy drops packets while Docker's rules are gone, as after `iptables -F`. Without
+ * Docker's rules, the agent adds no accept rules either.
+ */
 export async function isForwardingDropped(): Promise<boolean> {
   const listed = await execTool('iptables', ['-w', '-S', 'FORWARD']);
   return listed.includes('-P FORWARD DROP') && !LEADS.filter.test(listed);
 }
 
-/** True if Docker uses iptables. Docker 28 and later say so; for older ones its command line and settings file do. */
+/**
+ * True if Docker uses iptables. Docker 28 and later say so; for older ones its command line and settings file
+ * do.
+ */
 export async function usesIptables(connection: DockerApi): Promise<boolean> {
   const info = await connection.call('return its system info', ASK_MS, (docker) => docker.info());
   const driver = stringField(getField(info, 'FirewallBackend'), 'Driver');

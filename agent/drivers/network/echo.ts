@@ -39,7 +39,10 @@ export async function openEchoServer(address: string, port = ECHO_PORTS.first): 
   };
 }
 
-/** The result. `silent`: the connection opened, but not even one byte came back. `lost`: only large packets did not get through. */
+/**
+ * The result. `silent`: the connection opened, but not even one byte came back. `lost`: only large packets
+ * did not get through.
+ */
 export type EchoResult = { micros: number } | { fault: 'closed' | 'silent' | 'lost' };
 
 export function askEcho(address: string, port: number, timeoutMs: number): Promise<EchoResult> {

@@ -1,4 +1,7 @@
-/** The firewall rules for an encrypted network. Only the tunnel's packets and calls between sites pass through WireGuard, and no packet of a container leaves unencrypted (rule X3). */
+/**
+ * The firewall rules for an encrypted network. Only the tunnel's packets and calls between sites pass through
+ * WireGuard, and no packet of a container leaves unencrypted (rule X3).
+ */
 import { isIPv4 } from 'node:net';
 import { addressIn } from '../../../protocol/base/addresses/range.ts';
 import type { NetworkPeer, NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
@@ -22,12 +25,14 @@ export const wireGuardSources = (peers: readonly NetworkPeer[]): string[] =>
 /**
  * Makes the sets and chains. `links`: devices of the plain routes that still exist during a changeover.
  *
- * A tunnel that is bound to the agent's address would send from that address, which no peer's WireGuard takes. So the source is always set.
- * That spoils the UDP checksum where the inner one is offloaded, so the receiver clears it: WireGuard has checked the packet already.
+ * A tunnel that is bound to the agent's address would send from that address, which no peer's WireGuard
+ * takes. So the source is always set. That spoils the UDP checksum where the inner one is offloaded, so the
+ * receiver clears it: WireGuard has checked the packet already.
  *
- * Packets for a host without a route, such as one that has failed, would leave by the default route. The last chain runs after masquerading,
- * so every packet that still has an address of the mesh is one of them. It also lowers TCP's segment size, since a client outside may get no ICMP (rule X4).
- * And it drops this host's errors about a client's packet from the tunnel, which would quote that packet outside.
+ * Packets for a host without a route, such as one that has failed, would leave by the default route. The last
+ * chain runs after masquerading, so every packet that still has an address of the mesh is one of them. It
+ * also lowers TCP's segment size, since a client outside may get no ICMP (rule X4). And it drops this host's
+ * errors about a client's packet from the tunnel, which would quote that packet outside.
  */
 export function encryptionRules(plan: NetworkPlan, links: readonly string[]): string {
   if (!usesWireGuard(plan)) return '';
@@ -67,8 +72,8 @@ export function encryptionRules(plan: NetworkPlan, links: readonly string[]): st
 }
 
 /**
- * Lists the hosts of other sites, which may connect to this one inside WireGuard (rule X8). An agent that listens
- * on one address gets these connections too, since a refusal would mean that it is down.
+ * Lists the hosts of other sites, which may connect to this one inside WireGuard (rule X8). An agent that
+ * listens on one address gets these connections too, since a refusal would mean that it is down.
  */
 function agentsOf({ peers, listen }: NetworkPlan): string {
   const ends = wireGuardSources(peers.filter(({ way }) => way !== undefined));

@@ -1,10 +1,12 @@
 /**
- * Rules that hand TCP packets between containers of one network straight to the tunnel, and from there to the bridge. These packets
- * skip routing, connection tracking and the firewall, which would take a fifth of the speed.
+ * Rules that hand TCP packets between containers of one network straight to the tunnel, and from there to the
+ * bridge. These packets skip routing, connection tracking and the firewall, which would take a fifth of the
+ * speed.
  *
- * Both directions have the same conditions, so that connection tracking sees all packets of a connection or none. All other
- * packets take the slow path, where `firewall.ts` decides on them. Only the server's host takes the fast path: the client's host may have
- * translated the address of a service, and must then change the replies back (rule L7).
+ * Both directions have the same conditions, so that connection tracking sees all packets of a connection or
+ * none. All other packets take the slow path, where `firewall.ts` decides on them. Only the server's host
+ * takes the fast path: the client's host may have translated the address of a service, and must then change
+ * the replies back (rule L7).
  */
 import { ipBlockOf } from '../../../protocol/base/addresses/range.ts';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
@@ -21,22 +23,26 @@ import type { FastPathDevices } from './wiring.ts';
 
 export const NFT_DELETE_FAST_PATH = nftDeleteTable('netdev', NFT_TABLE);
 
-/** Only TCP takes the fast path, since its ends agree on the packet size. Other protocols need routing to fragment large packets. */
+/**
+ * Only TCP takes the fast path, since its ends agree on the packet size. Other protocols need routing to
+ * fragment large packets.
+ */
 const TCP = 'ip protocol tcp';
 /** Each host's end of the tunnel has the first address of its block. */
 const OTHER_END = 'ip daddr & 255.255.255.0';
 
 /**
- * Makes the rules, which replace the earlier ones. Packets are taken from a container's link, or a little later from the bridge
- * if `wiring` does not list that link.
+ * Makes the rules, which replace the earlier ones. Packets are taken from a container's link, or a little
+ * later from the bridge if `wiring` does not list that link.
  */
 export function fastPathRules({ peers, circles, residents }: NetworkPlan, wiring: FastPathDevices): string {
   // Only routing tells a sender that its packet is too large for the way to a host.
   const tunnelled = peers.filter(({ path, mtu }) => path === 'vxlan' && wiring.mtu <= mtu - VXLAN_OVERHEAD);
   const blocks = new Set(tunnelled.map(({ block }) => block));
   const isTunnelled = (address: string): boolean => blocks.has(ipBlockOf(address) ?? -1);
-  // Connections to these ports may have come by a published one, and connection tracking must change their addresses back.
-  // The set needs a name: `nft` 1.0.6 joins two comparisons with a single port into a wrong one.
+  // Connections to these ports may have come by a published one, and connection tracking must change their
+  // addresses back. The set needs a name: `nft` 1.0.6 joins two comparisons with a single port into a wrong
+  // one.
   const untranslated = (at: number): string =>
     circles[at]?.targets.length ? `tcp sport != @targets${at} tcp dport != @targets${at} ` : '';
   const sets = circles.flatMap(({ members, targets }, at) => [

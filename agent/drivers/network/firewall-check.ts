@@ -1,4 +1,7 @@
-/** Finds what this host's firewall blocks, by sending DNS queries as a container would: at the start, after changes of the firewall, and periodically. Each fault is one line with the command that fixes it. */
+/**
+ * Finds what this host's firewall blocks, by sending DNS queries as a container would: at the start, after
+ * changes of the firewall, and periodically. Each fault is one line with the command that fixes it.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { addressIn, type IpBlock } from '../../../protocol/base/addresses/range.ts';
@@ -27,7 +30,10 @@ import { probeDnsFromBridge } from './from-container.ts';
 import type { OverlayDriver } from './network.ts';
 import type { FirewallMonitor } from './rule-changes.ts';
 
-/** Pauses between checks. The kernel reports no changes of iptables-legacy, so the check is also repeated by time. */
+/**
+ * Pauses between checks. The kernel reports no changes of iptables-legacy, so the check is also repeated by
+ * time.
+ */
 const LOOK_EVERY_MS = 60 * 60_000;
 const LOOK_AT_LEGACY_MS = 5 * 60_000;
 const LOOK_AGAIN_MS = 30_000;
@@ -86,7 +92,10 @@ function watchFirewall(docker: DockerTarget, options: Options): FirewallCheck {
   let isDue = false;
   let lookedAt = Number.NEGATIVE_INFINITY;
 
-  /** True if Docker's chains are gone. False while a starting Docker still creates them, or if Docker does not use iptables. */
+  /**
+   * True if Docker's chains are gone. False while a starting Docker still creates them, or if Docker does not
+   * use iptables.
+   */
   const areChainsGone = async (): Promise<boolean> => {
     if ((await findLostDockerChains()) === null) {
       hadChains = true;
@@ -161,8 +170,9 @@ function watchFirewall(docker: DockerTarget, options: Options): FirewallCheck {
 }
 
 /**
- * Asks as containers do: at this host, and at other hosts, whose agents answer when this one is away (rule N3). An
- * address counts only if it answers this host itself; otherwise this host's firewall is not the cause.
+ * Asks as containers do: at this host, and at other hosts, whose agents answer when this one is away
+ * (rule N3). An address counts only if it answers this host itself; otherwise this host's firewall is not the
+ * cause.
  */
 async function blockedFaults({ resolver, network, port }: Options): Promise<string[]> {
   const bridge = await findBridge();
@@ -190,7 +200,11 @@ async function blockedFaults({ resolver, network, port }: Options): Promise<stri
   return found;
 }
 
-/** Returns the resolvers that have answered a container (`answered`), and those that have answered this host itself (`heard`). An unanswered query is repeated, with a longer timeout on a slow host. Returns null if no query could be sent. */
+/**
+ * Returns the resolvers that have answered a container (`answered`), and those that have answered this host
+ * itself (`heard`). An unanswered query is repeated, with a longer timeout on a slow host. Returns null if no
+ * query could be sent.
+ */
 async function tryResolvers(bridge: BridgeAddress, resolvers: string[]) {
   const since = performance.now();
   const [first, heard] = await Promise.all([
@@ -229,7 +243,10 @@ const WHAT = {
 const opened = async (passage: RequiredTraffic): Promise<string> =>
   `to allow it: ${(await firewallFixCommand(passage)) || `accept ${passage.nft.join(', and ')}`}`;
 
-/** Lists the packets to this host that agent and tunnel need, as `../system/firewall-openings.ts` does for iptables. */
+/**
+ * Lists the packets to this host that agent and tunnel need, as `../system/firewall-openings.ts` does for
+ * iptables.
+ */
 function inputOf(resolver: string, plan: NetworkPlan | null, port: number): RequiredTraffic {
   const names = `ip daddr ${resolver} meta l4proto { tcp, udp } th dport 53`;
   if (!plan) return { hook: 'input', nft: [names], firewalld: ['--zone=docker --add-interface=docker0'] };

@@ -1,6 +1,6 @@
 /**
- * Firewall rules that decide who may reach containers, and how containers reach out. These rules drop, and a drop in
- * any chain is final; `base/system/accept-rules.ts` accepts packets that other rules would drop.
+ * Firewall rules that decide who may reach containers, and how containers reach out. These rules drop, and a
+ * drop in any chain is final; `base/system/accept-rules.ts` accepts packets that other rules would drop.
  */
 
 import { addressIn, blockCidr } from '../../../protocol/base/addresses/range.ts';
@@ -39,7 +39,10 @@ import {
 /** Deletes the tables of these rules. */
 export const NFT_DELETE_FIREWALL = nftDeleteTable('ip', NFT_TABLE) + nftDeleteTable('bridge', NFT_TABLE);
 
-/** Makes one transaction that replaces all rules, so that no packet meets half of them. `mac`: of this host's bridge; '': unknown. */
+/**
+ * Makes one transaction that replaces all rules, so that no packet meets half of them. `mac`: of this host's
+ * bridge; '': unknown.
+ */
 export const firewallRules = (
   plan: NetworkPlan,
   links = directRouteDevices(plan),
@@ -124,22 +127,35 @@ table bridge ${NFT_TABLE} {
 }
 `;
 
-/** Matches tunnel packets from non-members; the source address is the only proof of a packet's sender. Containers' packets are caught before they are masqueraded to their host's address. Hosts' packets skip connection tracking, as each would add an entry. */
+/**
+ * Matches tunnel packets from non-members; the source address is the only proof of a packet's sender.
+ * Containers' packets are caught before they are masqueraded to their host's address. Hosts' packets skip
+ * connection tracking, as each would add an entry.
+ */
 const ofStrangers = `udp dport ${VXLAN_PORT} ip saddr != @hosts`;
 
-/** Matches tunnel packets with a member's address on a device that does not lead to that member. Anybody there could have forged them. */
+/**
+ * Matches tunnel packets with a member's address on a device that does not lead to that member. Anybody there
+ * could have forged them.
+ */
 const byWrongDevice = `udp dport ${VXLAN_PORT} ip saddr @hosts fib saddr . iif oif missing`;
 
-/** Matches a retransmitted SYN to the address of a container that DNS no longer lists. That container has most likely ended, and its host would not refuse the connection (rule L10). */
+/**
+ * Matches a retransmitted SYN to the address of a container that DNS no longer lists. That container has most
+ * likely ended, and its host would not refuse the connection (rule L10).
+ */
 const repeatedToLeaving =
   'ct state new ct status & (confirmed | dnat) == confirmed meta l4proto tcp ip daddr @nameless';
 
-/** Matches open connections to containers of failed hosts. TCP treats an ICMP error as temporary, so only a reset ends them (rule L11). */
+/**
+ * Matches open connections to containers of failed hosts. TCP treats an ICMP error as temporary, so only a
+ * reset ends them (rule L11).
+ */
 const openToFailed = `ip daddr ${BLOCK_MASK} != @present ip daddr ${BLOCK_MASK} == @blocks oifname != { ${quotedList(BRIDGES)} } meta l4proto tcp ct state established`;
 
 /**
- * Accepts nearly all packets between hosts early, and only those that later rules would accept too. The sender's host
- * checks the networks; the receiver's host checks that the sender is in the mesh.
+ * Accepts nearly all packets between hosts early, and only those that later rules would accept too. The
+ * sender's host checks the networks; the receiver's host checks that the sender is in the mesh.
  */
 function shortWays({ block }: NetworkPlan, links: readonly string[]): string {
   const [own, others] = [quotedList(BRIDGES), quotedList([VXLAN_DEVICE, ...links])];
@@ -148,8 +164,8 @@ function shortWays({ block }: NetworkPlan, links: readonly string[]): string {
 }
 
 /**
- * Drops packets with our addresses that come from foreign devices, and rejects those to hosts that are gone, which
- * would otherwise leave by the default route.
+ * Drops packets with our addresses that come from foreign devices, and rejects those to hosts that are gone,
+ * which would otherwise leave by the default route.
  */
 function waysOf(links: readonly string[]): string {
   const ways = quotedList([...OVERLAY_DEVICES, ...links]);
@@ -158,8 +174,8 @@ function waysOf(links: readonly string[]): string {
 }
 
 /**
- * Checks a container's networks on its own host, which knows them before the container runs. The bridge tracks no
- * connections and needs none, since both ends are on this host.
+ * Checks a container's networks on its own host, which knows them before the container runs. The bridge
+ * tracks no connections and needs none, since both ends are on this host.
  */
 const WITHIN = ({ block }: NetworkPlan): string =>
   `ip saddr ${blockCidr(block)} ip daddr ${BLOCK_MASK} == @blocks goto within`;

@@ -1,6 +1,6 @@
 /**
- * Asks DNS questions as containers do: from a network namespace on Docker's bridge. The host itself cannot see what a
- * firewall does to containers, since its own packets pass other rules.
+ * Asks DNS questions as containers do: from a network namespace on Docker's bridge. The host itself cannot
+ * see what a firewall does to containers, since its own packets pass other rules.
  */
 
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -33,7 +33,10 @@ process.stdin.once('end', () => process.exit()).once('data', (ms) => {
 console.log('ready');
 `;
 
-/** Returns the resolvers that answered a container's question. Null: the question could not be asked. Rejects with TimedOut on a host that is too slow. */
+/**
+ * Returns the resolvers that answered a container's question. Null: the question could not be asked. Rejects
+ * with TimedOut on a host that is too slow.
+ */
 export async function probeDnsFromBridge(
   bridge: BridgeAddress,
   resolvers: readonly string[],

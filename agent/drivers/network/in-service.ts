@@ -1,4 +1,7 @@
-/** Remembers to which containers this host's kernel leads new connections. On a slow host that is seconds behind the core's plan (rule C13). */
+/**
+ * Remembers to which containers this host's kernel leads new connections. On a slow host that is seconds
+ * behind the core's plan (rule C13).
+ */
 import { type IpBlock, ipBlockOf } from '../../../protocol/base/addresses/range.ts';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import { servingAddresses } from './tcp-flows.ts';

@@ -1,4 +1,7 @@
-/** Finds out whether clients can reach this host by IPv6. Ports on every host answer none of them, and a deploy says so. */
+/**
+ * Finds out whether clients can reach this host by IPv6. Ports on every host answer none of them, and a
+ * deploy says so.
+ */
 import { readFileSync } from 'node:fs';
 import { isContainerInterface } from '../../base/system/link-names.ts';
 

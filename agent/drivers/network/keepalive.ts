@@ -1,8 +1,10 @@
 /**
- * Sends TCP keepalive probes to clients, in the name of their servers. A client answers with an ACK, and if its server is gone, it gets a reset
- * for that, from this host's firewall or from the server's rebooted host. A living connection takes no harm (rule L11).
+ * Sends TCP keepalive probes to clients, in the name of their servers. A client answers with an ACK, and if
+ * its server is gone, it gets a reset for that, from this host's firewall or from the server's rebooted host.
+ * A living connection takes no harm (rule L11).
  *
- * Ending the clients' sockets directly would need SYS_ADMIN, which an agent in a container lacks, and an option that many kernels lack.
+ * Ending the clients' sockets directly would need SYS_ADMIN, which an agent in a container lacks, and an
+ * option that many kernels lack.
  */
 import { randomInt } from 'node:crypto';
 import { setImmediate as yieldToOthers } from 'node:timers/promises';
@@ -10,14 +12,20 @@ import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import type { FlowTuple } from './conntrack.ts';
 import { AF_INET, openRawSocket } from './raw-socket.ts';
 
-/** Matches the probes in nftables. They must pass connection tracking by, which would take them for new connections and change their ports. */
+/**
+ * Matches the probes in nftables. They must pass connection tracking by, which would take them for new
+ * connections and change their ports.
+ */
 export const MATCH_KEEPALIVE_PROBE = 'tcp flags == ack tcp ackseq 0 tcp window 0';
 
 const [IPPROTO_TCP, IPPROTO_RAW, ACK, HEADER_BYTES] = [6, 255, 0x10, 20];
 /** The socket's buffer takes this many probes at once. */
 const AT_ONCE = 64;
 
-/** `clients`: connections as their clients have opened them. Rejects with one line if this host allows no probes. */
+/**
+ * `clients`: connections as their clients have opened them. Rejects with one line if this host allows no
+ * probes.
+ */
 export async function sendKeepaliveProbes(clients: readonly FlowTuple[]): Promise<void> {
   const socket = await openRawSocket('raw socket', AF_INET, IPPROTO_RAW);
   for (const [at, client] of clients.entries()) {
@@ -31,7 +39,10 @@ export async function sendKeepaliveProbes(clients: readonly FlowTuple[]): Promis
 
 const bytesOf = (address: string): number[] => address.split('.').map(Number);
 
-/** The sequence number lies outside the client's window, which makes it answer. The kernel fills in the IP header's length and checksum. */
+/**
+ * The sequence number lies outside the client's window, which makes it answer. The kernel fills in the IP
+ * header's length and checksum.
+ */
 function probeOf({ source, sourcePort, destination, destinationPort }: FlowTuple): Buffer {
   const addresses = [...bytesOf(destination), ...bytesOf(source)];
   const tcp = Buffer.alloc(HEADER_BYTES);

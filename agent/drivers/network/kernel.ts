@@ -1,4 +1,7 @@
-/** Programs the kernel's firewall, tunnel and routes, if the plan has changed or another program has touched them. */
+/**
+ * Programs the kernel's firewall, tunnel and routes, if the plan has changed or another program has touched
+ * them.
+ */
 import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
@@ -30,13 +33,19 @@ export interface KernelNetwork {
   hindrance(): string | null;
   /** what may have changed since the last call */
   touched(): KernelChanges;
-  /** Brings the kernel in line with the plan. Docker's bridge must exist, since routes name its address as their source. Returns true if everything was programmed again, as after a failure. */
+  /**
+   * Brings the kernel in line with the plan. Docker's bridge must exist, since routes name its address as
+   * their source. Returns true if everything was programmed again, as after a failure.
+   */
   lookOver(plan: NetworkPlan, touched: KernelChanges): Promise<boolean>;
 }
 
 const FORWARDS = '/proc/sys/net/ipv4/ip_forward';
 
-/** Switches packet forwarding on. Docker does so when it starts, but a reload of the kernel's settings may switch it off. */
+/**
+ * Switches packet forwarding on. Docker does so when it starts, but a reload of the kernel's settings may
+ * switch it off.
+ */
 async function forward(): Promise<void> {
   if (readFileSync(FORWARDS, 'utf8').trim() === '1') return;
   // This may be forbidden in a container. `shoal doctor --network` then says what to do.
@@ -98,8 +107,8 @@ export function openKernelNetwork(
       if (isCleared) tables.distrust();
       if (isRewired) await tables.rewire(plan.block);
       if (isCleared || isRewired || touched.rules || plan !== ruled || tables.isBehind()) await rule(plan);
-      // Docker changes its own table with every container. Check the other tables only after somebody has deleted
-      // rules.
+      // Docker changes its own table with every container. Check the other tables only after somebody has
+      // deleted rules.
       if (isCleared) await openDnsFirewall();
       const servesMetrics = plan.metricsReaders !== undefined;
       const openings = overlayAcceptRules(
@@ -120,7 +129,8 @@ export function openKernelNetwork(
         await rule(plan);
       }
       programmed = key;
-      // Wait until the rules have stopped changing: Docker's chains forbid the fast path until they contain our accept rules.
+      // Wait until the rules have stopped changing: Docker's chains forbid the fast path until they contain
+      // our accept rules.
       if (!isNew && !touched.rules) explainSpeed();
       return isCleared;
     },

@@ -1,6 +1,7 @@
 /**
- * Asks the kernel which container is behind each link of our bridges. Docker does not name the links, and the bridge knows only
- * containers that have sent something lately. The numbers are from linux/rtnetlink.h, linux/if_link.h and linux/if_addr.h.
+ * Asks the kernel which container is behind each link of our bridges. Docker does not name the links, and the
+ * bridge knows only containers that have sent something lately. The numbers are from linux/rtnetlink.h,
+ * linux/if_link.h and linux/if_addr.h.
  */
 import { BRIDGES } from '../../base/system/link-names.ts';
 import { encodeAttribute, NETLINK_FLAG, type NetlinkRequest, queryNetlink } from './netlink.ts';

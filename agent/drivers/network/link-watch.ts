@@ -1,4 +1,7 @@
-/** Learns the links of new containers in the background, once for a batch of starts, so that no start waits for it (rule L12). */
+/**
+ * Learns the links of new containers in the background, once for a batch of starts, so that no start waits
+ * for it (rule L12).
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LocalNetworkMember } from '../../../protocol/network/overlay/member-sets.ts';
 import { errorText } from '../../base/system/error-text.ts';
@@ -6,7 +9,10 @@ import { readVethAddresses, type VethAddresses } from './link-addresses.ts';
 import { listContainerVeths } from './wiring.ts';
 
 const GATHER_MS = 1_000;
-/** Most attempts to find a new container's veth. The regular check of the devices finds one that appears later. */
+/**
+ * Most attempts to find a new container's veth. The regular check of the devices finds one that appears
+ * later.
+ */
 const MAX_LOOKS = 30;
 
 export interface VethWatch {
@@ -27,7 +33,10 @@ export const checkVethLookup = (): Promise<string[]> =>
     ],
   );
 
-/** Lists the containers that share a network with another container of this host. Only they can receive multicast or broadcast. */
+/**
+ * Lists the containers that share a network with another container of this host. Only they can receive
+ * multicast or broadcast.
+ */
 const withNeighbours = (residents: readonly LocalNetworkMember[]): LocalNetworkMember[] =>
   residents.filter((one) =>
     residents.some((other) => other !== one && other.circles.some((at) => one.circles.includes(at))),

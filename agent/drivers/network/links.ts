@@ -1,4 +1,7 @@
-/** Brings the tunnel, neighbours, forwarding entries and routes to the plan, and changes only entries that differ. */
+/**
+ * Brings the tunnel, neighbours, forwarding entries and routes to the plan, and changes only entries that
+ * differ.
+ */
 import { readdir, readlink } from 'node:fs/promises';
 import { networkInterfaces } from 'node:os';
 import { addressIn, blockCidr, type IpBlock, overlapsBlock } from '../../../protocol/base/addresses/range.ts';
@@ -28,8 +31,8 @@ export interface TunnelEntries {
 }
 
 /**
- * Programs the entries, and returns true if it has made a new tunnel. `isChanged`: the plan is new, so check the forwarding
- * entries too, which no other program changes.
+ * Programs the entries, and returns true if it has made a new tunnel. `isChanged`: the plan is new, so check
+ * the forwarding entries too, which no other program changes.
  */
 export async function programTunnel(
   plan: NetworkPlan,
@@ -51,8 +54,8 @@ export async function programTunnel(
 }
 
 /**
- * Deletes connection-tracking entries that were made before the route existed. The kernel would keep sending these
- * connections out by the default route; without `conntrack` they must pause for a while.
+ * Deletes connection-tracking entries that were made before the route existed. The kernel would keep sending
+ * these connections out by the default route; without `conntrack` they must pause for a while.
  */
 async function forgetDetours(routes: readonly string[]): Promise<void> {
   const forget = (block: string) => execTool('conntrack', ['--delete', '--src-nat', '--orig-dst', block]);
@@ -67,8 +70,8 @@ export async function removeTunnel(): Promise<void> {
 }
 
 /**
- * Makes the tunnel if its address, host or block differ, and returns true if it did. The tunnel's alias contains what it
- * was made from, and is written last.
+ * Makes the tunnel if its address, host or block differ, and returns true if it did. The tunnel's alias
+ * contains what it was made from, and is written last.
  */
 async function raiseTunnel(
   { mac, block }: NetworkPlan,
@@ -76,7 +79,8 @@ async function raiseTunnel(
   found: TunnelState['tunnel'],
 ): Promise<boolean> {
   const [end, mtu, { listen }] = [addressIn(block, 0), underlay.mtu(), underlay];
-  // Let the kernel choose the source address by its routes, as heartbeats do: other hosts accept no other address.
+  // Let the kernel choose the source address by its routes, as heartbeats do: other hosts accept no other
+  // address.
   const from = isWildcardAddress(listen.address) ? '' : `local ${listen.address} `;
   const alias = `shoal ${end} ${mac} ${from}mtu ${mtu}`;
   if (found?.alias === alias && found.isUp) return false;
@@ -96,8 +100,8 @@ async function raiseTunnel(
 }
 
 /**
- * True if this host has VMware's vmxnet3 cards. They write wrong checksums into tunnels on unusual ports, so the
- * kernel must do it.
+ * True if this host has VMware's vmxnet3 cards. They write wrong checksums into tunnels on unusual ports, so
+ * the kernel must do it.
  */
 async function hasVmxnet3(): Promise<boolean> {
   const devices = await readdir(DEVICES_DIR);
@@ -106,8 +110,8 @@ async function hasVmxnet3(): Promise<boolean> {
 }
 
 /**
- * Lists the entries for the other hosts' blocks. A block that is already a network of this host keeps its route,
- * which may be the host's only way to others.
+ * Lists the entries for the other hosts' blocks. A block that is already a network of this host keeps its
+ * route, which may be the host's only way to others.
  */
 export function wantedTunnelEntries(plan: NetworkPlan, subnets = ownSubnets()): TunnelEntries {
   const gateway = addressIn(plan.block, 1);
@@ -120,7 +124,8 @@ export function wantedTunnelEntries(plan: NetworkPlan, subnets = ownSubnets()): 
     if (elsewhere.includes(peer.block)) continue;
     const end = addressIn(peer.block, 0);
     links.neighbours.push(`${end} lladdr ${peer.mac}`);
-    // Without WireGuard's route to that end the tunnel would lead into itself, and the kernel drops the packet (rule X3).
+    // Without WireGuard's route to that end the tunnel would lead into itself, and the kernel drops the
+    // packet (rule X3).
     links.forwarding.push(`${peer.mac} dst ${peer.encryption?.sends ? end : peer.address}`);
     const link = peer.encryption?.sends ? undefined : linkTo(peer, subnets);
     const via = link ? `via ${peer.address} dev ${link}` : `via ${end} dev ${VXLAN_DEVICE} onlink`;
@@ -131,8 +136,8 @@ export function wantedTunnelEntries(plan: NetworkPlan, subnets = ownSubnets()): 
 }
 
 /**
- * Finds the mesh's blocks that this host already has other routes to; those routes stay. A route wider than the whole
- * range, such as 10.0.0.0/8, does not count.
+ * Finds the mesh's blocks that this host already has other routes to; those routes stay. A route wider than
+ * the whole range, such as 10.0.0.0/8, does not count.
  */
 export function blocksRoutedElsewhere({ leased, range }: NetworkPlan, taken: readonly Subnet[]): IpBlock[] {
   const mask = parseSubnet(range)?.mask ?? 0;
@@ -154,7 +159,9 @@ const ownSubnets = (): OwnSubnet[] =>
     });
   });
 
-/** Returns the device whose link the peer is on. Undefined: routers lie between, which do not know our blocks. */
+/**
+ * Returns the device whose link the peer is on. Undefined: routers lie between, which do not know our blocks.
+ */
 function linkTo({ address, path }: NetworkPeer, subnets: OwnSubnet[]): string | undefined {
   const number = parseIpv4(address) ?? 0;
   return path === 'host-gw' ? subnets.find(({ subnet }) => contains(subnet, number))?.device : undefined;
@@ -175,8 +182,8 @@ const neighbourCommand: Command = (verb, entry) =>
 const forwardingCommand: Command = (verb, entry) =>
   `fdb ${verb === 'replace' ? 'append' : 'delete'} ${entry} dev ${VXLAN_DEVICE} self${verb === 'replace' ? ' permanent' : ''}`;
 /**
- * The metric puts our routes behind those of Docker's bridges: a block that this host has lost is still local to
- * containers in it.
+ * The metric puts our routes behind those of Docker's bridges: a block that this host has lost is still local
+ * to containers in it.
  */
 const routeCommand: Command = (verb, entry) =>
   `route ${verb} ${entry} proto ${IP_ROUTE_PROTO} metric ${IP_ROUTE_PROTO}`;

@@ -1,6 +1,6 @@
 /**
- * This host's part of the overlay network: brings the kernel and Docker to the core's plan. It checks them every few
- * seconds, since restarts of Docker and reloads of firewalls undo the changes.
+ * This host's part of the overlay network: brings the kernel and Docker to the core's plan. It checks them
+ * every few seconds, since restarts of Docker and reloads of firewalls undo the changes.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -37,7 +37,10 @@ import type { WireGuardOptions } from './wireguard-file.ts';
 
 /** Whatever another program has changed is repaired within five seconds. */
 const LOOK_EVERY_S = 4;
-/** Changes within this time are handled together, as containers come and go in groups. The first one is handled at once. */
+/**
+ * Changes within this time are handled together, as containers come and go in groups. The first one is
+ * handled at once.
+ */
 const GATHER_MS = 50;
 
 const PATH_NEWS: Record<OverlayPathStatus, string> = {
@@ -69,8 +72,9 @@ export interface OverlayDriver {
   /** configures a trial device of WireGuard; resolves with one line if that fails */
   tryWireGuard(): Promise<string | null>;
   /**
-   * the present state; `lost`: blocks of hosts whose containers cannot be reached; `blocked`: one line for each port of a service that
-   * does not work here, and for WireGuard if it does not; `hindrance`: why the fast path is off
+   * the present state; `lost`: blocks of hosts whose containers cannot be reached; `blocked`: one line for
+   * each port of a service that does not work here, and for WireGuard if it does not; `hindrance`: why the
+   * fast path is off
    */
   status(): {
     plan: NetworkPlan | null;
@@ -250,7 +254,8 @@ export function openOverlayDriver(options: OverlayDriverOptions): OverlayDriver 
       next();
     },
     look: () => {
-      // An engine that starts with another data root has lost its networks, although their bridges still exist.
+      // An engine that starts with another data root has lost its networks, although their bridges still
+      // exist.
       isBridgeSure = false;
       look();
     },

@@ -16,7 +16,10 @@ const sized = (elements: readonly string[]): string =>
 export const nftAddressSet = (name: string, addresses: readonly string[]): string =>
   `set ${name} { type ipv4_addr; ${sized(addresses)} }`;
 
-/** Returns a set of blocks, to be matched after `BLOCK_MASK`. An interval set would be shorter, but it is empty for a moment after the transaction that creates it, and packets would then meet the wrong rules. */
+/**
+ * Returns a set of blocks, to be matched after `BLOCK_MASK`. An interval set would be shorter, but it is
+ * empty for a moment after the transaction that creates it, and packets would then meet the wrong rules.
+ */
 export const nftBlockSet = (name: string, blocks: readonly IpBlock[]): string =>
   nftAddressSet(
     name,
@@ -27,8 +30,8 @@ export const nftBlockSet = (name: string, blocks: readonly IpBlock[]): string =>
 export const BLOCK_MASK = '& 255.255.255.0';
 
 /**
- * Makes a map that leads from the address of each container to a chain with one rule for each of its networks. Containers
- * on the same networks share a chain, which ends with the rules `last`.
+ * Makes a map that leads from the address of each container to a chain with one rule for each of its
+ * networks. Containers on the same networks share a chain, which ends with the rules `last`.
  */
 export function nftVerdictMap(
   name: string,

@@ -1,4 +1,7 @@
-/** Publishes ports on this host for tasks on any host: binds them, then programs the rules and the return routes. */
+/**
+ * Publishes ports on this host for tasks on any host: binds them, then programs the rules and the return
+ * routes.
+ */
 import type { IngressPort } from '../../../protocol/network/overlay/ingress-ports.ts';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import { errorText } from '../../base/system/error-text.ts';
@@ -27,7 +30,10 @@ export interface PortsDriver {
   close(): void;
 }
 
-/** Longest delay before a new task is added to a port that other tasks already serve. Otherwise a deploy would replace the rules for each task. */
+/**
+ * Longest delay before a new task is added to a port that other tasks already serve. Otherwise a deploy would
+ * replace the rules for each task.
+ */
 const GROW_MS = 1_000;
 
 /** `again`: asks for another call of `program`, after one that has put a change off. */

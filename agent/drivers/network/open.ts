@@ -1,6 +1,6 @@
 /**
- * Opens the overlay network by the settings, and returns what the core must know of it. A host that cannot have one logs
- * the reason.
+ * Opens the overlay network by the settings, and returns what the core must know of it. A host that cannot
+ * have one logs the reason.
  */
 import { isIPv4 } from 'node:net';
 import { findFreeRange } from '../../../protocol/base/addresses/range.ts';
@@ -18,7 +18,10 @@ import { type FirewallMonitor, monitorFirewall } from './rule-changes.ts';
 import { readMtu, readRoutedSubnets, type Underlay } from './underlay.ts';
 import { deriveWireGuardKeys } from './wireguard-config.ts';
 
-/** Name of the lock that lets only one agent of a machine use the overlay network, since two would use the same rules and devices. */
+/**
+ * Name of the lock that lets only one agent of a machine use the overlay network, since two would use the
+ * same rules and devices.
+ */
 const CLAIM = 'shoal-flat-network';
 
 export interface OverlayNetwork {
@@ -60,10 +63,15 @@ const absent = (why: string): OverlayNetwork => ({
   config: null,
 });
 
-/** This host can never have an overlay network. An operator who did not ask for one gets no further message. */
+/**
+ * This host can never have an overlay network. An operator who did not ask for one gets no further message.
+ */
 class NeverHere extends Error {}
 
-/** Opens the overlay network. Null: the settings want none, or the host can never have one and nobody asked for it. */
+/**
+ * Opens the overlay network. Null: the settings want none, or the host can never have one and nobody asked
+ * for it.
+ */
 export async function openOverlayNetwork(options: OverlayNetworkOptions): Promise<OverlayNetwork | null> {
   const { settings, log, hadOne } = options;
   const { network: kind } = settings;

@@ -1,7 +1,7 @@
 /**
- * Finds hosts whose containers cannot be reached: a firewall may let agents pass but not the tunnel. It connects to
- * each host's agent at its address on the overlay network, where a refusal counts as an answer too. A packet of full size
- * then shows a wrong MTU.
+ * Finds hosts whose containers cannot be reached: a firewall may let agents pass but not the tunnel. It
+ * connects to each host's agent at its address on the overlay network, where a refusal counts as an answer
+ * too. A packet of full size then shows a wrong MTU.
  */
 
 import { connect } from 'node:net';
@@ -20,12 +20,18 @@ const FIRST_MS = 1_000;
 const AGAIN_MS = 1_000;
 /** Failures before a host counts as lost: one packet may be lost, or the host may be about to fail. */
 const MISSES = 2;
-/** Further failures, each while the host's agent has its port open, before a cause is named. That host may just have booted. */
+/**
+ * Further failures, each while the host's agent has its port open, before a cause is named. That host may
+ * just have booted.
+ */
 const MISSES_TO_BLAME = 8;
 /** Checks in a row that lose only the large packet, before that counts as more than chance. */
 const MISSES_OF_LARGE = 3;
 
-/** A change of a path. `silent`: the cause is not known yet. `routed`: this host already had another route there, which stays. `narrow`: only small packets pass. */
+/**
+ * A change of a path. `silent`: the cause is not known yet. `routed`: this host already had another route
+ * there, which stays. `narrow`: only small packets pass.
+ */
 export type OverlayPathStatus = 'reached' | 'silent' | 'blocked' | 'routed' | 'narrow';
 
 export interface OverlayPathWatch {

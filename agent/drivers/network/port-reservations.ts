@@ -1,4 +1,7 @@
-/** Binds the ports that this host publishes for tasks on any host (rule E1). So our rules never take connections away from another program, and no program can begin to listen there later. */
+/**
+ * Binds the ports that this host publishes for tasks on any host (rule E1). So our rules never take
+ * connections away from another program, and no program can begin to listen there later.
+ */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
@@ -65,7 +68,10 @@ export function openPortReservations(
 const isTaken = (error: unknown): boolean =>
   error instanceof Error && 'code' in error && error.code === 'EADDRINUSE';
 
-/** Binds the port, and returns the function that releases it. The kernel redirects connections before they reach this socket. */
+/**
+ * Binds the port, and returns the function that releases it. The kernel redirects connections before they
+ * reach this socket.
+ */
 async function bind({ protocol, port }: Port): Promise<() => void> {
   const at = { port, exclusive: true };
   if (protocol === 'udp') {

@@ -1,11 +1,12 @@
 /**
- * Rules for ports that are open on every host: the kernel hands each connection to a task, on this host if one runs here. They
- * have a table of their own, which stays while an agent restarts.
+ * Rules for ports that are open on every host: the kernel hands each connection to a task, on this host if
+ * one runs here. They have a table of their own, which stays while an agent restarts.
  *
- * The client's own address arrives at the container, also from another host. That host's connections have a mark and a zone, by
- * which replies find their way back (`return-routes.ts`, rule E2).
+ * The client's own address arrives at the container, also from another host. That host's connections have a
+ * mark and a zone, by which replies find their way back (`return-routes.ts`, rule E2).
  *
- * A packet that is on its way through these rules while they are replaced finds their maps empty. Such packets are dropped, so that TCP sends them again.
+ * A packet that is on its way through these rules while they are replaced finds their maps empty. Such
+ * packets are dropped, so that TCP sends them again.
  */
 import { addressIn, blockCidr, ipBlockOf } from '../../../protocol/base/addresses/range.ts';
 import {
@@ -26,7 +27,10 @@ import {
 import { BLOCK_MASK, nftBlockSet, nftDeleteTable, nftElements } from './nft-text.ts';
 import { blockMarkNumber } from './return-routes.ts';
 
-/** Makes one transaction that replaces all rules. `open`: ports that this host may open, since nobody else has them. */
+/**
+ * Makes one transaction that replaces all rules. `open`: ports that this host may open, since nobody else has
+ * them.
+ */
 export function publishedPortRules(plan: NetworkPlan, open: readonly IngressPort[]): string {
   const own = open.map((entry) => (entry.isSpread ? entry : { ...entry, to: nearest(plan, entry.to) }));
   const portSet = (name: string, hasTasks: boolean): string => {
@@ -82,7 +86,9 @@ table ip ${NFT_PORTS_TABLE} {
 
 export const NFT_DELETE_PORTS = nftDeleteTable('ip', NFT_PORTS_TABLE);
 
-/** True if the ports are the same, and the only difference is more tasks behind ports that already had tasks. */
+/**
+ * True if the ports are the same, and the only difference is more tasks behind ports that already had tasks.
+ */
 export function onlyAddsPortTasks(before: NetworkPlan, now: NetworkPlan): boolean {
   const portsOf = ({ entries = [], backends = [] }: NetworkPlan) => [...entries, ...backends];
   const shapeOf = (plan: NetworkPlan): string =>
@@ -101,11 +107,17 @@ export function onlyAddsPortTasks(before: NetworkPlan, now: NetworkPlan): boolea
   );
 }
 
-/** Gives a container's packet its first destination back. Where bridged packets pass the firewall, the kernel does not translate a reset. */
+/**
+ * Gives a container's packet its first destination back. Where bridged packets pass the firewall, the kernel
+ * does not translate a reset.
+ */
 const UNTRANSLATE = `iifname { ${quotedList(BRIDGES)} } meta l4proto tcp ip daddr set ct original ip daddr tcp dport set ct original proto-dst`;
 
 const LEAD = 'fib daddr type local meta l4proto . th dport vmap @entries;';
-/** Drops a first packet that `LEAD` has missed, before connection tracking keeps it. The agent's own socket would reset the connection. */
+/**
+ * Drops a first packet that `LEAD` has missed, before connection tracking keeps it. The agent's own socket
+ * would reset the connection.
+ */
 const DROP_MISSED =
   'ct state new ct status & dnat == 0 meta l4proto . th dport @served fib daddr type local drop;';
 
@@ -124,7 +136,9 @@ function chainOf(entry: IngressPort): string {
   return `chain ${nameOf(entry)} { ${handOver(protocol, entry, 'random')}; }`;
 }
 
-/** Ends the connections that the proxy has opened before a service got its access rule, such as WebSockets. */
+/**
+ * Ends the connections that the proxy has opened before a service got its access rule, such as WebSockets.
+ */
 function endShut({ backends = [] }: NetworkPlan): string {
   const shut = backends.flatMap(({ prefix, isShut }) => (isShut ? `${prefix}0-${prefix}9` : []));
   return shut.length === 0
@@ -132,7 +146,10 @@ function endShut({ backends = [] }: NetworkPlan): string {
     : `ct mark ${PORT_FWMARK} ct direction original ct original ip daddr { ${shut.join(', ')} } meta l4proto tcp reject with tcp reset; `;
 }
 
-/** Ends the proxy's gRPC connections to unhealthy tasks. One stream would keep such a connection open, and new calls would use it (rule E26). */
+/**
+ * Ends the proxy's gRPC connections to unhealthy tasks. One stream would keep such a connection open, and new
+ * calls would use it (rule E26).
+ */
 function endUnhealthy({ backends = [] }: NetworkPlan): string {
   const tasks = new Set(backends.flatMap(({ unhealthy = [] }) => unhealthy));
   if (tasks.size === 0) return '';
@@ -153,7 +170,10 @@ function handOver(
   return `ct mark set ${PORT_FWMARK} meta l4proto ${protocol} dnat ip addr . port to numgen ${order} mod ${to.length} map { ${tasks} }`;
 }
 
-/** Returns rules that set a zone or mark on outside clients' connections that another host has forwarded here. They identify that host by its MAC address. */
+/**
+ * Returns rules that set a zone or mark on outside clients' connections that another host has forwarded here.
+ * They identify that host by its MAC address.
+ */
 function fromPeers(
   { peers, range }: NetworkPlan,
   condition: string,
@@ -167,7 +187,10 @@ function fromPeers(
     ${taken} ether saddr { ${peers.map(({ mac }) => mac).join(', ')} } drop`;
 }
 
-/** Sends connections through the tunnel even to hosts with a direct route: only then can the task's host tell which host has forwarded them. */
+/**
+ * Sends connections through the tunnel even to hosts with a direct route: only then can the task's host tell
+ * which host has forwarded them.
+ */
 function tunnelled({ peers, range }: NetworkPlan): string {
   const direct = peers.filter(({ path }) => path === 'host-gw');
   if (direct.length === 0) return '';
@@ -177,7 +200,10 @@ function tunnelled({ peers, range }: NetworkPlan): string {
   return `ct mark ${PORT_FWMARK} ct direction original ip saddr ${BLOCK_MASK} != @blocks meta mark set ip daddr map { ${marks.join(', ')} };`;
 }
 
-/** Applies source NAT to clients whose replies would otherwise not return through this host: this host itself, containers on the task's bridge, and the host that runs the task. */
+/**
+ * Applies source NAT to clients whose replies would otherwise not return through this host: this host itself,
+ * containers on the task's bridge, and the host that runs the task.
+ */
 function masks({ block, peers }: NetworkPlan): string[] {
   const snat = `snat to ${addressIn(block, 1)}`;
   return [

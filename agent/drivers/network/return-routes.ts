@@ -1,4 +1,9 @@
-/** Routes that send replies back to the host that has accepted a client's connection, where they leave the mesh (rule E2). The client knows only that host, and would discard a reply from another one. If somebody deletes our `ip rule` entries, these replies have no route until the next full check, for up to five minutes. */
+/**
+ * Routes that send replies back to the host that has accepted a client's connection, where they leave the
+ * mesh (rule E2). The client knows only that host, and would discard a reply from another one. If somebody
+ * deletes our `ip rule` entries, these replies have no route until the next full check, for up to five
+ * minutes.
+ */
 import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { z } from 'zod';
@@ -16,13 +21,19 @@ import {
 import { execTool } from '../../base/system/tools.ts';
 import { listContainerVeths } from './wiring.ts';
 
-/** Place of our rules among the host's routing rules: before those of Tailscale (from 5210), which would take replies to its clients. */
+/**
+ * Place of our rules among the host's routing rules: before those of Tailscale (from 5210), which would take
+ * replies to its clients.
+ */
 const PRIORITY = 4948;
 /** Version 0.2 had its rules at this priority and the one before. */
 const FORMER_PRIORITY = 7948;
 /** systemd-networkd deletes the rules of all other protocols whenever it starts. */
 const KEPT = 'protocol kernel';
-/** Rules that exempt this host's own packets, so that our rules apply only to forwarded ones. The tunnel's packets inherit the mark of their payload, and must skip our rules to reach those of a VPN. */
+/**
+ * Rules that exempt this host's own packets, so that our rules apply only to forwarded ones. The tunnel's
+ * packets inherit the mark of their payload, and must skip our rules to reach those of a VPN.
+ */
 const OWN_PACKETS = [
   `priority ${PRIORITY + 1} nop`,
   `priority ${PRIORITY - 1} fwmark ${PORT_FWMARK_RANGE} iif lo goto ${PRIORITY + 1}`,
@@ -37,7 +48,9 @@ const rules = z.array(
   z.object({ priority: z.number(), fwmark: z.string().optional(), nop: z.null().optional() }),
 );
 
-/** Brings rules and routes to the plan. The tunnel must exist: its routes were deleted with an earlier one. */
+/**
+ * Brings rules and routes to the plan. The tunnel must exist: its routes were deleted with an earlier one.
+ */
 export async function programReturnRoutes({ peers, range }: NetworkPlan): Promise<void> {
   const held = await heldRules();
   const marks = new Map(peers.map((peer) => [PORT_FWMARK + blockMarkNumber(range, peer.block), peer]));
@@ -56,11 +69,17 @@ export async function programReturnRoutes({ peers, range }: NetworkPlan): Promis
 const ruleOf = (priority: number, mark: number): string =>
   `priority ${priority} fwmark ${mark} lookup ${mark}`;
 
-/** Deletes the last rule first, so that the rule for the tunnel's own packets outlasts the rules that it guards them from. */
+/**
+ * Deletes the last rule first, so that the rule for the tunnel's own packets outlasts the rules that it
+ * guards them from.
+ */
 const deletions = (held: readonly string[]): string[] =>
   held.toReversed().map((rule) => `rule delete ${rule}`);
 
-/** Lists our rules, those of earlier versions too, in the words of `ip rule`. Other programs may use the same priorities. */
+/**
+ * Lists our rules, those of earlier versions too, in the words of `ip rule`. Other programs may use the same
+ * priorities.
+ */
 async function heldRules(): Promise<string[]> {
   const listed = rules.parse(JSON.parse((await execTool('ip', ['-json', '-4', 'rule', 'show'])) || '[]'));
   return listed.flatMap(({ priority, fwmark, nop }) => {
@@ -76,7 +95,10 @@ async function heldRules(): Promise<string[]> {
 
 const BACKEND_ROUTE = ['local', BACKEND_RANGE, 'dev', 'lo'];
 
-/** Lets the proxy's connections to backends begin at this host's address in the overlay network, to which all tasks can reply. */
+/**
+ * Lets the proxy's connections to backends begin at this host's address in the overlay network, to which all
+ * tasks can reply.
+ */
 export async function addProxyBackendRoute({ block }: NetworkPlan): Promise<void> {
   await execTool('ip', ['route', 'replace', ...BACKEND_ROUTE, 'src', addressIn(block, 1)]);
 }
@@ -88,14 +110,20 @@ export async function removeReturnRoutes(): Promise<void> {
   if (lines.length > 0) await execTool('ip', ['-batch', '-'], `${lines.join('\n')}\n`);
 }
 
-/** Sets `rp_filter` of the tunnel to loose, so that it accepts packets from clients whose route leads elsewhere. Some systems undo this whenever they reload the kernel's settings. */
+/**
+ * Sets `rp_filter` of the tunnel to loose, so that it accepts packets from clients whose route leads
+ * elsewhere. Some systems undo this whenever they reload the kernel's settings.
+ */
 export async function loosenRpFilter(): Promise<void> {
   // Of the settings for one device and for all, the larger one counts: 1 is strict, 2 is not.
   const strict = ['all', VXLAN_DEVICE].map((device) => readFileSync(settingOf(device, 'rp_filter'), 'utf8'));
   if (Math.max(...strict.map(Number)) === 1) await writeFile(settingOf(VXLAN_DEVICE, 'rp_filter'), '2');
 }
 
-/** Loosens `rp_filter`, and sets `route_localnet`, so that this host reaches published ports at 127.0.0.1. Our firewall drops packets to that address from outside. */
+/**
+ * Loosens `rp_filter`, and sets `route_localnet`, so that this host reaches published ports at 127.0.0.1. Our
+ * firewall drops packets to that address from outside.
+ */
 export async function applyPortSysctls(): Promise<void> {
   await loosenRpFilter();
   // A container may not change this. Then only 127.0.0.1 does not lead to tasks.
@@ -106,7 +134,11 @@ export async function applyPortSysctls(): Promise<void> {
 
 const settingOf = (device: string, name: string): string => `/proc/sys/net/ipv4/conf/${device}/${name}`;
 
-/** Returns a function that turns on hairpin mode, so that containers can reach themselves by a published port or their service's address. Where bridged packets pass the firewall, the bridge would otherwise drop them, since they leave by the veth that they came from. */
+/**
+ * Returns a function that turns on hairpin mode, so that containers can reach themselves by a published port
+ * or their service's address. Where bridged packets pass the firewall, the bridge would otherwise drop them,
+ * since they leave by the veth that they came from.
+ */
 export function createHairpinEnabler(): (
   block: IpBlock,
   leads: readonly { to: readonly string[] }[],

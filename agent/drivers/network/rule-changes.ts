@@ -1,4 +1,7 @@
-/** Reports changes of the kernel's firewall as they happen, by one `nft monitor`, which costs nothing while nothing changes. */
+/**
+ * Reports changes of the kernel's firewall as they happen, by one `nft monitor`, which costs nothing while
+ * nothing changes.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { NFT_PORTS_TABLE, NFT_TABLE } from '../../base/system/link-names.ts';
 
@@ -7,19 +10,25 @@ const GATHER_MS = 100;
 /** Shortest pause between reports: some programs change rules all the time, such as fail2ban under attack. */
 const PAUSE_MS = 2_000;
 
-/** Matches changes that Docker makes with every container. Changes of DOCKER-USER and of the jump to it may call for a move of our rules. */
+/**
+ * Matches changes that Docker makes with every container. Changes of DOCKER-USER and of the jump to it may
+ * call for a move of our rules.
+ */
 const DAILY_OF_DOCKER =
   /^(?!.*DOCKER-USER)\w+ (?:rule|chain) ip6? (?:filter (?:DOCKER\S*|FORWARD)|nat (?:DOCKER|POSTROUTING)|raw PREROUTING)\b/;
 const OURS = new RegExp(`^\\w+ \\w+ (?:ip|bridge|netdev) ${NFT_TABLE}\\b`);
 /** Matches our own programming, which makes the table before it deletes it. */
 const PROGRAMMED = new RegExp(`^add table (?:ip|netdev) (?:${NFT_TABLE}|${NFT_PORTS_TABLE})$`, 'm');
-/** Matches the line after a transaction, or the one that says that the kernel had more lines than the monitor could take. */
+/**
+ * Matches the line after a transaction, or the one that says that the kernel had more lines than the monitor
+ * could take.
+ */
 const END = /^# (?:new generation|ERROR).*\n/m;
 
 export interface FirewallMonitor {
   /**
-   * true if another program has changed anything since the last call, or if that cannot be known; changes by the older flavour of
-   * iptables are never shown
+   * true if another program has changed anything since the last call, or if that cannot be known; changes by
+   * the older flavour of iptables are never shown
    */
   isTouched(): boolean;
   /** calls back after changes by other programs, such as a reload of the host's firewall */
@@ -27,7 +36,10 @@ export interface FirewallMonitor {
   close(): void;
 }
 
-/** Tells who has made a transaction, from its lines of `nft monitor`. `docker` means only Docker's routine changes for containers. */
+/**
+ * Tells who has made a transaction, from its lines of `nft monitor`. `docker` means only Docker's routine
+ * changes for containers.
+ */
 export function nftTransactionAuthor(transaction: string): 'agent' | 'docker' | 'others' {
   const isProgrammed = PROGRAMMED.test(transaction);
   const foreign = transaction

@@ -1,4 +1,7 @@
-/** Finds rules of other programs that the fast path would skip. A host with such rules takes no fast path, so that they still apply. */
+/**
+ * Finds rules of other programs that the fast path would skip. A host with such rules takes no fast path, so
+ * that they still apply.
+ */
 import { contains, parseSubnet } from '../../../protocol/base/addresses/subnet.ts';
 import { isOurChain, type NftChain } from './ruleset.ts';
 
@@ -9,16 +12,28 @@ const HOOKS: Readonly<Record<string, readonly string[]>> = {
   bridge: ['prerouting', 'input', 'output', 'postrouting'],
 };
 
-/** Matches what follows the addresses in our own accept rules. Each version of `nft` prints their comment differently. */
+/**
+ * Matches what follows the addresses in our own accept rules. Each version of `nft` prints their comment
+ * differently.
+ */
 const ONLY_ACCEPTS = /^(?:counter|xt match|#|xt_comment|"?comment"?|"shoal"| )*accept(?: comment "shoal")?$/;
 
-/** Matches rules for one device that is neither ours nor a container's, such as `-i eth0`. They see no packet of the fast path. */
+/**
+ * Matches rules for one device that is neither ours nor a container's, such as `-i eth0`. They see no packet
+ * of the fast path.
+ */
 const FOR_OTHER_DEVICE = /^(?:ip [sd]addr (?:!= )?\S+ )*[io]ifname "(?!shoal|veth)[^"*]+" /;
 
-/** A chain's effect on packets between containers. `accepts`: all pass. `returns`: none is dropped or changed. `acts`: some may be. */
+/**
+ * A chain's effect on packets between containers. `accepts`: all pass. `returns`: none is dropped or changed.
+ * `acts`: some may be.
+ */
 type Outcome = 'accepts' | 'returns' | 'acts';
 
-/** Returns the first chain that may do something else than accept packets within `range`. Undefined: none does. */
+/**
+ * Returns the first chain that may do something else than accept packets within `range`. Undefined: none
+ * does.
+ */
 export function chainSkippedByFastPath(chains: readonly NftChain[], range: string): NftChain | undefined {
   const within = `ip saddr ${range} ip daddr ${range} `;
   const acceptsAll = (rule: string): boolean =>
@@ -45,7 +60,10 @@ export function chainSkippedByFastPath(chains: readonly NftChain[], range: strin
   });
 }
 
-/** True for a RETURN without conditions, or for all senders of a subnet that contains the range, as ufw-docker has it. */
+/**
+ * True for a RETURN without conditions, or for all senders of a subnet that contains the range, as ufw-docker
+ * has it.
+ */
 function returnsAll(rule: string, range: string): boolean {
   const [whole, senders = '0.0.0.0/0'] = /^(?:ip saddr (\S+) )?(?:counter )?return$/.exec(rule) ?? [];
   const [outer, inner] = [parseSubnet(senders), parseSubnet(range)];

@@ -1,6 +1,7 @@
 /**
- * Lets UDP clients of published ports follow their service (rule E3). Connection tracking keeps a flow on its first way for as long as
- * datagrams come, so flows that lead to no present task are deleted. All other flows stay with their task.
+ * Lets UDP clients of published ports follow their service (rule E3). Connection tracking keeps a flow on its
+ * first way for as long as datagrams come, so flows that lead to no present task are deleted. All other flows
+ * stay with their task.
  */
 import { networkInterfaces } from 'node:os';
 import type { IngressPort } from '../../../protocol/network/overlay/ingress-ports.ts';
@@ -68,7 +69,8 @@ function deleteStaleFlows(udp: readonly IngressPort[], living: readonly string[]
     if (asked) return !serves(asked, reply);
     // The port is no longer published.
     if (mark === PORT_FWMARK) return true;
-    // A task has sent first, and its source was masqueraded to the published port. The client's datagrams count as replies.
+    // A task has sent first, and its source was masqueraded to the published port. The client's datagrams
+    // count as replies.
     const answered = entryAt(reply);
     return answered !== undefined && !serves(answered, original);
   });

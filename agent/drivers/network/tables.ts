@@ -1,4 +1,7 @@
-/** Keeps the tables of the firewall, the fast path and the addresses of services. They change in one transaction, so all know the same containers. */
+/**
+ * Keeps the tables of the firewall, the fast path and the addresses of services. They change in one
+ * transaction, so all know the same containers.
+ */
 import type { IpBlock } from '../../../protocol/base/addresses/range.ts';
 import { sameValue } from '../../../protocol/base/wire/same.ts';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
@@ -21,8 +24,8 @@ export interface NftTables {
   /** reads the devices again, for the next `program` */
   rewire(block: IpBlock): Promise<void>;
   /**
-   * reads all rules of the kernel, for the next `program`; true if our tables are there, since other programs delete whole tables
-   * and never single rules of ours
+   * reads all rules of the kernel, for the next `program`; true if our tables are there, since other programs
+   * delete whole tables and never single rules of ours
    */
   survey(range: string): Promise<boolean>;
   /** makes the next `program` write the rules in any case */
@@ -42,7 +45,10 @@ export async function removeNftTables(): Promise<void> {
   await load(NFT_DELETE_TRANSLATIONS + NFT_DELETE_FIREWALL);
 }
 
-/** Longest delay before a new task is added to an address that other tasks already serve. Otherwise a deploy would replace the rules for each task. */
+/**
+ * Longest delay before a new task is added to an address that other tasks already serve. Otherwise a deploy
+ * would replace the rules for each task.
+ */
 const GROW_MS = 1_000;
 
 function withoutGone(wiring: FastPathDevices): FastPathDevices {
@@ -118,7 +124,8 @@ export function openNftTables(again: () => void): NftTables {
       }
     },
     survey: async (range) => {
-      // An older `nft` may fail at the rules of another program. Then nothing is known of them, nor of our own.
+      // An older `nft` may fail at the rules of another program. Then nothing is known of them, nor of our
+      // own.
       const chains = await readNftChains().catch(errorText);
       if (typeof chains === 'string') {
         veto = chains;

@@ -1,6 +1,7 @@
 /**
- * Keeps TCP clients from waiting for tasks that are gone. A connect without an answer is led to another task (rule L10), and an open
- * connection to a host that has failed or rebooted is ended (rule L11), as is one to a container that has gone (rule L13).
+ * Keeps TCP clients from waiting for tasks that are gone. A connect without an answer is led to another task
+ * (rule L10), and an open connection to a host that has failed or rebooted is ended (rule L11), as is one to
+ * a container that has gone (rule L13).
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type IpBlock, ipBlockOf } from '../../../protocol/base/addresses/range.ts';
@@ -56,7 +57,10 @@ export function servingAddresses({
   return new Set([...translations.flatMap(containersBehindVips), ...ofPorts]);
 }
 
-/** Deletes unanswered flows to tasks that have left. Connection tracking sends each repeated SYN to the same task as the first; without its entry, the current rules choose again. */
+/**
+ * Deletes unanswered flows to tasks that have left. Connection tracking sends each repeated SYN to the same
+ * task as the first; without its entry, the current rules choose again.
+ */
 function followTasks(fail: (error: unknown) => void): (plan: NetworkPlan) => void {
   let before = new Set<string>();
   let gone = new Set<string>();
@@ -103,8 +107,9 @@ function standingsIn(plan: NetworkPlan): Map<string, Standing> {
 }
 
 /**
- * A reset only answers a packet, and a client that waits sends none. So clients are probed when their container has gone or turned
- * unhealthy, and when its address serves again, since a new container may have it by then.
+ * A reset only answers a packet, and a client that waits sends none. So clients are probed when their
+ * container has gone or turned unhealthy, and when its address serves again, since a new container may have
+ * it by then.
  */
 function followContainers(fail: (error: unknown) => void): (plan: NetworkPlan) => void {
   /** the containers that have served, until they are gone */
@@ -121,7 +126,8 @@ function followContainers(fail: (error: unknown) => void): (plan: NetworkPlan) =
     const tasks = due;
     due = new Set();
     links = await readVethAddresses(links).catch(() => new Map());
-    // This host's containers of a removed service leave the plan at once, but may answer until they have ended.
+    // This host's containers of a removed service leave the plan at once, but may answer until they have
+    // ended.
     const ending = [...links.values()].filter((task) => tasks.has(task) && !standings.has(task));
     for (const task of ending) {
       tasks.delete(task);
@@ -152,7 +158,10 @@ const isLedTo =
   ({ original, reply }: ConntrackFlow): boolean =>
     tasks.has(reply.source) && original.destination !== reply.source;
 
-/** Docker deletes the flows of a container that ends. So its own host notes its clients earlier, when it leaves service. */
+/**
+ * Docker deletes the flows of a container that ends. So its own host notes its clients earlier, when it
+ * leaves service.
+ */
 function openLastClients() {
   let noted: ConntrackFlow[] = [];
   return {

@@ -1,6 +1,7 @@
 /**
- * Notices cheaply whether anybody has touched our objects in the kernel, since starting a process for each check
- * would cost more than all other work. Our own changes of links count too; the next check then finds all in order.
+ * Notices cheaply whether anybody has touched our objects in the kernel, since starting a process for each
+ * check would cost more than all other work. Our own changes of links count too; the next check then finds
+ * all in order.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
@@ -55,7 +56,10 @@ export function watchKernelChanges(
   };
 }
 
-/** Returns a function that tells whether `read` gives another text than at the call before. A failure counts as no text. */
+/**
+ * Returns a function that tells whether `read` gives another text than at the call before. A failure counts
+ * as no text.
+ */
 function changeOf(read: () => string): () => boolean {
   let seen = '';
   return () => {
@@ -69,8 +73,8 @@ function changeOf(read: () => string): () => boolean {
 const OUR_ROUTES = new RegExp(`^(?:\\S+\\t){6}${IP_ROUTE_PROTO}\\t.*`, 'gm');
 
 /**
- * Reads the kernel's files on devices and routes, only to compare them with the last reading. The kernel answers from
- * memory, and reading by the thread pool would cost ten times as much.
+ * Reads the kernel's files on devices and routes, only to compare them with the last reading. The kernel
+ * answers from memory, and reading by the thread pool would cost ten times as much.
  */
 function linkTraces(): string {
   const devices = OVERLAY_DEVICES.map((device) => `/sys/class/net/${device}`)

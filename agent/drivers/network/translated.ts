@@ -1,4 +1,7 @@
-/** The firewall's rules for connections to the addresses of services, which `translations.ts` has led to tasks (rules L5, L7). */
+/**
+ * The firewall's rules for connections to the addresses of services, which `translations.ts` has led to tasks
+ * (rules L5, L7).
+ */
 import { addressIn, blockCidr } from '../../../protocol/base/addresses/range.ts';
 import { SERVICE_RANGE } from '../../../protocol/base/addresses/service-block.ts';
 import { DISCARD_PORT } from '../../../protocol/membership/verdict/endpoints.ts';
@@ -15,7 +18,15 @@ const FROM_CONTAINERS = `iifname { ${quotedList(BRIDGES)} }`;
 
 export const MATCH_TO_SERVICE_IPS = `ct original ip daddr ${SERVICE_RANGE} ${FROM_CONTAINERS}`;
 
-/** Accepts a connection whose task is on a network of the client, and on a host that has not failed. All other connections are refused at once, even open ones. Packets of a container that is not known yet, or that meet a map while it is replaced, are dropped, so that they are sent again. Probes of `shoal doctor` are dropped too, since it would take a refusal for a task's answer. A refused packet first gets its original destination back: where bridged packets pass the firewall, the kernel does not translate the reset. ICMP redirects are dropped: the kernel would send them because packets between containers of this host leave by the bridge that they came from. */
+/**
+ * Accepts a connection whose task is on a network of the client, and on a host that has not failed. All other
+ * connections are refused at once, even open ones. Packets of a container that is not known yet, or that meet
+ * a map while it is replaced, are dropped, so that they are sent again. Probes of `shoal doctor` are dropped
+ * too, since it would take a refusal for a task's answer. A refused packet first gets its original
+ * destination back: where bridged packets pass the firewall, the kernel does not translate the reset. ICMP
+ * redirects are dropped: the kernel would send them because packets between containers of this host leave by
+ * the bridge that they came from.
+ */
 export function serviceIpFilterRules({ block, peers, residents }: NetworkPlan): string {
   const addresses = residents.map(({ address }) => address);
   const loops = addresses.map((address) => `${address} . ${address}`);
@@ -40,13 +51,17 @@ export function serviceIpFilterRules({ block, peers, residents }: NetworkPlan): 
 }
 
 /**
- * Matches data that connection tracking finds out of its window. Kernels before 6.1 pass it on without changing its address back, and the
- * client's answer to that resets the connection.
+ * Matches data that connection tracking finds out of its window. Kernels before 6.1 pass it on without
+ * changing its address back, and the client's answer to that resets the connection.
  */
 export const matchOutOfWindow = ({ block }: NetworkPlan): string =>
   `ct state invalid ip saddr ${BLOCK_MASK} == @blocks ip daddr ${blockCidr(block)} tcp dport >= ${MIN_EPHEMERAL_PORT} tcp flags & (syn | fin | rst) == 0`;
 
-/** Keeps the source ports of tracked clients above the ports that take the fast path, even when the kernel has to choose another port. A task that connects to itself sees its host's address as the client, since replies to its own address would not cross the bridge. */
+/**
+ * Keeps the source ports of tracked clients above the ports that take the fast path, even when the kernel has
+ * to choose another port. A task that connects to itself sees its host's address as the client, since replies
+ * to its own address would not cross the bridge.
+ */
 export function clientSnatRules({ block }: NetworkPlan): string {
   const high = `meta l4proto tcp snat to :${MIN_EPHEMERAL_PORT}-65535`;
   return `ip saddr . ip daddr @loops snat to ${addressIn(block, 1)}
@@ -54,7 +69,10 @@ export function clientSnatRules({ block }: NetworkPlan): string {
     ip saddr ${blockCidr(block)} ip daddr ${BLOCK_MASK} == @blocks tcp sport >= ${MIN_EPHEMERAL_PORT} ${high}`;
 }
 
-/** Routes packets between a task and other containers of its host instead of bridging them. The bridge would deliver replies without undoing the translation. */
+/**
+ * Routes packets between a task and other containers of its host instead of bridging them. The bridge would
+ * deliver replies without undoing the translation.
+ */
 export function localReplyRoutingRules({ residents }: NetworkPlan, mac: string): string {
   const tasks = residents.flatMap(({ address, isAddressed }) => (isAddressed ? address : []));
   if (tasks.length === 0 || mac === '') return '';

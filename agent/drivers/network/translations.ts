@@ -1,9 +1,9 @@
 /**
- * Rules that lead the addresses of services to tasks (rule L5). They have a table of their own, which stays while an agent restarts.
- * `firewall.ts` then checks the translated connections like all others.
+ * Rules that lead the addresses of services to tasks (rule L5). They have a table of their own, which stays
+ * while an agent restarts. `firewall.ts` then checks the translated connections like all others.
  *
- * Connection tracking keeps a UDP flow with its first task for as long as packets come. So each task has a zone for such flows, and a flow
- * that is led to another task counts as a new one.
+ * Connection tracking keeps a UDP flow with its first task for as long as packets come. So each task has a
+ * zone for such flows, and a flow that is led to another task counts as a new one.
  */
 import { addressIn, blockCidr, type IpBlock } from '../../../protocol/base/addresses/range.ts';
 import { SERVICE_RANGE, serviceAddressIn } from '../../../protocol/base/addresses/service-block.ts';

@@ -1,4 +1,7 @@
-/** Tries the addresses of services for `shoal doctor`, from the network namespaces of this host's tasks. No service gets a request. */
+/**
+ * Tries the addresses of services for `shoal doctor`, from the network namespaces of this host's tasks. No
+ * service gets a request.
+ */
 import { DISCARD_PORT } from '../../../protocol/membership/verdict/endpoints.ts';
 import type { VirtualIpTest } from '../../../protocol/views/queries/addresses.ts';
 import { semaphore } from '../../base/semaphore.ts';
@@ -11,7 +14,10 @@ const CALL_MS = 3_000;
 /** Each namespace takes a process of Node. */
 const AT_ONCE = 4;
 
-/** Prints each address that answers. A refusal is an answer of the task, since our firewall refuses nothing at this port. */
+/**
+ * Prints each address that answers. A refusal is an answer of the task, since our firewall refuses nothing at
+ * this port.
+ */
 const SCRIPT = `
 for (const address of process.argv.slice(1)) {
   const socket = require('node:net').connect(${DISCARD_PORT}, address).setTimeout(${ANSWER_MS}, () => socket.destroy());

@@ -27,8 +27,9 @@ const USUAL_MTU = 1_500;
 export const MTU_LIMITS = { min: 576, max: 65_535 } as const;
 
 /**
- * Returns the largest packet of the address's device. An address that is on no device, as behind a NAT router, is reached over the
- * internet: it has the usual size, or that of the default route's device if that is smaller.
+ * Returns the largest packet of the address's device. An address that is on no device, as behind a NAT
+ * router, is reached over the internet: it has the usual size, or that of the default route's device if that
+ * is smaller.
  */
 export function readMtu(address: string, devices = networkInterfaces(), mtuOf = mtuOfDevice): number {
   const own = Object.keys(devices).find((name) => devices[name]?.some((entry) => entry.address === address));
@@ -55,8 +56,8 @@ const routesShape = z.array(
 const EVERYWHERE = ['default', '0.0.0.0/1', '128.0.0.0/1'];
 
 /**
- * Lists every subnet that this host has a route to, except by the default route and by our own. It reads all tables,
- * since some private networks (Tailscale) have their own.
+ * Lists every subnet that this host has a route to, except by the default route and by our own. It reads all
+ * tables, since some private networks (Tailscale) have their own.
  */
 export const readRoutedSubnets = async (): Promise<Subnet[]> =>
   parseRoutedSubnets(await execTool('ip', ['-json', '-4', 'route', 'show', 'table', 'all']));

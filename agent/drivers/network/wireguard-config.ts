@@ -48,8 +48,9 @@ export const wireGuardPeers = ({ peers, isBehindNat }: NetworkPlan): WireGuardPe
   });
 
 /**
- * Lists the peers that the device must forget before it gets them again: one that has begun to wait has no session with
- * this host (rule X7), and one that turns out to be behind NAT is not at the address that was written for it.
+ * Lists the peers that the device must forget before it gets them again: one that has begun to wait has no
+ * session with this host (rule X7), and one that turns out to be behind NAT is not at the address that was
+ * written for it.
  */
 export function outdatedPeers(
   before: readonly WireGuardPeer[],
@@ -73,7 +74,10 @@ export function wireGuardConfig({ secret }: WireGuardKeys, peers: readonly WireG
 }
 
 export interface WireGuardState {
-  /** True if the device has our key, our port and exactly these peers. Endpoints do not count, since WireGuard follows a peer that moves. */
+  /**
+   * True if the device has our key, our port and exactly these peers. Endpoints do not count, since WireGuard
+   * follows a peer that moves.
+   */
   isRight: boolean;
   /** blocks of the peers that have made a handshake */
   greeted: IpBlock[];

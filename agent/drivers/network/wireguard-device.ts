@@ -26,8 +26,8 @@ const MISSING: WireGuardSupport = { lack: `no WireGuard: ${INSTALL_WIREGUARD_ADV
 const AGAIN_MS = 15_000;
 
 /**
- * Returns a function that finds the driver by configuring a trial device. A success is kept. A failure is kept for a while,
- * unless the caller asks for a `fresh` try.
+ * Returns a function that finds the driver by configuring a trial device. A success is kept. A failure is
+ * kept for a while, unless the caller asks for a `fresh` try.
  */
 export function wireGuardDetector(options: WireGuardOptions): (fresh?: boolean) => Promise<WireGuardSupport> {
   let last: Promise<WireGuardSupport> | undefined;
@@ -88,7 +88,8 @@ export async function createWireGuardDevice(
   device = WIREGUARD_DEVICE,
 ): Promise<void> {
   if (driver === 'kernel') await execTool('ip', ['link', 'add', device, 'type', 'wireguard']);
-  // The program puts itself into the background, unless variables such as LOG_LEVEL say otherwise. Signals to the agent's group must not end it.
+  // The program puts itself into the background, unless variables such as LOG_LEVEL say otherwise. Signals to
+  // the agent's group must not end it.
   else
     await execTool('wireguard-go', [device], '', {
       detached: true,
@@ -104,7 +105,10 @@ export async function removeWireGuardDevice(device = WIREGUARD_DEVICE): Promise<
   if (hasWireGuardDevice(device)) await execTool('ip', ['link', 'delete', device]);
 }
 
-/** Calls back when `wireguard-go` ends, also one that an earlier agent has started. The returned function stops watching. */
+/**
+ * Calls back when `wireguard-go` ends, also one that an earlier agent has started. The returned function
+ * stops watching.
+ */
 export function watchWireGuardGo(ended: () => void): () => void {
   const socket = connect(`/var/run/wireguard/${WIREGUARD_DEVICE}.sock`, () => socket.once('close', ended));
   socket

@@ -1,4 +1,7 @@
-/** Gives a configuration to `wg`. It opens its input by name, which fails for the socket that Node gives a child as standard input. */
+/**
+ * Gives a configuration to `wg`. It opens its input by name, which fails for the socket that Node gives a
+ * child as standard input.
+ */
 
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { execTool } from '../../base/system/tools.ts';

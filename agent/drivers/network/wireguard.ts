@@ -1,4 +1,7 @@
-/** Keeps the WireGuard device, its peers and the routes to their ends, through which the tunnel's packets travel in an encrypted network. */
+/**
+ * Keeps the WireGuard device, its peers and the routes to their ends, through which the tunnel's packets
+ * travel in an encrypted network.
+ */
 
 import { z } from 'zod';
 import { addressIn, type IpBlock } from '../../../protocol/base/addresses/range.ts';
@@ -30,15 +33,23 @@ import {
 } from './wireguard-device.ts';
 import { applyWireGuardConfig, type WireGuardOptions } from './wireguard-file.ts';
 
-/** After a change, handshakes are looked for this often and this many times. Later ones are found by the usual checks. */
+/**
+ * After a change, handshakes are looked for this often and this many times. Later ones are found by the usual
+ * checks.
+ */
 const HANDSHAKE = { everyMs: 250, looks: 24 };
 /** Pause before `wireguard-go` is started again, in which the kernel deletes its device. */
 const RESTART_MS = 200;
 
 export interface WireGuard {
-  /** Brings the device to the plan. Never throws: the tunnel must lead to WireGuard even when that is down (rule X3). */
+  /**
+   * Brings the device to the plan. Never throws: the tunnel must lead to WireGuard even when that is down
+   * (rule X3).
+   */
   program(plan: NetworkPlan, isTouched: boolean): Promise<void>;
-  /** Configures a trial device, unless that has worked before. Resolves with what this host lacks, or null. */
+  /**
+   * Configures a trial device, unless that has worked before. Resolves with what this host lacks, or null.
+   */
   tryOut(): Promise<string | null>;
   news(): Pick<HostOverlay, 'wireGuard' | 'wireGuardFault' | 'greeted' | 'awaits'>;
   /** one line if this host cannot encrypt although it should */
@@ -145,7 +156,10 @@ const causeOf = (error: unknown): string =>
     ? `another program is using UDP ${WIREGUARD_PORT}: move it to another port (\`ss -ulpn\` shows which program)`
     : errorText(error);
 
-/** Writes the configuration if it is new or the device holds another one. Returns the peers that have made a handshake. */
+/**
+ * Writes the configuration if it is new or the device holds another one. Returns the peers that have made a
+ * handshake.
+ */
 async function configure(
   options: WireGuardOptions,
   before: WireGuardPeer[],
@@ -166,7 +180,10 @@ async function configure(
 const devices = z.array(z.object({ addr_info: z.array(z.object({ local: z.string() })).default([]) }));
 const routes = z.array(z.object({ dst: z.string() }));
 
-/** Gives the device this host's end of the tunnel, and a route to the end of each peer. The metric lets `touched.ts` see these routes. */
+/**
+ * Gives the device this host's end of the tunnel, and a route to the end of each peer. The metric lets
+ * `touched.ts` see these routes.
+ */
 async function route(block: IpBlock, mtu: number, peers: readonly WireGuardPeer[]): Promise<void> {
   const questions = `address show dev ${WIREGUARD_DEVICE}\nroute show dev ${WIREGUARD_DEVICE}\n`;
   const answers = (await execTool('ip', ['-json', '-4', '-batch', '-'], questions)).trim().split('\n');

@@ -1,4 +1,7 @@
-/** Reads the devices that the fast path joins: the tunnel, the bridge of this host's block, and the links of its containers. */
+/**
+ * Reads the devices that the fast path joins: the tunnel, the bridge of this host's block, and the links of
+ * its containers.
+ */
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { addressIn, type IpBlock } from '../../../protocol/base/addresses/range.ts';

@@ -1,6 +1,12 @@
-/** Says why a message was not delivered, from codes alone. Texts of errors and of receivers may repeat the address. */
+/**
+ * Says why a message was not delivered, from codes alone. Texts of errors and of receivers may repeat the
+ * address.
+ */
 
-/** A delivery error with a message that shoal has written. `waitMs`: the pause that the receiver asks for. `isOfText`: the receiver rejected this content, and may accept another message. */
+/**
+ * A delivery error with a message that shoal has written. `waitMs`: the pause that the receiver asks for.
+ * `isOfText`: the receiver rejected this content, and may accept another message.
+ */
 export class DeliveryRefused extends Error {
   readonly waitMs: number;
   readonly isOfText: boolean;

@@ -13,7 +13,10 @@ import { alertTitle, longAlertBody } from './text.ts';
 const CONNECT_MS = 10_000;
 const NO_CONNECTION = `no connection within ${CONNECT_MS / 1000} s: cloud providers often block ports 25 and 465, so try smtp:// with port 587`;
 
-/** Returns a warning if the server has refused some recipients. Another try would repeat the mail for the others. */
+/**
+ * Returns a warning if the server has refused some recipients. Another try would repeat the mail for the
+ * others.
+ */
 export async function sendAlertMail(
   { url: address, to = [], from = '' }: AlertTarget,
   message: AlertMessage,
@@ -27,7 +30,8 @@ export async function sendAlertMail(
     user: decodeURIComponent(url.username),
     pass: decodeURIComponent(url.password),
   };
-  // nodemailer has timeouts only for single steps. With a socket of shoal's own, the signal ends the whole try.
+  // nodemailer has timeouts only for single steps. With a socket of shoal's own, the signal ends the whole
+  // try.
   const connection: Socket = secure
     ? connectByTls({ ...place, ...(!isIP(host) && { servername: host }) })
     : connect(place);

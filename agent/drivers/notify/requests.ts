@@ -43,7 +43,10 @@ function ntfy(message: AlertMessage): WebhookRequest {
   };
 }
 
-/** Servers that copy Slack's API, such as Mattermost, read a bare `@all` as a mention. A space of no width prevents that. */
+/**
+ * Servers that copy Slack's API, such as Mattermost, read a bare `@all` as a mention. A space of no width
+ * prevents that.
+ */
 const withoutMentions = (text: string): string => text.replace(/@(?!sha256:)/g, '@\u200b');
 
 function slack(message: AlertMessage): WebhookRequest {

@@ -9,7 +9,10 @@ const FIELD_CHARACTERS = 400;
 const TITLE_CHARACTERS = 150;
 const MAX_ITEMS = 100;
 
-/** Flattens a text to one line. Causes quote the output of containers, which must not be able to forge a line of the alert or a header. */
+/**
+ * Flattens a text to one line. Causes quote the output of containers, which must not be able to forge a line
+ * of the alert or a header.
+ */
 const line = (text: string, most = FIELD_CHARACTERS): string =>
   shorten(text.replace(/[\p{Cc}\p{Zl}\p{Zp}\u202a-\u202e\u2066-\u2069]+/gu, ' ').trim(), most).toWellFormed();
 
@@ -47,7 +50,10 @@ interface Form {
   escaped?(text: string): string;
 }
 
-/** Returns the whole text if it fits. Otherwise the last items lose their details, and then they are only counted. */
+/**
+ * Returns the whole text if it fits. Otherwise the last items lose their details, and then they are only
+ * counted.
+ */
 export function alertBody(message: AlertMessage, { fits, escaped = (text) => text }: Form): string {
   const { items, from, at, outages = [] } = message;
   const lead = outages.length > 0 ? [escaped(line(outages.join('; ')))] : [];

@@ -1,4 +1,7 @@
-/** Runs a container's own health check as soon as it listens, until it passes or Docker has a result (rule C89). */
+/**
+ * Runs a container's own health check as soon as it listens, until it passes or Docker has a result
+ * (rule C89).
+ */
 
 import type { ObservedContainer } from '../../../protocol/base/engine.ts';
 import { nanosToMs } from '../../../protocol/base/time.ts';
@@ -18,7 +21,10 @@ const FIRST_LOOK_MS = 100;
 const LOOK_MS = 250;
 const LATE_LOOK_MS = 500;
 const MAX_CHECK_PAUSE_MS = 4_000;
-/** A check that ends with `|| kill 1` exits with 0, so a pass counts only if the ports are still open this much later. */
+/**
+ * A check that ends with `|| kill 1` exits with 0, so a pass counts only if the ports are still open this
+ * much later.
+ */
 const CONFIRM_MS = 250;
 const HARM_MS = 5_000;
 const DOCKER_TIMEOUT_MS = 30_000;
@@ -92,7 +98,9 @@ async function waitForPorts(
   return [];
 }
 
-/** Docker cannot end the command, so this waits for it beyond its timeout, and no second one runs beside it. */
+/**
+ * Docker cannot end the command, so this waits for it beyond its timeout, and no second one runs beside it.
+ */
 async function succeeds(
   engine: Engine,
   { container, isStarting }: Starting,
@@ -114,8 +122,8 @@ async function succeeds(
 }
 
 /**
- * True if an early check may have ended the container. An orderly end may take its time, so it counts until Docker has a
- * result and the grace period is over. Any other end after a pass is a crash of its own.
+ * True if an early check may have ended the container. An orderly end may take its time, so it counts until
+ * Docker has a result and the grace period is over. Any other end after a pass is a crash of its own.
  */
 export function mayCheckHaveKilled(
   { lastCheckAt, hasPassed }: EarlyCheckResult,

@@ -1,4 +1,7 @@
-/** Visits a new version's container at its front pages, which a health check at `localhost` does not prove (rule C57). */
+/**
+ * Visits a new version's container at its front pages, which a health check at `localhost` does not prove
+ * (rule C57).
+ */
 
 import { WATCH_REQUESTS_HINT } from '../../../protocol/base/formats/check.ts';
 import { describePageFlaw, isPageWorking, NO_HTTP_STATUS } from '../../../protocol/base/formats/probed.ts';
@@ -69,7 +72,10 @@ async function signInFault(address: string, target: SignInTarget): Promise<Visit
   return isForAnyName ? { text: 'this version of the sign-in service admits everybody', allowedMs: 0 } : null;
 }
 
-/** Returns the most urgent fault. An agent that cannot reach the container finds none, and so holds no update up. */
+/**
+ * Returns the most urgent fault. An agent that cannot reach the container finds none, and so holds no update
+ * up.
+ */
 export async function preTrafficFault(visit: PreTrafficCheck | null): Promise<VisitFault | null> {
   if (!visit?.address) return null;
   const { address, pages, signIns } = visit;
@@ -80,7 +86,10 @@ export async function preTrafficFault(visit: PreTrafficCheck | null): Promise<Vi
   return faults.filter((fault) => fault !== null).sort((a, b) => a.allowedMs - b.allowedMs)[0] ?? null;
 }
 
-/** Repeats the first visit. Reports each fault that lasts, and null once there is none. A container that is left running may still recover. */
+/**
+ * Repeats the first visit. Reports each fault that lasts, and null once there is none. A container that is
+ * left running may still recover.
+ */
 export async function visitUntilHealthy(
   visit: () => PreTrafficCheck | null,
   signal: AbortSignal,

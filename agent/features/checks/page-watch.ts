@@ -1,4 +1,6 @@
-/** Probes the front pages of one container after each change of its stack, and from time to time (rule E24). */
+/**
+ * Probes the front pages of one container after each change of its stack, and from time to time (rule E24).
+ */
 
 import {
   isPageServed,
@@ -13,7 +15,10 @@ import type { PageTarget } from '../../../protocol/views/queries/front-pages.ts'
 import type { ProbePlan } from '../../../protocol/views/queries/probed.ts';
 import { judgeFrontPage, PAGE_TIMEOUT_MS, PORT_PAGE_TIMEOUT_MS } from '../domains/front-page.ts';
 
-/** The first pauses after a change are short, since a gateway may reach the new version of its backend only later. */
+/**
+ * The first pauses after a change are short, since a gateway may reach the new version of its backend only
+ * later.
+ */
 const FIRST_PAUSES_MS = [5_000, 15_000, 60_000];
 const REST_MS = 300_000;
 /** The pause after a failure grows by this much, since each request may add a stack trace to the logs. */
@@ -25,7 +30,10 @@ const MAX_REJECTED_PAUSE_MS = 5_000;
 const LATE_ANSWER_MS = 15_000;
 /** A redirect loop or a rejection counts as a flaw after this many answers in a row. */
 export const PAGE_FLAW_STREAK = 4;
-/** The answers in a row after which a server error counts as a flaw. A gateway answers 502 while its backend starts, so 502 gets half a minute. */
+/**
+ * The answers in a row after which a server error counts as a flaw. A gateway answers 502 while its backend
+ * starts, so 502 gets half a minute.
+ */
 const MIN_ERRORS: Record<number, number> = { 500: 2, 502: 11 };
 
 export interface FrontPageWatch {
@@ -35,7 +43,10 @@ export interface FrontPageWatch {
   inherited: PageProbes | undefined;
   dueAt: Millis;
   isBusy?: boolean;
-  /** the probes since the plan's key changed: the number of rounds, and each page's last answer with how often it came in a row */
+  /**
+   * the probes since the plan's key changed: the number of rounds, and each page's last answer with how often
+   * it came in a row
+   */
   series?: { key: number; rounds: number; runs: { answer: PageResponse; count: number }[] };
 }
 

@@ -21,7 +21,10 @@ const PAUSE_SHARE = 0.25;
 export const growingPauseMs = (begunAt: number, minMs: number, maxMs: number): number =>
   Math.min(maxMs, Math.max(minMs, PAUSE_SHARE * (performance.now() - begunAt)));
 
-/** Calls `tell` whenever the ports have changed, at first from `known`. The returned function reads them at once. */
+/**
+ * Calls `tell` whenever the ports have changed, at first from `known`. The returned function reads them at
+ * once.
+ */
 export function watchListeningPorts(
   subject: Pick<WatchedContainer, 'container' | 'checked' | 'signal'>,
   open: NonNullable<Engine['listening']>,
@@ -66,7 +69,10 @@ export function watchListeningPorts(
   return readNow;
 }
 
-/** Connects to the ports that the service names, where the container's sockets cannot be read. An open port is left alone from then on. */
+/**
+ * Connects to the ports that the service names, where the container's sockets cannot be read. An open port is
+ * left alone from then on.
+ */
 async function probeNamed(
   { checked }: Pick<WatchedContainer, 'checked'>,
   open: number[] = [],

@@ -31,7 +31,10 @@ const STARTING_EVERY_MS = 500;
 const TRY_LATER = [408, 425, 429];
 export const PORT_PROBE_MS = 1_000;
 
-/** Starts the watch that the container needs, if any. Returns the finding that applies until the watch reports another. */
+/**
+ * Starts the watch that the container needs, if any. Returns the finding that applies until the watch reports
+ * another.
+ */
 export function startHealthWatch(subject: WatchedContainer): HealthFinding {
   const { container } = subject;
   const checked = subject.checked();
@@ -81,7 +84,8 @@ async function keepChecking(
     if (!where || isPaused()) continue;
     const fault = await faultOf(where, port ?? HTTP_PORT, path, timeoutMs);
     failures = fault === null || isStarting() || isPaused() ? 0 : failures + 1;
-    // While unhealthy, report a new fault only once it repeats. Otherwise a check that alternates between two faults would rewrite its claim each time.
+    // While unhealthy, report a new fault only once it repeats. Otherwise a check that alternates between two
+    // faults would rewrite its claim each time.
     const isNews = health !== 'unhealthy' || (fault?.probe === last && last !== told);
     last = fault?.probe;
     if (fault === null && health !== 'healthy') {
@@ -98,8 +102,8 @@ async function keepChecking(
 }
 
 /**
- * Returns null for a status from 200 to 399. After a refusal or a loop it tries the next domain, and at last `localhost`
- * without the proxy's headers, since some health paths are closed to visitors.
+ * Returns null for a status from 200 to 399. After a refusal or a loop it tries the next domain, and at last
+ * `localhost` without the proxy's headers, since some health paths are closed to visitors.
  */
 async function faultOf(
   { address, targets }: ContainerCheckPlan,

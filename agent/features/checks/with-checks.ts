@@ -1,4 +1,7 @@
-/** Wraps an engine, and adds to its reports what the agent itself finds out about running containers (rules C31, C32, C57, C89, E24). */
+/**
+ * Wraps an engine, and adds to its reports what the agent itself finds out about running containers
+ * (rules C31, C32, C57, C89, E24).
+ */
 
 import type { EngineEvent, ObservedContainer } from '../../../protocol/base/engine.ts';
 import type { State } from '../../../protocol/base/state.ts';
@@ -101,7 +104,9 @@ function planVisit(one: Watched, read: () => PreTrafficCheck | null, changed: ()
   one.visit = visit;
 }
 
-/** The returned function probes the front pages that are due. It computes nothing while the mesh is at rest. */
+/**
+ * The returned function probes the front pages that are due. It computes nothing while the mesh is at rest.
+ */
 function pageProber(watched: Map<string, Watched>, changed: (one: Watched) => void): (state: State) => void {
   return (state) => {
     const now = performance.now();

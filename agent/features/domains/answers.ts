@@ -46,7 +46,10 @@ function bodyOf({ method, status, size }: Line): string | null {
   return size > 0 ? WITH_BODY_FORM : EMPTY_BODY_FORM;
 }
 
-/** Hashes the target of a redirect. The scheme, a trailing slash, and whether the URL is absolute make no difference. */
+/**
+ * Hashes the target of a redirect. The scheme, a trailing slash, and whether the URL is absolute make no
+ * difference.
+ */
 function targetOf({ domain, path, location }: Line): string | null {
   const url = location === undefined ? null : URL.parse(location, `http://${domain}${path}`);
   return url && `to ${hash32(url.host + withoutIds(url.pathname).replace(/\/#|\/$/g, ''))}`;

@@ -1,6 +1,6 @@
 /**
- * The calls `proxy` and `entry`: the status of another host's proxy, and that host's test of published ports and
- * domains.
+ * The calls `proxy` and `entry`: the status of another host's proxy, and that host's test of published ports
+ * and domains.
  */
 import { flag, list, nullable, object, optional, text } from '../../../protocol/base/wire/shape.ts';
 import { beginCall, type CalledHost, receiveMessage, replyToCall } from '../../between/calls/opening.ts';

@@ -6,7 +6,10 @@ import { utcMinuteText } from '../../../protocol/views/queries/domains.ts';
 
 type Pair = Pick<TlsCertificate, 'chain' | 'key'>;
 
-/** Returns the PEM blocks with this label, normalised: editors and mail programs change line endings and add spaces. */
+/**
+ * Returns the PEM blocks with this label, normalised: editors and mail programs change line endings and add
+ * spaces.
+ */
 const blocksIn = (text: string, label: string): string[] =>
   [...text.matchAll(new RegExp(`-----BEGIN (${label})-----([^-]*)-----END \\1-----`, 'g'))].map(
     ([, found, body = '']) =>
@@ -40,7 +43,10 @@ function keyIn(text: string): KeyObject {
 const isKnownKey = ({ asymmetricKeyType: type, asymmetricKeyDetails: details }: KeyObject): boolean =>
   ['rsa', 'ed25519', 'prime256v1', 'secp384r1', 'secp521r1'].includes(details?.namedCurve ?? String(type));
 
-/** Makes the stored document of a certificate. `authority` is the CA, or null for a certificate that an operator supplied. Throws a one-line error if the certificate cannot serve the domain. */
+/**
+ * Makes the stored document of a certificate. `authority` is the CA, or null for a certificate that an
+ * operator supplied. Throws a one-line error if the certificate cannot serve the domain.
+ */
 export function readCertificate(name: string, pair: Pair, authority: string | null): TlsCertificate {
   const all = certificatesIn(pair.chain, 'the chain');
   const key = keyIn(pair.key);

@@ -1,4 +1,7 @@
-/** Tests the published ports and domains of services from this host, for `shoal doctor`. Each port that may serve HTTP gets one request. */
+/**
+ * Tests the published ports and domains of services from this host, for `shoal doctor`. Each port that may
+ * serve HTTP gets one request.
+ */
 
 import { once } from 'node:events';
 import { connect } from 'node:tls';
@@ -39,7 +42,10 @@ export async function checkIngress({
   return [...new Set((await Promise.all(tries)).flat())];
 }
 
-/** Only the status of a server's own failure is a fault, since the port may have another protocol, or nothing at `/`. */
+/**
+ * Only the status of a server's own failure is a fault, since the port may have another protocol, or nothing
+ * at `/`.
+ */
 async function tryHttp({ address }: Target, port: number): Promise<string[]> {
   const endpoint = `${address}:${port}`;
   const { status } = await probeHttp(endpoint, directRequestTarget(endpoint), QUICK_MS);

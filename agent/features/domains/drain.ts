@@ -1,6 +1,6 @@
 /**
- * Wraps an engine to drain connections: a task gets its stop signal once no proxy is connected to it, or when its
- * grace period is over (rule E5).
+ * Wraps an engine to drain connections: a task gets its stop signal once no proxy is connected to it, or when
+ * its grace period is over (rule E5).
  */
 import { readFile } from 'node:fs/promises';
 import { endpointsToDrain } from '../../../protocol/network/domains/drain.ts';
@@ -53,15 +53,18 @@ async function untilIdle(
 }
 
 /**
- * True for an established connection from a proxy. A proxy's source address is the first address of its host's
- * block.
+ * True for an established connection from a proxy. A proxy's source address is the first address of its
+ * host's block.
  */
 function isFromProxy(line: string, endpoints: readonly string[]): boolean {
   const [, local = '', remote = '', state] = line.trim().split(/\s+/);
   return state === ESTABLISHED && endpoints.includes(endpointOf(local)) && endpointOf(remote).includes('.1:');
 }
 
-/** Turns the kernel's `0200D00A:0050` into `10.208.0.2:80`. Sockets of IPv6 have the address in their last four bytes. */
+/**
+ * Turns the kernel's `0200D00A:0050` into `10.208.0.2:80`. Sockets of IPv6 have the address in their last
+ * four bytes.
+ */
 function endpointOf(written: string): string {
   const [address = '', port = ''] = written.split(':');
   return `${Buffer.from(address.slice(-8), 'hex').reverse().join('.')}:${Number.parseInt(port, 16)}`;

@@ -20,7 +20,9 @@ export async function judgeFrontPage(
   return { status, to, flaw: isRejected ? 'rejected' : flaw };
 }
 
-/** Servers for WebSockets or S3 always answer 400, and private sites 403, so the status alone proves nothing. */
+/**
+ * Servers for WebSockets or S3 always answer 400, and private sites 403, so the status alone proves nothing.
+ */
 async function rejectsName(
   endpoint: string,
   page: RequestTarget,

@@ -1,4 +1,6 @@
-/** Judges an address of a domain that belongs to no host: a router, a load balancer, a CDN, or a wrong record. */
+/**
+ * Judges an address of a domain that belongs to no host: a router, a load balancer, a CDN, or a wrong record.
+ */
 import { isIP } from 'node:net';
 import type { DomainInfo } from '../../../protocol/base/contract/domains.ts';
 import { CLOUDFLARE_RANGES } from '../../../protocol/network/domains/trusted.ts';
@@ -17,7 +19,9 @@ export interface DomainFindings {
 /** The answers to a request for the mesh's id. A string is the code of an error. */
 export type MeshIdAnswers = Record<'http' | 'https', HttpAnswer | string>;
 
-/** Cloudflare's statuses for a failed TLS handshake with a host, and for a certificate that it does not trust. */
+/**
+ * Cloudflare's statuses for a failed TLS handshake with a host, and for a certificate that it does not trust.
+ */
 const TLS_STATUSES = [525, 526];
 /** The error codes for an address that this host has no route to, as with IPv6 on a host without it. */
 export const NO_ROUTE_CODES = ['ENETUNREACH', 'EADDRNOTAVAIL', 'EAFNOSUPPORT'];

@@ -1,4 +1,7 @@
-/** Asks a container as a visitor would through the proxy. Checks, front pages and `shoal doctor` all use this (rules C31, E24). */
+/**
+ * Asks a container as a visitor would through the proxy. Checks, front pages and `shoal doctor` all use this
+ * (rules C31, E24).
+ */
 
 import { once } from 'node:events';
 import http, { type IncomingMessage } from 'node:http';
@@ -26,7 +29,9 @@ export interface ProbeAnswer extends PageResponse {
 
 type Cookies = Map<string, string>;
 
-/** Follows redirects for as long as the proxy would pass them to the same route. `endpoint` is `address:port`. */
+/**
+ * Follows redirects for as long as the proxy would pass them to the same route. `endpoint` is `address:port`.
+ */
 export async function probeHttp(endpoint: string, target: RequestTarget, ms: number): Promise<ProbeAnswer> {
   const signal = AbortSignal.timeout(Math.min(Math.ceil(ms), MAX_TIMER_MS));
   const cookies: Cookies = new Map();
@@ -50,7 +55,10 @@ export async function probeHttp(endpoint: string, target: RequestTarget, ms: num
   }
 }
 
-/** Returns null if the address belongs to another name or route. The proxy leads from HTTP to HTTPS, but not back. */
+/**
+ * Returns null if the address belongs to another name or route. The proxy leads from HTTP to HTTPS, but not
+ * back.
+ */
 function redirected(target: RequestTarget, { protocol, host, pathname, search }: URL): RequestTarget | null {
   const { name, route, routes = [] } = target;
   const own = new URL(target.url);
@@ -90,7 +98,8 @@ async function get(endpoint: string, target: RequestTarget, cookies: Cookies, si
   const request = (target.route?.isTls ? https : http).get({ ...options, agent: false, signal });
   request.on('error', () => undefined);
   const answer: IncomingMessage = (await once(request, 'response', { signal }))[0];
-  // The body is read in the background, so that the server logs no broken connection, and a stream delays nothing.
+  // The body is read in the background, so that the server logs no broken connection, and a stream delays
+  // nothing.
   let bytes = 0;
   answer.on('error', () => undefined);
   answer.on('data', ({ length }: Buffer) => {

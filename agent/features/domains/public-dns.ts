@@ -62,7 +62,9 @@ export async function checkDomainDns(
   };
 }
 
-/** The address of a former host may still lead to the mesh, as a floating address does, so it is asked first. */
+/**
+ * The address of a former host may still lead to the mesh, as a floating address does, so it is asked first.
+ */
 async function abandonedFault(addresses: string[], name: string, around: DomainCheckContext, ms: number) {
   const fault = staleRecordsFault(addresses, around.former);
   if (fault === null) return null;
@@ -85,8 +87,8 @@ export async function resolveAddresses(name: string, ms = DNS_MS): Promise<strin
 }
 
 /**
- * Checks that an address leads to this mesh. An address of no host may belong to a router, load balancer or CDN in front
- * of the mesh, so it is asked for the mesh's id.
+ * Checks that an address leads to this mesh. An address of no host may belong to a router, load balancer or
+ * CDN in front of the mesh, so it is asked for the mesh's id.
  */
 async function findingsAt(
   address: string,

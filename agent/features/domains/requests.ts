@@ -28,7 +28,10 @@ const MAX_DOMAINS = 1_000;
 const MINUTE_MS = 60_000;
 /** Caddy logs one of these when the visitor has left before the answer began. */
 const ABANDONED = [0, 499];
-/** A visitor who leaves sooner has more likely followed another link. A client's timeout of 5 s begins before the proxy's count. */
+/**
+ * A visitor who leaves sooner has more likely followed another link. A client's timeout of 5 s begins before
+ * the proxy's count.
+ */
 const HUNG_SECONDS = 4;
 
 export function addTotals(
@@ -42,7 +45,9 @@ export function addTotals(
 /** `isServing`: false while this host has no domains, so that it reads nothing. */
 export function countRequests(path: string, post: Loop['post'], isServing: () => boolean): RequestCounter {
   const totals = new Map<string, RequestTotals>();
-  /** The core tests for significance, so it gets the lines of a fair sample and of outages, and no estimates. */
+  /**
+   * The core tests for significance, so it gets the lines of a fair sample and of outages, and no estimates.
+   */
   const answers = createStatusTally();
   const estimates = new Map<string, RequestTotals>();
   let recent: (RequestTotals & { at: number })[] = [];

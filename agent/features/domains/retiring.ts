@@ -21,7 +21,9 @@ function namesToCheck(state: State, going: readonly HostId[]): string[] {
   return domainVisitTargets(state).flatMap(({ name }) => (follows(name) ? [] : name));
 }
 
-/** `offline` has a line for each such domain. `warnings` adds one for the domains that could not be looked up. */
+/**
+ * `offline` has a line for each such domain. `warnings` adds one for the domains that could not be looked up.
+ */
 export async function offlineDomainWarnings(
   { loop }: Pick<Core, 'loop'>,
   going: readonly HostId[],

@@ -1,4 +1,7 @@
-/** Tries sign-in services and domains as a visitor would (rule E24). A fault is null if all is well, and undefined if this host cannot tell. */
+/**
+ * Tries sign-in services and domains as a visitor would (rule E24). A fault is null if all is well, and
+ * undefined if this host cannot tell.
+ */
 
 import { isIP } from 'node:net';
 import { isPublicIpv4 } from '../../../protocol/base/formats/public-address.ts';
@@ -36,7 +39,10 @@ const NAMES_AT_ONCE = 10;
 
 const admits = (status = 0): boolean => status >= 200 && status < 300;
 
-/** Asks the sign-in service as the proxy does, for a visitor without a session and a path that no policy opens on purpose. */
+/**
+ * Asks the sign-in service as the proxy does, for a visitor without a session and a path that no policy opens
+ * on purpose.
+ */
 export async function trySignIn({ ask, endpoints, names, paths }: SignInTarget): Promise<Fault> {
   async function statusAt(endpoint: string, name: string, uri: string): Promise<number | undefined> {
     const [host, port] = endpoint.split(':');
@@ -93,7 +99,8 @@ export function judgeDomainVisit(
   { own, others }: VisitorVantage,
   reached: ReadonlySet<string>,
 ): Fault {
-  // Silence proves nothing at some addresses: many routers lack hairpin NAT, and a host may not know its router's address.
+  // Silence proves nothing at some addresses: many routers lack hairpin NAT, and a host may not know its
+  // router's address.
   const isTelling = ({ address }: Tried): boolean => {
     if (reached.has(address) || isInRanges(CLOUDFLARE_RANGES, address)) return true;
     if (own.includes(address) || !isOnInternet(address)) return false;
@@ -116,7 +123,9 @@ export function judgeDomainVisit(
 
 const TIMED_OUT = ['ABORT_ERR', 'ETIMEDOUT'];
 
-/** Returns the addresses that failed, if all of them timed out. A refusal is no sign of an overloaded host. */
+/**
+ * Returns the addresses that failed, if all of them timed out. A refusal is no sign of an overloaded host.
+ */
 export function visitTimeouts(
   { hasCertificate }: DomainToVisit,
   tried: Tried[],
@@ -171,7 +180,10 @@ export const visitPages = (pages: readonly ServedPageTarget[]): Promise<DomainVi
     return { fault: rejectionText(page.service, page, answer) };
   });
 
-/** Only status 500 counts in single answers, since 502 and 503 are usual while a backend starts, or during maintenance. */
+/**
+ * Only status 500 counts in single answers, since 502 and 503 are usual while a backend starts, or during
+ * maintenance.
+ */
 export async function serverErrorsOf(pages: readonly ServedPageTarget[]): Promise<string[]> {
   const answers = await Promise.all(
     pages.map((page) => probeHttp(page.serving[0] ?? '', page, PORT_PAGE_TIMEOUT_MS)),

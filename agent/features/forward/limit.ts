@@ -1,4 +1,7 @@
-/** Limits the forwarded connections of this agent, both those that it relays and those that end here (rule A13). */
+/**
+ * Limits the forwarded connections of this agent, both those that it relays and those that end here
+ * (rule A13).
+ */
 import { MAX_FORWARDED_CONNECTIONS } from '../../../protocol/base/contract/sessions.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { ExecOutput, ExecSession } from '../../drivers/engine/engine.ts';

@@ -16,7 +16,9 @@ interface ForwardOptions {
 const CONNECT_MS = 10_000;
 /** A container that loses its network closes no connection. */
 const KEEP_ALIVE_MS = 30_000;
-/** All connections read into this buffer. Node's own pieces of 64 KB take half as much processor time again. */
+/**
+ * All connections read into this buffer. Node's own pieces of 64 KB take half as much processor time again.
+ */
 const buffer = Buffer.allocUnsafeSlow(255 * 1024);
 
 /** Rejects with a one-line error. */

@@ -1,4 +1,7 @@
-/** Adds to starting tasks what their hosts say of them. Hosts are asked in the background, so a slow host delays no answer. */
+/**
+ * Adds to starting tasks what their hosts say of them. Hosts are asked in the background, so a slow host
+ * delays no answer.
+ */
 import type { TaskInfo } from '../../../protocol/base/contract/api.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { slotOf } from '../../../protocol/base/slot.ts';

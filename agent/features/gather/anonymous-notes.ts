@@ -1,4 +1,7 @@
-/** Names the paths at which a deploy gives services anonymous volumes, as far as this host has their images (rule D18). */
+/**
+ * Names the paths at which a deploy gives services anonymous volumes, as far as this host has their images
+ * (rule D18).
+ */
 
 import type { DeployResult } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
@@ -22,7 +25,10 @@ import type { Core } from '../../loop/core.ts';
 /** A busy engine must not delay the answer. The command names the paths later then. */
 const LOOK_MS = 2_000;
 
-/** Adds the notes to the results of a deploy. A path whose data is kept is named once. A path that starts empty again is named at each update. */
+/**
+ * Adds the notes to the results of a deploy. A path whose data is kept is named once. A path that starts
+ * empty again is named at each update.
+ */
 export async function withAnonymousNotes<R extends DeployResult>(
   { engine, loop }: Core & { engine: Engine },
   specs: readonly ServiceSpec[],

@@ -64,7 +64,9 @@ export interface TaskTarget {
   slot: string | null;
 }
 
-/** Finds SERVICE or SERVICE.REPLICA. A service's own name may contain dots, so the whole text is tried first. */
+/**
+ * Finds SERVICE or SERVICE.REPLICA. A service's own name may contain dots, so the whole text is tried first.
+ */
 export function findTaskTarget(state: State, target: string): TaskTarget | Failure {
   const whole = findService(state, target);
   if (!isFailure(whole)) return { service: whole, slot: null };

@@ -20,7 +20,10 @@ export interface EndedTaskSearch {
   look(): Promise<void>;
   /** the containers that the hosts named last */
   found(state: State): TaskContainer[];
-  /** hosts that did not answer, and hosts that are away and ran such a task; `slot` null: any task of the service */
+  /**
+   * hosts that did not answer, and hosts that are away and ran such a task; `slot` null: any task of the
+   * service
+   */
   silent(slot: string | null): { task: string; host: string; hostId: HostId; error: unknown }[];
 }
 

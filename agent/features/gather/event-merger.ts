@@ -1,6 +1,6 @@
 /**
- * Merges the events of several hosts into one list without duplicates. Events are duplicates if they have the same
- * id, or the same topic at about the same time.
+ * Merges the events of several hosts into one list without duplicates. Events are duplicates if they have the
+ * same id, or the same topic at about the same time.
  */
 import type { EventInfo } from '../../../protocol/base/contract/api.ts';
 import { hlcWall } from '../../../protocol/base/time.ts';
@@ -35,8 +35,8 @@ export function createEventMerger(): EventMerger {
   let untold: Chapter[] = [];
 
   /**
-   * Finds the event of this topic that is nearest in time and that `teller` has not reported yet. A second report
-   * by the same host is a new occurrence.
+   * Finds the event of this topic that is nearest in time and that `teller` has not reported yet. A second
+   * report by the same host is a new occurrence.
    */
   function ofTopic({ topic, stamp }: MeshEvent, teller: string): Chapter | undefined {
     const apartMs = (chapter: Chapter): number => Math.abs(hlcWall(stamp) - hlcWall(chapter.event.stamp));

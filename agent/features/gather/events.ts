@@ -27,7 +27,10 @@ export interface EventQuery {
 
 /** Timeout for a host's events when not following. */
 const GATHER_MS = 3_000;
-/** While following, an event is delayed this long, so that older events of other hosts can be sorted before it. */
+/**
+ * While following, an event is delayed this long, so that older events of other hosts can be sorted before
+ * it.
+ */
 const MERGE_DELAY_MS = 300;
 const AGAIN_MS = 1_000;
 
@@ -112,7 +115,10 @@ async function follow(
   }
 }
 
-/** Follows one host's events, and opens the stream again from the last event after it broke. Each outage is reported once. */
+/**
+ * Follows one host's events, and opens the stream again from the last event after it broke. Each outage is
+ * reported once.
+ */
 async function followOne(gathering: Gathering, host: HostId): Promise<void> {
   const { member, query, signal, silent } = gathering;
   let fromMs = query.sinceMs;

@@ -1,6 +1,6 @@
 /**
- * Reads the log of a service: of all its tasks on all hosts, ended ones too, in order of time. While following, no log
- * waits for another, and new containers are looked for every half second.
+ * Reads the log of a service: of all its tasks on all hosts, ended ones too, in order of time. While
+ * following, no log waits for another, and new containers are looked for every half second.
  */
 
 import type { LogLine } from '../../../protocol/base/contract/api.ts';
@@ -59,7 +59,8 @@ export async function followLogs(
   while (!signal.aborted) {
     if (query.untilEnd && !reader.isReading() && isAllOver(following)) {
       await ended.look();
-      // Read each log once more from where it stopped: an engine may end a followed log before its last lines.
+      // Read each log once more from where it stopped: an engine may end a followed log before its last
+      // lines.
       for (const source of sourcesOf(following) ?? []) await writeAll(reader.read(source));
       return;
     }
@@ -127,10 +128,16 @@ const isLastEnded = (source: TaskContainer, all: readonly TaskContainer[]): bool
       one.sinceMs > source.sinceMs,
   );
 
-/** If a service's first kept line is this soon after its creation, no lines are lost, unless containers were dropped. */
+/**
+ * If a service's first kept line is this soon after its creation, no lines are lost, unless containers were
+ * dropped.
+ */
 const FIRST_LINE_MS = 60_000;
 
-/** Returns a line that says when the available logs begin, if the query asks for earlier lines that may be gone. */
+/**
+ * Returns a line that says when the available logs begin, if the query asks for earlier lines that may be
+ * gone.
+ */
 async function beginning(following: Following): Promise<LogLine[]> {
   const { member, serviceId, query, signal } = following;
   const service = member.loop.read(({ services }) => services.get(serviceId));
@@ -167,8 +174,8 @@ function logsOfTasks(
 }
 
 /**
- * Reads the logs of ended containers before a running one of the same task is followed. With `tail`, they get only
- * the lines that the running container does not fill.
+ * Reads the logs of ended containers before a running one of the same task is followed. With `tail`, they get
+ * only the lines that the running container does not fill.
  */
 async function logsOfEnded(
   following: Following,

@@ -1,4 +1,6 @@
-/** Reads the logs of several services at once. While following, it adds services and tasks that appear later. */
+/**
+ * Reads the logs of several services at once. While following, it adds services and tasks that appear later.
+ */
 import type { LogLine } from '../../../protocol/base/contract/api.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { delay } from '../../base/waiting.ts';
@@ -19,8 +21,8 @@ const withoutParts = (chosen: readonly TaskSelection[]): TaskSelection[] => {
 };
 
 /**
- * Writes all lines until the logs end. While following, `find` runs again every second. `find` returns null when
- * the names no longer match anything.
+ * Writes all lines until the logs end. While following, `find` runs again every second. `find` returns null
+ * when the names no longer match anything.
  */
 export async function readSelectedLogs(
   member: LogsContext,

@@ -1,4 +1,7 @@
-/** The call `lacks`: asks the hosts which requirements of a dry run they do not meet, such as files and GPUs (rule C30). */
+/**
+ * The call `lacks`: asks the hosts which requirements of a dry run they do not meet, such as files and GPUs
+ * (rule C30).
+ */
 
 import type { HostRequirement } from '../../../protocol/base/engine.ts';
 import { list, object, text, type Validator } from '../../../protocol/base/wire/shape.ts';

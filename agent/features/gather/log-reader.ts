@@ -1,6 +1,6 @@
 /**
- * Reads the log of one container on any host. If the log breaks off, reading continues from that line. Faults, such
- * as a host that does not answer, come as lines of their own.
+ * Reads the log of one container on any host. If the log breaks off, reading continues from that line.
+ * Faults, such as a host that does not answer, come as lines of their own.
  */
 
 import type { LogLine, TaskState } from '../../../protocol/base/contract/api.ts';
@@ -150,8 +150,8 @@ export function createLogReader(member: LogsContext, query: LogQuery, signal: Ab
       return;
     }
     const stream = await openCallTo(member, source.hostId, signal);
-    // Wait before the host counts as answering. Otherwise a host that closes every call at once is reported each
-    // time.
+    // Wait before the host counts as answering. Otherwise a host that closes every call at once is reported
+    // each time.
     const steady = setTimeout(() => silent.delete(source.hostId), STEADY_MS);
     try {
       yield* remoteLogs(stream, { container: source.container, ...options });
@@ -161,8 +161,8 @@ export function createLogReader(member: LogsContext, query: LogQuery, signal: Ab
   }
 
   /**
-   * Chooses the range to read: the rest of an interrupted log, the whole log of a container that started while
-   * following, else the requested range.
+   * Chooses the range to read: the rest of an interrupted log, the whole log of a container that started
+   * while following, else the requested range.
    */
   function rangeOf({ sinceMs: changedMs }: TaskContainer, { at }: Progress, tail: number | undefined): Range {
     if (at !== '') return { tail: undefined, sinceMs: Date.parse(at) };

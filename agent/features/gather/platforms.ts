@@ -1,4 +1,7 @@
-/** Finds the platforms of a command's images: at their registries, or on the hosts if no registry has them (rule N23). */
+/**
+ * Finds the platforms of a command's images: at their registries, or on the hosts if no registry has them
+ * (rule N23).
+ */
 
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import {
@@ -80,7 +83,10 @@ export async function findPlatforms(
   };
 }
 
-/** The digests that services run, with their stored platforms. Docker Hub would count a second lookup as a pull. */
+/**
+ * The digests that services run, with their stored platforms. Docker Hub would count a second lookup as a
+ * pull.
+ */
 const knownDigests = ({ services, table }: State): Map<string, string[]> =>
   new Map(
     [...services.values()].flatMap(({ id, spec }): [string, string[]][] => {
@@ -133,7 +139,10 @@ async function askAll(member: PlatformsContext, images: string[]): Promise<HostA
   return [...asked, ...away.map((host) => ({ host, reason: 'it is unreachable' }))];
 }
 
-/** Hosts may have different images under one name, so all copies count. A silent host may have one for its own processor. */
+/**
+ * Hosts may have different images under one name, so all copies count. A silent host may have one for its own
+ * processor.
+ */
 async function loadedPlatforms(
   member: PlatformsContext,
   images: string[],

@@ -46,8 +46,8 @@ export const isTaskSelected = (
   );
 
 /**
- * Finds what one name means. A service wins over a task, a stack and a host of the same name, so that a new stack
- * does not change what a command means. `stack:shop` and `host:h2` choose explicitly.
+ * Finds what one name means. A service wins over a task, a stack and a host of the same name, so that a new
+ * stack does not change what a command means. `stack:shop` and `host:h2` choose explicitly.
  */
 export function resolveTargetName(state: State, name: string): Meant | Failure {
   const [, kind, rest = ''] = /^(stack|host):(.*)$/.exec(name) ?? [];

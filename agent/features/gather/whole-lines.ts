@@ -1,7 +1,9 @@
 /** Joins the pieces in which engines and other hosts deliver long log lines. */
 import type { EngineLogLine } from '../../drivers/engine/engine.ts';
 
-/** A longer line stays in pieces of about this size. Otherwise output without newlines would fill the memory. */
+/**
+ * A longer line stays in pieces of about this size. Otherwise output without newlines would fill the memory.
+ */
 const MAX_CHARACTERS = 4 * 1024 * 1024;
 
 /** If the log breaks off within a line, that line is left out, so that the next read gets it whole. */

@@ -1,4 +1,7 @@
-/** The call `history`: the past usage that another host has kept. The answer is a head, then one message for each series. */
+/**
+ * The call `history`: the past usage that another host has kept. The answer is a head, then one message for
+ * each series.
+ */
 import { encode } from '../../../protocol/base/wire/codec.ts';
 import {
   integer,

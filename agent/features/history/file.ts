@@ -1,4 +1,7 @@
-/** Writes and reads the file of past usage. Nothing of it stays in memory, so the file may be damaged or deleted at any time. */
+/**
+ * Writes and reads the file of past usage. Nothing of it stays in memory, so the file may be damaged or
+ * deleted at any time.
+ */
 import {
   decodeColumns,
   decodePoint,
@@ -35,7 +38,9 @@ async function fill(file: UsageFile, bytes: Buffer, position: number): Promise<B
 /** One writer uses this buffer again and again, so that ticks leave no garbage. */
 export const scratchBytes = (): Buffer => Buffer.alloc(NAME_TABLE_BYTES);
 
-/** Adds one sample to each named series. Returns the names that found no room; earlier names get room first. */
+/**
+ * Adds one sample to each named series. Returns the names that found no room; earlier names get room first.
+ */
 export async function writeUsageTick(
   file: UsageFile,
   scratch: Buffer,
@@ -70,7 +75,10 @@ export async function writeUsageTick(
   return leftOut;
 }
 
-/** Returns a free column, or frees the one that has been idle longest. A series that is being written keeps its column. */
+/**
+ * Returns a free column, or frees the one that has been idle longest. A series that is being written keeps
+ * its column.
+ */
 function takeColumn(
   columns: Map<string, UsageColumn>,
   busy: ReadonlyMap<string, unknown>,
@@ -89,7 +97,10 @@ function takeColumn(
   return idle?.index;
 }
 
-/** Returns the points of the wanted series, one for each step of the range. Series without any point are left out. */
+/**
+ * Returns the points of the wanted series, one for each step of the range. Series without any point are left
+ * out.
+ */
 export async function readUsageRange(
   file: UsageFile,
   range: UsageRange,

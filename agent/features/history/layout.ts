@@ -1,12 +1,14 @@
 /**
- * The layout of `DATA/usage.bin`: the names of all series, then three rings of rows. A row has one point of each series, so a tick
- * changes only a few pages of the disk.
+ * The layout of `DATA/usage.bin`: the names of all series, then three rings of rows. A row has one point of
+ * each series, so a tick changes only a few pages of the disk.
  *
- * Each name and point begins with a CRC-32. That of a point also covers its series and its time, which are not stored. So a damaged
- * point, a point of the ring's last round and a point of the column's former series all read as gaps, and nothing is ever cleared.
+ * Each name and point begins with a CRC-32. That of a point also covers its series and its time, which are
+ * not stored. So a damaged point, a point of the ring's last round and a point of the column's former series
+ * all read as gaps, and nothing is ever cleared.
  *
- * The file is written in place. Usage comes from each container's cgroup (v1 or v2) and from `/proc`. If the agent can't see them, it
- * logs one line and asks Docker for its stats. A host's traffic is that of its network cards.
+ * The file is written in place. Usage comes from each container's cgroup (v1 or v2) and from `/proc`. If the
+ * agent can't see them, it logs one line and asks Docker for its stats. A host's traffic is that of its
+ * network cards.
  */
 import { crc32 } from 'node:zlib';
 import { FIGURE_INDEXES, type UsagePoint } from './point.ts';

@@ -27,7 +27,10 @@ const MAX_DOMAINS = 40;
 /** The kernel counts CPU time in steps, so a shorter interval gives no useful rate. */
 const MIN_MS = 2_000;
 
-/** Each call returns the figures since the last one, by series. The first call only reads the counters, and returns null. */
+/**
+ * Each call returns the figures since the last one, by series. The first call only reads the counters, and
+ * returns null.
+ */
 export function createUsageMeter(
   engine: Pick<Engine, 'counters'>,
   loop: Pick<Loop, 'read' | 'post'>,
@@ -120,8 +123,8 @@ const seenOf = (state: State): [string, UsageFigures][] =>
     .slice(0, MAX_SEEN);
 
 /**
- * The traffic of the host's network cards. Bridges, bonds and VPNs carry the same bytes again, so virtual devices count only on a host
- * without a card.
+ * The traffic of the host's network cards. Bridges, bonds and VPNs carry the same bytes again, so virtual
+ * devices count only on a host without a card.
  */
 function hostTraffic(): Map<string, DeviceTraffic> {
   const outer = [...readTraffic('/proc/net/dev')].filter(
@@ -133,7 +136,10 @@ function hostTraffic(): Map<string, DeviceTraffic> {
 
 const AT_START = { cpuMs: 0, receivedBytes: 0, sentBytes: 0 };
 
-/** The figures of a container between two readings. `tookMs` is by the monotonic clock, and `nowMs` is Unix time. */
+/**
+ * The figures of a container between two readings. `tookMs` is by the monotonic clock, and `nowMs` is Unix
+ * time.
+ */
 export function containerFigures(
   before: ContainerCounters | undefined,
   now: ContainerCounters | undefined,

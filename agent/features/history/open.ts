@@ -1,4 +1,7 @@
-/** Keeps the usage of this host and its services in `DATA/usage.bin`, once in each tick. No failure of the file stops the agent. */
+/**
+ * Keeps the usage of this host and its services in `DATA/usage.bin`, once in each tick. No failure of the
+ * file stops the agent.
+ */
 import { constants, rmSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -27,7 +30,10 @@ export interface StoredUsage {
 }
 
 export interface UsageHistory {
-  /** With null for `names`, reads this host and all its services and domains. Rejects with a one-line error if the file cannot be read. */
+  /**
+   * With null for `names`, reads this host and all its services and domains. Rejects with a one-line error if
+   * the file cannot be read.
+   */
   read(range: UsageRange, names: string[] | null): Promise<StoredUsage>;
   close(): void;
 }

@@ -49,8 +49,8 @@ export function joinPoints(earlier: UsagePoint | null | undefined, later: UsageP
 const ticksOf = ({ counts }: UsagePoint): number => Math.max(...counts);
 
 /**
- * Adds up the points that several hosts have of one step. Each host counts for the part of the step in which it ran the service.
- * Otherwise a task that moved would count twice.
+ * Adds up the points that several hosts have of one step. Each host counts for the part of the step in which
+ * it ran the service. Otherwise a task that moved would count twice.
  */
 export function sumPointsOfHosts(points: UsagePoint[]): UsageSample {
   const measured = points.filter((point) => ticksOf(point) > 0).sort((a, b) => a.firstTick - b.firstTick);

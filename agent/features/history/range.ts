@@ -1,4 +1,7 @@
-/** Chooses the ring and the steps that answer a question about the past. All hosts are asked for the same steps. */
+/**
+ * Chooses the ring and the steps that answer a question about the past. All hosts are asked for the same
+ * steps.
+ */
 import { USAGE_RINGS } from './layout.ts';
 import { USAGE_TICK_MS } from './point.ts';
 
@@ -15,7 +18,9 @@ export interface UsageRange {
 export const MAX_POINTS = 1_000;
 /** All hosts have written a tick this long after its end. Otherwise the last sum would lack some hosts. */
 const WRITTEN_MS = 4_000;
-/** "An hour ago" by a client's clock is a little more than an hour here, and must still get the finest ring. */
+/**
+ * "An hour ago" by a client's clock is a little more than an hour here, and must still get the finest ring.
+ */
 const SLACK = 1.05;
 
 export function chooseUsageRange(sinceMs: number, nowMs: number, mostPoints: number): UsageRange {

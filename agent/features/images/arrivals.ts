@@ -8,7 +8,10 @@ import type { ImageLedger } from './ledger.ts';
 
 export interface ImageArrivals {
   watch: TrackImageArrival;
-  /** Notes an image that the command line has built with this host's engine, under the name `tag`. `from`: its only name here so far. */
+  /**
+   * Notes an image that the command line has built with this host's engine, under the name `tag`. `from`: its
+   * only name here so far.
+   */
   built(image: string, tag: string, from?: string): Promise<void>;
   /** Keeps an image for a deploy that is about to name it. */
   hold(image: string): void;

@@ -34,7 +34,10 @@ export interface ImageLoadContext {
   images: Pick<ImageArrivals, 'watch'>;
 }
 
-/** Loads the image into the engine, or rejects with a one-line error. `count` gets the bytes so far. `id`: the id that the image must have. */
+/**
+ * Loads the image into the engine, or rejects with a one-line error. `count` gets the bytes so far. `id`: the
+ * id that the image must have.
+ */
 type Load = (taker: ImageLoadContext, count: (bytes: number) => void, id: string | null) => Promise<void>;
 
 /** Throws CallRefused when the other host does not have the image. */

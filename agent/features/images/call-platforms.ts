@@ -1,4 +1,7 @@
-/** The call `platforms`: asks another host for the platforms of its copies of images, and for the processors that it emulates. */
+/**
+ * The call `platforms`: asks another host for the platforms of its copies of images, and for the processors
+ * that it emulates.
+ */
 import { flag, list, object, optional, text, type Validator } from '../../../protocol/base/wire/shape.ts';
 import { queryCall } from '../../between/calls/question.ts';
 import type { ImageManager } from './open.ts';

@@ -1,4 +1,7 @@
-/** The carrier: a child process that streams an image to or from another host. It has its own connection to Docker. */
+/**
+ * The carrier: a child process that streams an image to or from another host. It has its own connection to
+ * Docker.
+ */
 import type { Duplex } from 'node:stream';
 import { runAsBulkChild } from '../../between/bulk/child.ts';
 import { bulkLinkMethods, receivePayload, sendPayload } from '../../between/bulk/payload.ts';

@@ -1,6 +1,7 @@
 /**
- * Rewrites an archive of `docker save` so that it can only load the image with a given id, under one name (rule N20). Only plain
- * data files pass, and the files that tell Docker what to load are written here. Docker itself checks the layers against them.
+ * Rewrites an archive of `docker save` so that it can only load the image with a given id, under one name
+ * (rule N20). Only plain data files pass, and the files that tell Docker what to load are written here.
+ * Docker itself checks the layers against them.
  */
 import { createHash } from 'node:crypto';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
@@ -56,7 +57,10 @@ export const sha256Digest = (bytes: Buffer): string =>
   `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
 const parsed = (bytes: Buffer | undefined) => Object(tryOr(null, () => JSON.parse(String(bytes))));
 
-/** The id is the digest of the image's config in the classic store, and of its manifest or index in the containerd store. */
+/**
+ * The id is the digest of the image's config in the classic store, and of its manifest or index in the
+ * containerd store.
+ */
 function manifestFiles(documents: Map<string, Buffer>, image: string, id: string): Buffer[] {
   const byDigest = new Map([...documents.values()].map((bytes) => [sha256Digest(bytes), bytes]));
   const configsOf = ({ digest }: { digest: string }): string[] => {

@@ -1,4 +1,7 @@
-/** Lists this host's images with their use, and removes those that `protocol/reconcile/images` gives up (rule N22). */
+/**
+ * Lists this host's images with their use, and removes those that `protocol/reconcile/images` gives up
+ * (rule N22).
+ */
 import type { ImageInfo } from '../../../protocol/base/contract/images.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { domainSettings } from '../../../protocol/network/domains/documents.ts';
@@ -23,9 +26,14 @@ import type { ImageStore } from '../../drivers/engine/docker/image-store.ts';
 import type { Loop } from '../../loop/loop.ts';
 import type { ImageLedger } from './ledger.ts';
 
-/** Pause before the engine is asked again about an image that had to stay, for example for an ended container. */
+/**
+ * Pause before the engine is asked again about an image that had to stay, for example for an ended container.
+ */
 const RETRY_MS = 5 * 60_000;
-/** Pause after an image of an older version was removed, so that the disk is measured again before the next removal. */
+/**
+ * Pause after an image of an older version was removed, so that the disk is measured again before the next
+ * removal.
+ */
 const MEASURE_MS = 10_000;
 
 export interface HostImages {

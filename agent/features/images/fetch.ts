@@ -10,8 +10,8 @@ import type { OnImageProgress } from '../../drivers/engine/docker/pull.ts';
 import { type ImageLoadContext, remoteImage } from './call-image.ts';
 
 /**
- * Lists the hosts to ask, operators first, each with the id that its copy of a build must match. An operator's copy is trusted,
- * because the classic image store cannot prove an id of the containerd store.
+ * Lists the hosts to ask, operators first, each with the id that its copy of a build must match. An
+ * operator's copy is trusted, because the classic image store cannot prove an id of the containerd store.
  */
 export function imageSources(state: State, image: string) {
   const build = imageNeeds(state).find((need) => need.image === image && need.builtId !== null);
@@ -25,7 +25,10 @@ export function imageSources(state: State, image: string) {
     }));
 }
 
-/** Asks the live hosts in turn, and loads the image from the first host that has it. Rejects with a one-line error. */
+/**
+ * Asks the live hosts in turn, and loads the image from the first host that has it. Rejects with a one-line
+ * error.
+ */
 export async function fetchImageFromMesh(
   caller: CallerContext & ImageLoadContext,
   image: string,
@@ -48,8 +51,8 @@ export async function fetchImageFromMesh(
       }
     };
     try {
-      // If a partial transfer fails, fetch the whole image: the engine may have lost a layer meanwhile, or store it
-      // in another form.
+      // If a partial transfer fails, fetch the whole image: the engine may have lost a layer meanwhile, or
+      // store it in another form.
       return await fetch(chains).catch((error) =>
         hasBegun && chains.length > 0 ? fetch([]) : Promise.reject(error),
       );

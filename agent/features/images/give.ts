@@ -22,7 +22,10 @@ export async function* imageArchive(
       else for await (const again of await save()) piece.add(again);
 }
 
-/** Streams the result of `imageArchive` with a trailer, for `loadImageArchive`. Rejects with a one-line error if this host does not have the image. */
+/**
+ * Streams the result of `imageArchive` with a trailer, for `loadImageArchive`. Rejects with a one-line error
+ * if this host does not have the image.
+ */
 export async function sendImageArchive(
   engine: Engine,
   image: string,

@@ -1,4 +1,7 @@
-/** The file in which a host notes the images that shoal has brought. Docker cannot add a label to an existing image. */
+/**
+ * The file in which a host notes the images that shoal has brought. Docker cannot add a label to an existing
+ * image.
+ */
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { sameValue } from '../../../protocol/base/wire/same.ts';
@@ -21,7 +24,10 @@ const shape = z.array(
 export interface ImageLedger {
   /** by image id, in the order of arrival */
   readonly notes: Map<string, ManagedImage>;
-  /** Writes the notes if they have changed. Never throws, since a full disk is a reason to go on removing images. */
+  /**
+   * Writes the notes if they have changed. Never throws, since a full disk is a reason to go on removing
+   * images.
+   */
   save(): void;
 }
 

@@ -1,4 +1,7 @@
-/** Starts managing this host's images: records those that shoal has brought, restores their tags, and removes unused ones. */
+/**
+ * Starts managing this host's images: records those that shoal has brought, restores their tags, and removes
+ * unused ones.
+ */
 
 import { familiarImage, isImageId } from '../../../protocol/base/formats/image-name.ts';
 import { parseUploadName } from '../../../protocol/base/formats/upload-name.ts';
@@ -21,7 +24,10 @@ import { type ImageUploads, openImageUploads } from './uploads/open.ts';
 const LOOK_EVERY_S = 2;
 
 export interface ImageManager extends ImageArrivals, Pick<ImageCleanup, 'list' | 'prune'> {
-  /** Gives a built image its name again if the engine has it only by its id, as after `docker system prune -a`. False: it has no such image. */
+  /**
+   * Gives a built image its name again if the engine has it only by its id, as after
+   * `docker system prune -a`. False: it has no such image.
+   */
   nameAgain(image: string): Promise<boolean>;
   platforms(images: readonly string[]): Promise<HostPlatforms>;
   /** null: the engine is not Docker */
@@ -84,7 +90,10 @@ async function measureDisks(read: Loop['read'], dataDir: string) {
   return { disks, tunables: read(({ config }) => config.tunables) };
 }
 
-/** Tags a built image again by its id. The containerd image store gives an image another id than the machine that built it, so the ids in the ledger are tried too. */
+/**
+ * Tags a built image again by its id. The containerd image store gives an image another id than the machine
+ * that built it, so the ids in the ledger are tried too.
+ */
 export async function retagImageById(
   store: Pick<ImageStore, 'find' | 'tag'>,
   { notes }: Pick<ImageLedger, 'notes'>,
@@ -94,12 +103,14 @@ export async function retagImageById(
   const built = read(imageNeeds).flatMap((need) => (need.image === image ? (need.builtId ?? []) : []));
   if (built.length === 0) return false;
   const noted = [...notes.values()].filter(({ names }) => names.includes(familiarImage(image)));
-  // A deployer can write the id of any image into a name, so only an image that has arrived under that name gets it (rule A12).
+  // A deployer can write the id of any image into a name, so only an image that has arrived under that name
+  // gets it (rule A12).
   const trusted = parseUploadName(image) ? [] : built;
   for (const id of new Set([...trusted, ...noted.map((note) => note.id)].filter(isImageId))) {
     if (!(await store.find(id))) continue;
     await store.tag(id, image);
-    // Equal builds share an image. A name that is not noted would count as a user's, and keep the image for ever.
+    // Equal builds share an image. A name that is not noted would count as a user's, and keep the image for
+    // ever.
     const note = notes.get(id);
     if (note) notes.set(id, { ...note, names: [...new Set([...note.names, familiarImage(image)])] });
     return true;

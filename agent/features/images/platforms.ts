@@ -1,4 +1,7 @@
-/** Tells the platforms and default commands of this host's copies of images, and the processors that it emulates. */
+/**
+ * Tells the platforms and default commands of this host's copies of images, and the processors that it
+ * emulates.
+ */
 import { readdir } from 'node:fs/promises';
 import { digestOf } from '../../../protocol/base/formats/image-name.ts';
 import { type DockerApi, getField, nullIf404, stringField } from '../../drivers/engine/docker/connection.ts';

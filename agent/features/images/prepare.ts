@@ -44,7 +44,10 @@ export type ImagePullContext = AskContext &
     closing: AbortSignal;
   };
 
-/** Makes an image present on this host. Reports the progress as a text and a counter that rises whenever bytes move. An engine other than Docker has no images. */
+/**
+ * Makes an image present on this host. Reports the progress as a text and a counter that rises whenever bytes
+ * move. An engine other than Docker has no images.
+ */
 export const prepareImage =
   (member: ImagePullContext, body: unknown): Operation<Partial<PreparedImage>> =>
   async (report) => {

@@ -9,8 +9,9 @@ import { type ArchiveCheck, checkArchive } from './checked-archive.ts';
 const UNCHECKED: ArchiveCheck = { add: (bytes) => [bytes], end: () => [] };
 
 /**
- * Loads an image from an archive. An archive that comes over a call has a checksum trailer. The engine sees the end of
- * such an archive only if the checksum matches, and keeps nothing otherwise. With `id`, nothing but that image is loaded.
+ * Loads an image from an archive. An archive that comes over a call has a checksum trailer. The engine sees
+ * the end of such an archive only if the checksum matches, and keeps nothing otherwise. With `id`, nothing
+ * but that image is loaded.
  */
 export function loadImageArchive(
   engine: Pick<Engine, 'hasImage' | 'loadImage'>,

@@ -6,7 +6,9 @@ import type { ImageManager } from './open.ts';
 export interface ImageTransfers {
   /** Runs `bring`, and keeps its counts until it ends. */
   track(image: string, bring: (count: OnImageProgress) => Promise<void>): Promise<void>;
-  /** Returns the last count in words, and how often the count has changed. Undefined before the first byte. */
+  /**
+   * Returns the last count in words, and how often the count has changed. Undefined before the first byte.
+   */
   transferOf(image: string): { text: string; moves: number } | undefined;
 }
 

@@ -50,7 +50,10 @@ export function decodeFileInput({ kind, name, content: text = '', folder }: File
 
 const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
 
-/** Converts a file's content to the form of a request, for a backup. Returns null if this host cannot read the file. */
+/**
+ * Converts a file's content to the form of a request, for a backup. Returns null if this host cannot read the
+ * file.
+ */
 function inputOf(
   held: Pick<StoredFileContent, 'bytes' | 'isFolder'> | null,
 ): Pick<FileInput, 'content' | 'folder'> | null {

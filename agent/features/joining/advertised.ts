@@ -1,4 +1,8 @@
-/** The address in this host's record. Without `--advertise` it is the one from which this host reaches the other hosts. An address on another device than the default route's is stored in the data folder, since a VPN may come up after the agent (rule V22). */
+/**
+ * The address in this host's record. Without `--advertise` it is the one from which this host reaches the
+ * other hosts. An address on another device than the default route's is stored in the data folder, since a
+ * VPN may come up after the agent (rule V22).
+ */
 
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -67,7 +71,9 @@ export function storedPublicAddress(dataDir: string): string | undefined {
 
 export interface AdvertisedAddress {
   now(): string;
-  /** the address that selects the network for multicast; that of a VPN stays selected while the VPN is down */
+  /**
+   * the address that selects the network for multicast; that of a VPN stays selected while the VPN is down
+   */
   forMulticast(): string;
   /** all addresses at which a joining host may reach this one, the advertised one first */
   all(): string[];
@@ -131,7 +137,10 @@ export function openAdvertisedAddress(settings: Settings, log: Log, post: Loop['
 const deviceOf = (own: string): string | undefined =>
   hostAddresses().find(({ address }) => address === own)?.device;
 
-/** Returns the address under which `peer` sees this host; undefined if no route of the hosts' networks leads there. */
+/**
+ * Returns the address under which `peer` sees this host; undefined if no route of the hosts' networks leads
+ * there.
+ */
 async function addressFor({ kept: { publicAddress } }: Own, peer: string): Promise<string | undefined> {
   const source = await sourceAddressFor(peer);
   if (source === undefined || deviceOf(source) === undefined) return undefined;
@@ -172,7 +181,10 @@ function move(own: Own, address: string): void {
   own.post({ kind: 'address', address });
 }
 
-/** Takes the new address of the kept device, as after a new DHCP lease. A device without an address is waited for. */
+/**
+ * Takes the new address of the kept device, as after a new DHCP lease. A device without an address is waited
+ * for.
+ */
 function followDevice(own: Own): void {
   if (own.isFixed || own.kept.device === undefined || deviceOf(own.address) !== undefined) return;
   const next = hostAddresses().find(({ device }) => device === own.kept.device);
@@ -180,8 +192,8 @@ function followDevice(own: Own): void {
 }
 
 /**
- * Lists the addresses of some members, those of this site if it has any. A connection proves an address, so it wins
- * over the record.
+ * Lists the addresses of some members, those of this site if it has any. A connection proves an address, so
+ * it wins over the record.
  */
 function peersOf(state: State): string[] {
   const all = knownHosts(state).filter((host) => host !== state.self && hostState(state, host) !== 'left');

@@ -1,6 +1,6 @@
 /**
- * The call `callBack`: a member connects to the host that asks. A host behind NAT makes all its connections itself, so
- * nothing else shows that its router lets none in (rule V35).
+ * The call `callBack`: a member connects to the host that asks. A host behind NAT makes all its connections
+ * itself, so nothing else shows that its router lets none in (rule V35).
  */
 import { PUBLIC_ADDRESS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
@@ -52,7 +52,10 @@ export const callBackCall = queryCall({
   },
 });
 
-/** Returns the source address of the caller's link, and the address at which this host dials the caller anyway. A private address means nothing across the internet. */
+/**
+ * Returns the source address of the caller's link, and the address at which this host dials the caller
+ * anyway. A private address means nothing across the internet.
+ */
 function addressesToTry(state: State, host: HostId): string[] {
   const dialled = dialAddressOf(state, host)?.address;
   if (dialled === undefined) return [];
@@ -64,7 +67,10 @@ function addressesToTry(state: State, host: HostId): string[] {
 const isAcrossInternet = ({ gossip }: State, host: HostId): boolean =>
   isPublicAddress(gossip.peers.get(host)?.address ?? '');
 
-/** Lists some members that must be able to connect to this host without a tunnel: those across the internet, or else any one. */
+/**
+ * Lists some members that must be able to connect to this host without a tunnel: those across the internet,
+ * or else any one.
+ */
 function callersOf(state: State): HostId[] {
   const direct = [...state.gossip.peers.keys()].filter((host) =>
     ['local', 'public'].includes(reachabilityBetween(state, host, state.self)),

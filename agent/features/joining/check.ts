@@ -1,6 +1,6 @@
 /**
- * The second step of a join: checks that this host reaches every live member, and that heartbeats pass between it and
- * its neighbours. Otherwise the hosts would accuse each other for ever (rule V23).
+ * The second step of a join: checks that this host reaches every live member, and that heartbeats pass
+ * between it and its neighbours. Otherwise the hosts would accuse each other for ever (rule V23).
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HostId } from '../../../protocol/base/identity.ts';
@@ -20,7 +20,10 @@ const AT_ONCE = 64;
 const RECONNECT_AFTER = 3;
 const MAX_NAMED = 5;
 
-/** `silent`: the member's agent answers by TCP, but heartbeats do not pass. `absent`: it is behind NAT, and has not connected. */
+/**
+ * `silent`: the member's agent answers by TCP, but heartbeats do not pass. `absent`: it is behind NAT, and
+ * has not connected.
+ */
 type Finding = 'reached' | 'absent' | 'closed' | 'silent' | 'busy';
 
 interface Trial {
@@ -96,7 +99,8 @@ async function examine(
   call?.abort('only a check');
   if (call) return isLate ? 'busy' : 'silent';
   if ((await probeTcp(address, port, JOIN_CONNECT_MS)) !== 'open') return 'closed';
-  // After a quick refusal the open port is another machine's, as when two private networks use the same addresses.
+  // After a quick refusal the open port is another machine's, as when two private networks use the same
+  // addresses.
   return !needsHeartbeats ? 'reached' : isLate ? 'busy' : 'closed';
 }
 

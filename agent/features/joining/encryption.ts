@@ -1,4 +1,7 @@
-/** Keeps a host that cannot encrypt from making or joining an encrypted mesh, and turns encryption on for sites. */
+/**
+ * Keeps a host that cannot encrypt from making or joining an encrypted mesh, and turns encryption on for
+ * sites.
+ */
 
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
@@ -55,7 +58,10 @@ const turnOn = (member: Core): Promise<unknown> =>
     value: { isOn: true },
   });
 
-/** Turns encryption on for a new mesh before its network starts, so that containers get the smaller MTU from the beginning. */
+/**
+ * Turns encryption on for a new mesh before its network starts, so that containers get the smaller MTU from
+ * the beginning.
+ */
 export async function encryptNewMesh(member: EncryptionContext, isAsked: boolean): Promise<void> {
   const hasSite = member.loop.read(hasSites);
   if (!isAsked && !hasSite) return;
@@ -67,7 +73,10 @@ export async function encryptNewMesh(member: EncryptionContext, isAsked: boolean
   await turnOn(member);
 }
 
-/** Turns encryption on before a joining host with a site starts its network (rule T13). Throws a one-line error if that is not possible. */
+/**
+ * Turns encryption on before a joining host with a site starts its network (rule T13). Throws a one-line
+ * error if that is not possible.
+ */
 export async function encryptForSite(member: EncryptionContext): Promise<void> {
   const { loop } = member;
   if (loop.read((state) => siteOf(state, state.self) === '' || isEncrypted(state))) return;

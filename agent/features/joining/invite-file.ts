@@ -1,4 +1,7 @@
-/** Reads `--invite-file`, and keeps what must outlast a failed join or a membership: the key, and the used invites (rule T15). */
+/**
+ * Reads `--invite-file`, and keeps what must outlast a failed join or a membership: the key, and the used
+ * invites (rule T15).
+ */
 import { constants, existsSync, lstatSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
@@ -53,7 +56,10 @@ const loadPending = (dataDir: string): Identity | null =>
 export const isPendingIdentity = (dataDir: string, { host }: Identity): boolean =>
   loadPending(dataDir)?.host === host;
 
-/** Returns the identity of earlier attempts with the same invite. If there is none, `fresh` is saved for the next ones. */
+/**
+ * Returns the identity of earlier attempts with the same invite. If there is none, `fresh` is saved for the
+ * next ones.
+ */
 export function keepPendingIdentity(dataDir: string, fresh: Identity): Identity {
   const kept = loadPending(dataDir);
   if (kept && inviteIdOf(kept) === inviteIdOf(fresh)) return kept;

@@ -12,7 +12,10 @@ const OTHERS_IN_INVITE = 3;
 const OWN_IN_INVITE = 16;
 const DIAL_EVERY_MS = 1_000;
 
-/** Lists addresses for an invite: those of this site first, then public ones. The joining host tries them in this order. */
+/**
+ * Lists addresses for an invite: those of this site first, then public ones. The joining host tries them in
+ * this order.
+ */
 export function addressesForInvite(state: State, addresses: string[]): string[] {
   const own = addresses.slice(0, OWN_IN_INVITE).map((address) => ({ address, port: state.facts.port }));
   const peers = [...state.gossip.peers.keys()];
@@ -34,7 +37,10 @@ export interface InvitedDialContext {
   closing: AbortSignal;
 }
 
-/** Dials an invited host until it has begun to join, since that host cannot dial a mesh that is wholly behind NAT. Its `shoal join` reports a failure. */
+/**
+ * Dials an invited host until it has begun to join, since that host cannot dial a mesh that is wholly behind
+ * NAT. Its `shoal join` reports a failure.
+ */
 export function dialInvitedHost(
   { mesh, closing }: InvitedDialContext,
   { address, port }: SocketAddress,

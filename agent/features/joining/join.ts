@@ -32,7 +32,10 @@ const LOOK_MS = 20;
 const CALL_BACK_TRIES = 3;
 const CALL_BACK_PAUSE_MS = 300;
 
-/** Returns notes on members that were not reached. Throws a one-line error if this host cannot work in the mesh. */
+/**
+ * Returns notes on members that were not reached. Throws a one-line error if this host cannot work in the
+ * mesh.
+ */
 export async function performJoin(
   member: JoinContext & EncryptionContext & CallBackContext & { identity: Identity },
   addresses: string[],
@@ -101,7 +104,9 @@ async function findNat(member: CallBackContext): Promise<string[]> {
   return [`other hosts cannot connect to this host, so it works only in part: ${advice}`];
 }
 
-/** Tells the members that know this host that it has left. Otherwise they would list it as failed for ever. */
+/**
+ * Tells the members that know this host that it has left. Otherwise they would list it as failed for ever.
+ */
 export async function withdrawJoin(member: JoinContext, addresses: string[]): Promise<void> {
   const { loop } = member;
   await reconnectToMembers(member, addresses);

@@ -1,4 +1,7 @@
-/** Asks the core whether a host may connect, and keeps the admissions that members have given this host (rule T10). */
+/**
+ * Asks the core whether a host may connect, and keeps the admissions that members have given this host
+ * (rule T10).
+ */
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
@@ -22,7 +25,10 @@ import { membershipOfChain } from '../../drivers/mesh/standing.ts';
 import type { AdmissionPolicy } from '../../drivers/mesh/welcome.ts';
 import type { Loop } from '../../loop/loop.ts';
 
-/** A host that was let in keeps its use of the invite for this time, even if its connection ends before its certificate is stored. */
+/**
+ * A host that was let in keeps its use of the invite for this time, even if its connection ends before its
+ * certificate is stored.
+ */
 const RESERVED_MS = 30_000;
 
 const keptShape = z.object({ host: z.string(), passes: z.array(z.string()).max(MAX_ADMISSIONS) });
@@ -57,7 +63,8 @@ export function openAdmitter(
     ...[host, chain, shown]: Parameters<AdmissionPolicy['admit']>
   ): ReturnType<AdmissionPolicy['admit']> => {
     const standing = membershipOfChain(state, chain);
-    // A removed host is let in whatever its invite, or it would never learn of its removal. It gets no admission.
+    // A removed host is let in whatever its invite, or it would never learn of its removal. It gets no
+    // admission.
     if (standing === 'removed') return {};
     if (standing === 'void')
       return {

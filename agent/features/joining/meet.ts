@@ -1,4 +1,7 @@
-/** The first step of a join: dials the addresses of an invite and the seeds until a member has sent its list of members. */
+/**
+ * The first step of a join: dials the addresses of an invite and the seeds until a member has sent its list
+ * of members.
+ */
 
 import type { HostId, SocketAddress } from '../../../protocol/base/identity.ts';
 import { canJudgeJoins, INVITE_REFUSAL_PREFIX } from '../../../protocol/control/invites/judge.ts';
@@ -30,9 +33,15 @@ export class InviteRefused extends Error {}
 
 const LOOK_MS = 50;
 const RETRY_MS = 1_000;
-/** Longest pause before a busy member is dialled again. Pauses are random, so that many joining hosts take turns. */
+/**
+ * Longest pause before a busy member is dialled again. Pauses are random, so that many joining hosts take
+ * turns.
+ */
 const BUSY_PAUSE_MS = 4_000;
-/** A connection that brings no list in this time is made again, since the request for the list may have been lost. */
+/**
+ * A connection that brings no list in this time is made again, since the request for the list may have been
+ * lost.
+ */
 const LIST_MS = 20_000;
 
 const BUSY = 'its port is open, but its agent is too busy or hung';
@@ -65,7 +74,10 @@ function doorOf(text: string): Door {
 const isLinked = ({ loop }: JoinContext, doors: Door[]): boolean =>
   loop.read(({ gossip }) => doors.some(({ host }) => host !== undefined && gossip.peers.has(host)));
 
-/** Other joining hosts do not count: two of them may find each other by a seed or at a dead member's address, and reach no member. */
+/**
+ * Other joining hosts do not count: two of them may find each other by a seed or at a dead member's address,
+ * and reach no member.
+ */
 const knowsMember = ({ loop }: JoinContext, doors: Door[]): boolean =>
   loop.read((state) =>
     knownHosts(state).some(
@@ -74,7 +86,10 @@ const knowsMember = ({ loop }: JoinContext, doors: Door[]): boolean =>
     ),
   );
 
-/** Throws a one-line error with the fault of each address. One connection is not enough: that member may die before it has sent its list. */
+/**
+ * Throws a one-line error with the fault of each address. One connection is not enough: that member may die
+ * before it has sent its list.
+ */
 export async function contactMembers(
   member: JoinContext,
   addresses: string[],
@@ -107,7 +122,10 @@ export async function contactMembers(
   }
 }
 
-/** Connects once more if the links to the members are lost. Their records may name addresses that only their own site reaches. */
+/**
+ * Connects once more if the links to the members are lost. Their records may name addresses that only their
+ * own site reaches.
+ */
 export async function reconnectToMembers(member: JoinContext, addresses: string[]): Promise<void> {
   const hasLink = (): boolean => member.loop.read(({ gossip }) => gossip.peers.size > 0);
   if (hasLink() || member.loop.read(knownHosts).length < 2) return;
@@ -122,7 +140,9 @@ function natHint({ loop }: JoinContext, doors: Door[]): string {
   return '; a mesh behind NAT has to connect to this host, which it does for `shoal host add USER@HOST --site NAME`';
 }
 
-/** Dials the open addresses in the order of the invite, so that no race decides which network the mesh uses. */
+/**
+ * Dials the open addresses in the order of the invite, so that no race decides which network the mesh uses.
+ */
 async function tryDoors(member: JoinContext, doors: Door[]): Promise<void> {
   const tries = doors.map((door) => ({ door, probe: probeTcp(door.address, door.port, JOIN_CONNECT_MS) }));
   let busy: Door | undefined;
@@ -144,13 +164,15 @@ function note(door: Door, why: string, isBusy: boolean): void {
 }
 
 async function dial(member: JoinContext, door: Door): Promise<boolean> {
-  // The first record that the member gets must name the right address: heartbeats stay on the way that they first took.
+  // The first record that the member gets must name the right address: heartbeats stay on the way that they
+  // first took.
   await member.address.turnTo(door.address);
   const startedAt = performance.now();
   try {
     const host = await member.mesh.dial(door.address, door.port);
     if (door.isSeed) {
-      // A seed's name may also lead to hosts that are joining, which must not keep this host from the other addresses.
+      // A seed's name may also lead to hosts that are joining, which must not keep this host from the other
+      // addresses.
       note(door, 'its agent has named no member of the mesh', false);
       return await until(() => knowsMember(member, []), { everyMs: LOOK_MS, forMs: JOIN_CONNECT_MS });
     }

@@ -5,7 +5,9 @@ import { BlockList, isIPv4 } from 'node:net';
 /** Any port will do, since nothing is sent. */
 const ANY_PORT = 9;
 
-/** Returns the source address of packets to `peer`; undefined without a route, and for all but IPv4 addresses. */
+/**
+ * Returns the source address of packets to `peer`; undefined without a route, and for all but IPv4 addresses.
+ */
 export function sourceAddressFor(peer: string): Promise<string | undefined> {
   if (!isIPv4(peer)) return Promise.resolve(undefined);
   const socket = createSocket('udp4');

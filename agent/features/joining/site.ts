@@ -1,4 +1,6 @@
-/** Keeps the site that `init` or `join` was given, so that this host's very first record names it (rule T13). */
+/**
+ * Keeps the site that `init` or `join` was given, so that this host's very first record names it (rule T13).
+ */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { SITE_LABEL } from '../../../protocol/base/formats/labels.ts';

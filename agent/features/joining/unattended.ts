@@ -1,4 +1,7 @@
-/** Joins with the invite in `--invite-file`, and keeps trying until this host is a member or is refused (rule T15). */
+/**
+ * Joins with the invite in `--invite-file`, and keeps trying until this host is a member or is refused
+ * (rule T15).
+ */
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { Identity } from '../../base/keys/keys.ts';
@@ -62,7 +65,10 @@ export class AutoJoiner {
     if (this.#running) await settledWithin(this.#running, 2 * JOIN_RETRY_BUDGET_MS);
   }
 
-  /** Marks the invites as used, so that this host does not join again. Call this before a membership ends. The file may have got another invite since this host joined. */
+  /**
+   * Marks the invites as used, so that this host does not join again. Call this before a membership ends. The
+   * file may have got another invite since this host joined.
+   */
   stayOut(identity: Identity | undefined): void {
     const inFile = tryOr(undefined, () => readInviteFile(this.#file).id);
     for (const id of new Set([identity && inviteIdOf(identity), inFile])) if (id) this.#markUsed(id, USED);
@@ -88,7 +94,8 @@ export class AutoJoiner {
       this.#log('info', `this host has joined the mesh with the invite in ${this.#file}`);
       for (const note of notes) this.#log('warn', note);
     } catch (error) {
-      // An invite that has expired only by this host's clock is tried again, since the clock may not be set yet.
+      // An invite that has expired only by this host's clock is tried again, since the clock may not be set
+      // yet.
       const isFinal = error instanceof ApiError && error.failure.kind === 'invite-refused';
       if (isFinal) this.#markUsed(id, error.message);
       else this.#say('keeps trying', errorText(error));

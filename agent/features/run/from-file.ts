@@ -1,4 +1,7 @@
-/** Makes the deploy of a one-off command whose service comes from a compose file, and need not run in the mesh. */
+/**
+ * Makes the deploy of a one-off command whose service comes from a compose file, and need not run in the
+ * mesh.
+ */
 import { z } from 'zod';
 import type { ApiRoutes } from '../../../protocol/base/contract/api.ts';
 import type { FileInput } from '../../../protocol/base/contract/files.ts';
@@ -43,8 +46,8 @@ function withoutRestarts(text: string | undefined): string | undefined {
 }
 
 /**
- * Gives the command its own copies of the files. Under their own names they would become the newest versions, which backups and
- * other stacks use.
+ * Gives the command its own copies of the files. Under their own names they would become the newest versions,
+ * which backups and other stacks use.
  */
 function withCopies(spec: ServiceSpec, given: readonly FileInput[], prefix: string) {
   const used = given.filter((file) => fileUses(spec).some((use) => fileKey(use) === fileKey(file)));
@@ -63,7 +66,8 @@ export function oneOffDeployFromFile(
   // No deploy has checked this service, so the guards need the labels that they go by.
   const oneOff = withSpecLabels(oneOffSpec(spec, settings, mark), {
     [STACK_LABEL]: stack,
-    // The names of the copies do not tell whose secrets they are, so an admin's run is marked. The guards treat this label as root access, like any label that declares no reach.
+    // The names of the copies do not tell whose secrets they are, so an admin's run is marked. The guards
+    // treat this label as root access, like any label that declares no reach.
     [ADMIN_RUN_LABEL]: isByAdmin ? 'true' : undefined,
     [EXTERNAL_VOLUMES_LABEL]: spec.Labels?.[EXTERNAL_VOLUMES_LABEL],
     [ENCRYPTED_NETWORKS_LABEL]: spec.Labels?.[ENCRYPTED_NETWORKS_LABEL],

@@ -1,4 +1,7 @@
-/** Removes ended or never started one-off commands whose agent and client were both lost. The next run of the same service calls this. */
+/**
+ * Removes ended or never started one-off commands whose agent and client were both lost. The next run of the
+ * same service calls this.
+ */
 import type { ServiceDetail } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { ONE_OFF_LABEL } from '../../../protocol/base/formats/labels.ts';

@@ -1,4 +1,7 @@
-/** The operation that runs a one-off command: creates its service, passes on its output, and removes the service at the end. */
+/**
+ * The operation that runs a one-off command: creates its service, passes on its output, and removes the
+ * service at the end.
+ */
 
 import { randomInt } from 'node:crypto';
 import { z } from 'zod';
@@ -25,7 +28,10 @@ import { type ImageQueryContext, refuseSecondServer } from './second-server.ts';
 import { oneOffSpec } from './spec.ts';
 import { awaitOneOffExit } from './wait.ts';
 
-/** A client whose connection broke has this long to come back. Otherwise a reset would end a migration halfway. */
+/**
+ * A client whose connection broke has this long to come back. Otherwise a reset would end a migration
+ * halfway.
+ */
 const GRACE_MS = 5_000;
 const LOOK_MS = 250;
 
@@ -53,7 +59,10 @@ interface Run {
   followers: OperationFollowers<RunProgress>;
 }
 
-/** The operation that will remove a one-off service, by the service's name. A later operation takes that duty over. */
+/**
+ * The operation that will remove a one-off service, by the service's name. A later operation takes that duty
+ * over.
+ */
 const removers = new Map<string, AbortController>();
 
 const shortfall: NonNullable<PlannedRun['shortfall']> = ({ data: { exitCode } }) =>
@@ -165,7 +174,10 @@ async function awaitDesertion({ followers }: Run, stop: AbortSignal): Promise<vo
 const awaitExit = ({ routes, name, report }: Run, stop: AbortSignal): Promise<number> =>
   awaitOneOffExit(routes, name, (note) => report({ note }), stop);
 
-/** Passes on the output to its last line, at the pace of the clients. Throws once `stop` aborts, even if a client does not read. */
+/**
+ * Passes on the output to its last line, at the pace of the clients. Throws once `stop` aborts, even if a
+ * client does not read.
+ */
 async function passOutput(
   member: LogsContext,
   { followers }: Run,

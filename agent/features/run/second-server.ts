@@ -1,7 +1,7 @@
 /**
- * Keeps a one-off command from starting a second server on the files of a running database (rule D16). A migration may
- * resemble its server, so elsewhere there is only a warning. The command fails at once: if it waited, it would start
- * during the next restart of the database.
+ * Keeps a one-off command from starting a second server on the files of a running database (rule D16). A
+ * migration may resemble its server, so elsewhere there is only a warning. The command fails at once: if it
+ * waited, it would start during the next restart of the database.
  */
 
 import { runningClaims } from '../../../protocol/auction/slots/slots.ts';

@@ -1,6 +1,6 @@
 /**
- * Derives the specification of a one-off command from its service, without the names and labels by which clients and
- * proxies find the service.
+ * Derives the specification of a one-off command from its service, without the names and labels by which
+ * clients and proxies find the service.
  */
 
 import type { RunOverrides } from '../../../protocol/base/contract/run.ts';
@@ -85,7 +85,8 @@ export const oneOffSpec = (service: ServiceSpec, oneOff: RunOverrides, mark: str
         },
         Healthcheck: { Test: ['NONE'] },
         Env: withVariables(container.Env, env),
-        // The service's own `tty` would change the bytes, and its `stdin_open` would leave the input open for ever.
+        // The service's own `tty` would change the bytes, and its `stdin_open` would leave the input open for
+        // ever.
         ...(attach && { TTY: attach.tty ?? false, OpenStdin: attach.input ?? false }),
         // Docker's API writes `[""]` for no entrypoint.
         ...(entrypoint && { Command: entrypoint.length > 0 ? entrypoint : [''], Args: undefined }),

@@ -1,4 +1,7 @@
-/** Keeps the `authorized_keys` of the account `shoal`, by which users come in (rule A6). The installer makes the account. */
+/**
+ * Keeps the `authorized_keys` of the account `shoal`, by which users come in (rule A6). The installer makes
+ * the account.
+ */
 
 import { hash } from 'node:crypto';
 import { chmodSync, existsSync, readFileSync } from 'node:fs';

@@ -1,4 +1,7 @@
-/** Logs the events of users, and has two other operator hosts keep them, so that they outlive this host (rule A6). */
+/**
+ * Logs the events of users, and has two other operator hosts keep them, so that they outlive this host
+ * (rule A6).
+ */
 
 import type { State } from '../../../protocol/base/state.ts';
 import { list, object } from '../../../protocol/base/wire/shape.ts';

@@ -30,7 +30,10 @@ const ANSWER_MS = 2_000;
 const USERS_LEVEL = 9;
 const CONFIRM_MS = 5_000;
 
-/** Asks until `has` is true for the stamps of each host that answers. A host that admits nobody is named in `notes`. */
+/**
+ * Asks until `has` is true for the stamps of each host that answers. A host that admits nobody is named in
+ * `notes`.
+ */
 export async function askAdmittedUsers(
   member: SshAccountContext,
   has: (stamps: Stamps) => boolean = () => true,

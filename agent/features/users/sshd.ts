@@ -6,7 +6,10 @@ import { settledWithin } from '../../base/waiting.ts';
 /** The caller has only 2 s in total. If sshd takes longer than this, its answer is used for the next call. */
 const ANSWER_MS = 500;
 
-/** Returns what keeps the account out, and how to fix it. `settings` is the output of `sshd -T`, and `groups` the text of /etc/group. */
+/**
+ * Returns what keeps the account out, and how to fix it. `settings` is the output of `sshd -T`, and `groups`
+ * the text of /etc/group.
+ */
 export function sshdLoginFault(settings: string, home: string, groups: string): string | null {
   const lines = settings.split('\n').map((line) => line.split(' '));
   const lacks = (key: string, fits: (value: string) => boolean): boolean => {

@@ -1,4 +1,7 @@
-/** Registers the calls: requests from one host to another, outside of gossip. A call has its file with its feature, or in calls/. */
+/**
+ * Registers the calls: requests from one host to another, outside of gossip. A call has its file with its
+ * feature, or in calls/.
+ */
 
 import { CALLER_NAME_PATTERN, type Caller } from '../../../protocol/base/contract/rights.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';

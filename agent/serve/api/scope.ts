@@ -1,4 +1,7 @@
-/** Keeps a user to its stacks on the routes that give the core no command to judge, and records what it does there (rules A6, A7). */
+/**
+ * Keeps a user to its stacks on the routes that give the core no command to judge, and records what it does
+ * there (rules A6, A7).
+ */
 
 import type { ApiRoutes } from '../../../protocol/base/contract/api.ts';
 import type { Failure } from '../../../protocol/base/contract/errors.ts';
@@ -28,7 +31,10 @@ interface Use {
   event?: EventDraft | undefined;
 }
 
-/** Finds the services that a request of each scope uses. The route's handler finds the same ones, since nothing runs in between. */
+/**
+ * Finds the services that a request of each scope uses. The route's handler finds the same ones, since
+ * nothing runs in between.
+ */
 const USES: Partial<Record<RouteScope, (state: State, request: Scoped) => Use>> = {
   file(state, { params: { stack = '' }, caller }) {
     const services = orFail(findStack(state, stack));

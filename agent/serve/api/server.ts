@@ -1,4 +1,7 @@
-/** Serves the agent's API on a unix socket that only root and Docker's group may use. Bodies have a size limit, and no request can end the agent. */
+/**
+ * Serves the agent's API on a unix socket that only root and Docker's group may use. Bodies have a size
+ * limit, and no request can end the agent.
+ */
 
 import { chmodSync, chownSync, existsSync, lstatSync, mkdirSync, statSync, unlinkSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
@@ -47,8 +50,8 @@ import { pipeSession } from './session.ts';
 import { openSshUserAuth, type SshUserAuth } from './user-authenticator.ts';
 
 /**
- * Connection limits for all clients of the socket together. Streams may take only half, so that commands still
- * work.
+ * Connection limits for all clients of the socket together. Streams may take only half, so that commands
+ * still work.
  */
 const MAX_CONNECTIONS = 512;
 const MAX_STREAMS = 256;
@@ -71,7 +74,11 @@ const isKind = <Kind extends ApiRouteKind>(
 /** `gate`: only on the socket for users */
 type Context = ServerContext & { host: AgentHost<ApiParts>; gate?: SshUserAuth };
 
-/** True for a path of shoal's own API. All other paths, and all requests from containers, go to the Docker API. Only users who are admins may use the Docker API, since a request that passes to an engine has root access. */
+/**
+ * True for a path of shoal's own API. All other paths, and all requests from containers, go to the Docker
+ * API. Only users who are admins may use the Docker API, since a request that passes to an engine has root
+ * access.
+ */
 function isOwn({ isMounted, caller }: Context, { method = 'GET', url = '' }: IncomingMessage): boolean {
   const isOfShoal = !isMounted && url.startsWith('/shoal/');
   if (!isOfShoal && restrictedUser(caller.user))
@@ -79,7 +86,10 @@ function isOwn({ isMounted, caller }: Context, { method = 'GET', url = '' }: Inc
   return isOfShoal;
 }
 
-/** Opens the API socket and, if Docker runs on this machine, the sockets for containers. Rejects with a one-line error on failure. */
+/**
+ * Opens the API socket and, if Docker runs on this machine, the sockets for containers. Rejects with a
+ * one-line error on failure.
+ */
 export async function startApi(
   { socket, engine, usersDir }: Settings,
   host: AgentHost<ApiParts & DockerParts>,
@@ -103,7 +113,9 @@ export async function startApi(
   ];
 }
 
-/** Opens the socket for users once the installer has made their account. Returns the function that closes it. */
+/**
+ * Opens the socket for users once the installer has made their account. Returns the function that closes it.
+ */
 function serveUsers(home: string, parts: Pick<Context, 'host' | 'log' | 'engine'>): () => void {
   const gate = openSshUserAuth(parts.host, streamCounter);
   let open: Promise<Server | undefined> | undefined;
@@ -159,7 +171,9 @@ async function listen(
   return server;
 }
 
-/** Deletes a stale socket file. Throws if another agent answers on the socket, or if the file is not a socket. */
+/**
+ * Deletes a stale socket file. Throws if another agent answers on the socket, or if the file is not a socket.
+ */
 async function clearSocket(socket: string): Promise<void> {
   mkdirSync(dirname(socket), { recursive: true });
   const there = lstatSync(socket, { throwIfNoEntry: false });
@@ -180,7 +194,8 @@ const AT_WORK = { everyMs: 2_000, times: 15 };
 
 /** Lets a client tell a slow agent from one that hangs. */
 function sayAtWork(response: ServerResponse): void {
-  // Send the first sign at once: the request may have waited for a busy event loop, and no timer runs while its answer is computed.
+  // Send the first sign at once: the request may have waited for a busy event loop, and no timer runs while
+  // its answer is computed.
   response.writeProcessing();
   let left = AT_WORK.times;
   const timer = setInterval(() => {
@@ -353,7 +368,9 @@ const GROUP_MAY_USE = 0o060;
 /** Docker may start after the agent. */
 const LOOK_MS = 2_000;
 
-/** Opens the agent's socket to the group that may use Docker's socket. Its members already have root access. */
+/**
+ * Opens the agent's socket to the group that may use Docker's socket. Its members already have root access.
+ */
 function shareSocketWithGroup(server: Server, socket: string, dockerSocket: string, log: Log): void {
   const share = (): void => {
     try {

@@ -1,6 +1,6 @@
 /**
- * Connects a client to a command or file copy in a task's container, on any host. The upgraded connection carries
- * frames both ways (protocol/base/formats/exec-frames.ts) until the exit code.
+ * Connects a client to a command or file copy in a task's container, on any host. The upgraded connection
+ * carries frames both ways (protocol/base/formats/exec-frames.ts) until the exit code.
  */
 import type { Socket } from 'node:net';
 import {
@@ -62,7 +62,10 @@ interface Place {
   where: string;
 }
 
-/** A listing can go on without a busy host, but a session cannot. So it waits longer for a linked host that is not known to be down. */
+/**
+ * A listing can go on without a busy host, but a session cannot. So it waits longer for a linked host that is
+ * not known to be down.
+ */
 const BUSY_HOST_MS = 10_000;
 
 /** Starts a session on another host. Throws ApiError. */
@@ -100,8 +103,8 @@ export async function pipeSession(
 }
 
 /**
- * Passes the client's input to the session. The end of input has its own frame, since a closed connection means that
- * the client is gone.
+ * Passes the client's input to the session. The end of input has its own frame, since a closed connection
+ * means that the client is gone.
  */
 async function takeInput(socket: Socket, session: ExecSession, rest: Uint8Array): Promise<void> {
   const read = execFrameReader();
@@ -135,7 +138,8 @@ async function giveOutput(
   };
   try {
     for await (const { stream, bytes } of session.output) {
-      // Copying the bytes into a frame would double the garbage, whose collection is a large part of the cost.
+      // Copying the bytes into a frame would double the garbage, whose collection is a large part of the
+      // cost.
       socket.cork();
       socket.write(execFrameHeader(EXEC_FRAME[stream], bytes));
       const given = give(bytes);

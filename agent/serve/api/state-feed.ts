@@ -1,4 +1,7 @@
-/** Follows the core's state for all clients of `GET /state` together. Without a client there is no timer and no overview. */
+/**
+ * Follows the core's state for all clients of `GET /state` together. Without a client there is no timer and
+ * no overview.
+ */
 import type { AnswerFreshness } from '../../../protocol/base/contract/api.ts';
 import type { MeshState, StateStreamLine } from '../../../protocol/base/contract/state.ts';
 import { diffMeshStates } from '../../../protocol/views/overview/change.ts';
@@ -13,7 +16,10 @@ import type { ResponseStream } from '../requests/lines.ts';
 
 const LOOK_MS = 40;
 const BEAT_MS = 1_500;
-/** After a computation the feed pauses this many times as long, so that it takes at most a fifth of the agent's time. */
+/**
+ * After a computation the feed pauses this many times as long, so that it takes at most a fifth of the
+ * agent's time.
+ */
 const PAUSE_FACTOR = 4;
 
 interface Frame {
@@ -28,7 +34,10 @@ interface Source {
 }
 
 export interface StateFeed {
-  /** Writes lines until the client is gone or the feed ends. A client that reads slowly gets several changes as one. */
+  /**
+   * Writes lines until the client is gone or the feed ends. A client that reads slowly gets several changes
+   * as one.
+   */
   follow(client: Pick<ResponseStream<StateStreamLine>, 'write' | 'gone'>): Promise<void>;
 }
 

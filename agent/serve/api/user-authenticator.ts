@@ -1,6 +1,7 @@
 /**
- * Tells which user speaks on a connection to the socket for users (rule A6). Only the account `shoal` can open that socket, and sshd lets
- * it run only `shoal __connect`, whose first request names the key that sshd has checked.
+ * Tells which user speaks on a connection to the socket for users (rule A6). Only the account `shoal` can
+ * open that socket, and sshd lets it run only `shoal __connect`, whose first request names the key that sshd
+ * has checked.
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -71,7 +72,8 @@ export function openSshUserAuth(
       counters.set(user.name, countStream);
       return { caller: { name: user.name, right: user.role, user }, countStream };
     },
-    // Closes connections whose user has changed or is gone, since log streams and shells make no further request that could be refused.
+    // Closes connections whose user has changed or is gone, since log streams and shells make no further
+    // request that could be refused.
     close: everySeconds(1, () => {
       for (const [socket, { key, user }] of connections)
         if (user && !sameValue(user, userWith(key))) socket.destroy();

@@ -1,4 +1,7 @@
-/** Passes requests to an engine, and asks it questions. The version is the client's, or the nearest that the engine takes. */
+/**
+ * Passes requests to an engine, and asks it questions. The version is the client's, or the nearest that the
+ * engine takes.
+ */
 import {
   type ClientRequest,
   type IncomingMessage,
@@ -91,7 +94,9 @@ export async function sendToEngine<T>(
   return JSON.parse((await bodyOf(await acceptedAnswer(outgoing.end(JSON.stringify(body))))) || '{}');
 }
 
-/** Hop-by-hop headers and the API version: the agent sets these itself, so the engine's values are dropped. */
+/**
+ * Hop-by-hop headers and the API version: the agent sets these itself, so the engine's values are dropped.
+ */
 const OWN_HEADERS = /^(connection|keep-alive|transfer-encoding|api-version)$/i;
 
 /** Proxies the request to the engine. Both bodies are streamed, and so is the connection after an upgrade. */
@@ -118,11 +123,11 @@ export async function passToEngine(request: DockerRequest): Promise<undefined> {
   }
   for (const [name, value] of lines) if (!OWN_HEADERS.test(name)) response.appendHeader(name, value);
   response.writeHead(answer.statusCode ?? 502).flushHeaders();
-  // If the engine's answer breaks off, the client's connection is closed too, so that the answer does not look
-  // complete.
+  // If the engine's answer breaks off, the client's connection is closed too, so that the answer does not
+  // look complete.
   await pipeline(answer, response).catch(() => undefined);
-  // Discard the rest of the body: the engine may refuse early, and some clients read the answer only after sending
-  // everything.
+  // Discard the rest of the body: the engine may refuse early, and some clients read the answer only after
+  // sending everything.
   message.unpipe().resume();
 }
 

@@ -52,11 +52,17 @@ export interface DockerRoute {
   handler: DockerHandler;
 }
 
-/** Marks a route for callers who may only read. GET alone does not qualify: `archive`, `export`, `attach/ws`, `top` and `/configs` show files, input or variables. If the answer has `Env`, the handler must return the body, so that the values can be left out. */
+/**
+ * Marks a route for callers who may only read. GET alone does not qualify: `archive`, `export`, `attach/ws`,
+ * `top` and `/configs` show files, input or variables. If the answer has `Env`, the handler must return the
+ * body, so that the values can be left out.
+ */
 export const forReaders = (handler: DockerHandler): DockerRoute => ({ needs: 'read', handler });
 export const forAdmins = (handler: DockerHandler): DockerRoute => ({ needs: 'admin', handler });
 
-/** Keys are like `GET /nodes/:id`. A parameter `*name` may contain slashes, and the method `*` is any method. */
+/**
+ * Keys are like `GET /nodes/:id`. A parameter `*name` may contain slashes, and the method `*` is any method.
+ */
 export type DockerRoutes = Record<string, DockerRoute>;
 
 /** An error that a handler throws. The answer is `{ message }` with this status. */

@@ -3,7 +3,9 @@ import { z } from 'zod';
 import { parseJson, readBodyBytes } from '../requests/read-body.ts';
 import { DockerError, type DockerRequest } from './handler.ts';
 
-/** The parsed body, untrusted; undefined without one. The request can still be passed to an engine afterwards. */
+/**
+ * The parsed body, untrusted; undefined without one. The request can still be passed to an engine afterwards.
+ */
 export async function readJsonBody(request: DockerRequest): Promise<unknown> {
   request.bytes ??= await readBodyBytes(request.message);
   return parseJson(request.bytes);
@@ -14,7 +16,9 @@ type WithQuery = Pick<DockerRequest, 'query'>;
 export const flagOf = ({ query }: WithQuery, name: string): boolean =>
   !['', '0', 'no', 'false', 'none'].includes((query.get(name) ?? '').trim().toLowerCase());
 
-/** Reads seconds since 1970, with or without a fraction, and returns milliseconds. Docker takes 0 as no time. */
+/**
+ * Reads seconds since 1970, with or without a fraction, and returns milliseconds. Docker takes 0 as no time.
+ */
 export function queryTimeMs({ query }: WithQuery, name: string): number | undefined {
   const text = query.get(name) || '0';
   if (/^-?\d{1,12}(\.\d+)?$/.test(text)) return Number(text) * 1000 || undefined;
@@ -27,7 +31,10 @@ export type Filters<Name extends string = string> = Partial<Record<Name, string[
 const filterValues = z.union([z.array(z.string()), z.record(z.string(), z.boolean()).transform(Object.keys)]);
 const filterForms = z.record(z.string(), filterValues.nullable()).nullable();
 
-/** Reads both `{"name":{"web":true}}` and `{"name":["web"]}`. Refuses filters that are not in `known`, if that is given. */
+/**
+ * Reads both `{"name":{"web":true}}` and `{"name":["web"]}`. Refuses filters that are not in `known`, if that
+ * is given.
+ */
 export function filtersOf<Name extends string>({ query }: WithQuery, known?: readonly Name[]): Filters<Name> {
   const given = Object.entries(parseFilters(query.get('filters') || '{}') ?? {});
   const [unknown] = given.find(([name]) => known?.every((each) => each !== name)) ?? [];

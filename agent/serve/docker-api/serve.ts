@@ -75,8 +75,8 @@ export async function serveDocker(
   try {
     const request = requestOf(context, message, response, bytes);
     const { handler, params } = admit(context, request);
-    // Wait for the first news of other hosts. Until then their tasks look lost, and a proxy would drop its routes
-    // to them.
+    // Wait for the first news of other hosts. Until then their tasks look lost, and a proxy would drop its
+    // routes to them.
     await context.host.settled;
     const answer = await handler({ ...request, params });
     if (answer) reply(response, answer);
@@ -114,8 +114,8 @@ const hasBody = ({ headers }: IncomingMessage): boolean =>
   Number(headers['content-length']) > 0 || headers['transfer-encoding'] !== undefined;
 
 /**
- * Serves an upgrade request. Node creates no response for it and does not read its body, so this function does both
- * for the usual handlers.
+ * Serves an upgrade request. Node creates no response for it and does not read its body, so this function
+ * does both for the usual handlers.
  */
 export async function upgradeDocker(
   context: ServerContext,
@@ -130,8 +130,8 @@ export async function upgradeDocker(
   response.assignSocket(socket);
   response.once('finish', () => socket.destroySoon());
   socket.on('drain', () => response.emit('drain'));
-  // A disconnected client looks like a client that has only closed its input. An empty write fails only if the
-  // client is gone.
+  // A disconnected client looks like a client that has only closed its input. An empty write fails only if
+  // the client is gone.
   const probe = setInterval(() => {
     if (socket.destroyed) clearInterval(probe);
     else if (socket.readableEnded && socket.writable && socket.writableLength === 0) socket.write('');
@@ -152,8 +152,8 @@ function requestOf(
   const whenGone = (free: () => void): void =>
     gone.signal.aborted ? free() : gone.signal.addEventListener('abort', free);
   const occupy = (): void => whenGone(room.occupy(message.socket));
-  // Protect only complete requests and streams from eviction. Otherwise endless bodies could use up the connection
-  // limit.
+  // Protect only complete requests and streams from eviction. Otherwise endless bodies could use up the
+  // connection limit.
   if (hasBody(message)) message.once('end', occupy);
   else occupy();
   const [, inPath, path = url.pathname] = /^\/node\/([^/]+)(\/.*)$/.exec(url.pathname) ?? [];

@@ -19,8 +19,8 @@ export const withShortTimeout = (request: DockerRequest): DockerRequest => ({
 /** The headers of each engine's last answer to a ping, by host name. */
 const pinged = new Map<string | null, IncomingHttpHeaders>();
 /**
- * Timeout for later pings, before the cached headers are used. Otherwise a hung engine would delay each command
- * twice: at the ping, and at the request itself.
+ * Timeout for later pings, before the cached headers are used. Otherwise a hung engine would delay each
+ * command twice: at the ping, and at the request itself.
  */
 const AGAIN_MS = 100;
 

@@ -4,7 +4,10 @@ import { DockerError } from './handler.ts';
 export const NEWEST_DOCKER_API = 50;
 export const OLDEST_DOCKER_API = 24;
 
-/** Splits `/v1.41/nodes` into the minor version and the path. A path without a version means the newest version. */
+/**
+ * Splits `/v1.41/nodes` into the minor version and the path. A path without a version means the newest
+ * version.
+ */
 export function splitVersion(whole: string): { version: number; path: string } {
   const [, given, path] = /^\/v([\d.]+)(\/.*)$/.exec(whole) ?? [];
   if (given === undefined || path === undefined) return { version: NEWEST_DOCKER_API, path: whole };

@@ -1,4 +1,7 @@
-/** Serves the pages on the overlay network too, while a service has `x-shoal: {metrics: true}`, and only to the tasks of such services. */
+/**
+ * Serves the pages on the overlay network too, while a service has `x-shoal: {metrics: true}`, and only to
+ * the tasks of such services.
+ */
 import type { Server } from 'node:http';
 import { addressIn } from '../../../protocol/base/addresses/range.ts';
 import { METRICS_PORT } from '../../../protocol/base/contract/names.ts';

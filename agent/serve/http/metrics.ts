@@ -1,6 +1,6 @@
 /**
- * Shows the mesh in the view of this host, and this process, in the text format of Prometheus. Values are read at
- * each scrape.
+ * Shows the mesh in the view of this host, and this process, in the text format of Prometheus. Values are
+ * read at each scrape.
  */
 
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client';

@@ -1,4 +1,6 @@
-/** Serves `/healthz` and `/metrics` over HTTP to everybody who can reach `--http`. These pages change nothing. */
+/**
+ * Serves `/healthz` and `/metrics` over HTTP to everybody who can reach `--http`. These pages change nothing.
+ */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { SocketAddress } from '../../../protocol/base/identity.ts';
 import { ownHostFaults } from '../../../protocol/views/queries/hosts.ts';

@@ -12,7 +12,10 @@ import {
 import { hasRight } from '../../../protocol/base/formats/rights.ts';
 import { ApiError } from '../../base/api-error.ts';
 
-/** `ofSocket` is the caller of a request without headers. A header that cannot be read is refused, since it may mean to lower the right. */
+/**
+ * `ofSocket` is the caller of a request without headers. A header that cannot be read is refused, since it
+ * may mean to lower the right.
+ */
 export function identifyCaller({ headers }: IncomingMessage, ofSocket: Caller): Caller {
   const { [LOWER_RIGHT_HEADER]: right = 'admin', [CALLER_HEADER]: name } = headers;
   if (right !== 'read' && right !== 'admin')

@@ -1,4 +1,7 @@
-/** The types of endpoint groups. A group has a handler for each of its routes, and declares the `Parts` of a member that they need. */
+/**
+ * The types of endpoint groups. A group has a handler for each of its routes, and declares the `Parts` of a
+ * member that they need.
+ */
 
 import type { ApiEnvelope, ApiRoutes } from '../../../protocol/base/contract/api.ts';
 import type { JsonRoute } from '../../../protocol/base/contract/routes.ts';
@@ -52,14 +55,19 @@ export function withFreshness<T>(
 export const readState = <T>(request: Pick<ApiRequest, 'host'>, query: (state: State) => T): T =>
   memberOf(request).loop.read(query);
 
-/** Runs a command in the core and waits until it is acknowledged. The contract fixes the type of the answer. */
+/**
+ * Runs a command in the core and waits until it is acknowledged. The contract fixes the type of the answer.
+ */
 export const runCommand = <T>(
   request: Pick<ApiRequest, 'host' | 'caller'>,
   wanted: Command,
 ): Promise<ApiAnswer<T>> =>
   submit(memberOf(request), { ...wanted, caller: request.caller.name, user: request.caller.user });
 
-/** Returns the command, or throws if it names something that its user may not use. Call this before anything is done for the command (rule A7). */
+/**
+ * Returns the command, or throws if it names something that its user may not use. Call this before anything
+ * is done for the command (rule A7).
+ */
 export function authorize<Wanted extends Command>(
   request: Pick<ApiRequest, 'host' | 'caller'>,
   wanted: Wanted,

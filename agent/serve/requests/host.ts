@@ -21,7 +21,10 @@ export interface InitOrJoinOptions {
 export interface AgentHost<Parts = unknown> {
   readonly name: string;
   readonly member: (Core & Parts) | null;
-  /** one line for operators: why this host has lost its membership, or has not joined by itself; otherwise null */
+  /**
+   * one line for operators: why this host has lost its membership, or has not joined by itself; otherwise
+   * null
+   */
   readonly notice: string | null;
   /** resolves when the agent has heard the other hosts after its start, or has waited long enough for them */
   readonly settled: Promise<void>;
@@ -38,9 +41,9 @@ export interface AgentHost<Parts = unknown> {
   /** the files that contain this host's identity */
   keyFiles(): IdentityFiles;
   /**
-   * Leaves the mesh. `farewell` writes the leave record and may refuse; `keep` leaves containers running. If the
-   * host has already left, this cleans up again and returns null, since the engine may have been down the first
-   * time.
+   * Leaves the mesh. `farewell` writes the leave record and may refuse; `keep` leaves containers running. If
+   * the host has already left, this cleans up again and returns null, since the engine may have been down the
+   * first time.
    */
   leave<T>(keep: boolean, farewell: () => Promise<T>): Promise<T | null>;
   close(): Promise<void>;

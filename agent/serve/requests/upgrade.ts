@@ -5,7 +5,9 @@ import type { Failure } from '../../../protocol/base/contract/errors.ts';
 import { httpStatus } from '../../../protocol/base/failures/errors.ts';
 import { BODY_TIMEOUT_MS } from './read-body.ts';
 
-/** Returns the body and the bytes after it. Throws a one-line error if the body is too long or does not come. */
+/**
+ * Returns the body and the bytes after it. Throws a one-line error if the body is too long or does not come.
+ */
 export async function readUpgradeBody(
   message: IncomingMessage,
   socket: Duplex,

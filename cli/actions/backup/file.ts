@@ -1,4 +1,7 @@
-/** Writes and reads the file of a backup, which only its owner can read. The agent checks what the file contains. */
+/**
+ * Writes and reads the file of a backup, which only its owner can read. The agent checks what the file
+ * contains.
+ */
 import { hash } from 'node:crypto';
 import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from 'node:fs';
 import type { Backup } from '../../../protocol/base/contract/api.ts';
@@ -17,7 +20,9 @@ const sha256 = (text: string): string => hash('sha256', text);
 export const backupText = (backup: Backup): string =>
   `${JSON.stringify(toBackupDocument(backup, sha256), undefined, 1)}\n`;
 
-/** Writes the file with mode 0600, completely or not at all. Throws an error of one line that names the file. */
+/**
+ * Writes the file with mode 0600, completely or not at all. Throws an error of one line that names the file.
+ */
 export const writeBackup = (path: string, backup: Backup): void => {
   const aside = `${path}.new`;
   try {
@@ -37,7 +42,8 @@ export const writeBackup = (path: string, backup: Backup): void => {
 };
 
 /**
- * Reads a backup; `-` is standard input. Throws an error of one line if the file is missing, damaged or of a newer shoal.
+ * Reads a backup; `-` is standard input. Throws an error of one line if the file is missing, damaged or of a
+ * newer shoal.
  */
 export const readBackup = (path: string): Backup => {
   const file = parse(path, readText(path));
@@ -46,7 +52,10 @@ export const readBackup = (path: string): Backup => {
   return (file as BackupDocument).backup;
 };
 
-/** Reads a backup for the agent: without the raw rows and the private keys, which no restore needs. The rows are only for diagnosis, because they are signed for their mesh and no other mesh can use them. */
+/**
+ * Reads a backup for the agent: without the raw rows and the private keys, which no restore needs. The rows
+ * are only for diagnosis, because they are signed for their mesh and no other mesh can use them.
+ */
 export const readForRestore = (path: string): BackupDocument => {
   const document = toBackupDocument({ ...readBackup(path), rows: [], keys: null }, sha256);
   if (Buffer.byteLength(JSON.stringify(document)) < MAX_RESTORE_BYTES) return document;

@@ -1,4 +1,7 @@
-/** Reads the password and the credentials of a repository, from the files that flags name or from the terminal. */
+/**
+ * Reads the password and the credentials of a repository, from the files that flags name or from the
+ * terminal.
+ */
 import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
 import { repositoryKind } from '../../../protocol/base/formats/backups.ts';
 import { decodeSecretText } from '../../../protocol/base/formats/secret-text.ts';
@@ -37,7 +40,10 @@ export async function readRepository(
   return { to, password, credentials, ...(image !== undefined && { image }) };
 }
 
-/** Reads the file with a repository's password or credentials, in the same way as an agent reads such a secret. */
+/**
+ * Reads the file with a repository's password or credentials, in the same way as an agent reads such a
+ * secret.
+ */
 async function readSecretText(context: Context, flag: string, file: string): Promise<string> {
   const text = decodeSecretText(await readContent(context, { kind: 'secret', name: flag, file }));
   if (text === null) throw badRequest(`${flag}: ${file} is not a text file: save it as UTF-8`);

@@ -24,7 +24,11 @@ function tellOutcome(context: Context, { name, to, trial, isHeld, error }: Backu
   return false;
 }
 
-/** Call this before the change, and the returned function after it to get the exit code. Unchanged settings never fail a command, so an outage of the backup storage blocks no release. With `stack`, only that stack's backups count. */
+/**
+ * Call this before the change, and the returned function after it to get the exit code. Unchanged settings
+ * never fail a command, so an outage of the backup storage blocks no release. With `stack`, only that stack's
+ * backups count.
+ */
 export async function watchBackupTests(context: Context, stack?: string): Promise<() => Promise<number>> {
   async function list(): Promise<BackupInfo[]> {
     const { data } = await context.call('GET /backups', {});

@@ -33,7 +33,10 @@ function uses(service: ServiceDetail, { image }: ImageBuild, held: LocalImage): 
   return imageRepository(service.spec.TaskTemplate.ContainerSpec.Image) === imageRepository(image);
 }
 
-/** Returns the reason, if any, to deploy this machine's image without a build even if the sources have changed. */
+/**
+ * Returns the reason, if any, to deploy this machine's image without a build even if the sources have
+ * changed.
+ */
 function whyUnbuilt(wanted: ImageBuild, held: LocalImage, deployed: ServiceDetail[]): string | undefined {
   const missing = missingSource(wanted);
   if (missing) return `${missing} does not exist`;
@@ -45,7 +48,9 @@ function whyUnbuilt(wanted: ImageBuild, held: LocalImage, deployed: ServiceDetai
   return hasNone ? 'its service has no checksum of its sources yet' : undefined;
 }
 
-/** True if a service runs a build of earlier sources. The registry's `latest` may be older than that build. */
+/**
+ * True if a service runs a build of earlier sources. The registry's `latest` may be older than that build.
+ */
 export function followsSources(wanted: ImageBuild, deployed: ServiceDetail[]): boolean {
   if (!wanted.image.endsWith(':latest') || missingSource(wanted)) return false;
   return deployed.some((service) => builtIdOf(service) && service.spec.Labels?.[BUILD_SOURCES_LABEL]);
@@ -72,7 +77,8 @@ export async function judgeSources(
   );
   if (current) {
     if (held?.id === builtIdOf(current)) return {};
-    // `shoal compose build --pull` makes a newer image of the same sources, which the next deploy is meant to ship.
+    // `shoal compose build --pull` makes a newer image of the same sources, which the next deploy is meant to
+    // ship.
     const isMeant = held?.isSupplied || (held?.isOwn && held.createdAt > Date.parse(current.updatedAt));
     if (!isMeant && !(await hasLostImage(context, current))) return { kept: current };
   }

@@ -1,4 +1,7 @@
-/** Computes the checksum of a build's sources. It is the same for every checkout, whatever its place, owner and times. */
+/**
+ * Computes the checksum of a build's sources. It is the same for every checkout, whatever its place, owner
+ * and times.
+ */
 import { spawnSync } from 'node:child_process';
 import { createHash, hash, scryptSync } from 'node:crypto';
 import { createReadStream, existsSync, lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
@@ -11,17 +14,26 @@ import { hasBuildx } from './docker.ts';
 /** Stands for sources without a checksum, which always count as changed. */
 export const UNKNOWN_CHECKSUM = 'unknown';
 
-/** A larger context probably holds data that BuildKit never reads, so a build from its cache is quicker than a checksum. */
+/**
+ * A larger context probably holds data that BuildKit never reads, so a build from its cache is quicker than a
+ * checksum.
+ */
 const MAX_BYTES = 2 * 1024 ** 3;
 const MAX_BYTES_AT_ONCE = 1024 ** 2;
 /** Leaves out the permissions in which the usual umasks differ. */
 const MODE_MASK = ~0o022;
 
-/** Adapts a pattern for the library, which follows Docker 19. Since then, more characters are literal, and `**.log` matches by its suffix. */
+/**
+ * Adapts a pattern for the library, which follows Docker 19. Since then, more characters are literal, and
+ * `**.log` matches by its suffix.
+ */
 const asToday = (line: string): string =>
   line.replace(/^([\s!]*\.?\/?)\*\*(?=[^/*?[\\]+$)/, '$1**/*').replace(/(?<!\\)[+()|{}]/g, '\\$&');
 
-/** BuildKit only reads what the Dockerfile copies, so a build may succeed beside the private files of a database. */
+/**
+ * BuildKit only reads what the Dockerfile copies, so a build may succeed beside the private files of a
+ * database.
+ */
 function skipForbidden(error: unknown): void {
   if (Object(error).code !== 'EACCES') throw error;
 }
@@ -65,7 +77,10 @@ async function describe({ env }: Io, path: string): Promise<unknown> {
   return [stats.mode & MODE_MASK, stats.isFile() && (await fileSum(path, stats.size).catch(skipForbidden))];
 }
 
-/** The name identifies the content of a base image or a Git commit. The code behind any other URL may have changed. */
+/**
+ * The name identifies the content of a base image or a Git commit. The code behind any other URL may have
+ * changed.
+ */
 const COUNTS_BY_NAME = /^docker-image:|#[0-9a-f]{40}(:|$)/;
 
 async function contextSum(io: Io, context: string, ignoreFile?: string): Promise<string> {

@@ -1,6 +1,6 @@
 /**
- * Builds the images of a compose file on this machine and uploads them to the agent. Other hosts fetch them from that
- * agent, since no registry has them.
+ * Builds the images of a compose file on this machine and uploads them to the agent. Other hosts fetch them
+ * from that agent, since no registry has them.
  */
 
 import type { ServiceDetail } from '../../../protocol/base/contract/services.ts';
@@ -30,7 +30,10 @@ import { buildError, buildImage, findLocalImage, type LocalImage } from './local
 import { askedPlatform, askFit } from './platform.ts';
 import { isBuildOf, isDeployer, ship } from './ship.ts';
 
-/** `missing`: build only images that this machine does not have, as `docker compose up` does. `changed`: also those with changed sources. */
+/**
+ * `missing`: build only images that this machine does not have, as `docker compose up` does. `changed`: also
+ * those with changed sources.
+ */
 type BuildMode = 'missing' | 'changed' | 'always' | 'never';
 
 interface BuildChoice {
@@ -60,7 +63,10 @@ const deployedOf = async (context: Context, users: readonly ServiceSpec[]): Prom
   return details.map((detail) => detail.data);
 };
 
-/** The containerd image store gives a digest to images that were never pushed, so only the registry can tell. A pull by digest moves no tag. */
+/**
+ * The containerd image store gives a digest to images that were never pushed, so only the registry can tell.
+ * A pull by digest moves no tag.
+ */
 const isInRegistry = async (
   { io }: Context,
   { pushedAs: [name], platform }: LocalImage,
@@ -70,7 +76,10 @@ const isInRegistry = async (
   return (await runDocker(io, { args: ['pull', '--quiet', name], env })).code === 0;
 };
 
-/** This machine may have a login that the hosts lack. Automatic updates need the registry, so their image is never sent instead. */
+/**
+ * This machine may have a login that the hosts lack. Automatic updates need the registry, so their image is
+ * never sent instead.
+ */
 async function mayHostsPull(
   context: Context,
   stack: string,
@@ -83,7 +92,10 @@ async function mayHostsPull(
   return !answer?.data.isPullDenied;
 }
 
-/** True if a service already runs this digest. The registry is then not asked, so its outage replaces no container. */
+/**
+ * True if a service already runs this digest. The registry is then not asked, so its outage replaces no
+ * container.
+ */
 function runsDigest(deployed: ServiceDetail[], held: LocalImage): boolean {
   const digests = held.pushedAs.map(digestOf);
   const images = deployed.map(({ spec }) => spec.TaskTemplate.ContainerSpec.Image);
@@ -153,7 +165,10 @@ const provide = async (
   return { checksum, found: isDry ? null : await buildImage(context, wanted, users) };
 };
 
-/** Returns the checksum for the service's label. An image from an earlier build gets `UNKNOWN_CHECKSUM`, since a service without the label is taken for one that 0.5 has deployed. */
+/**
+ * Returns the checksum for the service's label. An image from an earlier build gets `UNKNOWN_CHECKSUM`, since
+ * a service without the label is taken for one that 0.5 has deployed.
+ */
 function checksumFor(
   id: string,
   { isPulled, checksum }: Provided,
@@ -164,7 +179,10 @@ function checksumFor(
   return same.length === 0 && !isPulled ? UNKNOWN_CHECKSUM : same.map(storedChecksum).find(Boolean);
 }
 
-/** The hosts pull what a deployer has pushed. An admin's build is always sent, since they may have no login for its registry. */
+/**
+ * The hosts pull what a deployer has pushed. An admin's build is always sent, since they may have no login
+ * for its registry.
+ */
 const isPushedByDeployer = async (context: Context, stack: string, image: string, found: LocalImage) => {
   if (!found.isBuilt || found.pushedAs.length === 0) return false;
   return (await isDeployer(context, stack, image)) && isInRegistry(context, found);
@@ -173,7 +191,10 @@ const isPushedByDeployer = async (context: Context, stack: string, image: string
 /** Automatic updates refuse an image that is named by its digest. */
 const followsTag = ({ Labels }: ServiceSpec): boolean => (Labels?.[AUTO_UPDATE_LABEL] ?? 'false') !== 'false';
 
-/** Pins the image to the build's digest. The registry has confirmed only that digest, and its tag may name another image. */
+/**
+ * Pins the image to the build's digest. The registry has confirmed only that digest, and its tag may name
+ * another image.
+ */
 function pinned(spec: ServiceSpec, { pushedAs: [name = ''] }: LocalImage): ServiceSpec {
   const { TaskTemplate } = spec;
   const Image = `${familiarImage(TaskTemplate.ContainerSpec.Image)}@${digestOf(name)}`;
@@ -207,7 +228,9 @@ const withImage = (
 export const asIfBuilt = (services: ServiceSpec[], builds: readonly ImageBuild[]): ServiceSpec[] =>
   builds.reduce((all, { image }) => withImage(all, image, image, 'none'), services);
 
-/** The build that a service runs now, unless the file names another image than the one that it was built as. */
+/**
+ * The build that a service runs now, unless the file names another image than the one that it was built as.
+ */
 const presentImage = (deployed: ServiceDetail[], { image, isNamed }: ImageBuild) => {
   for (const { spec } of deployed) {
     const { Image, Labels } = spec.TaskTemplate.ContainerSpec;

@@ -29,7 +29,10 @@ export interface LocalImage {
   isBuilt: boolean;
   /** shoal has built it under this name */
   isOwn: boolean;
-  /** the user has loaded or tagged it under a name from the file, or has given shoal build arguments that the file lacks */
+  /**
+   * the user has loaded or tagged it under a name from the file, or has given shoal build arguments that the
+   * file lacks
+   */
   isSupplied: boolean;
   createdAt: number;
   /** its names with a digest, if it may have been pushed to the registry that the file names */
@@ -84,8 +87,8 @@ export const findLocalImage = async (
 const OF_DOCKER = /^(DOCKER|BUILDX|BUILDKIT)_|_PROXY$/i;
 
 /**
- * Passes the values of build arguments as environment variables, since every user of the machine can read command
- * lines. An argument stays in the flags if the environment has another value for its name.
+ * Passes the values of build arguments as environment variables, since every user of the machine can read
+ * command lines. An argument stays in the flags if the environment has another value for its name.
  */
 const hidden = (flags: readonly string[], { env }: Io): { flags: string[]; env: Record<string, string> } => {
   const values: Record<string, string> = {};
@@ -132,7 +135,10 @@ interface Run {
   tags: string[];
 }
 
-/** Builds an image, and returns a random tag of it. No older image has that tag, and no registry can answer for it. */
+/**
+ * Builds an image, and returns a random tag of it. No older image has that tag, and no registry can answer
+ * for it.
+ */
 async function buildTagged(run: Run, wanted: ImageBuild, nameFlags: string[]): Promise<string> {
   const { context, isBuildx } = run;
   const { image, dockerfile, inline, bases } = wanted;
@@ -209,7 +215,8 @@ export async function buildImage(
   if (names.length === 1) return buildFor(context, wanted, platform);
   const made = sharedBuilds.get(context) ?? new Map<string, LocalImage>();
   sharedBuilds.set(context, made);
-  // The key includes the sources. Otherwise, after an edit during the first build, that image would be stored with the checksum of newer sources.
+  // The key includes the sources. Otherwise, after an edit during the first build, that image would be stored
+  // with the checksum of newer sources.
   const sources = await checksumOf(context.io, { ...wanted, image: '' });
   const key = JSON.stringify([names, platform, sources]);
   const same = made.get(key);
@@ -229,7 +236,10 @@ function ignoredPaths(file: string): string[] {
   return paths.filter((path) => /^[^#!]/.test(path));
 }
 
-/** Refuses a build that would copy set-aside data into the image. A restore renames `uploads` to `uploads-aside-DATE-TIME`, which `.dockerignore` no longer matches. */
+/**
+ * Refuses a build that would copy set-aside data into the image. A restore renames `uploads` to
+ * `uploads-aside-DATE-TIME`, which `.dockerignore` no longer matches.
+ */
 export function refuseSetAside(folder: string, dockerfile = join(folder, 'Dockerfile')): void {
   const own = `${dockerfile}.dockerignore`;
   const file = existsSync(own) ? own : join(folder, '.dockerignore');

@@ -7,7 +7,10 @@ import type { ImageBuild } from '../../compose/resolve/builds.ts';
 import type { Context } from '../../connection/context.ts';
 import { runDocker } from './docker.ts';
 
-/** `platform` is the platform of the image that `services` name. If the agent refuses the request, no platform is ruled out, since the deploy will report the refusal. */
+/**
+ * `platform` is the platform of the image that `services` name. If the agent refuses the request, no platform
+ * is ruled out, since the deploy will report the refusal.
+ */
 export const askFit = (
   context: Context,
   services: ServiceSpec[],
@@ -27,7 +30,10 @@ export const askedPlatform = ({ io }: Context, { flags }: ImageBuild): string | 
     ? flags[flags.lastIndexOf('--platform') + 1]
     : io.env['DOCKER_DEFAULT_PLATFORM'] || undefined;
 
-/** Returns the platform of the hosts, or undefined if this machine's own suits them: that build needs no emulator. */
+/**
+ * Returns the platform of the hosts, or undefined if this machine's own suits them: that build needs no
+ * emulator.
+ */
 export async function otherPlatform(context: Context, services: ServiceSpec[]): Promise<string | undefined> {
   const { platforms } = await askFit(context, services);
   if (platforms.length === 0) return undefined;

@@ -101,7 +101,10 @@ const handOver = (context: Context, image: string, tag: string, from?: string): 
     if (!(error instanceof CommandError)) throw error;
   });
 
-/** The build that is `running` keeps its name, whoever deploys it, so that no container is replaced. A dry run sends nothing. */
+/**
+ * The build that is `running` keeps its name, whoever deploys it, so that no container is replaced. A dry run
+ * sends nothing.
+ */
 export async function ship(
   context: Context,
   local: Local,

@@ -13,7 +13,10 @@ interface InTask {
   path: string;
 }
 
-/** Reads `web.2:/etc/hosts`; null for a path on this machine. A path with a colon must begin with a slash or a dot. */
+/**
+ * Reads `web.2:/etc/hosts`; null for a path on this machine. A path with a colon must begin with a slash or a
+ * dot.
+ */
 export const parseTaskPath = (text: string): InTask | null => {
   const at = text.indexOf(':');
   if (at < 0 || /^[/.]/.test(text)) return null;

@@ -1,6 +1,6 @@
 /**
- * Packs and unpacks files of this machine with its own `tar`, which keeps modes and links and never writes outside its
- * folder.
+ * Packs and unpacks files of this machine with its own `tar`, which keeps modes and links and never writes
+ * outside its folder.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -12,7 +12,10 @@ import { badRequest } from '../../base/failure.ts';
 import { isContents, type Place, type Source, type Target } from './place.ts';
 import { rebase } from './rebase.ts';
 
-/** Finds the file or folder to copy, or throws CommandError. A link is copied as a link, unless a slash follows it. */
+/**
+ * Finds the file or folder to copy, or throws CommandError. A link is copied as a link, unless a slash
+ * follows it.
+ */
 export const localSource = (cwd: string, text: string): Source & { path: string } => {
   const given = resolve(cwd, text);
   try {
@@ -59,7 +62,8 @@ const startTar = (args: string[]) => {
     if (words.length < 2_000) words += text;
   });
   const ended = endOf(child, () => words);
-  // Callers await `ended` later, or never if the other side fails first. An unhandled rejection would end the process.
+  // Callers await `ended` later, or never if the other side fails first. An unhandled rejection would end the
+  // process.
   ended.catch(() => undefined);
   return { child, ended };
 };

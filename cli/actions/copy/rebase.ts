@@ -1,6 +1,6 @@
 /**
- * Renames the files of a tar while it is passed on: the first entry, a file or a folder, gets a new name. Only names
- * change, so sizes over 8 GiB and names that are not UTF-8 stay exact.
+ * Renames the files of a tar while it is passed on: the first entry, a file or a folder, gets a new name.
+ * Only names change, so sizes over 8 GiB and names that are not UTF-8 stay exact.
  */
 import { PassThrough, pipeline, Readable } from 'node:stream';
 import { paddedTarSize, TAR_BLOCK_BYTES } from '../../../protocol/base/formats/tar.ts';
@@ -58,8 +58,8 @@ async function* renamed(tar: Readable, name: string, packed?: string): AsyncGene
 const asBytes = (name: string): string => Buffer.from(name).toString('latin1');
 
 /**
- * `name`: new name of the first entry; null drops the folder and keeps its contents. `packed`: its present name, if this
- * machine has packed it. Fails when `tar` breaks off, or has an entry outside the first one.
+ * `name`: new name of the first entry; null drops the folder and keeps its contents. `packed`: its present
+ * name, if this machine has packed it. Fails when `tar` breaks off, or has an entry outside the first one.
  */
 export const rebase = (tar: Readable, name: string | null, packed?: string): Readable => {
   // Begin to read at once: Node drops the unread output of a program that has ended.

@@ -14,7 +14,10 @@ import { orSilence } from '../../follow/wait/look.ts';
 import { parseTimeout, type WaitOptions } from '../../follow/wait/settle.ts';
 
 const POLL_MS = 250;
-/** The same containers must run for this long. A program that cannot read its files often ends just after its start. */
+/**
+ * The same containers must run for this long. A program that cannot read its files often ends just after its
+ * start.
+ */
 const STEADY_MS = 2_000;
 
 interface Restored {
@@ -57,7 +60,9 @@ export async function untilTasksRun(
   return isDone ? EXIT.done : EXIT.failed;
 }
 
-/** Returns the tasks that do not run after `timeoutMs`. A container from before the restore does not count. */
+/**
+ * Returns the tasks that do not run after `timeoutMs`. A container from before the restore does not count.
+ */
 const untilRestarted = (
   context: Context,
   before: readonly RestartedTask[],

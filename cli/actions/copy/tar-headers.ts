@@ -1,4 +1,6 @@
-/** Reads and writes the headers of tar entries (ustar, GNU and PAX). Names are bytes, held as Latin-1 text. */
+/**
+ * Reads and writes the headers of tar entries (ustar, GNU and PAX). Names are bytes, held as Latin-1 text.
+ */
 
 import { paddedTarSize, TAR_BLOCK_BYTES } from '../../../protocol/base/formats/tar.ts';
 

@@ -35,8 +35,8 @@ export const copyInTask = async (context: Context, request: FileCopyRequest, end
   streamCopy(context, await context.copy(request), request.target, ends);
 
 /**
- * Copies until the other side has ended. Throws CommandError with the first line of its error; `subject` names what is
- * copied. After a success that line is a note for the user.
+ * Copies until the other side has ended. Throws CommandError with the first line of its error; `subject`
+ * names what is copied. After a success that line is a note for the user.
  */
 export const streamCopy = async (
   context: Context,

@@ -1,4 +1,7 @@
-/** Saves the files of a volume to standard output, reads them from standard input, and moves them between hosts. */
+/**
+ * Saves the files of a volume to standard output, reads them from standard input, and moves them between
+ * hosts.
+ */
 
 import type { VolumeInfo } from '../../../protocol/base/contract/api.ts';
 import type { MoveProgressLine, RestartingTasks } from '../../../protocol/base/contract/moves.ts';
@@ -45,7 +48,8 @@ export const restoreVolume = async (
   const connection = await context.volumeData({ volume, action: 'write', ...at(options.host) });
   const stdout = collectingSink();
   await streamCopy(context, connection, volume, { stdin, stdout }).catch((error) => {
-    // The host says so if it has replaced nothing. Any other failure may have come after the files were replaced.
+    // The host says so if it has replaced nothing. Any other failure may have come after the files were
+    // replaced.
     if (!(error instanceof CommandError) || error.message.endsWith('nothing was replaced')) throw error;
     throw new CommandError({
       code: error.code,

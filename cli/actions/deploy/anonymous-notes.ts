@@ -1,4 +1,7 @@
-/** Tells after a deploy what has become of anonymous volumes. Only their hosts learn of them, once the tasks have started. */
+/**
+ * Tells after a deploy what has become of anonymous volumes. Only their hosts learn of them, once the tasks
+ * have started.
+ */
 import type { DeployResult, VolumeInfo } from '../../../protocol/base/contract/api.ts';
 import { anonymousVolumeNote } from '../../../protocol/base/words/anonymous-note.ts';
 import type { Context } from '../../connection/context.ts';
@@ -12,7 +15,10 @@ export const listAnonymous = (context: Context): Promise<Anonymous[] | null> =>
     () => null,
   );
 
-/** Returns notes on new anonymous volumes that the agent has not mentioned, and on volumes that tasks have left behind. */
+/**
+ * Returns notes on new anonymous volumes that the agent has not mentioned, and on volumes that tasks have
+ * left behind.
+ */
 export async function anonymousNotes(
   context: Context,
   before: readonly Anonymous[] | null,

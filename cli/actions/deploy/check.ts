@@ -1,4 +1,7 @@
-/** `shoal deploy --check`: finds the mistakes of compose files without an agent, and says what it could not check. */
+/**
+ * `shoal deploy --check`: finds the mistakes of compose files without an agent, and says what it could not
+ * check.
+ */
 import { checkOffline } from '../../../agent/features/offline-check.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { CommandError, EXIT } from '../../base/failure.ts';

@@ -30,7 +30,10 @@ const isObject = (value: unknown): value is Record<string, unknown> =>
 const setting = (parent: object, key: string): unknown =>
   Object.entries(parent).findLast(([name]) => name.toLowerCase() === key.toLowerCase())?.[1] ?? undefined;
 
-/** Returns the value of `proxies`. A broken file that may have proxies is refused, since the deploy would otherwise remove the proxy variables from all containers. */
+/**
+ * Returns the value of `proxies`. A broken file that may have proxies is refused, since the deploy would
+ * otherwise remove the proxy variables from all containers.
+ */
 const readProxies = (file: string, notes: string[]): unknown => {
   let text: string;
   try {
@@ -57,7 +60,10 @@ const readProxies = (file: string, notes: string[]): unknown => {
   return setting(settings, 'proxies');
 };
 
-/** Returns the variables of the first entry that exists. `daemons`: the addresses by which Docker's client may know the host. */
+/**
+ * Returns the variables of the first entry that exists. `daemons`: the addresses by which Docker's client may
+ * know the host.
+ */
 const variablesOf = (file: string, proxies: unknown, daemons: readonly string[]): [string, string][] => {
   if (proxies === undefined) return [];
   if (!isObject(proxies) || !Object.values(proxies).every((entry) => entry === null || isObject(entry)))
@@ -92,7 +98,10 @@ const withVariables = (spec: ServiceSpec, variables: readonly [string, string][]
   return { ...spec, TaskTemplate: { ...TaskTemplate, ContainerSpec } };
 };
 
-/** True if the service's calls to `name` would go to a proxy. Programs differ in which spelling of NO_PROXY they read. */
+/**
+ * True if the service's calls to `name` would go to a proxy. Programs differ in which spelling of NO_PROXY
+ * they read.
+ */
 const isProxied = (spec: ServiceSpec, name: string): boolean => {
   if (!envOf(spec).some((text) => /^(https?|all)_proxy=./i.test(text))) return false;
   const lists = envOf(spec).flatMap((text) => /^no_proxy=(.*)/is.exec(text)?.[1] ?? []);
@@ -114,7 +123,10 @@ const proxiedNames = (stack: string, services: readonly ServiceSpec[]): string[]
   return [...new Set(names)].sort(compareText);
 };
 
-/** Returns the services with the variables. The findings show no address of a proxy, since it may contain a password. */
+/**
+ * Returns the services with the variables. The findings show no address of a proxy, since it may contain a
+ * password.
+ */
 export const withClientProxies = (
   context: Context,
   stack: string,

@@ -28,7 +28,10 @@ export function copiesOf({
 export const changedFilesIn = (result: DeployResult): string[] =>
   changeListOf(result).flatMap(({ kind, names = [] }) => names.map((name) => `${kind} ${name}`));
 
-/** Names changed project paths as the compose file does, since the user has never seen the names of their copies. */
+/**
+ * Names changed project paths as the compose file does, since the user has never seen the names of their
+ * copies.
+ */
 export function withPathNames({ projectPaths, filePaths }: Loaded, result: DeployResult): DeployResult {
   if (!changedFilesIn(result).some((key) => projectPaths.has(key))) return result;
   const nameOf = (key: string): string => (projectPaths.has(key) ? `content of ${filePaths.get(key)}` : key);

@@ -51,7 +51,9 @@ function differenceLines(differences: readonly SpecDifference[], showValues = fa
   return isUnbuilt ? ['  image: a new build, unless it turns out identical', ...lines] : lines;
 }
 
-/** Adds the cause for a restart after a dependency or a resumed update, since neither shows as a difference. */
+/**
+ * Adds the cause for a restart after a dependency or a resumed update, since neither shows as a difference.
+ */
 function effectLines({ effect, changeList = [] }: DeployPlan): string[] {
   if (!effect) return [];
   const cause = changeList.find(({ kind }) => kind === 'restart' || kind === 'resumed');

@@ -1,4 +1,7 @@
-/** Finds the files that were edited since a deploy copied them to the hosts. A restart gives tasks the deployed content again. */
+/**
+ * Finds the files that were edited since a deploy copied them to the hosts. A restart gives tasks the
+ * deployed content again.
+ */
 
 import { BUILT_ID_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { UsageError } from '../../base/failure.ts';
@@ -18,8 +21,8 @@ export interface EditedFile {
 }
 
 /**
- * Compares the project's files with those of deployed services, given by their full names. The dry run gets each service
- * as it is deployed, so that nothing is built and other edits of the compose file play no part.
+ * Compares the project's files with those of deployed services, given by their full names. The dry run gets
+ * each service as it is deployed, so that nothing is built and other edits of the compose file play no part.
  */
 export async function findEditedFiles(
   context: Context,
@@ -49,7 +52,10 @@ export async function findEditedFiles(
   });
 }
 
-/** Returns a service's copied files that are outdated, and whose path in the container `isMeant` accepts. `loaded` has only that service. */
+/**
+ * Returns a service's copied files that are outdated, and whose path in the container `isMeant` accepts.
+ * `loaded` has only that service.
+ */
 export async function findOutdatedCopies(
   context: Context,
   loaded: Loaded,
@@ -61,7 +67,8 @@ export async function findOutdatedCopies(
     .flatMap(({ key, target }) => (isMeant(target) && filePaths.get(key)) || []);
   const edited = copied.length > 0 ? await findEditedFiles(context, loaded, named) : [];
   const outdated = edited.filter(({ path }) => copied.includes(path));
-  // A folder that has grown too large to be copied is a bind mount in the file, but still a copy in the container.
+  // A folder that has grown too large to be copied is a bind mount in the file, but still a copy in the
+  // container.
   for (const { Source, Target } of services.flatMap(readOnlyBindsOf)) {
     const place = Target.replace(/\/+$/, '');
     if (!isMeant(place)) continue;
@@ -76,10 +83,14 @@ export async function findOutdatedCopies(
   return outdated;
 }
 
-/** Without these flags, `up` would also update the dependencies, and move to a newer image of the same tag. */
+/**
+ * Without these flags, `up` would also update the dependencies, and move to a newer image of the same tag.
+ */
 export const UP_WITHOUT_DEPS = 'up -d --no-deps --pull missing';
 
-/** Says how to deploy edited files. `command` puts `shoal compose` and the project's flags before its words. */
+/**
+ * Says how to deploy edited files. `command` puts `shoal compose` and the project's flags before its words.
+ */
 export function sendingAdvice(edited: readonly EditedFile[], command: (words: string) => string): string {
   const namesOf = (files: readonly EditedFile[]): string[] => [
     ...new Set(files.map(({ stack, service }) => service.slice(stack.length + 1))),
@@ -111,7 +122,8 @@ export async function editedHere(context: Context, names: readonly string[]): Pr
   const edited: EditedFile[] = [];
   for (const stack of stacks) {
     const loaded: Loaded | undefined = stack === own.stack ? own : await loadHere(context, stack);
-    // `shoal deploy NAME` may have given the project another name, so a stack also counts if the file has all its services.
+    // `shoal deploy NAME` may have given the project another name, so a stack also counts if the file has all
+    // its services.
     const inFile = loaded?.services.map(({ Name }) => Name) ?? [];
     const isOfProject =
       loaded === own || all.every((one) => one.stack !== stack || inFile.includes(one.name));

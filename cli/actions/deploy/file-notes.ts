@@ -18,7 +18,10 @@ function othersIn(alike: readonly Remark[]): string[] {
   return [...new Set(names)].slice(1);
 }
 
-/** Prints each kind of note once, at its first place. The brief output also has only one note for each unset variable. */
+/**
+ * Prints each kind of note once, at its first place. The brief output also has only one note for each unset
+ * variable.
+ */
 export function tellFileNotes(context: Context, notes: readonly FileNote[], isVerbose = context.json): void {
   const shown = notes.filter(({ level }) => isVerbose || level !== 'info');
   const groups = Map.groupBy(shown, (note) => (!isVerbose && note.subject) || kindOf(note));
@@ -31,10 +34,16 @@ export function tellFileNotes(context: Context, notes: readonly FileNote[], isVe
   }
 }
 
-/** These notes point to likely mistakes, or to guesses that the file should make explicit, so every deploy repeats them. */
+/**
+ * These notes point to likely mistakes, or to guesses that the file should make explicit, so every deploy
+ * repeats them.
+ */
 const REPEATED: FileNote['kind'][] = ['unset-variable', 'unknown-setting', 'dumps'];
 
-/** Lists the keys whose notes the stack's stored file has too. Both files are compared in the stored form, which has absolute paths. */
+/**
+ * Lists the keys whose notes the stack's stored file has too. Both files are compared in the stored form,
+ * which has absolute paths.
+ */
 async function keysWithOldNotes(context: Context, loaded: Loaded): Promise<string[]> {
   const { stack, services } = loaded;
   const stored = await context.call('GET /stacks/:stack/config', { params: { stack } }).catch(() => null);

@@ -1,4 +1,7 @@
-/** Names the services of a stack that a deploy leaves out: those that have left the file, and those of inactive profiles. */
+/**
+ * Names the services of a stack that a deploy leaves out: those that have left the file, and those of
+ * inactive profiles.
+ */
 import type { Loaded } from '../../compose/load.ts';
 import type { Context } from '../../connection/context.ts';
 import { type AnyFinding, notesOf, tellFindings } from '../../follow/findings.ts';

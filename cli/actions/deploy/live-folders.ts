@@ -64,7 +64,10 @@ async function boundPathsOf(
   return isStuck ? [] : bound;
 }
 
-/** A plain bind mount never turns into a copy, as it otherwise would when a folder of uploads has been emptied. */
+/**
+ * A plain bind mount never turns into a copy, as it otherwise would when a folder of uploads has been
+ * emptied.
+ */
 export async function withExistingBinds(context: Context, loaded: Loaded): Promise<Loaded> {
   const found = await Promise.all(loaded.services.map((spec) => boundPathsOf(context, loaded, spec)));
   const paths = found.flat();
@@ -73,7 +76,10 @@ export async function withExistingBinds(context: Context, loaded: Loaded): Promi
 
 const PATH_LABELS = [DATA_FOLDERS_LABEL, READS_FOLDERS_LABEL, SELINUX_LABEL, SHARED_FOLDERS_LABEL];
 
-/** Reads the files again. Flags may have changed the services, so only their files, mounts and paths are taken over. */
+/**
+ * Reads the files again. Flags may have changed the services, so only their files, mounts and paths are taken
+ * over.
+ */
 export function reloaded(loaded: Loaded, more: Parameters<Loaded['reload']>[0]): Loaded {
   const again = withComposeErrors(() => loaded.reload(more));
   const services = loaded.services.map((spec) => {

@@ -1,4 +1,7 @@
-/** Asks the agent, before a deploy, whether the tasks would get the files that bind mounts name on this machine. */
+/**
+ * Asks the agent, before a deploy, whether the tasks would get the files that bind mounts name on this
+ * machine.
+ */
 import { opendirSync, type Stats, statSync } from 'node:fs';
 import type { ClientBindSource } from '../../../protocol/base/contract/local-files.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
@@ -11,7 +14,10 @@ import type { Deploy } from './request.ts';
 
 const statOf = (path: string): Stats | undefined => tryOr(undefined, () => statSync(path));
 
-/** Returns the bind mount's source if it is a file or a non-empty folder. An empty file counts, since a host would create a folder in its place. */
+/**
+ * Returns the bind mount's source if it is a file or a non-empty folder. An empty file counts, since a host
+ * would create a folder in its place.
+ */
 export const nonEmptyBind = ({ localPath, ...source }: BindSource): ClientBindSource[] => {
   const path = localPath ?? source.path;
   const found = statOf(path);

@@ -64,7 +64,10 @@ async function showReplacement(
   }
 }
 
-/** The agent applies and follows a replacement itself, since it restarts Compose after a failure. So the file is stored at the end. */
+/**
+ * The agent applies and follows a replacement itself, since it restarts Compose after a failure. So the file
+ * is stored at the end.
+ */
 export async function replaceCompose(deploy: Deploy, body: DeployBody): Promise<number> {
   const { context, loaded, options } = deploy;
   const { services } = body;

@@ -1,4 +1,6 @@
-/** The first step of a deploy: makes its request from the files, the options and the facts of this machine. */
+/**
+ * The first step of a deploy: makes its request from the files, the options and the facts of this machine.
+ */
 
 import type { ApiRoutes } from '../../../protocol/base/contract/api.ts';
 import type { DeployQuery } from '../../../protocol/base/contract/results.ts';
@@ -31,7 +33,10 @@ export interface DeployOptions extends ReleaseOptions, BackupOptions {
   /** asks nothing at a terminal */
   yes?: boolean;
   dryRun?: boolean;
-  /** the dry run assumes that each build gives the image that runs, so it refuses nothing that the deploy may accept */
+  /**
+   * the dry run assumes that each build gives the image that runs, so it refuses nothing that the deploy may
+   * accept
+   */
   assumesSameBuilds?: boolean;
   showValues?: boolean;
   verbose?: boolean;
@@ -67,7 +72,10 @@ export interface Deploy {
   plannedAt?: number | undefined;
 }
 
-/** Marks the services that are finished once they exit with 0. It uses a label, since a new restart policy in the task template would replace the containers. */
+/**
+ * Marks the services that are finished once they exit with 0. It uses a label, since a new restart policy in
+ * the task template would replace the containers.
+ */
 function finishingServices({ services, withoutDeploy }: Loaded): Loaded['services'] {
   return services.map((spec) => {
     if (spec.TaskTemplate.RestartPolicy || !withoutDeploy.includes(spec.Name)) return spec;
@@ -104,7 +112,10 @@ export const deployQuery = ({ options, plannedAt }: Deploy): DeployQuery => ({
   dropsDomains: options.yes || undefined,
 });
 
-/** Only a command that stands in for Compose mounts paths, since scripts that call `shoal deploy` may delete their checkout. */
+/**
+ * Only a command that stands in for Compose mounts paths, since scripts that call `shoal deploy` may delete
+ * their checkout.
+ */
 async function originsOf(context: Context, loaded: Loaded, options: DeployOptions) {
   const mounts = options.mountsFolders || options.replaceCompose;
   const origins: Pick<DeployBody, 'liveFolders' | 'copiedPaths'> = {};
@@ -132,7 +143,9 @@ export async function prepareDeploy(
   return { context, loaded, options, body, findings, isVerbose };
 }
 
-/** Builds and sends the images, and returns the request with them. A dry run only looks for those that exist. */
+/**
+ * Builds and sends the images, and returns the request with them. A dry run only looks for those that exist.
+ */
 export async function buildForDeploy({
   context,
   loaded: { builds },

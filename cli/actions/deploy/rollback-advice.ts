@@ -14,7 +14,10 @@ import type { RollbackAdvice } from '../../follow/wait/settle.ts';
 const mayGoBack = ({ wentBack, hasOutput, troubled }: ServiceProgress): boolean =>
   !wentBack && !hasOutput && troubled.every(({ exitCode }) => typeof exitCode !== 'number');
 
-/** Advises on failing services that a rollback of the stack would miss, since it takes back only the last deploy. */
+/**
+ * Advises on failing services that a rollback of the stack would miss, since it takes back only the last
+ * deploy.
+ */
 function missedLines(stack: string, missed: readonly ServiceProgress[]): string[] {
   const paused = missed.filter(isResumable);
   const failing = missed.find(({ troubled }) => troubled.length > 0);
@@ -35,7 +38,10 @@ const isOwn = ({ services }: StackDeployInfo, results: readonly DeployResult[]):
     results.some((one) => one.service === service && one.result !== 'unchanged'),
   );
 
-/** Says what a rollback of the stack would take back, and which of the `causes` of the failure it would miss. Null: nothing. */
+/**
+ * Says what a rollback of the stack would take back, and which of the `causes` of the failure it would miss.
+ * Null: nothing.
+ */
 export async function rollbackAdvice(
   context: Context,
   stack: string,

@@ -1,4 +1,7 @@
-/** Notes that a change to another image's files can restart a service with data, since a checksum covers the whole build context. */
+/**
+ * Notes that a change to another image's files can restart a service with data, since a checksum covers the
+ * whole build context.
+ */
 
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import { familiarImage } from '../../../protocol/base/formats/image-name.ts';

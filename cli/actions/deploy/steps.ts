@@ -1,4 +1,6 @@
-/** A deploy is load, plan, ask, build, apply and follow. `shoal deploy` and `shoal compose` share these steps. */
+/**
+ * A deploy is load, plan, ask, build, apply and follow. `shoal deploy` and `shoal compose` share these steps.
+ */
 
 import type { Loaded } from '../../compose/load.ts';
 import type { Context } from '../../connection/context.ts';

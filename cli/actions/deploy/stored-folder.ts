@@ -1,4 +1,6 @@
-/** Over ssh, a relative bind mount means the folder that the stack already has, from any checkout (rule D6). */
+/**
+ * Over ssh, a relative bind mount means the folder that the stack already has, from any checkout (rule D6).
+ */
 
 import { basename, join, relative, resolve } from 'node:path';
 import type { VolumeInfo } from '../../../protocol/base/contract/api.ts';
@@ -14,7 +16,9 @@ import { orNone } from '../../follow/wait/look.ts';
 import { mountsOf } from './copied-paths.ts';
 import { reloaded } from './live-folders.ts';
 
-/** `stored`: the path that the stored service mounts at that target. `keepsImage` is absent for a new service. */
+/**
+ * `stored`: the path that the stored service mounts at that target. `keepsImage` is absent for a new service.
+ */
 type Compared = RelativeMount & { stored?: string | undefined; keepsImage?: boolean };
 
 /** A volume that is made of a folder has that folder as its `device`. */
@@ -42,7 +46,10 @@ async function compare(context: Context, { relativeMounts }: Loaded): Promise<Co
   return (await Promise.all(found)).flat();
 }
 
-/** Stacks are named after their folders, so another project may have this name. It must not get the stack's data. */
+/**
+ * Stacks are named after their folders, so another project may have this name. It must not get the stack's
+ * data.
+ */
 function isSameProject(mounts: Compared[], volumes: VolumeInfo[]): boolean {
   const writing = mounts.filter(({ mount }) => !mount.readOnly);
   if (writing.some(({ keepsImage }) => keepsImage === false)) return false;
@@ -57,7 +64,10 @@ const twoMeanings = (written: string, stored: string, own: string): Error =>
     `${written} could mean the stack's data in ${stored}, or other data in ${own}: write one of these paths`,
   );
 
-/** Returns the stack's folder on the hosts. If that is undefined, this machine's paths are used, and the agent refuses any that would leave data behind. */
+/**
+ * Returns the stack's folder on the hosts. If that is undefined, this machine's paths are used, and the agent
+ * refuses any that would leave data behind.
+ */
 async function findHostFolder(context: Context, { folder }: Loaded, mounts: Compared[]) {
   const pathIn = (other: string, { path }: Compared): string => resolve(other, relative(folder, path));
   const guess = ({ path, stored = '/' }: Compared): string => resolve(stored, relative(path, folder));

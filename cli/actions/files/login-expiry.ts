@@ -1,4 +1,7 @@
-/** Recognises logins that expire. A stored one works at first, and fails when a host must pull after a failover. */
+/**
+ * Recognises logins that expire. A stored one works at first, and fails when a host must pull after a
+ * failover.
+ */
 
 interface Kind {
   /** matches `USER@REGISTRY PASSWORD` */

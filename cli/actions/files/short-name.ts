@@ -8,7 +8,10 @@ type Kind = 'config' | 'secret';
 
 const stackOf = ({ stack, declaredBy }: StoredFile): string | null => declaredBy ?? stack;
 
-/** Lists the full names that the compose file of the current folder uses. A folder without a readable one has none. */
+/**
+ * Lists the full names that the compose file of the current folder uses. A folder without a readable one has
+ * none.
+ */
 const namesUsedHere = async ({ io }: Context, kind: Kind): Promise<string[]> => {
   const { loadCompose } = await import('../../compose/load.ts');
   const key = kind === 'secret' ? 'Secret' : 'Config';
@@ -22,7 +25,10 @@ const namesUsedHere = async ({ io }: Context, kind: Kind): Promise<string[]> => 
   }
 };
 
-/** Returns the name to store the content under. An existing file of exactly that name wins. Throws if several stacks have the name. */
+/**
+ * Returns the name to store the content under. An existing file of exactly that name wins. Throws if several
+ * stacks have the name.
+ */
 export const resolveFileName = async (context: Context, kind: Kind, name: string): Promise<string> => {
   const { data: all } = await context.call('GET /files/:kind', { params: { kind } });
   const alike = all.filter((file) => file.name.endsWith(`_${name}`) && file.services.length > 0);
@@ -46,7 +52,9 @@ export const resolveFileName = async (context: Context, kind: Kind, name: string
   return meant.name;
 };
 
-/** Notes that the stored content now differs from the stack's compose file, so the next deploy overwrites it. */
+/**
+ * Notes that the stored content now differs from the stack's compose file, so the next deploy overwrites it.
+ */
 export const tellIfDeclared = (context: Context, { name, stack, declaredBy }: StoredFile): void => {
   if (stack !== null || declaredBy === undefined) return;
   context.tell(

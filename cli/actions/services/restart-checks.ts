@@ -19,7 +19,10 @@ export const checkoutHere = (context: Context): Checkout => ({
   command: (words, stack) => `shoal compose -p ${stack} ${words}`,
 });
 
-/** Reports edited files, or refuses the restart. Sending them instead would let a stale checkout change production. */
+/**
+ * Reports edited files, or refuses the restart. Sending them instead would let a stale checkout change
+ * production.
+ */
 export async function checkEdited(
   context: Context,
   checkout: Checkout,
@@ -48,7 +51,10 @@ export async function checkEdited(
     );
 }
 
-/** Only a running task can be restarted. Others are an error, except for a finished or scheduled job that was not named. */
+/**
+ * Only a running task can be restarted. Others are an error, except for a finished or scheduled job that was
+ * not named.
+ */
 export function checkIdle(
   context: Context,
   checkout: Checkout,

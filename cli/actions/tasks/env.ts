@@ -1,7 +1,10 @@
 import { UsageError } from '../../base/failure.ts';
 import type { Context } from '../../connection/context.ts';
 
-/** Reads `-e` as docker does: a name alone takes its value from this environment, and is left out if it has none. */
+/**
+ * Reads `-e` as docker does: a name alone takes its value from this environment, and is left out if it has
+ * none.
+ */
 export const readEnv = (entries: string[], env: Context['io']['env']): string[] =>
   entries.flatMap((entry) => {
     if (/^[^=]+=/.test(entry)) return [entry];

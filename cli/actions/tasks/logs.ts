@@ -14,7 +14,9 @@ export interface LogOptions {
   grep?: RegExp;
   host?: string;
   timestamps?: boolean;
-  /** false with --no-prefix, else undefined: commander sets no default for options that are defined this late */
+  /**
+   * false with --no-prefix, else undefined: commander sets no default for options that are defined this late
+   */
   prefix?: boolean;
   /** prints the standard error of tasks on standard output, as Compose does */
   isMerged?: boolean;

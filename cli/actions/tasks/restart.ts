@@ -25,7 +25,9 @@ export const beginRestart = (
     query: { keep: keepsContainers || undefined, allowDowntime },
   });
 
-/** Asks again while the disruption budget holds the restart back. Returns the task whose restart has begun. */
+/**
+ * Asks again while the disruption budget holds the restart back. Returns the task whose restart has begun.
+ */
 async function beginNext(
   context: Context,
   queue: readonly TaskInfo[],

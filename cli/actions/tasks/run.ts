@@ -1,4 +1,7 @@
-/** Shows a one-off command that the agent runs: its output, and its exit code even if the connection breaks in between. */
+/**
+ * Shows a one-off command that the agent runs: its output, and its exit code even if the connection breaks in
+ * between.
+ */
 
 import { addAbortSignal } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';

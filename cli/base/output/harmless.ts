@@ -1,4 +1,6 @@
-/** Keeps text that users or containers wrote from controlling a terminal's cursor, screen, title or clipboard. */
+/**
+ * Keeps text that users or containers wrote from controlling a terminal's cursor, screen, title or clipboard.
+ */
 import { StringDecoder } from 'node:string_decoder';
 import { stripVTControlCharacters } from 'node:util';
 

@@ -50,7 +50,10 @@ export const createStyle = (
   return { ...(env.NO_COLOR || env.TERM === 'dumb' ? PLAIN : COLOURED), columns: columns || undefined };
 };
 
-/** Replaces control characters by spaces. Otherwise foreign texts (messages, names) could control the terminal. */
+/**
+ * Replaces control characters by spaces. Otherwise foreign texts (messages, names) could control the
+ * terminal.
+ */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: these are what is taken out
 export const oneLine = (text: string): string => text.replace(/[\x00-\x1f\x7f-\x9f]+/g, ' ').trim();
 
@@ -97,7 +100,10 @@ const silence = (name: string, freshness: AnswerFreshness): string => {
 
 const STALE_MS = 5_000;
 
-/** `answered by a; data from 2 other hosts, at most 0.8 s old; no answer from c (failed, last reached 12 s ago)`. Null: nothing is stale or missing. */
+/**
+ * `answered by a; data from 2 other hosts, at most 0.8 s old; no answer from c (failed, last reached 12 s
+ * ago)`. Null: nothing is stale or missing.
+ */
 export const freshnessLine = (freshness: AnswerFreshness): string | null => {
   const silent = new Set(freshness.silent);
   const others = freshness.hosts.filter(({ name }) => name !== freshness.host && !silent.has(name));

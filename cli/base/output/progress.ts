@@ -59,7 +59,10 @@ const STILL_MS = 5_000;
 
 export const clockLine = (ms: number): string => `still working (${Math.floor(ms / 1_000)} s)`;
 
-/** Between `show` and `clear`, lines that stop changing get a timer below them, so that the command does not seem to hang. */
+/**
+ * Between `show` and `clear`, lines that stop changing get a timer below them, so that the command does not
+ * seem to hang.
+ */
 export const createProgress = (io: Io): Progress => {
   const screen = createScreen(io);
   let shown: readonly string[] = [];
@@ -87,7 +90,10 @@ export const createProgress = (io: Io): Progress => {
   };
 };
 
-/** Shows the bytes and the rate of a transfer each second, until it ends. `transfer` reports the size of each piece. */
+/**
+ * Shows the bytes and the rate of a transfer each second, until it ends. `transfer` reports the size of each
+ * piece.
+ */
 export async function showTransfer<T>(
   io: Io,
   subject: string,

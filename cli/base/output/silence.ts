@@ -10,8 +10,9 @@ const endsLine = (data: string | Uint8Array): boolean =>
   typeof data === 'string' ? data.endsWith('\n') || data.endsWith(ERASE) : data.at(-1) === 0x0a;
 
 /**
- * Watches all output to the terminal, and returns `Io.onBusy`. Slow work then gets a clock while nothing else is printed.
- * Any output erases the clock first, and it never overwrites a line that has begun, such as a prompt.
+ * Watches all output to the terminal, and returns `Io.onBusy`. Slow work then gets a clock while nothing else
+ * is printed. Any output erases the clock first, and it never overwrites a line that has begun, such as a
+ * prompt.
  */
 export function watchSilence(io: Io): Io['onBusy'] {
   if (!isLive(io)) return undefined;

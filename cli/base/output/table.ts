@@ -28,7 +28,10 @@ export const wrap = (text: string, width: number): string[] => {
   return [...lines, line];
 };
 
-/** Wraps the last column, which contains sentences: within the column, or below the whole row if it is too narrow. */
+/**
+ * Wraps the last column, which contains sentences: within the column, or below the whole row if it is too
+ * narrow.
+ */
 const lastCell = (cell: Cell | undefined, start: number, width: number | undefined): string => {
   const text = textOf(cell) || '-';
   if (width === undefined || start + text.length <= width) return paintedAs(cell, text);

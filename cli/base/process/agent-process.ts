@@ -7,14 +7,17 @@ export const NODE_FLAGS = [
   '--max-semi-space-size=1',
   // Otherwise each thread maps its own copy of V8's built-in functions, 2 MB.
   '--no-short-builtin-calls',
-  // Optimize only code that runs very often, such as the DNS server. For the rest, the baseline compiler needs far less memory.
+  // Optimize only code that runs very often, such as the DNS server. For the rest, the baseline compiler
+  // needs far less memory.
   '--no-maglev',
   '--invocation-count-for-turbofan=40000',
   // One V8 worker thread for compiling and garbage collection is enough. Each further thread costs memory.
   '--v8-pool-size=1',
 ];
 
-/** Path of the agent's entry point: TypeScript when this file runs from the sources, JavaScript in a bundle. */
+/**
+ * Path of the agent's entry point: TypeScript when this file runs from the sources, JavaScript in a bundle.
+ */
 export const agentProgram = (root: string): string =>
   join(root, `agent/main${extname(import.meta.filename)}`);
 
@@ -22,7 +25,7 @@ export const agentVariables = (env: NodeJS.ProcessEnv): NodeJS.ProcessEnv => ({
   // glibc would keep freed memory apart for each thread.
   MALLOC_ARENA_MAX: '1',
   ...env,
-  // Node keeps its compile cache in memory, so a bundle turns it off. The sources need the cache: without it each thread
-  // loads a compiler.
+  // Node keeps its compile cache in memory, so a bundle turns it off. The sources need the cache: without it
+  // each thread loads a compiler.
   ...(import.meta.filename.endsWith('.js') && { NODE_COMPILE_CACHE: '' }),
 });

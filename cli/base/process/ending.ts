@@ -14,8 +14,8 @@ export const endNow = (code: number): void => {
 };
 
 /**
- * Runs `job`, then `undo`: also on Ctrl-C, when the terminal closes, and when nobody reads the output any more. A second
- * Ctrl-C ends the process without waiting for `undo`.
+ * Runs `job`, then `undo`: also on Ctrl-C, when the terminal closes, and when nobody reads the output any
+ * more. A second Ctrl-C ends the process without waiting for `undo`.
  */
 export const withUndo = async <T>(job: () => Promise<T>, undo: () => Promise<void>): Promise<T> => {
   let undone: Promise<void> | undefined;

@@ -17,7 +17,9 @@ import { enterRawMode } from './raw-mode.ts';
 export interface ExecMode {
   tty: boolean;
   input: boolean;
-  /** the other side notices by itself if the input is cut off, as with a tar, and cleans up before it answers */
+  /**
+   * the other side notices by itself if the input is cut off, as with a tar, and cleans up before it answers
+   */
   checksInput?: boolean;
   /** gets the size of each piece of input and output */
   count?(size: number): void;
@@ -72,12 +74,14 @@ const sendInput = async (
         if (!connection.write(frame)) await new Promise((resolve) => connection.once('drain', resolve));
       }
     }
-    // Ctrl-C also ends the program that writes the input. Let a signal from the same poll close the connection first.
+    // Ctrl-C also ends the program that writes the input. Let a signal from the same poll close the
+    // connection first.
     await afterPoll();
     if (!connection.destroyed) connection.write(execFrame(EXEC_FRAME.endInput));
   } catch (error) {
     if (connection.destroyed) return;
-    // Do not signal the end of input unless the other side checks it: a command would take partial input for all of it.
+    // Do not signal the end of input unless the other side checks it: a command would take partial input for
+    // all of it.
     if (checksInput) connection.write(execFrame(EXEC_FRAME.endInput));
     else connection.destroy(badRequest(`the input could not be read: ${messageOf(error)}`));
   }

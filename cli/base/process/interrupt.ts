@@ -3,7 +3,10 @@ import { constants } from 'node:os';
 
 export const exitCodeOf = (signal: NodeJS.Signals): number => 128 + constants.signals[signal];
 
-/** Ends the process on Ctrl-C after `farewell`, which a second Ctrl-C cuts short. Returns the function that stops listening. */
+/**
+ * Ends the process on Ctrl-C after `farewell`, which a second Ctrl-C cuts short. Returns the function that
+ * stops listening.
+ */
 export const endOnInterrupt = (farewell: () => unknown = () => {}): (() => void) => {
   const end = async (): Promise<void> => {
     await farewell();

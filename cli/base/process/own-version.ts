@@ -3,7 +3,10 @@ import { readFileSync } from 'node:fs';
 
 export interface Versioned {
   version: string;
-  /** the commit (`bundle/build.ts`); absent if the program runs from its sources, and from programs before 0.3.0 */
+  /**
+   * the commit (`bundle/build.ts`); absent if the program runs from its sources, and from programs before
+   * 0.3.0
+   */
   build?: string | undefined;
 }
 
@@ -13,10 +16,15 @@ const { version, build, releases }: Versioned & { releases?: string } = JSON.par
 
 export const OWN_VERSION: Versioned = { version, build };
 
-/** The address that `npm run release` was given, or empty without one. Undefined: this build is no release. */
+/**
+ * The address that `npm run release` was given, or empty without one. Undefined: this build is no release.
+ */
 export const RELEASES_URL = releases;
 
-/** Returns `0.3.0 (1a2b3c4d)`. Releases 0.1 and 0.2 both report version 0.1.0, so their `build` is shown first. */
+/**
+ * Returns `0.3.0 (1a2b3c4d)`. Releases 0.1 and 0.2 both report version 0.1.0, so their `build` is shown
+ * first.
+ */
 export function versionText({ version, build }: Versioned): string {
   if (build === undefined) return version || 'unknown';
   return version === '0.1.0' ? `${build} (prints ${version})` : `${version} (${build})`;

@@ -1,10 +1,16 @@
-/** Raw mode of a terminal, which passes every key on unchanged. The terminal is restored however this process ends. */
+/**
+ * Raw mode of a terminal, which passes every key on unchanged. The terminal is restored however this process
+ * ends.
+ */
 import type { Source } from '../io.ts';
 import { exitCodeOf } from './interrupt.ts';
 
 const SIGNALS = ['SIGTERM', 'SIGHUP', 'SIGINT'] as const;
 
-/** Enters raw mode and returns the function that leaves it. The end of the process and signals that end it leave it too. */
+/**
+ * Enters raw mode and returns the function that leaves it. The end of the process and signals that end it
+ * leave it too.
+ */
 export const enterRawMode = (terminal: Source): (() => void) => {
   const end = (signal: NodeJS.Signals): void => process.exit(exitCodeOf(signal));
   const leave = (): void => {

@@ -1,4 +1,6 @@
-/** Reads durations in Go's notation (`1m30s`, `1.5h`, `500ms`), as compose files and Docker's flags have them. */
+/**
+ * Reads durations in Go's notation (`1m30s`, `1.5h`, `500ms`), as compose files and Docker's flags have them.
+ */
 
 const UNIT_NANOS = new Map([
   ['ns', 1],

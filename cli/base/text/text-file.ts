@@ -1,4 +1,6 @@
-/** Reads text files in UTF-8 and UTF-16 (as PowerShell writes it). Other encodings are refused, never guessed. */
+/**
+ * Reads text files in UTF-8 and UTF-16 (as PowerShell writes it). Other encodings are refused, never guessed.
+ */
 
 import { isUtf8 } from 'node:buffer';
 import { closeSync, openSync, readSync } from 'node:fs';
@@ -6,7 +8,9 @@ import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 
 export const STDIN = 0;
 
-/** Says in one clause, without the file's name, why a file is no readable text. Line 0 means the whole file. */
+/**
+ * Says in one clause, without the file's name, why a file is no readable text. Line 0 means the whole file.
+ */
 export class TextFileError extends Error {
   readonly line: number;
   readonly column: number;
@@ -75,11 +79,17 @@ const withLines = (text: string): string => (text.includes('\n') ? text : text.r
 
 const SAVE = 'save it as UTF-8';
 
-/** Warns of characters that another program has lost by reading the text in a wrong encoding; undefined if there are none. */
+/**
+ * Warns of characters that another program has lost by reading the text in a wrong encoding; undefined if
+ * there are none.
+ */
 export const lostCharsWarning = (text: string): string | undefined =>
   text.includes('\uFFFD') ? 'characters were lost here and replaced by \uFFFD; write them again' : undefined;
 
-/** Recognises UTF-16 by its byte order mark, or by the zero byte beside the first character, which is ASCII in every file we read. */
+/**
+ * Recognises UTF-16 by its byte order mark, or by the zero byte beside the first character, which is ASCII in
+ * every file we read.
+ */
 const markedEncoding = ([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' => {
   if ((first === 0xff && second === 0xfe) || (first && second === 0)) return 'utf-16le';
   return (first === 0xfe && second === 0xff) || (first === 0 && second) ? 'utf-16be' : 'utf-8';
@@ -131,7 +141,8 @@ export const placeAfter = (before: string): { line: number; column: number } => 
 type CodePage = 'WINDOWS-1252' | 'CP850' | 'WINDOWS-1251' | 'SHIFT_JIS' | 'EUC-KR' | 'GBK';
 
 /**
- * Bytes that are letters in DOS code pages. In Windows code pages they are punctuation, which never stands inside a word.
+ * Bytes that are letters in DOS code pages. In Windows code pages they are punctuation, which never stands
+ * inside a word.
  */
 const DOS_LETTER = /\x81|[A-Za-z]([\x82\x84\x8a]|[\x85\x87\x88\x8b\x8c\x93\x94][a-z])/;
 
@@ -151,7 +162,10 @@ const strangeLines = (bytes: Uint8Array): Buffer => {
   return Buffer.from(lines.filter((line) => !isUtf8(Buffer.from(line, 'latin1'))).join('\n'), 'latin1');
 };
 
-/** Guesses the code page of a text that is not UTF-8. Only error messages use the guess, never the reader. Returns the probable code page, or undefined for other scripts. */
+/**
+ * Guesses the code page of a text that is not UTF-8. Only error messages use the guess, never the reader.
+ * Returns the probable code page, or undefined for other scripts.
+ */
 const likelyEncoding = (bytes: Uint8Array): CodePage | undefined => {
   const strange = strangeLines(bytes);
   const single = strange.toString('latin1');

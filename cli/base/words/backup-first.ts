@@ -1,4 +1,7 @@
-/** Sends a release, and takes the backup that the agent wants before it (rule G14). The console does it the same way. */
+/**
+ * Sends a release, and takes the backup that the agent wants before it (rule G14). The console does it the
+ * same way.
+ */
 
 /** Another release may be accepted in between, and then this one needs a new backup. */
 const MAX_BACKUPS = 5;

@@ -1,4 +1,7 @@
-/** A plan may end up in the log of a CI job or in a screenshot, so it only names the variables, commands and labels that change. */
+/**
+ * A plan may end up in the log of a CI job or in a screenshot, so it only names the variables, commands and
+ * labels that change.
+ */
 import type { SpecDifference } from '../../../protocol/base/contract/api.ts';
 import { REDACTED_TEXT } from '../../../protocol/base/formats/passwords.ts';
 import { isSensitiveDifference } from '../../../protocol/base/words/older.ts';

@@ -1,4 +1,7 @@
-/** Notes what a successful command has not verified: a stopped service, a port that a host cannot open, a global service without any task, and a job that has not ended. */
+/**
+ * Notes what a successful command has not verified: a stopped service, a port that a host cannot open, a
+ * global service without any task, and a job that has not ended.
+ */
 
 import type { DeployedService } from '../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';

@@ -20,7 +20,10 @@ export function doneText(standings: readonly ServiceProgress[]): string {
   return jobs === standings.length ? scheduled : `${tasks}; ${scheduled}`;
 }
 
-/** Describes the parts of a stack that a restore could not bring back, or returns null. A restore has a result even if parts fail. */
+/**
+ * Describes the parts of a stack that a restore could not bring back, or returns null. A restore has a result
+ * even if parts fail.
+ */
 export function restoreFailure({ items = [] }: { items?: readonly RecoveredItem[] }): string | null {
   const missing = items.filter(({ result }) => result === 'missing');
   return (
@@ -79,7 +82,9 @@ const dataFixes = ({ outcome, isDone }: ServiceProgress): Fix[][] =>
     kind === 'waits-for-data' && fixes ? [fixes] : [],
   );
 
-/** Returns the fixes that `shoal status` shows for a service that has its data, if one of them is a command. */
+/**
+ * Returns the fixes that `shoal status` shows for a service that has its data, if one of them is a command.
+ */
 function fixesFor(standing: ServiceProgress, stack?: string): Fix[] {
   const { name, outcome, isReplaced, heldBackBy } = standing;
   // `heldBackAdvice` has one command for all updates that are held back.
@@ -96,7 +101,10 @@ function fixesFor(standing: ServiceProgress, stack?: string): Fix[] {
   return [rollbackFix(stack === undefined ? { type: 'service', name } : { type: 'stack', name: stack })];
 }
 
-/** Explains a wait that has ended before all services were done. `stack`: the one whose rollback would end the failed updates. */
+/**
+ * Explains a wait that has ended before all services were done. `stack`: the one whose rollback would end the
+ * failed updates.
+ */
 export function shortfallOf(standings: readonly ServiceProgress[], stack?: string): Shortfall {
   const causes = causesOf(standings);
   const what = causes.every(({ running, desired }) => running >= desired)
@@ -115,7 +123,10 @@ export function shortfallOf(standings: readonly ServiceProgress[], stack?: strin
   };
 }
 
-/** Names the override for updates that the disruption budget holds back, unless another service has made the command fail. */
+/**
+ * Names the override for updates that the disruption budget holds back, unless another service has made the
+ * command fail.
+ */
 function heldBackAdvice(
   standings: readonly ServiceProgress[],
   causes: readonly ServiceProgress[],

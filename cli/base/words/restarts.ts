@@ -1,7 +1,12 @@
-/** Describes the restarts and memory kills of a running task, in the words that the command line and the console share. */
+/**
+ * Describes the restarts and memory kills of a running task, in the words that the command line and the
+ * console share.
+ */
 import type { TaskInfo } from '../../../protocol/base/contract/services.ts';
 
-/** `ago` turns an ISO time into words such as `40 s`. The list is empty if there were no restarts or kills. */
+/**
+ * `ago` turns an ISO time into words such as `40 s`. The list is empty if there were no restarts or kills.
+ */
 export function restartHistory(
   { state, restarts, lastExit, outOfMemoryAt }: TaskInfo,
   ago: (time: string) => string,

@@ -24,7 +24,9 @@ export const COMMAND_ALIASES: Readonly<Record<string, string>> = {
   volumes: 'volume ls',
 };
 
-/** Commands that would change something, or have several meanings. They fail with a hint at the shoal command. */
+/**
+ * Commands that would change something, or have several meanings. They fail with a hint at the shoal command.
+ */
 export const COMMAND_HINTS: Readonly<Record<string, string>> = {
   apply: 'shoal deploy',
   build: 'shoal compose build',

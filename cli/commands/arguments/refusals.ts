@@ -1,4 +1,7 @@
-/** Flags and subcommands of another tool that a command refuses by name. The parser does not know them, so nothing runs. */
+/**
+ * Flags and subcommands of another tool that a command refuses by name. The parser does not know them, so
+ * nothing runs.
+ */
 import type { Command } from 'commander';
 
 /** The reason and the advice, by the spellings of a flag or by a subcommand: `'-d, --detach'`, `'watch'`. */

@@ -1,6 +1,6 @@
 /**
- * Lets the project of the current folder decide what a short name such as `db` means. This runs before the action of
- * every command, so a command needs only its row in `RULES`.
+ * Lets the project of the current folder decide what a short name such as `db` means. This runs before the
+ * action of every command, so a command needs only its row in `RULES`.
  */
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
@@ -12,9 +12,15 @@ import { isSubfolder, mayHaveProject } from '../../compose/read/default-files.ts
 import type { Context } from '../../connection/context.ts';
 
 interface Rule {
-  /** for each argument that names services, from the first on: true if the command changes them or runs something in them */
+  /**
+   * for each argument that names services, from the first on: true if the command changes them or runs
+   * something in them
+   */
   changes: readonly boolean[];
-  /** where the agent looks for a stack: before or after the services with that short name. Absent: it takes no stack. */
+  /**
+   * where the agent looks for a stack: before or after the services with that short name. Absent: it takes no
+   * stack.
+   */
   stacks?: 'first' | 'last';
   /** finds the name at the start of an argument that contains more */
   pattern?: RegExp;
@@ -24,7 +30,10 @@ const READS: Rule = { changes: [false], stacks: 'last' };
 const CHANGES: Rule = { changes: [true], stacks: 'last' };
 const CHANGES_SERVICE: Rule = { changes: [true] };
 
-/** The rule of each command, by its name. Subcommands such as `shoal service logs` use the rule of their last word. */
+/**
+ * The rule of each command, by its name. Subcommands such as `shoal service logs` use the rule of their last
+ * word.
+ */
 const RULES: Readonly<Record<string, Rule>> = {
   ps: READS,
   logs: READS,
@@ -79,7 +88,10 @@ async function listServices(context: Context): Promise<ServiceInfo[]> {
 /** What the agent takes a name for. */
 type Meaning = { what: string; stack: string | null } | 'ambiguous' | null;
 
-/** Follows the order of `findService`, `findServiceOrStack` and `resolveTargetName`. Null: nothing, or `db.shop`, which names its stack. */
+/**
+ * Follows the order of `findService`, `findServiceOrStack` and `resolveTargetName`. Null: nothing, or
+ * `db.shop`, which names its stack.
+ */
 function meaningOf(all: readonly ServiceInfo[], name: string, short: string, { stacks }: Rule): Meaning {
   const alike = all.filter((one) => one.stack !== null && one.name === `${one.stack}_${short}`);
   if (alike.some(({ stack }) => name === `${short}.${stack}`)) return null;
@@ -92,7 +104,9 @@ function meaningOf(all: readonly ServiceInfo[], name: string, short: string, { s
   return service ? { what: `the service ${service.name}`, stack: service.stack } : null;
 }
 
-/** Asks for confirmation before a change at a terminal. Otherwise prints a note, so that scripts keep working. */
+/**
+ * Asks for confirmation before a change at a terminal. Otherwise prints a note, so that scripts keep working.
+ */
 async function confirmOrTell(context: Context, surprise: string, mayAsk: boolean): Promise<void> {
   const { io } = context;
   if (!mayAsk || context.json || !io.stderr.isTTY || !io.stdin?.isTTY)
@@ -101,7 +115,10 @@ async function confirmOrTell(context: Context, surprise: string, mayAsk: boolean
   if (!(await ask(context, surprise, `${surprise}. Continue?`))) throw badRequest('nothing was changed');
 }
 
-/** Lets a relative path, as in `shoal volume move ./data`, mean the folder that a deploy from here would mount. */
+/**
+ * Lets a relative path, as in `shoal volume move ./data`, mean the folder that a deploy from here would
+ * mount.
+ */
 async function settleVolumePaths({ processedArgs }: Command, open: () => Context): Promise<void> {
   const words: string[] = [processedArgs[0] ?? []].flat();
   const isRelative = (word: string): boolean => /^\.\.?(\/|$)/.test(word);
@@ -117,7 +134,10 @@ async function settleVolumePaths({ processedArgs }: Command, open: () => Context
   processedArgs[0] = Array.isArray(processedArgs[0]) ? paths : paths[0];
 }
 
-/** Prefixes ambiguous short names in the command's arguments with this folder's stack, and reports names that refer to another stack. */
+/**
+ * Prefixes ambiguous short names in the command's arguments with this folder's stack, and reports names that
+ * refer to another stack.
+ */
 export async function resolveShortNames(command: Command, open: () => Context): Promise<void> {
   if (command.parent?.name() === 'volume') return settleVolumePaths(command, open);
   const rule = ruleOf(command);

@@ -14,7 +14,10 @@ function awaitsValue(command: Command, word: string): boolean {
   return letters.findIndex((letter) => optionOf(command, `-${letter}`)?.required) === letters.length - 1;
 }
 
-/** Rewrites `--flag=true` as `--flag`, and drops `--flag=false`. A flag that may be on by default defines an option `--NAME=false` instead. */
+/**
+ * Rewrites `--flag=true` as `--flag`, and drops `--flag=false`. A flag that may be on by default defines an
+ * option `--NAME=false` instead.
+ */
 function withoutValue(command: Command, word: string): string[] {
   const [, flag = '', value = ''] = /^([^=]+)=(.*)$/s.exec(word) ?? [];
   const option = optionOf(command, flag);

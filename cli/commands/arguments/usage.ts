@@ -26,7 +26,9 @@ const expectedIn = (message: string, found: string): string => {
   return /\. E(xpected .*)\.$/s.exec(message)?.[1]?.replace(/^/, 'e') ?? 'it is invalid';
 };
 
-/** The flags of `docker service update` that add or remove something, such as `--publish-add` and `--dns-rm`. */
+/**
+ * The flags of `docker service update` that add or remove something, such as `--publish-add` and `--dns-rm`.
+ */
 const OF_DOCKER = /^--(?!env-)[a-z-]{3,}-(add|rm)$/;
 
 const unknownFlag = (command: Command, flag: string): string => {

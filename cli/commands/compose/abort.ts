@@ -1,4 +1,7 @@
-/** `up --abort-on-container-exit` and its relatives: runs services until one exits, stops the others, and returns an exit code. */
+/**
+ * `up --abort-on-container-exit` and its relatives: runs services until one exits, stops the others, and
+ * returns an exit code.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TaskInfo } from '../../../protocol/base/contract/api.ts';
 import type { DeployedService } from '../../../protocol/base/contract/results.ts';
@@ -74,7 +77,10 @@ async function wantedNow(context: Context, specs: ServiceSpec[]): Promise<Deploy
   });
 }
 
-/** Waits for an exit and returns its code, or null if `codeFrom` has not ended yet. A deploy's timeouts apply only until all services have started. */
+/**
+ * Waits for an exit and returns its code, or null if `codeFrom` has not ended yet. A deploy's timeouts apply
+ * only until all services have started.
+ */
 async function untilExit(
   context: Context,
   specs: ServiceSpec[],

@@ -1,4 +1,7 @@
-/** Follows the logs after `shoal compose up` without -d. Ctrl-C only detaches, so that a cancelled CI job stops nothing. */
+/**
+ * Follows the logs after `shoal compose up` without -d. Ctrl-C only detaches, so that a cancelled CI job
+ * stops nothing.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { showLogs } from '../../actions/tasks/logs.ts';
@@ -31,8 +34,8 @@ async function untilEnded(context: Context, names: readonly string[], signal: Ab
 }
 
 /**
- * Prints the lines after `since`, and returns the exit code. As in Compose, it ends once all tasks have exited, unless `verdict`
- * decides that. `names`: full names of services.
+ * Prints the lines after `since`, and returns the exit code. As in Compose, it ends once all tasks have
+ * exited, unless `verdict` decides that. `names`: full names of services.
  */
 export async function followUntilEnd(
   context: Context,
@@ -42,7 +45,8 @@ export async function followUntilEnd(
   { timestamps, logPrefix, color }: FollowOptions,
   verdict?: (signal: AbortSignal) => Promise<number>,
 ): Promise<number> {
-  // The deploy has already succeeded, so exit with 0 when the reader closes the pipe, as in `up | grep -m1 ready`.
+  // The deploy has already succeeded, so exit with 0 when the reader closes the pipe, as in
+  // `up | grep -m1 ready`.
   if (!verdict) context.io.stdout.on?.('error', () => endNow(EXIT.done));
   const style = color === false ? createStyle(context.io.stdout, { NO_COLOR: '1' }) : context.style;
   const shown = { since, timestamps, prefix: logPrefix };

@@ -1,4 +1,7 @@
-/** Refuses commands for a project that Docker Compose still runs. `stop` would stop nothing, and `up` would start it twice. */
+/**
+ * Refuses commands for a project that Docker Compose still runs. `stop` would stop nothing, and `up` would
+ * start it twice.
+ */
 
 import { badRequest } from '../../base/failure.ts';
 import type { Context } from '../../connection/context.ts';

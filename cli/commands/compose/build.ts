@@ -1,4 +1,7 @@
-/** `shoal compose build [SERVICE...]`: builds images on this machine. The next `up` or `run` sends them to the hosts. */
+/**
+ * `shoal compose build [SERVICE...]`: builds images on this machine. The next `up` or `run` sends them to the
+ * hosts.
+ */
 
 import { EXTRA_BUILD_ARGS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { CommandError } from '../../base/failure.ts';

@@ -1,4 +1,7 @@
-/** `shoal compose config`: checks the local files and prints them as one, in the form of `shoal stack config`. It needs no agent. */
+/**
+ * `shoal compose config`: checks the local files and prints them as one, in the form of `shoal stack config`.
+ * It needs no agent.
+ */
 
 import { Option } from 'commander';
 import { tellFileNotes } from '../../actions/deploy/file-notes.ts';

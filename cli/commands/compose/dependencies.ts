@@ -1,6 +1,6 @@
 /**
- * Dependencies that are missing or stopped: `shoal compose run` starts them, and `up --no-deps` does without them. Those that exist
- * keep their version, whatever the file says now.
+ * Dependencies that are missing or stopped: `shoal compose run` starts them, and `up --no-deps` does without
+ * them. Those that exist keep their version, whatever the file says now.
  */
 
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
@@ -22,7 +22,10 @@ export interface Idle {
   stopped: string[];
 }
 
-/** Finds the direct and indirect dependencies of a service that have to be started. Returns null if there are none. */
+/**
+ * Finds the direct and indirect dependencies of a service that have to be started. Returns null if there are
+ * none.
+ */
 export async function findIdle(context: Context, project: Project, name: string): Promise<Idle | null> {
   const { stack, services, named } = await project.load({ only: [name] });
   const needed = services.map(({ Name }) => Name).filter((one) => !named.includes(one));
@@ -43,7 +46,8 @@ export async function startIdle(
 ): Promise<number> {
   // Standard output belongs to the command, whose output may go into a file.
   const context = { ...given, json: false, say: given.tell, style: given.tellStyle };
-  // Start both the stopped and the missing services before waiting for either, since they may depend on each other.
+  // Start both the stopped and the missing services before waiting for either, since they may depend on each
+  // other.
   const started = stopped.length > 0 ? await context.call('POST /start', { body: { names: stopped } }) : null;
   const { mountsFolders, letsFinish } = defaultsOf('compose', 'deploy');
   const code = missing
@@ -52,7 +56,10 @@ export async function startIdle(
   return code === EXIT.done && started ? followAll(context, started.data, {}, started) : code;
 }
 
-/** Takes the dependencies that are missing or stopped out of `depends_on`, since their dependants would wait for ever. */
+/**
+ * Takes the dependencies that are missing or stopped out of `depends_on`, since their dependants would wait
+ * for ever.
+ */
 export async function withoutIdleDependencies(
   context: Context,
   specs: ServiceSpec[],

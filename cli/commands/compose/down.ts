@@ -1,4 +1,7 @@
-/** `shoal compose down [SERVICE...]`: removes services once their containers have ended, and with `-v` deletes the project's volumes. */
+/**
+ * `shoal compose down [SERVICE...]`: removes services once their containers have ended, and with `-v` deletes
+ * the project's volumes.
+ */
 import type { DownPlan, DownRequest } from '../../../protocol/base/contract/stacks.ts';
 import { declaredVolumeNames } from '../../../protocol/base/formats/own-volumes.ts';
 import { tasksStoppedMessage } from '../../../protocol/base/words/stopped.ts';

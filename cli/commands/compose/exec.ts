@@ -1,4 +1,6 @@
-/** `shoal compose exec SERVICE COMMAND...`: runs a command in a task of the project, and passes it the input. */
+/**
+ * `shoal compose exec SERVICE COMMAND...`: runs a command in a task of the project, and passes it the input.
+ */
 
 import { namesPath } from '../../actions/deploy/copied-paths.ts';
 import { findEditedFiles, findOutdatedCopies, sendingAdvice } from '../../actions/deploy/edited-files.ts';
@@ -22,7 +24,10 @@ interface Options extends AttachOptions {
 /** The check asks other hosts, and one that hangs must not hold up the command. */
 const MAX_CHECK_MS = 2_000;
 
-/** Warns that a command such as `nginx -t` does not see an edit. `exec` needs no files, so a check that fails is skipped. */
+/**
+ * Warns that a command such as `nginx -t` does not see an edit. `exec` needs no files, so a check that fails
+ * is skipped.
+ */
 async function tellEdited(context: Context, project: Project, loaded: Loaded): Promise<void> {
   const edited = await findEditedFiles(
     context,
@@ -37,7 +42,9 @@ async function tellEdited(context: Context, project: Project, loaded: Loaded): P
   );
 }
 
-/** A command such as `psql -f /dumps/latest.sql` would restore an older dump than the one that the user sees. */
+/**
+ * A command such as `psql -f /dumps/latest.sql` would restore an older dump than the one that the user sees.
+ */
 async function refuseOutdated(
   context: Context,
   project: Project,

@@ -1,4 +1,6 @@
-/** The subcommands of `shoal compose`, in the order of its help, and the commands of Compose that it refuses. */
+/**
+ * The subcommands of `shoal compose`, in the order of its help, and the commands of Compose that it refuses.
+ */
 import type { Refusals } from '../arguments/refusals.ts';
 import { build } from './build.ts';
 import { config } from './config.ts';

@@ -1,4 +1,7 @@
-/** The flags of `exec` and `run` for input and a terminal. Unlike shoal's own commands, these pass input by default. */
+/**
+ * The flags of `exec` and `run` for input and a terminal. Unlike shoal's own commands, these pass input by
+ * default.
+ */
 
 import { fstatSync, statSync } from 'node:fs';
 import { devNull } from 'node:os';

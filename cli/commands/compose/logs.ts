@@ -1,4 +1,6 @@
-/** `shoal compose logs [SERVICE...]`: prints the output of the project's tasks, all of it on standard output. */
+/**
+ * `shoal compose logs [SERVICE...]`: prints the output of the project's tasks, all of it on standard output.
+ */
 
 import { defaultsOf } from '../../actions/defaults.ts';
 import { showLogs } from '../../actions/tasks/logs.ts';

@@ -12,7 +12,10 @@ interface Options {
   format?: 'table' | 'json';
 }
 
-/** Describes a stack with Compose's keys. A stopped service counts as one container, and the mesh knows no paths of files. */
+/**
+ * Describes a stack with Compose's keys. A stopped service counts as one container, and the mesh knows no
+ * paths of files.
+ */
 function projectOf({ name, running, stopped }: Stack, all?: boolean) {
   const states = all && stopped ? [`exited(${stopped})`] : [];
   if (running > 0 || states.length === 0) states.push(`running(${running})`);

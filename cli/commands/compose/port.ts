@@ -1,4 +1,6 @@
-/** `shoal compose port SERVICE PORT`: prints the address at which a port of a task is published on its host. */
+/**
+ * `shoal compose port SERVICE PORT`: prints the address at which a port of a task is published on its host.
+ */
 import { InvalidArgumentError, Option } from 'commander';
 import { CommandError } from '../../base/failure.ts';
 import type { Context } from '../../connection/context.ts';

@@ -28,7 +28,10 @@ interface ProjectFlags {
 /** Services are `named` as the compose file names them: `web`. An unknown name throws CommandError. */
 export interface Project {
   stack: string;
-  /** True if only a name has chosen the project, as with `-p shop` without `-f`. `deployed` then ignores the files. */
+  /**
+   * True if only a name has chosen the project, as with `-p shop` without `-f`. `deployed` then ignores the
+   * files.
+   */
   isByName: boolean;
   /** Reads the names in the files, which needs no secret files. Throws if there is no file. */
   outline(): Outline;
@@ -36,13 +39,21 @@ export interface Project {
   active(): string[];
   /** Loads all active services, unless `selection` narrows them. */
   load(selection?: Selection): Promise<Loaded>;
-  /** Returns those of the named services that the stack has. No names mean the active services, or all if `isByName`. */
+  /**
+   * Returns those of the named services that the stack has. No names mean the active services, or all if
+   * `isByName`.
+   */
   deployed(named?: readonly string[]): Promise<ServiceInfo[]>;
   /** Gives each `-e NAME` its value from the caller's environment or the env files, if it has one. */
   withValues(entries?: string[]): string[];
-  /** Prints the first line, `project shop through h1: DETAIL`. Call it before anything else is printed or changed. */
+  /**
+   * Prints the first line, `project shop through h1: DETAIL`. Call it before anything else is printed or
+   * changed.
+   */
   announce(detail?: string): Promise<void>;
-  /** Writes a command for a message, with the flags that chose this project: `shoal compose -p shop WORDS`. */
+  /**
+   * Writes a command for a message, with the flags that chose this project: `shoal compose -p shop WORDS`.
+   */
   command(words: string): string;
 }
 
@@ -84,14 +95,18 @@ export function composeCommand(given: ProjectFlags, words: string): string {
   return ['shoal compose', ...flagWords, words].join(' ');
 }
 
-/** As in Compose, `-p` without `-f` needs no file, and `COMPOSE_PROJECT_NAME` stands in for a file that cannot be read. */
+/**
+ * As in Compose, `-p` without `-f` needs no file, and `COMPOSE_PROJECT_NAME` stands in for a file that cannot
+ * be read.
+ */
 function chooseStack({ stack, files, env }: LoadOptions, outline: () => Outline) {
   if (stack !== undefined && files === undefined) return { stack, isByName: true };
   try {
     return { stack: outline().stack, isByName: false };
   } catch (error) {
     const name = env['COMPOSE_PROJECT_NAME'];
-    // Report a mistake in the file. Falling back to the whole stack could affect more services than the user means.
+    // Report a mistake in the file. Falling back to the whole stack could affect more services than the user
+    // means.
     const isMissing = error instanceof CommandError && error.code === 'NOT_FOUND';
     if (name && isMissing) return { stack: name, isByName: true };
     throw error;

@@ -72,7 +72,8 @@ async function list(context: Context, project: Project, named: string[], options
     if (statuses.length > 0)
       return statuses.some((one) => (one === 'running' ? isUp(task) : hasExited(task)));
     if (isJson) return all || ['running', 'restarting'].includes(stateOf(task));
-    // A script takes each name or id for a running container. The table also shows the tasks that should run and don't.
+    // A script takes each name or id for a running container. The table also shows the tasks that should run
+    // and don't.
     return all || (quiet || options.services ? isUp(task) : stateOf(task) !== 'exited');
   };
   await project.announce();

@@ -1,4 +1,7 @@
-/** `shoal compose pull [SERVICE...]`: checks that the registries have the project's images. The hosts pull them at the next `up`. */
+/**
+ * `shoal compose pull [SERVICE...]`: checks that the registries have the project's images. The hosts pull
+ * them at the next `up`.
+ */
 import { familiarImage } from '../../../protocol/base/formats/image-name.ts';
 import { NoDocker, runDocker } from '../../actions/build/docker.ts';
 import { EXIT } from '../../base/failure.ts';

@@ -1,4 +1,7 @@
-/** `shoal compose restart [SERVICE...]`: restarts running services in the order of `depends_on`, and starts stopped ones. */
+/**
+ * `shoal compose restart [SERVICE...]`: restarts running services in the order of `depends_on`, and starts
+ * stopped ones.
+ */
 
 import { DEFAULT_WAIT_TIMEOUT_MS } from '../../../protocol/base/wait/waiting.ts';
 import { defaultsOf } from '../../actions/defaults.ts';

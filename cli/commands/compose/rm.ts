@@ -1,4 +1,7 @@
-/** `shoal compose rm [SERVICE...]`: removes the containers of stopped and finished services, so that the next `up` creates new ones. */
+/**
+ * `shoal compose rm [SERVICE...]`: removes the containers of stopped and finished services, so that the next
+ * `up` creates new ones.
+ */
 
 import type { ServiceInfo, TaskInfo } from '../../../protocol/base/contract/api.ts';
 import { stopAll } from '../../actions/services/stop.ts';

@@ -1,4 +1,7 @@
-/** `shoal compose run SERVICE [COMMAND...]`: runs a one-off command with a service as the compose file has it now. */
+/**
+ * `shoal compose run SERVICE [COMMAND...]`: runs a one-off command with a service as the compose file has it
+ * now.
+ */
 
 import { Option } from 'commander';
 import type { RunOverrides, RunRequest, ServiceToRun } from '../../../protocol/base/contract/run.ts';
@@ -39,7 +42,10 @@ interface Options extends AttachOptions, SettingOptions {
 const withoutKeys = (labels: Record<string, string> = {}, keys: string[]): Record<string, string> =>
   Object.fromEntries(Object.entries(labels).filter(([key]) => !keys.includes(key)));
 
-/** Drops `depends_on`, since the dependencies may not exist yet, and the ports and domains, which a command does not get. */
+/**
+ * Drops `depends_on`, since the dependencies may not exist yet, and the ports and domains, which a command
+ * does not get.
+ */
 function standingAlone({ EndpointSpec: _, ...spec }: ServiceSpec): ServiceSpec {
   const dropped = [DEPENDS_ON_LABEL, DOMAINS_LABEL, PROXY_OPTIONS_LABEL];
   const container = spec.TaskTemplate.ContainerSpec;
@@ -82,7 +88,8 @@ async function runOnce(
   const request: RunRequest = { ...settings, service: spec.Name, fromFile };
   if (!options.deps) return showRun(context, request);
   if (idle) {
-    // A command that shares a dependency's network or volumes can be checked only once that dependency exists.
+    // A command that shares a dependency's network or volumes can be checked only once that dependency
+    // exists.
     const canJudge = spec.TaskTemplate.ContainerSpec.Labels?.[JOINED_SERVICES_LABEL] === undefined;
     if (canJudge) await showRun(context, { ...request, dryRun: true });
     const code = await startIdle(context, idle, {

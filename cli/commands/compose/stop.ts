@@ -1,4 +1,6 @@
-/** `shoal compose stop [SERVICE...]`: stops services of the project, and waits until their tasks have ended. */
+/**
+ * `shoal compose stop [SERVICE...]`: stops services of the project, and waits until their tasks have ended.
+ */
 
 import { stopAll } from '../../actions/services/stop.ts';
 import { EXIT } from '../../base/failure.ts';

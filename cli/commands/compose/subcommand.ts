@@ -12,11 +12,17 @@ type ProjectJob = (context: Context, project: Project) => Promise<number | undef
 /** Each flag in Compose's help is defined, refused or ignored. */
 export interface Subcommand {
   summary: string;
-  /** These flags end the command with exit code 2 before it runs: "compose ls --format is not supported: REASON". */
+  /**
+   * These flags end the command with exit code 2 before it runs: "compose ls --format is not supported:
+   * REASON".
+   */
   refused?: Refusals;
   /** flags that are accepted without effect, such as `--quiet-pull` or `--progress <type>` */
   ignored?: readonly string[];
-  /** Adds arguments, options and the action. Completion offers the file's services for an argument `service` or `services`. */
+  /**
+   * Adds arguments, options and the action. Completion offers the file's services for an argument `service`
+   * or `services`.
+   */
   define(command: Command, act: (job: ProjectJob) => Promise<void>, actWithoutProject: Act): void;
 }
 

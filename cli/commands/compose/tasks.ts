@@ -42,7 +42,10 @@ export async function serviceOf(project: Project, name: string): Promise<Service
   return service;
 }
 
-/** Replicas have separate volumes, so a command always gets the same one. The tasks of a global service have no numbers. */
+/**
+ * Replicas have separate volumes, so a command always gets the same one. The tasks of a global service have
+ * no numbers.
+ */
 export const replicaOf = ({ name, mode }: ServiceInfo, index?: number): string =>
   index === undefined && mode.startsWith('global') ? name : `${name}.${index ?? 1}`;
 

@@ -1,6 +1,6 @@
 /**
- * Translates published ports. Docker's specification has no field for a host address, so ports with an address are also
- * written into a label.
+ * Translates published ports. Docker's specification has no field for a host address, so ports with an
+ * address are also written into a label.
  */
 
 import type { PortConfig } from '../../../protocol/base/contract/spec.ts';

@@ -1,6 +1,7 @@
 /**
- * Translates a service into Docker's ServiceSpec, like `docker stack deploy`. The same file always gives the same
- * bytes: keys have a fixed order, maps are sorted, and absent keys stay absent. So a second deploy changes nothing.
+ * Translates a service into Docker's ServiceSpec, like `docker stack deploy`. The same file always gives the
+ * same bytes: keys have a fixed order, maps are sorted, and absent keys stay absent. So a second deploy
+ * changes nothing.
  */
 
 import type {
@@ -210,7 +211,10 @@ const put = (parent: object, [name = '', ...rest]: string[], value: unknown): vo
   }
 };
 
-/** Networks are beside the task template, not in it, because another network is no reason to replace containers. */
+/**
+ * Networks are beside the task template, not in it, because another network is no reason to replace
+ * containers.
+ */
 const attachments = (
   stack: string,
   wanted: NonNullable<ServiceDraft['networks']>,
@@ -227,7 +231,10 @@ const attachments = (
     })
     .toSorted((a, b) => compareText(a.Target, b.Target));
 
-/** The networks of a service. A service that lists none gets `default`, but only if the file describes that network. */
+/**
+ * The networks of a service. A service that lists none gets `default`, but only if the file describes that
+ * network.
+ */
 const networksOf = (
   { at, networks }: ServiceDraft,
   declared: ProjectDraft['networks'],
@@ -326,7 +333,10 @@ export const convertService = (
   };
 };
 
-/** Turns shared namespaces and `volumes_from` into labels, since Docker's specification has no keys for them. `protocol/model/services/options/` applies them. */
+/**
+ * Turns shared namespaces and `volumes_from` into labels, since Docker's specification has no keys for them.
+ * `protocol/model/services/options/` applies them.
+ */
 const sharesAsLabels = (
   stack: string,
   { networkMode, pid, ipc, volumesFrom = [] }: ServiceDraft,

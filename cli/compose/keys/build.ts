@@ -1,4 +1,7 @@
-/** Reads `build` of a service. Keys without paths become flags of `docker build`, and `resolve/builds.ts` resolves the others. */
+/**
+ * Reads `build` of a service. Keys without paths become flags of `docker build`, and `resolve/builds.ts`
+ * resolves the others.
+ */
 import type { BuildDraft, PathDraft, ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import {

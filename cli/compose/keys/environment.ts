@@ -16,7 +16,10 @@ const refuseBlanks = (value: Value, scope: Scope): void => {
   }
 };
 
-/** Returns the value's text with all its variables at their defaults. Null if it has no variable, or one without a default. */
+/**
+ * Returns the value's text with all its variables at their defaults. Null if it has no variable, or one
+ * without a default.
+ */
 function defaultOf(value: Value): string | null {
   if (value.kind !== 'scalar' || !value.text.includes('$')) return null;
   const filled = tryOr(null, () => interpolate(value.text, () => undefined));

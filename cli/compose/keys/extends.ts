@@ -1,4 +1,7 @@
-/** Reads `extends` of a service, which names the service that it is based on. `merge/extends.ts` finds that service. */
+/**
+ * Reads `extends` of a service, which names the service that it is based on. `merge/extends.ts` finds that
+ * service.
+ */
 import type { Value } from '../read/tree.ts';
 import { readText, reject, type Scope } from '../read/values.ts';
 import { field, type Keys, readKeys } from './key.ts';

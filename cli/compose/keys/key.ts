@@ -1,6 +1,6 @@
 /**
- * Every key of the Compose specification has a verdict: honoured, refused, without effect, or needless. No key that would make a
- * difference with Docker is ignored without a message.
+ * Every key of the Compose specification has a verdict: honoured, refused, without effect, or needless. No
+ * key that would make a difference with Docker is ignored without a message.
  */
 
 import { CREATE_OPTIONS_LABEL } from '../../../protocol/base/formats/labels.ts';
@@ -28,8 +28,8 @@ export const honoured = <Draft>(read: (value: Value, draft: Draft, scope: Scope)
 export const refused = (instead: string): Key<unknown> => ({ verdict: 'refused', instead });
 
 /**
- * Marks a key that has an effect with Docker but none here; a note gives the reason. Values for which `isUsual` is true
- * get no note.
+ * Marks a key that has an effect with Docker but none here; a note gives the reason. Values for which
+ * `isUsual` is true get no note.
  */
 export const noEffect = (
   because: string,
@@ -40,7 +40,9 @@ export const noEffect = (
   isUsual,
 });
 
-/** Marks a key that never changes a service, so there is no note. `because` is shown in the reference of keys. */
+/**
+ * Marks a key that never changes a service, so there is no note. `because` is shown in the reference of keys.
+ */
 export const needless = (because: string): Key<unknown> => ({ verdict: 'needless', because });
 
 /** Reads a value and stores it in the field `name` of the draft. */
@@ -54,7 +56,8 @@ export const field = <Draft, Name extends keyof Draft>(
   });
 
 /**
- * Reads a value that goes into Docker's TaskTemplate unchanged, at `place`. An option in `protocol/model/services/options/` applies it.
+ * Reads a value that goes into Docker's TaskTemplate unchanged, at `place`. An option in
+ * `protocol/model/services/options/` applies it.
  */
 export const option = (
   place: string,
@@ -70,8 +73,8 @@ export const addOption = (draft: Pick<ServiceDraft, 'options'>, place: string, v
 };
 
 /**
- * Returns the label for an option that Docker's ServiceSpec lacks. `place` is its path in the body of Docker's create
- * call: `HostConfig.CpuShares`.
+ * Returns the label for an option that Docker's ServiceSpec lacks. `place` is its path in the body of
+ * Docker's create call: `HostConfig.CpuShares`.
  */
 export const createOptionPath = (place: string): string =>
   `ContainerSpec.Labels.${CREATE_OPTIONS_LABEL}.${place}`;
@@ -94,7 +97,10 @@ const MAX_LISTED = 10;
 /** The search for a similar key is slow, and only the first mistakes are shown. */
 const MAX_WITH_HINT = 500;
 
-/** The message for an unknown key. It suggests a similar key of this level, or the level where a key of this name belongs. */
+/**
+ * The message for an unknown key. It suggests a similar key of this level, or the level where a key of this
+ * name belongs.
+ */
 const unknownKey = <Draft>(keys: Keys<Draft>, name: string, value: Value, scope: Scope): string => {
   if (scope.report.problems.length > MAX_WITH_HINT) return 'unknown key';
   const usual = MEANT.get(name) ?? '';
@@ -119,11 +125,17 @@ const placeOf = (name: string, value: Value, { key, places }: Scope): string | u
 
 const isExtension = (name: string): boolean => name.startsWith('x-');
 
-/** True for a name one edit away from `x-shoal`. Two edits would also match other tools' keys, such as `x-shell`. */
+/**
+ * True for a name one edit away from `x-shoal`. Two edits would also match other tools' keys, such as
+ * `x-shell`.
+ */
 const isMisspeltOwn = (name: string): boolean =>
   isExtension(name) && name !== 'x-shoal' && editDistance(name.toLowerCase(), 'x-shoal') <= 1;
 
-/** Reads all keys of a map into `draft`, with the table of their level. Unknown and refused keys become problems, and keys without effect become notes. An empty value (`deploy:` alone) counts as an empty map. */
+/**
+ * Reads all keys of a map into `draft`, with the table of their level. Unknown and refused keys become
+ * problems, and keys without effect become notes. An empty value (`deploy:` alone) counts as an empty map.
+ */
 export const readKeys = <Draft>(keys: Keys<Draft>, value: Value, draft: Draft, scope: Scope): void => {
   if (!isMap(value, scope, 'a map')) return;
   for (const [name, entry] of value.entries) {

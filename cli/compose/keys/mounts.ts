@@ -27,7 +27,10 @@ import { field, honoured, type Key, type Keys, needless, noEffect, readKeys, ref
 const NOTHING_TO_READ = 'an anonymous volume starts empty: name it, or remove read_only and subpath';
 const RELABELS = ['z', 'Z'] as const;
 
-/** Mount flags that give no option: they are defaults, matter only on other systems, or have no field in Docker's mounts. */
+/**
+ * Mount flags that give no option: they are defaults, matter only on other systems, or have no field in
+ * Docker's mounts.
+ */
 const FREE = new Set(['ro', 'rw', 'z', 'Z', 'cached', 'delegated', 'consistent']);
 const isPropagation = (word: string): boolean => BIND_PROPAGATIONS.some((known) => known === word);
 

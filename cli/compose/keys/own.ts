@@ -61,7 +61,10 @@ const reader =
     if (text !== undefined) draft[name] = { text, at: value.at };
   };
 
-/** `resolve/schedules.ts` checks these three against the other keys. An empty schedule is a mistake, since an unset variable would otherwise turn the job into a service that runs all the time. */
+/**
+ * `resolve/schedules.ts` checks these three against the other keys. An empty schedule is a mistake, since an
+ * unset variable would otherwise turn the job into a service that runs all the time.
+ */
 const readSchedule = reader('schedule', 'a cron expression in quotes, such as "30 2 * * *"', someText);
 const readTimezone = reader('timezone', 'a time zone, such as Europe/Berlin', someText);
 const readTimeout = reader('timeout', 'a duration of 1s or more, such as 30m or 2h', wholeSeconds);
@@ -192,7 +195,10 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
 /** Extensions may contain anything, so an unknown setting is no mistake. */
 const UNKNOWN = `no effect here: the settings of a service are ${Object.keys(SERVICE_SETTINGS).join(', ')}`;
 
-/** True for a likely typo of `schedule`. If that were ignored, the job would run at once, and again after each exit. */
+/**
+ * True for a likely typo of `schedule`. If that were ignored, the job would run at once, and again after each
+ * exit.
+ */
 const isMeantAsSchedule = (name: string): boolean =>
   name === 'cron' || nearestName(name, ['schedule']) !== undefined;
 const NO_SCHEDULE = 'unknown key; did you mean schedule?';

@@ -1,6 +1,7 @@
 /**
- * Reads `ports` of a service. A port with a number is open on every host, as `docker stack deploy` means it. One without a number, or
- * with an address, opens only on the hosts that run a task, as with mode `host`. `[::]` counts as an address, since ports on every host are IPv4 only.
+ * Reads `ports` of a service. A port with a number is open on every host, as `docker stack deploy` means it.
+ * One without a number, or with an address, opens only on the hosts that run a task, as with mode `host`.
+ * `[::]` counts as an address, since ports on every host are IPv4 only.
  */
 
 import { isIP } from 'node:net';
@@ -155,7 +156,9 @@ const readShort = (value: Value, scope: Scope): PortDraft[] | undefined => {
 export const portId = ({ Protocol, PublishedPort, TargetPort }: PortDraft): string =>
   `${PublishedPort ?? `to ${TargetPort}`}/${Protocol}`;
 
-/** Adds a port's address to those already `taken` for its number. Returns false if it overlaps one of them. */
+/**
+ * Adds a port's address to those already `taken` for its number. Returns false if it overlaps one of them.
+ */
 function takeAddress(taken: Set<string>, { address, isIpv4 }: PortDraft): boolean {
   const own = address ?? (isIpv4 ? ANY_IPV4 : 'all');
   const whole = own.includes(':') ? ANY_IPV6 : ANY_IPV4;
@@ -183,7 +186,10 @@ export const readPorts = (value: Value, scope: Scope): PortDraft[] | undefined =
   return value.kind === 'list' ? seen : undefined;
 };
 
-/** Reads `expose`. Containers reach each other on every port without it, so an unreadable entry gets only a note. */
+/**
+ * Reads `expose`. Containers reach each other on every port without it, so an unreadable entry gets only a
+ * note.
+ */
 export const readExpose = (value: Value, scope: Scope): ServiceDraft['expose'] =>
   (value.kind === 'list' ? value.items : [value]).flatMap((item) => {
     if (isNull(item)) return [];

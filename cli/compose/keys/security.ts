@@ -7,8 +7,8 @@ import { expected, readList, readText, reject, type Scope } from '../read/values
 import { addOption, createOptionPath, honoured, type Key } from './key.ts';
 
 /**
- * The security options that Docker's ServiceSpec has a field for, each with its part of `Privileges`. They may be
- * written with `:` or `=`.
+ * The security options that Docker's ServiceSpec has a field for, each with its part of `Privileges`. They
+ * may be written with `:` or `=`.
  */
 const FORMS: Record<string, object> = {
   'no-new-privileges': { NoNewPrivileges: true },
@@ -23,7 +23,9 @@ const FORMS: Record<string, object> = {
 const OTHERS =
   /^(label=(user|role|type|level|filetype):.+|apparmor=.+|systempaths=unconfined|seccomp=builtin)$/;
 
-/** Reads a seccomp profile. As with Docker's clients, the content is sent, so hosts need no copy of the file. */
+/**
+ * Reads a seccomp profile. As with Docker's clients, the content is sent, so hosts need no copy of the file.
+ */
 const readProfile = (value: Value, scope: Scope, path: string): object | undefined => {
   try {
     const json = JSON.stringify(JSON.parse(readTextFile(resolve(scope.folder, path))));

@@ -135,8 +135,8 @@ const readLink = (value: Value, scope: Scope): LinkDraft | undefined => {
 };
 
 /**
- * Reads `links` of a service: other services, each with an optional alias. `resolve/container-names.ts` adds the
- * aliases to DNS.
+ * Reads `links` of a service: other services, each with an optional alias. `resolve/container-names.ts` adds
+ * the aliases to DNS.
  */
 const SERVICE_LINKS: Key<ServiceDraft> = field('links', (value, scope) =>
   readList(value, scope, 'services', readLink),

@@ -1,5 +1,6 @@
 /**
- * Reads the keys by which a container shares its network, processes or volumes: with its host, or with a container of another service.
+ * Reads the keys by which a container shares its network, processes or volumes: with its host, or with a
+ * container of another service.
  */
 import type { ServiceDraft, ShareDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';

@@ -54,7 +54,10 @@ const failover: Key<VolumeDraft> = honoured((value, draft, scope) => {
     };
 });
 
-/** Reads the settings of standby copies in `x-shoal` of a volume. `resolve/volumes.ts` checks them once all files are merged. */
+/**
+ * Reads the settings of standby copies in `x-shoal` of a volume. `resolve/volumes.ts` checks them once all
+ * files are merged.
+ */
 const STANDBY_SETTINGS: Keys<VolumeDraft> = {
   copies: setting('copies', readCount),
   every: setting('everyMs', readTime),

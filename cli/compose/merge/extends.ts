@@ -1,4 +1,7 @@
-/** Finds the base services that `extends` names. Each base becomes a layer before the layer of the file that extends it. */
+/**
+ * Finds the base services that `extends` names. Each base becomes a layer before the layer of the file that
+ * extends it.
+ */
 
 import { readExtends } from '../keys/extends.ts';
 import { readTree } from '../read/files.ts';
@@ -60,8 +63,8 @@ const basesOf = (service: Found, key: string): Found[] => {
 };
 
 /**
- * Returns a layer for each base service of a file. An extra first layer has only the names, to keep the file's order of
- * services.
+ * Returns a layer for each base service of a file. An extra first layer has only the names, to keep the
+ * file's order of services.
  */
 export const extendedLayers = ({ tree, origin }: Layer): Layer[] => {
   const services = mapAt(tree, 'services');

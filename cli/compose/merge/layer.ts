@@ -36,7 +36,10 @@ const LEVELS: [path: string, keys: object][] = [
   ['healthcheck.', HEALTHCHECK_KEYS],
 ];
 
-/** The path of each key below a service, for messages about keys on a wrong level: `replicas` -> `deploy.replicas`. */
+/**
+ * The path of each key below a service, for messages about keys on a wrong level: `replicas` ->
+ * `deploy.replicas`.
+ */
 const SERVICE_KEY_PATHS: ReadonlyMap<string, string> = new Map(
   LEVELS.toReversed().flatMap(([path, keys]) =>
     Object.keys(keys).map((name): [string, string] => [name, `${path}${name}`]),

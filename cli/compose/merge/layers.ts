@@ -1,4 +1,7 @@
-/** Turns compose files into layers. `extends` and `include` insert further layers before the layer of their file. */
+/**
+ * Turns compose files into layers. `extends` and `include` insert further layers before the layer of their
+ * file.
+ */
 
 import { resolve } from 'node:path';
 import { type Inclusion, readInclude } from '../keys/include.ts';
@@ -43,7 +46,10 @@ const originOf = (outer: Origin, { at, path: [first = ''], folder, envFiles }: I
   return { ...from, lookup };
 };
 
-/** Reads the files that a file includes. They have their own folder and variables, and become layers before that file. `read` gives the layers of one file. */
+/**
+ * Reads the files that a file includes. They have their own folder and variables, and become layers before
+ * that file. `read` gives the layers of one file.
+ */
 const includedLayers = (
   { tree, origin }: Layer,
   read: (source: Source, origin: Origin) => Layer[],

@@ -87,7 +87,10 @@ const mergeAttachment = (base: AttachmentDraft, over: AttachmentDraft): Attachme
 
 const nameOf = (item: unknown): unknown => Object(item).Name ?? item;
 
-/** Merges two values of an option. Lists grow, and a later item replaces one with the same name. In maps the later entry wins. */
+/**
+ * Merges two values of an option. Lists grow, and a later item replaces one with the same name. In maps the
+ * later entry wins.
+ */
 const mergeOption = (base: unknown, over: unknown): unknown => {
   if (Array.isArray(base) && Array.isArray(over))
     return [...new Map([...base, ...over].map((item) => [nameOf(item), item])).values()];
@@ -100,7 +103,10 @@ interface Logging {
   Options?: Record<string, string>;
 }
 
-/** Options of one driver mean nothing to another. Without a name, they are for the driver that the other file names. */
+/**
+ * Options of one driver mean nothing to another. Without a name, they are for the driver that the other file
+ * names.
+ */
 const mergeLogging = (base: Logging, over: Logging): Logging => {
   if (base.Name && over.Name && base.Name !== over.Name) return over;
   return { Name: over.Name || base.Name, Options: { ...base.Options, ...over.Options } };
@@ -161,7 +167,9 @@ const mergeService = (base: ServiceDraft, over: ServiceDraft): ServiceDraft => (
   files: mergeFiles(base.files, over.files),
 });
 
-/** Changes the maps of `base`. Each `extends` is a layer, so a copy for each layer would take quadratic time. */
+/**
+ * Changes the maps of `base`. Each `extends` is a layer, so a copy for each layer would take quadratic time.
+ */
 export const mergeProjects = (base: ProjectDraft, over: ProjectDraft): ProjectDraft => ({
   services: mergeInto(base.services, over.services, mergeService),
   networks: mergeInto(base.networks ?? new Map(), over.networks, (earlier, later) => ({

@@ -3,7 +3,10 @@ import type { MapValue, Value } from '../read/tree.ts';
 import { problem, type Report } from '../report.ts';
 import type { Layer } from './layer.ts';
 
-/** Paths of all values with a tag. Items of lists have no path, since earlier files may have other items at the same position. */
+/**
+ * Paths of all values with a tag. Items of lists have no path, since earlier files may have other items at
+ * the same position.
+ */
 const taggedIn = (
   value: Value,
   report: Report,

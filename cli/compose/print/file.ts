@@ -1,4 +1,7 @@
-/** Writes one compose file that needs no other file, no variable and no build. Resolved values from the drafts replace the written ones. */
+/**
+ * Writes one compose file that needs no other file, no variable and no build. Resolved values from the drafts
+ * replace the written ones.
+ */
 
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { BUILT_ID_LABEL, READS_FOLDERS_LABEL } from '../../../protocol/base/formats/labels.ts';
@@ -44,7 +47,10 @@ function useOf({ source, target, uid, gid, mode }: FileUseDraft): Value {
   return use.entries.size === 1 ? textOf(source) : use;
 }
 
-/** Adds the label with the folders that the service reads and others write, since the printed file's paths alone do not show them. */
+/**
+ * Adds the label with the folders that the service reads and others write, since the printed file's paths
+ * alone do not show them.
+ */
 function deployOf(written: Value | undefined, { deploy, readsFolders }: ServiceDraft): Value | undefined {
   if (readsFolders === undefined) return written;
   const labels = new Map(deploy?.labels).set(READS_FOLDERS_LABEL, readsFolders);

@@ -1,4 +1,7 @@
-/** Writes the files as `docker compose config --format json` does: as the user wrote them, with Compose's long forms. */
+/**
+ * Writes the files as `docker compose config --format json` does: as the user wrote them, with Compose's long
+ * forms.
+ */
 import { cleanPath } from '../../../protocol/base/formats/folder.ts';
 import type { FileUseDraft, MountDraft, PortDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
 import type { Layer } from '../merge/layer.ts';
@@ -127,7 +130,10 @@ export function composeJson(files: Files): string {
   const tree = mergeLayers(files.layers);
   const below = (key: string) => pairsOf(pairsOf(tree).get(key));
   const services = mapped(files.chosen, (_, name) => longService(below('services').get(name), name, files));
-  /** Lists the definitions of one kind. Compose prints only those that a service uses, each with its full name. */
+  /**
+   * Lists the definitions of one kind. Compose prints only those that a service uses, each with its full
+   * name.
+   */
   const declared = (kind: (typeof KINDS)[number]) => {
     const used = Object.values(services).flatMap(({ [kind]: uses = [] }) =>
       Array.isArray(uses) ? uses.map(({ source }) => source) : Object.keys(uses),

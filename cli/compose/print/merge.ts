@@ -64,7 +64,10 @@ function merged(earlier: Value | undefined, later: Value, path: string): Value {
 const driversOf = (loggings: Value[]): Set<string> =>
   new Set(loggings.flatMap((one) => pairsOf(one).get('driver') ?? []).map(yamlOf));
 
-/** Makes the paths of seccomp profiles in `security_opt` absolute. They are the only paths that no draft keeps. */
+/**
+ * Makes the paths of seccomp profiles in `security_opt` absolute. They are the only paths that no draft
+ * keeps.
+ */
 function withProfiles(value: Value, folder: string): Value {
   if (value.kind === 'map')
     return {

@@ -1,4 +1,7 @@
-/** Builds, interpolates and prints the YAML values of a merged file. Their strings are escaped as in a compose file, with `$$` for `$`. */
+/**
+ * Builds, interpolates and prints the YAML values of a merged file. Their strings are escaped as in a compose
+ * file, with `$$` for `$`.
+ */
 import { Document, Pair, Scalar, YAMLMap, YAMLSeq } from 'yaml';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { interpolate, type Lookup } from '../read/interpolate.ts';

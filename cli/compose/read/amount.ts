@@ -3,7 +3,10 @@
 const SIZE = /^(\d+(?:\.\d+)?) ?([kmgtp]?)i?b?$/i;
 const POWERS = ['', 'k', 'm', 'g', 't', 'p'];
 
-/** Returns bytes for `64m`, `1.5g`, `512KiB` or plain numbers; units are powers of 1024. Undefined if the text is no size. */
+/**
+ * Returns bytes for `64m`, `1.5g`, `512KiB` or plain numbers; units are powers of 1024. Undefined if the text
+ * is no size.
+ */
 export const parseBytes = (text: string): number | undefined => {
   const match = SIZE.exec(text);
   if (!match) return undefined;

@@ -1,6 +1,6 @@
 /**
- * Decides which files, variables and profiles a command means, as Docker Compose does: flags win, then the caller's `COMPOSE_*`
- * variables, then those of `.env`.
+ * Decides which files, variables and profiles a command means, as Docker Compose does: flags win, then the
+ * caller's `COMPOSE_*` variables, then those of `.env`.
  */
 import { delimiter, dirname, join, relative, resolve } from 'node:path';
 import { STDIN } from '../../base/text/text-file.ts';

@@ -6,7 +6,9 @@ import { UsageError } from '../../base/failure.ts';
 /** Names in the order in which Docker Compose looks for them. */
 const DEFAULT_FILES = ['compose.yaml', 'compose.yml', 'docker-compose.yaml', 'docker-compose.yml'];
 
-/** The override file, for changes that belong to one machine. It is merged only if the user names no files. */
+/**
+ * The override file, for changes that belong to one machine. It is merged only if the user names no files.
+ */
 const OVERRIDES = DEFAULT_FILES.map((name) => name.replace('.', '.override.'));
 
 const firstIn = (cwd: string, names: readonly string[]): string | undefined =>
@@ -30,7 +32,10 @@ export const nearestFiles = (start: string, cwd: string): string[] => {
   return names.map((name) => relative(cwd, join(folder, name)));
 };
 
-/** False if a command without flags certainly has no project here. A `.env` counts, since it may set `COMPOSE_FILE`. */
+/**
+ * False if a command without flags certainly has no project here. A `.env` counts, since it may set
+ * `COMPOSE_FILE`.
+ */
 export const mayHaveProject = (cwd: string, env: Readonly<Record<string, string | undefined>>): boolean =>
   Boolean(env['COMPOSE_FILE'] || env['COMPOSE_ENV_FILES'] || firstIn(cwd, ['.env']) || nearestFolder(cwd));
 

@@ -1,4 +1,7 @@
-/** Parses YAML in linear time. The parser's own search for anchors and duplicate keys takes quadratic time, so it is done here. */
+/**
+ * Parses YAML in linear time. The parser's own search for anchors and duplicate keys takes quadratic time, so
+ * it is done here.
+ */
 
 import {
   type Alias,
@@ -38,7 +41,10 @@ const TOKENS_OF_VALUE = 10;
 /** Besides its maps and lists, the parser's stack has the document and one scalar. */
 const OTHERS_IN_STACK = 2;
 
-/** Returns the offset at which the text has too many keys and list items. The lexer alone is many times faster than the parser. */
+/**
+ * Returns the offset at which the text has too many keys and list items. The lexer alone is many times faster
+ * than the parser.
+ */
 function excessIn(text: string): number | undefined {
   let [values, commas, tokens, offset] = [0, 0, 0, 0];
   for (const source of new Lexer().lex(text)) {
@@ -63,7 +69,10 @@ function* tokensOf(text: string, lines: LineCounter, placeOf: PlaceOf): Generato
   yield* parser.end();
 }
 
-/** Yields tokens up to the first that is an error. Each further one would cost an Error object that nobody reads. */
+/**
+ * Yields tokens up to the first that is an error. Each further one would cost an Error object that nobody
+ * reads.
+ */
 function* untilError(tokens: Iterable<CST.Token>): Generator<CST.Token> {
   for (const token of tokens) {
     yield token;
@@ -94,7 +103,10 @@ function examine(document: Document.Parsed): Parsed {
 const SECOND_DOCUMENT =
   "a second YAML document starts here: remove the '---', or move the rest to another file and pass it with -f";
 
-/** Parses the one document of the text. All scalars stay text. Throws ComposeError beyond a limit, and for a second document. */
+/**
+ * Parses the one document of the text. All scalars stay text. Throws ComposeError beyond a limit, and for a
+ * second document.
+ */
 export function parseYaml(text: string, lines: LineCounter, placeOf: PlaceOf): Parsed {
   const excess = excessIn(text);
   if (excess !== undefined)

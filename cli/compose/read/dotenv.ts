@@ -1,4 +1,7 @@
-/** Reads files with variables, such as the `.env` beside a compose file, with the same syntax as Docker Compose. */
+/**
+ * Reads files with variables, such as the `.env` beside a compose file, with the same syntax as Docker
+ * Compose.
+ */
 import { noteUnset, problem, type Report } from '../report.ts';
 import { type Filled, InterpolationError, interpolate, type Lookup } from './interpolate.ts';
 import type { Position } from './position.ts';
@@ -48,8 +51,8 @@ const withoutEscapes = (text: string): string =>
   });
 
 /**
- * Reads a value. Quoted values may have several lines, and only single quotes keep `$`. Other values end with the line or at `
- * #`.
+ * Reads a value. Quoted values may have several lines, and only single quotes keep `$`. Other values end with
+ * the line or at ` #`.
  */
 const readValue = (reader: Reader, lookup: Lookup): Filled => {
   const isQuoted = /["']/.test(reader.text[reader.at] ?? '');
@@ -75,7 +78,10 @@ const placeFinder = (text: string) => {
   };
 };
 
-/** Reads all lines. A value may use those of earlier lines and of `outer`, the caller's environment, which wins. */
+/**
+ * Reads all lines. A value may use those of earlier lines and of `outer`, the caller's environment, which
+ * wins.
+ */
 export const parseDotenv = (
   file: string,
   text: string,
@@ -118,7 +124,10 @@ export const parseDotenv = (
   return values;
 };
 
-/** Reads lines as `docker run --env-file` does: values are taken as written. A name alone means the caller's value. */
+/**
+ * Reads lines as `docker run --env-file` does: values are taken as written. A name alone means the caller's
+ * value.
+ */
 export const parseRaw = (
   file: string,
   text: string,

@@ -1,4 +1,7 @@
-/** Reads the text files that belong to a project. Faults become problems, with the name that the user gave the file. */
+/**
+ * Reads the text files that belong to a project. Faults become problems, with the name that the user gave the
+ * file.
+ */
 
 import { statSync } from 'node:fs';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';

@@ -22,22 +22,25 @@ export const MAX_FILES = 400;
 
 const OTHERS_READ = 0o004;
 
-/** The owner matters only if nobody else can read the file. Otherwise each checkout by another user would be a change. */
+/**
+ * The owner matters only if nobody else can read the file. Otherwise each checkout by another user would be a
+ * change.
+ */
 const permissionsOf = ({ mode, uid, gid }: Stats): { mode: number; uid?: number; gid?: number } => ({
   mode: mode & 0o777,
   ...((mode & OTHERS_READ) === 0 && { uid, gid }),
 });
 
 /**
- * True if some file is not world-readable and none is executable. Executables cannot be secrets, since hosts run no
- * programs from there.
+ * True if some file is not world-readable and none is executable. Executables cannot be secrets, since hosts
+ * run no programs from there.
  */
 const arePrivate = (files: readonly { mode: number }[]): boolean =>
   files.some(({ mode }) => (mode & OTHERS_READ) === 0) && files.every(({ mode }) => (mode & 0o111) === 0);
 
 /**
- * Undefined if there is nothing to read at this path, or something else than files and folders, such as a socket. Throws TooLarge
- * above `most` bytes. Links are followed.
+ * Undefined if there is nothing to read at this path, or something else than files and folders, such as a
+ * socket. Throws TooLarge above `most` bytes. Links are followed.
  */
 export const packPath = (path: string, most: number): Packed | undefined => {
   try {

@@ -20,7 +20,9 @@ const MAX_DEPTH = 20;
 /** Without a limit, a few lines of variables that each repeat the last one would fill the memory. */
 const MAX_CHARACTERS = 4 * 1024 * 1024;
 
-/** A message shows this many characters of a wrong variable, because the text around it may be a whole script. */
+/**
+ * A message shows this many characters of a wrong variable, because the text around it may be a whole script.
+ */
 const SHOWN = 40;
 
 const matchAt = (pattern: RegExp, text: string, from: number): string | undefined => {
@@ -41,8 +43,8 @@ const pairsIn = (text: string): Pairs => {
 };
 
 /**
- * Position of the `}` that ends the braces opened before `from`. Inner braces count in pairs, so that a default can be JSON. If
- * they are not in pairs, the first `}` ends the variable.
+ * Position of the `}` that ends the braces opened before `from`. Inner braces count in pairs, so that a
+ * default can be JSON. If they are not in pairs, the first `}` ends the variable.
  */
 const closingBrace = (text: string, from: number, pairs: Pairs): number => {
   const partner = pairs.get(from - 1);
@@ -94,7 +96,10 @@ const expand = ({ name, operator, word }: Braced, lookup: Lookup, depth: number)
   }
 };
 
-/** The variable at `dollar` and the position after it. Undefined if the `$` is plain text, as in `$5` and `$(date)`. */
+/**
+ * The variable at `dollar` and the position after it. Undefined if the `$` is plain text, as in `$5` and
+ * `$(date)`.
+ */
 const variableAt = (
   text: string,
   dollar: number,
@@ -141,6 +146,9 @@ const fill = (text: string, lookup: Lookup, depth: number): Filled => {
   return filled;
 };
 
-/** Replaces all variables in `text`. Throws InterpolationError for wrong syntax, and for missing variables that are required. */
+/**
+ * Replaces all variables in `text`. Throws InterpolationError for wrong syntax, and for missing variables
+ * that are required.
+ */
 export const interpolate = (text: string, lookup: Lookup): Filled =>
   text.includes('$') ? fill(text, lookup, 0) : { text, missing: [] };

@@ -8,7 +8,10 @@ const MB = 1024 * 1024;
 export const MAX_FILE_BYTES = 4 * MB;
 /** levels of maps and lists, and the length of a chain of `extends` or `include` */
 export const MAX_LEVELS = 100;
-/** keys and list items of a file, and of the whole project with its aliases, `extends` and `include` written out */
+/**
+ * keys and list items of a file, and of the whole project with its aliases, `extends` and `include` written
+ * out
+ */
 export const MAX_VALUES = 100_000;
 /** text of the whole project, written out in the same way and with its files of variables */
 const MAX_CHARACTERS = 16 * MB;

@@ -35,7 +35,10 @@ export interface ListValue {
   items: Value[];
 }
 
-/** `text` is as written, with its variables. `quoted` means that it is text even if it looks like a number or null. */
+/**
+ * `text` is as written, with its variables. `quoted` means that it is text even if it looks like a number or
+ * null.
+ */
 export interface ScalarValue {
   kind: 'scalar';
   at: Position;
@@ -46,8 +49,8 @@ export interface ScalarValue {
 }
 
 /**
- * Returns the position in the file of one character of a text. It is exact in a block scalar (`|`), else the position
- * of the whole text.
+ * Returns the position in the file of one character of a text. It is exact in a block scalar (`|`), else the
+ * position of the whole text.
  */
 export const placeIn = ({ at, text, indent }: ScalarValue, index: number): Position => {
   if (indent === undefined) return at;
@@ -95,7 +98,9 @@ const buildScalar = (build: Build, node: Scalar, at: Position): ScalarValue => {
 const isMergeKey = (pair: Pair): boolean =>
   isScalar(pair.key) && pair.key.value === '<<' && pair.key.type === Scalar.PLAIN;
 
-/** Resolves `<<`, which takes a map or a list of maps. Keys of the map itself win, then those of earlier maps. */
+/**
+ * Resolves `<<`, which takes a map or a list of maps. Keys of the map itself win, then those of earlier maps.
+ */
 const mergeInto = (build: Build, target: MapValue, node: Node | null): void => {
   const merged = buildValue(build, node);
   const maps = merged.kind === 'list' ? merged.items : [merged];
@@ -166,14 +171,15 @@ const buildValue = (build: Build, node: Node | null): Value => {
 };
 
 /**
- * Parses one file. All scalars stay text (`failsafe`), because only the reader of a key knows whether `1.10` is a number. After a
- * syntax error there is no value, and the error is in `report`.
+ * Parses one file. All scalars stay text (`failsafe`), because only the reader of a key knows whether `1.10`
+ * is a number. After a syntax error there is no value, and the error is in `report`.
  */
 export const parseTree = (file: string, text: string, report: Report): Value | undefined => {
   const lines = new LineCounter();
   const placeOf = (offset: number): Position => positionAt({ file, lines }, offset);
   const { contents, sources, errors } = parseYaml(text, lines, placeOf);
-  // After a syntax error the parser only guesses the structure, so no other error counts. Duplicate keys are all reported.
+  // After a syntax error the parser only guesses the structure, so no other error counts. Duplicate keys are
+  // all reported.
   const syntaxError = errors.find(({ code }) => code !== 'DUPLICATE_KEY');
   for (const error of syntaxError ? [syntaxError] : errors)
     problem(report, placeOf(error.pos[0]), '', yamlFault(error, text));
@@ -211,7 +217,9 @@ const withoutValue = (text: string): string => text.replace(/([:=]).+$/, '$1…'
 /** The parser's message without the excerpt of the file. */
 const firstLine = (message: string): string => message.split(/ at line \d+|\n/)[0]!;
 
-/** Unicode spaces that YAML does not treat as white space. They come from text that was copied from web pages. */
+/**
+ * Unicode spaces that YAML does not treat as white space. They come from text that was copied from web pages.
+ */
 const OTHER_BLANK = /[\u00a0\u2000-\u200b\u202f\u3000]/;
 
 /** Explains syntax errors of YAML to people who do not know the parser's words. */

@@ -1,4 +1,7 @@
-/** Functions that read single values. Each returns the typed value, or reports what was expected and returns undefined. */
+/**
+ * Functions that read single values. Each returns the typed value, or reports what was expected and returns
+ * undefined.
+ */
 import { didYouMean } from '../../../protocol/base/text/nearest.ts';
 import { parseNanos } from '../../base/text/duration.ts';
 import { lostCharsWarning } from '../../base/text/text-file.ts';
@@ -87,7 +90,10 @@ export const readText = (value: Value, scope: Scope): string | undefined => {
 const readAnyText = (value: Value, scope: Scope, what: string): string | undefined =>
   value.kind !== 'scalar' || isNull(value) ? expected(value, scope, what) : fill(value, scope);
 
-/** Reads text that `parse` understands. Numbers need no quotes. `words`: values that a wrong text may have meant. */
+/**
+ * Reads text that `parse` understands. Numbers need no quotes. `words`: values that a wrong text may have
+ * meant.
+ */
 export const readParsed = <T>(
   value: Value,
   scope: Scope,
@@ -173,7 +179,10 @@ export const readList = <T>(
   return items.filter((item) => item !== undefined);
 };
 
-/** Reads a command: a list of words, or a text that is split like in a shell. Null means the command of the image. */
+/**
+ * Reads a command: a list of words, or a text that is split like in a shell. Null means the command of the
+ * image.
+ */
 export const readWords = (value: Value, scope: Scope): string[] | undefined => {
   if (isNull(value)) return undefined;
   if (value.kind === 'list') return readList(value, scope, 'texts', readText);
@@ -238,7 +247,9 @@ export const readLabels = (value: Value, scope: Scope): Map<string, string> | un
   return pairs && new Map([...pairs].map(([name, text]) => [name, text ?? '']));
 };
 
-/** True for a map. An empty value (`deploy:` alone) gives false, and any other value also reports a mistake. */
+/**
+ * True for a map. An empty value (`deploy:` alone) gives false, and any other value also reports a mistake.
+ */
 export const isMap = (value: Value, scope: Scope, what: string): value is Extract<Value, { kind: 'map' }> => {
   if (value.kind !== 'map' && !isNull(value)) expected(value, scope, what);
   return value.kind === 'map';
@@ -268,8 +279,8 @@ const integerText = (text: string): string | undefined => {
 };
 
 /**
- * Returns Docker's text for an unquoted number (`1.10` -> `1.1`, `0755` -> `493`), or undefined if YAML sees no number. Infinite
- * numbers stay text: `12e4567` may be a commit.
+ * Returns Docker's text for an unquoted number (`1.10` -> `1.1`, `0755` -> `493`), or undefined if YAML sees
+ * no number. Infinite numbers stay text: `12e4567` may be a commit.
  */
 export const numberText = (plain: string): string | undefined => {
   const text = /^[-+\d]/.test(plain) ? plain.replaceAll('_', '') : plain;
@@ -282,7 +293,10 @@ const TIME = /^(\d{4})-(\d\d?)-(\d\d?)(?:([Tt ])(\d\d?):(\d\d?):(\d\d?)(?:\.(\d{
 
 const two = (digits = '0'): string => digits.padStart(2, '0');
 
-/** Converts plain YAML dates and times into text exactly like Docker. Returns `2026-12-21 00:00:00 +0000 UTC` for `2026-12-21`. Undefined if YAML sees no time. */
+/**
+ * Converts plain YAML dates and times into text exactly like Docker. Returns `2026-12-21 00:00:00 +0000 UTC`
+ * for `2026-12-21`. Undefined if YAML sees no time.
+ */
 export const timeText = (plain: string): string | undefined => {
   const match = TIME.exec(plain);
   if (!match) return undefined;

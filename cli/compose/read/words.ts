@@ -1,4 +1,6 @@
-/** Splits a command line into words like Docker: with quotes, backslashes and comments, but without a shell. */
+/**
+ * Splits a command line into words like Docker: with quotes, backslashes and comments, but without a shell.
+ */
 
 /** A quote is not closed. */
 export class WordsError extends Error {}
@@ -25,7 +27,8 @@ const readWord = (text: string, start: number): { word: string; end: number } =>
 };
 
 /**
- * Returns ['sh', '-c', 'echo hi'] for `sh -c "echo hi"`. A word that begins with # starts a comment up to the end of the line.
+ * Returns ['sh', '-c', 'echo hi'] for `sh -c "echo hi"`. A word that begins with # starts a comment up to the
+ * end of the line.
  */
 export const splitWords = (text: string): string[] => {
   const words: string[] = [];

@@ -6,7 +6,10 @@ import type { Selection } from './selection.ts';
 
 const FLAG = { file: '--volume', line: 0, column: 0 };
 
-/** As in Compose, a relative path begins in the caller's folder, and a volume that the file lacks gets no prefix. */
+/**
+ * As in Compose, a relative path begins in the caller's folder, and a volume that the file lacks gets no
+ * prefix.
+ */
 export function addMounts(
   project: ProjectDraft,
   { only = [], mounts = [] }: Selection,

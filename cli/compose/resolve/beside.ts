@@ -1,7 +1,8 @@
 /**
- * Deploys files beside the compose file with their services. A read-only bind mount of a relative path becomes a
- * config, or a secret if only its owner may read it. Larger files stay bind mounts, and only hosts that have them can
- * run the service. So do files that a service writes, and dumps under `shoal deploy`, since a copy would never change.
+ * Deploys files beside the compose file with their services. A read-only bind mount of a relative path
+ * becomes a config, or a secret if only its owner may read it. Larger files stay bind mounts, and only hosts
+ * that have them can run the service. So do files that a service writes, and dumps under `shoal deploy`,
+ * since a copy would never change.
  */
 
 import { spawnSync } from 'node:child_process';
@@ -18,12 +19,18 @@ import { note, type Report } from '../report.ts';
 import type { BindSource } from './folders.ts';
 import { type Writer, writersOf } from './writers.ts';
 
-/** Size limit for all such files of a stack. The rest of the stack's limit is left for declared configs and secrets. */
+/**
+ * Size limit for all such files of a stack. The rest of the stack's limit is left for declared configs and
+ * secrets.
+ */
 const MAX_BYTES = 1000 * 1024;
 const NOT_COPIED =
   'looks like dumps, so it is mounted from the host and not copied; write its absolute path to confirm that, or list it under `configs:` to send a copy';
 
-/** Turns small read-only bind mounts into configs and secrets. Returns the files that are not copied only because they change between deploys, so that the deploy can look for them on the hosts. */
+/**
+ * Turns small read-only bind mounts into configs and secrets. Returns the files that are not copied only
+ * because they change between deploys, so that the deploy can look for them on the hosts.
+ */
 export const packProjectFiles = (
   project: ProjectDraft,
   writers: readonly Writer[],
@@ -149,7 +156,11 @@ const FIRST_DATA = '/docker-entrypoint-initdb.d';
 const areInGit = (paths: string[], cwd: string): boolean =>
   spawnSync('git', ['ls-files', '--error-unmatch', '--', ...paths], { cwd, stdio: 'ignore' }).status === 0;
 
-/** Recognizes a mount of database dumps. They change between deploys, so a copy would let a restore read an old one. `filesIn` lists the mount's content. A folder `./backup` may have only scripts, which are copied as usual. */
+/**
+ * Recognizes a mount of database dumps. They change between deploys, so a copy would let a restore read an
+ * old one. `filesIn` lists the mount's content. A folder `./backup` may have only scripts, which are copied
+ * as usual.
+ */
 function hasDumps({ source, target, folder }: MountDraft, filesIn: () => { path: string }[]): boolean {
   if (!DUMP_FOLDER_PATTERN.test(source) || target.startsWith(FIRST_DATA)) return false;
   const paths = [source, ...filesIn().map(({ path }) => join(source, path))];

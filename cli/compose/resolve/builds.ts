@@ -7,7 +7,10 @@ import { createOptionPath } from '../keys/key.ts';
 import { problem, type Report } from '../report.ts';
 import { absolutePath } from './folders.ts';
 
-/** A secret whose variable is not set has neither a file nor a value. That is an error only when the image is built. */
+/**
+ * A secret whose variable is not set has neither a file nor a value. That is an error only when the image is
+ * built.
+ */
 interface BuildSecret {
   id: string;
   file?: string;
@@ -55,7 +58,9 @@ export const builtImage = (stack: string, service: string): string => `${stack}-
 
 const LETTERS = 12;
 
-/** Returns a tag that contains the image's id. The plain tag would name another image after the next build. */
+/**
+ * Returns a tag that contains the image's id. The plain tag would name another image after the next build.
+ */
 export const exactName = (image: string, id: string): string => {
   const letters = id.replace(/^sha256:/, '').slice(0, LETTERS);
   const at = image.lastIndexOf(':');
@@ -112,7 +117,10 @@ function recipeOf(draft: ServiceDraft): string {
   });
 }
 
-/** Lists the images that have the same `build`. Services that are not chosen count too, since these names go into a label, and so into the image's id. */
+/**
+ * Lists the images that have the same `build`. Services that are not chosen count too, since these names go
+ * into a label, and so into the image's id.
+ */
 function namesOf(draft: ServiceDraft, { project, stack }: BuildSetting): string[] {
   const recipe = recipeOf(draft);
   const all = [...project.services, ...(project.unchosenDrafts ?? [])];
@@ -121,7 +129,9 @@ function namesOf(draft: ServiceDraft, { project, stack }: BuildSetting): string[
   return [...new Set(names)].sort();
 }
 
-/** `known` has the builds by service. One that is still being resolved is undefined there, which ends a cycle. */
+/**
+ * `known` has the builds by service. One that is still being resolved is undefined there, which ends a cycle.
+ */
 function buildOf(
   name: string,
   setting: BuildSetting,

@@ -94,7 +94,10 @@ const LIMITS = [
   },
 ] as const;
 
-/** Names the service's own keys, such as `mem_limit`, whose values contradict those below `deploy`. Docker Compose refuses them too. */
+/**
+ * Names the service's own keys, such as `mem_limit`, whose values contradict those below `deploy`. Docker
+ * Compose refuses them too.
+ */
 const contradictions = ({ options, deploy, scale }: ServiceDraft): string[] => [
   ...(scale && deploy?.replicas && scale.count !== deploy.replicas.count ? ['scale'] : []),
   ...LIMITS.filter(({ group, amount, place }) => {

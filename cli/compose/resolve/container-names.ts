@@ -1,4 +1,7 @@
-/** Adds DNS aliases to services: their `container_name`, since shoal names containers itself, and the aliases in `links`. */
+/**
+ * Adds DNS aliases to services: their `container_name`, since shoal names containers itself, and the aliases
+ * in `links`.
+ */
 
 import { isReservedDnsName } from '../../../protocol/base/formats/stack-name.ts';
 import type { LinkDraft, ProjectDraft, ServiceDraft } from '../draft.ts';

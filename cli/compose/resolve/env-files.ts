@@ -1,4 +1,7 @@
-/** Reads the files that services name by `env_file` and `label_file`. Values in the compose file itself win over these files. */
+/**
+ * Reads the files that services name by `env_file` and `label_file`. Values in the compose file itself win
+ * over these files.
+ */
 
 import { relative } from 'node:path';
 import { templateFault } from '../../../protocol/base/formats/templates.ts';
@@ -75,7 +78,9 @@ const readAll = (
     ...readPairs(file, key, (name) => file.lookup(name) ?? own.get(name) ?? undefined, caller, onUnset),
   ]);
 
-/** Reads the files of `run --env-from-file`, and returns `NAME=value` for each variable. Throws ComposeError. */
+/**
+ * Reads the files of `run --env-from-file`, and returns `NAME=value` for each variable. Throws ComposeError.
+ */
 export function readGivenEnvFiles(paths: readonly string[], lookup: Lookup, cwd: string): string[] {
   const at = { file: '--env-from-file', line: 0, column: 0 };
   const report = createReport();
@@ -85,7 +90,10 @@ export function readGivenEnvFiles(paths: readonly string[], lookup: Lookup, cwd:
   return [...variables].map(([name, value]) => `${name}=${value}`);
 }
 
-/** A line without `=` may be a part of a private key, so the note quotes it only if it looks like a variable's name. */
+/**
+ * A line without `=` may be a part of a private key, so the note quotes it only if it looks like a variable's
+ * name.
+ */
 function unsetText(name: string, { line }: Position): string {
   const which = /^[A-Z][A-Z\d_]{0,39}$/.test(name) ? name : `in line ${line}`;
   return `the variable ${which} is not set, so it is left out: set it, or remove the line`;

@@ -1,4 +1,7 @@
-/** Chooses the port of `expose` that domains lead to if they name no port and the service publishes none for HTTP. */
+/**
+ * Chooses the port of `expose` that domains lead to if they name no port and the service publishes none for
+ * HTTP.
+ */
 
 import { DOMAINS_LABEL, LISTEN_PORTS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { HTTP_PORT, readRoutes, routeText } from '../../../protocol/base/formats/route.ts';
@@ -6,7 +9,10 @@ import { mayServeHttp } from '../../../protocol/base/formats/web-port.ts';
 import type { ServiceDraft } from '../draft.ts';
 import { note, type Report } from '../report.ts';
 
-/** The first TCP port that may serve HTTP. Undefined if `ports` decides, or if port 80 is the default anyway, which needs no label. */
+/**
+ * The first TCP port that may serve HTTP. Undefined if `ports` decides, or if port 80 is the default anyway,
+ * which needs no label.
+ */
 export function exposedPort({ expose = [], ports = [] }: ServiceDraft): number | undefined {
   const published = ports.filter(({ Protocol }) => Protocol !== 'udp');
   if (published.some(({ TargetPort }) => mayServeHttp(TargetPort))) return undefined;

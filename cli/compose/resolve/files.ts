@@ -13,7 +13,10 @@ import { absolutePath, type PathContext } from './folders.ts';
 const declaredIn = (project: ProjectDraft, { kind, source }: FileUseDraft): FileDraft | undefined =>
   project[`${kind}s`]?.get(source);
 
-/** Prefixes the name of a config or secret with its stack, as for volumes, unless the compose file sets another name. */
+/**
+ * Prefixes the name of a config or secret with its stack, as for volumes, unless the compose file sets
+ * another name.
+ */
 export const fileName = (stack: string, use: FileUseDraft, project: ProjectDraft): string => {
   const { external = false, name } = declaredIn(project, use) ?? {};
   return name ?? (external ? use.source : `${stack}_${use.source}`);
@@ -83,7 +86,10 @@ const contentOf = (
   return undefined;
 };
 
-/** Advice for a file that is too large. It differs for secrets, since anyone who can pull an image could read one in it. */
+/**
+ * Advice for a file that is too large. It differs for secrets, since anyone who can pull an image could read
+ * one in it.
+ */
 const SMALLER = {
   config: 'put it into the image or a volume',
   secret: 'move the parts that are not secret into a config or the image',
@@ -92,8 +98,8 @@ const SMALLER = {
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
 /**
- * Returns the file's content, or one clause that says why it cannot be read. Reads it only once, since a pipe such as
- * `/dev/fd/63` is empty after that.
+ * Returns the file's content, or one clause that says why it cannot be read. Reads it only once, since a pipe
+ * such as `/dev/fd/63` is empty after that.
  */
 const readSmall = (path: string, kind: FileUseDraft['kind'], report: Report): Packed['content'] | string => {
   if (report.refusesPipes && isPipe(path)) return 'a pipe, not a file';

@@ -1,6 +1,6 @@
 /**
- * Some files give a DNS service a fixed address and point other services at it with `dns`. Here hosts choose the
- * addresses, so nothing would answer at the fixed one. Such services use their host's resolver instead.
+ * Some files give a DNS service a fixed address and point other services at it with `dns`. Here hosts choose
+ * the addresses, so nothing would answer at the fixed one. Such services use their host's resolver instead.
  */
 import type { ProjectDraft } from '../draft.ts';
 import { RESOLVERS } from '../keys/dns.ts';

@@ -27,7 +27,10 @@ export interface PathContext {
   report: Report;
 }
 
-/** Relative paths begin at the folder of the first file, as with Docker Compose. Undefined for another user's home, `~ann`. */
+/**
+ * Relative paths begin at the folder of the first file, as with Docker Compose. Undefined for another user's
+ * home, `~ann`.
+ */
 export const absolutePath = (
   folder: string,
   written: string,

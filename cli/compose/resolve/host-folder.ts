@@ -1,4 +1,7 @@
-/** Gives relative bind mounts the paths that they have on the hosts, if the stack came from another checkout (rule D6). */
+/**
+ * Gives relative bind mounts the paths that they have on the hosts, if the stack came from another checkout
+ * (rule D6).
+ */
 
 import { resolve } from 'node:path';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';

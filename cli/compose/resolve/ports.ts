@@ -1,4 +1,7 @@
-/** Checks the ports of each service after all files are merged, and resolves those that are for IPv4 or IPv6 only. */
+/**
+ * Checks the ports of each service after all files are merged, and resolves those that are for IPv4 or IPv6
+ * only.
+ */
 import { MAX_PORTS } from '../../../protocol/base/formats/ports.ts';
 import type { PortDraft, ProjectDraft } from '../draft.ts';
 import { ANY_IPV4, ANY_IPV6, portId } from '../keys/ports.ts';
@@ -14,7 +17,10 @@ export function resolvePorts({ services }: ProjectDraft, report: Report): void {
   }
 }
 
-/** Binds a port in host mode to IPv4 if the file says so, or if it has an IPv6 address too. Docker would else open both families. */
+/**
+ * Binds a port in host mode to IPv4 if the file says so, or if it has an IPv6 address too. Docker would else
+ * open both families.
+ */
 function withFamilies(ports: readonly PortDraft[]): PortDraft[] {
   const withIpv6 = new Set(ports.filter(({ address }) => address?.includes(':')).map(portId));
   return ports.map((port) =>

@@ -1,4 +1,7 @@
-/** Makes a job of each service that has a schedule, and refuses the keys that need a container between its runs. */
+/**
+ * Makes a job of each service that has a schedule, and refuses the keys that need a container between its
+ * runs.
+ */
 import { calendar } from '../../../agent/base/system/calendar.ts';
 import {
   DOMAINS_LABEL,

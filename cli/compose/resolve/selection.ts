@@ -88,7 +88,10 @@ export function notesFor(
   return notes.filter(({ key }) => !others.some((name) => key.startsWith(`services.${name}.`)));
 }
 
-/** Names the volumes that a chosen service shares with one that is left out, also with one of an inactive profile. */
+/**
+ * Names the volumes that a chosen service shares with one that is left out, also with one of an inactive
+ * profile.
+ */
 export function volumesSharedWithOthers(
   project: ProjectDraft,
   chosen: ReadonlyMap<string, ServiceDraft>,

@@ -30,7 +30,10 @@ const shareFault = (
     : undefined;
 };
 
-/** Finds a cycle of services that need each other's containers. Maps each service to the next one in the cycle. */
+/**
+ * Finds a cycle of services that need each other's containers. Maps each service to the next one in the
+ * cycle.
+ */
 const cycleIn = ({ services }: ProjectDraft): Map<string, string | undefined> => {
   const circle = findDependencyCycle([...services.keys()], (name) => {
     const draft = services.get(name);
@@ -80,8 +83,8 @@ const checkNetwork = (name: string, draft: ServiceDraft, report: Report): void =
 };
 
 /**
- * Converts an external network named `host` into `network_mode: host`. Files for Swarm, which has no `network_mode`,
- * write it that way.
+ * Converts an external network named `host` into `network_mode: host`. Files for Swarm, which has no
+ * `network_mode`, write it that way.
  */
 const useHostNetwork = (draft: ServiceDraft, declared: ProjectDraft['networks']): void => {
   const [[network, { at }] = ['', draft], ...others] = draft.networks ?? [];
@@ -107,8 +110,8 @@ export const resolveShares = (project: ProjectDraft, report: Report): void => {
 };
 
 /**
- * Restarts the service only on failure, unless the file sets a policy. A container that only provides volumes exits at
- * once and must not restart for ever.
+ * Restarts the service only on failure, unless the file sets a policy. A container that only provides volumes
+ * exits at once and must not restart for ever.
  */
 const restartOnlyOnFailure = (draft: ServiceDraft | undefined): void => {
   if (draft && !draft.restart && !draft.deploy?.restart) draft.restart = { Condition: 'on-failure' };

@@ -1,6 +1,6 @@
 /**
- * Checks that `depends_on` names only services of the project and has no cycle. A service that another waits for with
- * `service_completed_successfully` runs once.
+ * Checks that `depends_on` names only services of the project and has no cycle. A service that another waits
+ * for with `service_completed_successfully` runs once.
  */
 import { findDependencyCycle } from '../../../protocol/base/formats/depends-on.ts';
 import type { DependencyDraft, ProjectDraft } from '../draft.ts';
@@ -21,7 +21,8 @@ export const resolveStartOrder = (project: ProjectDraft, report: Report): void =
       const other = services.get(name);
       if (!other && required === false) dependsOn.delete(name);
       else if (!other) problem(report, at, key, missingService(project, name));
-      // Without `restart`, Compose starts a container once. Here it would start again each time it has done its work.
+      // Without `restart`, Compose starts a container once. Here it would start again each time it has done
+      // its work.
       else if (condition === 'service_completed_successfully') other.restart ??= { Condition: 'none' };
     }
   }

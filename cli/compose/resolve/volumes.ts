@@ -64,7 +64,9 @@ function checkStandby(name: string, { standby, options }: VolumeDraft, report: R
     );
 }
 
-/** Turns the mount into a tmpfs mount. Its content ends with the task, so the task need not stay on one host. */
+/**
+ * Turns the mount into a tmpfs mount. Its content ends with the task, so the task need not stay on one host.
+ */
 const keepInMemory = (mount: MountDraft, volume: VolumeDraft): void => {
   const Options = wordsOf(volume).map((word) => word.split('='));
   const options = Options.length > 0 ? { Options } : undefined;

@@ -1,4 +1,7 @@
-/** Finds the services that write to the source of a read-only bind mount, so that the reading service runs on their host (rule D6). */
+/**
+ * Finds the services that write to the source of a read-only bind mount, so that the reading service runs on
+ * their host (rule D6).
+ */
 import { realpathSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
@@ -18,7 +21,10 @@ export interface Writer {
   real: string;
   /** the path is the project's folder, or lies above it */
   isWholeProject: boolean;
-  /** `one`: the path ties the service to a host, which readers can follow; `all`: every host has the same files */
+  /**
+   * `one`: the path ties the service to a host, which readers can follow; `all`: every host has the same
+   * files
+   */
   hosts: 'one' | 'all' | 'unknown';
 }
 
@@ -54,8 +60,9 @@ export function findWriters(project: ProjectDraft, home: string | undefined): Wr
 }
 
 /**
- * Lists the writers of a path, and of the paths above and below it. A mount of the whole project, such as `.:/app`,
- * does not count for the paths below it: it is there for the code, and nobody expects it to change `./nginx.conf`.
+ * Lists the writers of a path, and of the paths above and below it. A mount of the whole project, such as
+ * `.:/app`, does not count for the paths below it: it is there for the code, and nobody expects it to change
+ * `./nginx.conf`.
  */
 export function writersOf(path: string, writers: readonly Writer[]): Writer[] {
   const real = realPath(path);
@@ -68,7 +75,10 @@ export function writersOf(path: string, writers: readonly Writer[]): Writer[] {
 const isReader = ({ type, source, readOnly, isShared }: MountDraft): boolean =>
   type === 'bind' && readOnly && !isShared && !isSystemPath(source);
 
-/** Records for each service the folders that it reads and a service writes. The sources of bind mounts must be absolute. */
+/**
+ * Records for each service the folders that it reads and a service writes. The sources of bind mounts must be
+ * absolute.
+ */
 export function followWriters(
   project: ProjectDraft,
   writers: readonly Writer[],
@@ -81,7 +91,8 @@ export function followWriters(
     const mounts = (draft.volumes ?? []).filter(isReader);
     if (mounts.length === 0) continue;
     const folders = mounts.flatMap((mount) => follow(name, draft, mount, writers, report));
-    // A stored file sets the label explicitly, since it has neither the project's folder nor the other profiles.
+    // A stored file sets the label explicitly, since it has neither the project's folder nor the other
+    // profiles.
     const labels = new Map(draft.deploy?.labels);
     const stated = labels.get(READS_FOLDERS_LABEL);
     if (labels.delete(READS_FOLDERS_LABEL)) draft.deploy = { ...draft.deploy, labels };

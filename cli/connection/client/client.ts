@@ -30,8 +30,8 @@ import { createCallLimiter } from './turns.ts';
 /** timeout of a read request, which the agent answers from memory */
 const DEADLINE_MS = 5_000;
 /**
- * timeout of a write request: the agent first waits up to 17 s for registries, 4.5 s for engines and other hosts,
- * and then for its disk
+ * timeout of a write request: the agent first waits up to 17 s for registries, 4.5 s for engines and other
+ * hosts, and then for its disk
  */
 const CHANGE_DEADLINE_MS = 45_000;
 /** pause before a retry when the socket's queue of connections is full */
@@ -70,11 +70,14 @@ interface LooseInput {
 
 export interface Client {
   /**
-   * Throws CommandError: the agent's own error, UNREACHABLE without an agent, NOT_ALLOWED if this user may not use the
-   * socket, TIMED_OUT after the deadline.
+   * Throws CommandError: the agent's own error, UNREACHABLE without an agent, NOT_ALLOWED if this user may
+   * not use the socket, TIMED_OUT after the deadline.
    */
   call<R extends Route>(route: R, input: CallInput<R>): Promise<ApiEnvelope<ApiRoutes[R]['out']>>;
-  /** Lines of a service's log as they arrive. Throws when the agent sends nothing for too long, except while following. */
+  /**
+   * Lines of a service's log as they arrive. Throws when the agent sends nothing for too long, except while
+   * following.
+   */
   logs(input: CallInput<'GET /services/:service/logs'>): AsyncIterable<LogLine>;
   hostLogs(input: CallInput<'GET /host-logs'>): AsyncIterable<LogLine>;
   /** Events of the mesh as they arrive, with the same deadlines as `logs`. */
@@ -117,7 +120,10 @@ export const connectionFault = (error: unknown, name: string): CommandError => {
   return new ConnectionFault({ code: 'UNREACHABLE', message: `no agent answers at ${name}: ${reason}` });
 };
 
-/** Explains a failed call. An expired deadline is reported as such, whatever error it caused in the connection. */
+/**
+ * Explains a failed call. An expired deadline is reported as such, whatever error it caused in the
+ * connection.
+ */
 const connectionError = (
   error: unknown,
   { name }: AgentTransport,
@@ -152,7 +158,8 @@ const send = (
 ): ClientRequest => {
   const [method = 'GET', path = '/'] = route.split(' ');
   const body = input.body === undefined ? undefined : JSON.stringify(input.body);
-  // Without keep-alive, an agent that refuses a large request closes the connection before its answer is read.
+  // Without keep-alive, an agent that refuses a large request closes the connection before its answer is
+  // read.
   const type = body === undefined ? {} : { 'content-type': 'application/json', connection: 'keep-alive' };
   const options: RequestOptions = {
     ...way.options,
@@ -179,7 +186,8 @@ const open = async (
       sent.on('error', reject).on('response', resolve);
     });
   } catch (error) {
-    // The agent closed an idle connection just as we used it again. It has read nothing, so send the request again.
+    // The agent closed an idle connection just as we used it again. It has read nothing, so send the request
+    // again.
     const isStale = sent.reusedSocket && codeOf(error) === 'ECONNRESET';
     // EAGAIN: the socket's queue is full. Nothing was sent, so try again.
     if (codeOf(error) !== 'EAGAIN' && !isStale) throw error;
@@ -254,7 +262,8 @@ const createDeadline = (ms: number): Deadline => {
     const judge = (): void => {
       if (running === own) controller.abort();
     };
-    // Read the socket before giving up: after a pause of this process (Ctrl-Z, a full pipe) the answer may wait there.
+    // Read the socket before giving up: after a pause of this process (Ctrl-Z, a full pipe) the answer may
+    // wait there.
     return setTimeout(() => setImmediate(() => setImmediate(judge)), next);
   };
   let timer = start(ms);
@@ -276,8 +285,8 @@ const createDeadline = (ms: number): Deadline => {
 };
 
 /**
- * Yields the lines of a response. Calls `wait` before it waits for data and `heard` when data arrives, so that the time
- * of a slow reader does not count towards the timeout.
+ * Yields the lines of a response. Calls `wait` before it waits for data and `heard` when data arrives, so
+ * that the time of a slow reader does not count towards the timeout.
  */
 async function* readLines(
   response: IncomingMessage,
@@ -297,7 +306,9 @@ async function* readLines(
   if (rest !== '') yield rest;
 }
 
-/** idle timeout of a log. The agent reports a hanging engine after 10 s, and that report counts as a line too. */
+/**
+ * idle timeout of a log. The agent reports a hanging engine after 10 s, and that report counts as a line too.
+ */
 const SILENCE_MS = 12_000;
 
 async function* streamLines<T>(

@@ -1,4 +1,7 @@
-/** A transport for requests to an agent: its socket on this machine, or ssh to another machine (`ssh/transport.ts`). */
+/**
+ * A transport for requests to an agent: its socket on this machine, or ssh to another machine
+ * (`ssh/transport.ts`).
+ */
 
 import type { RequestOptions } from 'node:https';
 import { CALLER_HEADER, type Caller, LOWER_RIGHT_HEADER } from '../../../protocol/base/contract/rights.ts';
@@ -7,15 +10,18 @@ export interface AgentTransport {
   /** name of the agent in messages: its socket or ssh address */
   readonly name: string;
   /**
-   * Resolves once requests can be sent; throws CommandError when the agent cannot be reached. No deadline applies, since
-   * somebody may have to type a passphrase.
+   * Resolves once requests can be sent; throws CommandError when the agent cannot be reached. No deadline
+   * applies, since somebody may have to type a passphrase.
    */
   ready(): Promise<void>;
   /** options for Node's request() */
   readonly options: RequestOptions;
   /** further calls wait for their turn, before their deadline begins; absent: no limit */
   readonly maxCalls?: number;
-  /** Ends the open connections, and lets all later ones share one process on the host. Further calls do nothing. */
+  /**
+   * Ends the open connections, and lets all later ones share one process on the host. Further calls do
+   * nothing.
+   */
   multiplex?(): void;
   /** Closes open connections. Otherwise they keep the process alive. */
   close(): void;
@@ -24,7 +30,8 @@ export interface AgentTransport {
 export const socketTransport = (path: string): AgentTransport => ({
   name: path,
   ready: () => Promise.resolve(),
-  // Without a server name Node checks whether the host is an IPv6 address, and that pattern takes 5 ms to compile.
+  // Without a server name Node checks whether the host is an IPv6 address, and that pattern takes 5 ms to
+  // compile.
   options: { socketPath: path, agent: false, servername: '' },
   close: () => undefined,
 });

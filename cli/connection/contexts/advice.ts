@@ -29,7 +29,10 @@ async function loginOf({ io }: Context, logins: string[], hosts: HostInfo[]): Pr
   return undefined;
 }
 
-/** Rethrows an error of `host rm` with a complete ssh command. The agent advises a bare `shoal leave`, which only works on that host. */
+/**
+ * Rethrows an error of `host rm` with a complete ssh command. The agent advises a bare `shoal leave`, which
+ * only works on that host.
+ */
 export async function adviseLeave(context: Context, names: string[], error: unknown): Promise<never> {
   const { remote } = context;
   if (remote === null || !isOfKind(error, 'live-host')) throw error;

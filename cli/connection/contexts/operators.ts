@@ -1,4 +1,7 @@
-/** Remembers the operator hosts of a mesh, so that this machine can go on when the hosts of its context are gone. */
+/**
+ * Remembers the operator hosts of a mesh, so that this machine can go on when the hosts of its context are
+ * gone.
+ */
 
 import type { AnswerFreshness, HostInfo } from '../../../protocol/base/contract/api.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
@@ -18,7 +21,10 @@ export function likelyLogin(remote: string, host: HostInfo): string {
   return `ssh://${user === null ? '' : `${user}@`}${labelled ?? host.address}`;
 }
 
-/** Returns a text that changes with the mesh's members, which every answer lists, and once a day, since roles and labels may change too. */
+/**
+ * Returns a text that changes with the mesh's members, which every answer lists, and once a day, since roles
+ * and labels may change too.
+ */
 export function membersStamp({ hosts }: AnswerFreshness): string {
   const ids = hosts.map(({ id }) => id).sort();
   return `${new Date().toISOString().slice(0, 10)} ${ids.join(' ')}`;

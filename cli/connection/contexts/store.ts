@@ -11,7 +11,10 @@ export interface SavedContext {
   mesh: string;
   /** `ssh://...`, the host that answered last comes first */
   hosts: string[];
-  /** likely logins of the mesh's other operator hosts, by name; they are only suggested to the user, and never tried */
+  /**
+   * likely logins of the mesh's other operator hosts, by name; they are only suggested to the user, and never
+   * tried
+   */
   operators?: Record<string, string>;
   /** the result of `membersStamp` when `operators` was last fetched */
   stamp?: string;
@@ -80,8 +83,8 @@ export function changeContexts<T>(env: Env, change: (all: Contexts) => T): T {
 }
 
 /**
- * Adds a host to the context of its mesh, and makes that context the current one. A new mesh gets the name `name`, with
- * a number if that is taken. Returns the name of the context.
+ * Adds a host to the context of its mesh, and makes that context the current one. A new mesh gets the name
+ * `name`, with a number if that is taken. Returns the name of the context.
  */
 export const rememberHost = (env: Env, mesh: string, address: string, name = 'default'): string =>
   changeContexts(env, (all) => {

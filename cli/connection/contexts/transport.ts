@@ -1,4 +1,6 @@
-/** Sends requests to one host of a remembered mesh, and takes the next host when that one cannot be reached. */
+/**
+ * Sends requests to one host of a remembered mesh, and takes the next host when that one cannot be reached.
+ */
 
 import { messageOf, unreachable } from '../../base/failure.ts';
 import { createClient } from '../client/client.ts';

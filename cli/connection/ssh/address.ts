@@ -1,4 +1,6 @@
-/** Reads addresses such as `ssh://root@h1:2222` from -H and SHOAL_HOST, and turns them into arguments of ssh. */
+/**
+ * Reads addresses such as `ssh://root@h1:2222` from -H and SHOAL_HOST, and turns them into arguments of ssh.
+ */
 import { isIPv6 } from 'node:net';
 import { UsageError } from '../../base/failure.ts';
 
@@ -11,8 +13,8 @@ export interface SshAddress {
 }
 
 /**
- * Allow only characters that names need. ssh passes both names to a shell if its configuration has a ProxyCommand, and
- * reads a leading dash as an option.
+ * Allow only characters that names need. ssh passes both names to a shell if its configuration has a
+ * ProxyCommand, and reads a leading dash as an option.
  */
 const USER = /^\w[\w.+-]*$/;
 const HOST = /^[a-z0-9_][\w.-]*$/i;

@@ -1,6 +1,6 @@
 /**
- * Opens a connection to the agent of another machine: ssh runs `shoal __connect` there, which connects to the agent's
- * socket.
+ * Opens a connection to the agent of another machine: ssh runs `shoal __connect` there, which connects to the
+ * agent's socket.
  */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -12,7 +12,10 @@ import { explainEnd } from './explain.ts';
 import { type Channel, openChannel } from './logins.ts';
 
 export const CONNECT_COMMAND = 'shoal __connect';
-/** Printed by the other side once it is connected to the agent. Earlier text comes from the shell there and is skipped. */
+/**
+ * Printed by the other side once it is connected to the agent. Earlier text comes from the shell there and is
+ * skipped.
+ */
 export const CONNECTED_BANNER = 'shoal: joined to the agent\n';
 /** Printed just before `JOINED` since 0.8: the other side also accepts HTTP/2, see `multiplex.ts`. */
 export const HTTP2_BANNER = 'shoal: accepts HTTP/2\n';
@@ -23,7 +26,10 @@ const STDERR_CHARACTERS = 4_000;
 /** timeout for the last lines of ssh. A shared connection in the background keeps the pipe open for ever. */
 const LAST_WORDS_MS = 300;
 
-/** Resolves once the agent is connected; `over` ends ssh at any time. Throws CommandError with the reason in one line. */
+/**
+ * Resolves once the agent is connected; `over` ends ssh at any time. Throws CommandError with the reason in
+ * one line.
+ */
 export const connectBySsh = async (
   address: SshAddress,
   env: NodeJS.ProcessEnv,
@@ -38,7 +44,8 @@ export const connectBySsh = async (
     let isConnected = false;
     const ended = endOf(child, (cause, words) => explainEnd(address, cause, words, isConnected));
     void ended.then(release);
-    // A shared connection takes half a minute to notice a dead host, and ConnectTimeout only covers a new login.
+    // A shared connection takes half a minute to notice a dead host, and ConnectTimeout only covers a new
+    // login.
     const late = abandonLogin ? [sleep(connectSeconds * 1000, 'late' as const, { ref: false })] : [];
     const early = await Promise.race([joined(child), ended, ...late]);
     isConnected = typeof early === 'boolean';
@@ -83,7 +90,10 @@ const endOf = async (
   }
 };
 
-/** Resolves when the other side has printed `JOINED`, and leaves the bytes after it in the stream. True: it multiplexes. */
+/**
+ * Resolves when the other side has printed `JOINED`, and leaves the bytes after it in the stream. True: it
+ * multiplexes.
+ */
 const joined = ({ stdout }: ChildProcessWithoutNullStreams): Promise<boolean> =>
   new Promise((resolve) => {
     let seen: Buffer = Buffer.alloc(0);

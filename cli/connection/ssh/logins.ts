@@ -4,9 +4,14 @@ import type { SshAddress } from './address.ts';
 import { LoginFailure } from './explain.ts';
 import { ownSharing, type Sharing, usersSharing } from './sharing.ts';
 
-/** sshd allows ten, and frees one a moment after it was closed. Only many streams at once need a further login. */
+/**
+ * sshd allows ten, and frees one a moment after it was closed. Only many streams at once need a further
+ * login.
+ */
 const MAX_CHANNELS = 8;
-/** `ufw limit` refuses the sixth attempt in 30 s and counts refused ones too, so a ban only ends at this pace. */
+/**
+ * `ufw limit` refuses the sixth attempt in 30 s and counts refused ones too, so a ban only ends at this pace.
+ */
 const RETRY_MS = 10_000;
 
 interface Login extends Sharing {
@@ -25,11 +30,17 @@ export interface Channel {
   flags: string[];
   /** Must be called once, when its ssh has ended. */
   release(): void;
-  /** Opens no further channel on this login. Absent if this channel logs in itself, or the login is the user's. */
+  /**
+   * Opens no further channel on this login. Absent if this channel logs in itself, or the login is the
+   * user's.
+   */
   abandonLogin?(): void;
 }
 
-/** The logins of each run of a command, keyed by its environment object, which also chooses its ssh program and keys. */
+/**
+ * The logins of each run of a command, keyed by its environment object, which also chooses its ssh program
+ * and keys.
+ */
 const commands = new WeakMap<NodeJS.ProcessEnv, Map<string, Host>>();
 
 function hostOf(address: SshAddress, env: NodeJS.ProcessEnv): Host {
@@ -62,7 +73,10 @@ function channelOf(login: Login, isOpen: boolean): Channel {
   return { flags: login.flags, release, abandonLogin: isOpen && login.end ? abandonLogin : undefined };
 }
 
-/** `start` runs ssh with the channel's flags. If that has to log in, other channels wait until `start` has settled. */
+/**
+ * `start` runs ssh with the channel's flags. If that has to log in, other channels wait until `start` has
+ * settled.
+ */
 export async function openChannel<T>(
   address: SshAddress,
   env: NodeJS.ProcessEnv,

@@ -1,6 +1,7 @@
 /**
- * Carries many connections to an agent over one run of ssh, as streams of HTTP/2. Each stream has flow control of its
- * own, and becomes a connection of its own to the agent's socket. So the agent checks the rights of each one.
+ * Carries many connections to an agent over one run of ssh, as streams of HTTP/2. Each stream has flow
+ * control of its own, and becomes a connection of its own to the agent's socket. So the agent checks the
+ * rights of each one.
  */
 import { once } from 'node:events';
 import { type ClientHttp2Session, connect, performServerHandshake, type ServerHttp2Stream } from 'node:http2';
@@ -9,7 +10,10 @@ import { Duplex, Writable } from 'node:stream';
 import { unreachable } from '../../base/failure.ts';
 import type { SshConnection } from './connection.ts';
 
-/** The most that a stream carries in one round trip, and holds for a reader that has paused. ssh has the same window. */
+/**
+ * The most that a stream carries in one round trip, and holds for a reader that has paused. ssh has the same
+ * window.
+ */
 const WINDOW_BYTES = 2 * 1024 * 1024;
 /** The default of 10 MB for the queues of all streams would refuse new streams beside a few slow ones. */
 const OPTIONS = { settings: { initialWindowSize: WINDOW_BYTES }, maxSessionMemory: 256 };
@@ -39,7 +43,8 @@ async function joinStream(stream: ServerHttp2Stream, openAgent: () => Promise<So
 }
 
 function startSession(connection: Duplex): ClientHttp2Session {
-  // Node stops reading while a write waits, so two busy sides would block each other. The windows bound this queue.
+  // Node stops reading while a write waits, so two busy sides would block each other. The windows bound this
+  // queue.
   const writable = new Writable({
     write(chunk, _, done) {
       connection.write(chunk);
@@ -68,7 +73,10 @@ function openStream(session: ClientHttp2Session, seconds: number): Promise<Duple
   });
 }
 
-/** Returns a function like `connectBySsh`, whose connections share one run of ssh. A host of 0.7 gets a run for each. */
+/**
+ * Returns a function like `connectBySsh`, whose connections share one run of ssh. A host of 0.7 gets a run
+ * for each.
+ */
 export function multiplexed(runSsh: () => Promise<SshConnection>, seconds: number): () => Promise<Duplex> {
   let current: Promise<ClientHttp2Session | null> | undefined;
   const start = async (): Promise<ClientHttp2Session | null> => {

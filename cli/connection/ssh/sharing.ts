@@ -32,7 +32,9 @@ export function stopUsersSharing(address: SshAddress, env: NodeJS.ProcessEnv): v
   spawnSync('ssh', ['-O', 'stop', ...argumentsOf(address, 'true')], { env, stdio: 'ignore', timeout: 5_000 });
 }
 
-/** A script that closes the shared connection when its input ends, which also happens when shoal is killed. */
+/**
+ * A script that closes the shared connection when its input ends, which also happens when shoal is killed.
+ */
 const GUARD = 'read -r line; ssh -S "$0/ssh" -O exit "$@"; PATH=$PATH:/bin; rm -rf "$0"';
 
 export function ownSharing(address: SshAddress, env: NodeJS.ProcessEnv): Sharing {

@@ -1,4 +1,7 @@
-/** Sends requests to an agent through ssh. They reuse connections, since each new one starts a process on the host. */
+/**
+ * Sends requests to an agent through ssh. They reuse connections, since each new one starts a process on the
+ * host.
+ */
 import { setMaxListeners } from 'node:events';
 import { Agent } from 'node:http';
 import type { Duplex } from 'node:stream';
@@ -18,7 +21,8 @@ export const sshTransport = (
 ): AgentTransport => {
   // Ends every ssh, even one that is still connecting.
   const over = new AbortController();
-  // Allow any number of listeners: each connection adds one, and a wait keeps a connection open for each job's output.
+  // Allow any number of listeners: each connection adds one, and a wait keeps a connection open for each
+  // job's output.
   setMaxListeners(0, over.signal);
   const runSsh = (): Promise<SshConnection> => connectBySsh(address, env, over.signal, connectSeconds);
   let shared: Promise<() => Promise<Duplex>> | undefined;
@@ -36,7 +40,9 @@ export const sshTransport = (
       connection.resume();
       return true;
     },
-    /** Node adds an error listener each time a connection becomes free, and leaves its removal to this method. */
+    /**
+     * Node adds an error listener each time a connection becomes free, and leaves its removal to this method.
+     */
     reuseSocket(connection: Duplex): void {
       connection.removeAllListeners('error').on('error', () => undefined);
     },

@@ -17,7 +17,9 @@ const CONNECT_SECONDS = 10;
 export interface Agent {
   /** path of its socket, or `ssh://...` */
   name: string;
-  /** Returns a client with connections of its own, which end with `over`. `ready` connects and sends nothing. */
+  /**
+   * Returns a client with connections of its own, which end with `over`. `ready` connects and sends nothing.
+   */
   connect(over: AbortSignal): Client & { ready(): Promise<void> };
 }
 
@@ -48,7 +50,10 @@ interface Heard {
   user: PingInfo['user'];
 }
 
-/** Yields the state as this agent knows it. Throws one line if the agent is too old, or in another mesh than `wanted`. */
+/**
+ * Yields the state as this agent knows it. Throws one line if the agent is too old, or in another mesh than
+ * `wanted`.
+ */
 export async function* readStateLines(
   agent: Agent,
   client: Client,

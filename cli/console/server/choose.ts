@@ -1,4 +1,6 @@
-/** Finds the agents for `shoal console`: those that the user names, and the remembered hosts of the same mesh. */
+/**
+ * Finds the agents for `shoal console`: those that the user names, and the remembered hosts of the same mesh.
+ */
 
 import type { Caller, User } from '../../../protocol/base/contract/rights.ts';
 import { CommandError, messageOf } from '../../base/failure.ts';

@@ -1,7 +1,7 @@
 /**
- * The page as one document, with its script and styles inline. A browser may drop any request, as Chromium does when the
- * machine's addresses change, so the page needs nothing more than its WebSocket, which reconnects. The document contains
- * nothing of the mesh, so it needs no token.
+ * The page as one document, with its script and styles inline. A browser may drop any request, as Chromium
+ * does when the machine's addresses change, so the page needs nothing more than its WebSocket, which
+ * reconnects. The document contains nothing of the mesh, so it needs no token.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';

@@ -8,10 +8,15 @@ import { type Agent, readStateLines } from './agents.ts';
 
 /** An agent sends a line at least every 2 s. */
 const SILENT_MS = 3_000;
-/** While no agent answers, one more is tried after each of these intervals, and at once after each failure. */
+/**
+ * While no agent answers, one more is tried after each of these intervals, and at once after each failure.
+ */
 const STAGGER_MS = 250;
 const MAX_ATTEMPTS = 8;
-/** The pause before an agent is tried again doubles up to the limit, since servers ban clients whose logins fail often. */
+/**
+ * The pause before an agent is tried again doubles up to the limit, since servers ban clients whose logins
+ * fail often.
+ */
 const RETRY_MS = { first: 500, most: 10_000 };
 
 /** The agent in use. `lost` aborts when the console leaves it. */
@@ -35,7 +40,10 @@ interface Candidate {
   notBefore: number;
 }
 
-/** Runs until `stop`. A silent agent stays connected while others are tried, and the first to answer is used. So a short stall costs nothing when there is no other host. */
+/**
+ * Runs until `stop`. A silent agent stays connected while others are tried, and the first to answer is used.
+ * So a short stall costs nothing when there is no other host.
+ */
 export function follow(agents: readonly Agent[], mesh: string, follower: Follower, stop: AbortSignal): void {
   const all = agents.map((agent): Candidate => ({ agent, attempt: null, failures: 0, notBefore: 0 }));
   let heardAt = performance.now();

@@ -1,11 +1,17 @@
-/** Keeps other web pages and other users of this machine away from the console, which has the rights of root on every host. */
+/**
+ * Keeps other web pages and other users of this machine away from the console, which has the rights of root
+ * on every host.
+ */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 
 /** Any port will do, since `ssh -L` may forward another one. */
 const LOOPBACK = /^(127\.0\.0\.1|localhost)(:\d{1,5})?$/;
 
-/** Returns the reason to refuse a request, or null. A foreign `Host` is a name that its owner has pointed to 127.0.0.1. */
+/**
+ * Returns the reason to refuse a request, or null. A foreign `Host` is a name that its owner has pointed to
+ * 127.0.0.1.
+ */
 export function refusalOf(
   { headers: { host = '', origin } }: IncomingMessage,
   isSocket: boolean,
@@ -30,7 +36,8 @@ export const headersFor = (socket: string, scriptHash: string): Record<string, s
   'content-security-policy': [
     "default-src 'none'",
     `script-src '${scriptHash}'`,
-    // The page's styles are inline, and xterm.js writes style elements and attributes. No style can load anything from elsewhere.
+    // The page's styles are inline, and xterm.js writes style elements and attributes. No style can load
+    // anything from elsewhere.
     "style-src 'unsafe-inline'",
     "img-src 'self' data:",
     `connect-src ${socket}`,

@@ -41,7 +41,10 @@ function variable(text: string): string {
 /** The keys of a compose file that only name things. */
 const NAMES_IN_FILE = ['image', 'secrets', 'configs', 'depends_on', 'networks'];
 
-/** Hides the passwords in a compose file. Names of services and volumes do not count, or all of `keycloak` would be hidden. */
+/**
+ * Hides the passwords in a compose file. Names of services and volumes do not count, or all of `keycloak`
+ * would be hidden.
+ */
 export async function fileWithoutPasswords(text: string): Promise<string> {
   const { parse, stringify } = await import('yaml');
   const file = parse(text, { schema: 'failsafe' });

@@ -1,4 +1,7 @@
-/** The process of the published console: `published.ts SOCKET MESH`. Its agent hands it the connections of the proxy, which has admitted them. */
+/**
+ * The process of the published console: `published.ts SOCKET MESH`. Its agent hands it the connections of the
+ * proxy, which has admitted them.
+ */
 import type { Socket } from 'node:net';
 import { agentAt } from './agents.ts';
 import { consoleServer } from './serve.ts';

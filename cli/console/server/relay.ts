@@ -11,7 +11,10 @@ import type { ActiveAgent } from './follow.ts';
 import { fileWithoutPasswords, withoutPasswords } from './passwords.ts';
 import type { Settings, Uplink } from './uplink.ts';
 
-/** Long, since measuring volumes takes minutes. Requests to a silent host end much sooner, when the console switches to another. */
+/**
+ * Long, since measuring volumes takes minutes. Requests to a silent host end much sooner, when the console
+ * switches to another.
+ */
 const DEADLINE_MS = 300_000;
 
 type ToAgent = Exclude<Request, { type: 'power' }>;
@@ -51,7 +54,8 @@ async function askAgent(request: ToAgent, channel: Channel, serving: ActiveAgent
   let isInDoubt = false;
   try {
     if (!isChange(request)) return await pass(request, channel, serving.client, over);
-    // A client repeats a request when a connection that it has used before breaks. So each change gets a new one.
+    // A client repeats a request when a connection that it has used before breaks. So each change gets a new
+    // one.
     const client = serving.agent.connect(over);
     await client.ready();
     over.throwIfAborted();

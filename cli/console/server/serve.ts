@@ -46,7 +46,9 @@ export async function consoleServer(settings: Settings, token: string | null) {
   return { server, sockets };
 }
 
-/** Without `port` it takes the usual one, or any if that is in use. Throws CommandError if it cannot listen. */
+/**
+ * Without `port` it takes the usual one, or any if that is in use. Throws CommandError if it cannot listen.
+ */
 export async function serveConsole(settings: Settings, port?: number): Promise<Served> {
   const token = randomBytes(24).toString('base64url');
   const { server, sockets } = await consoleServer(settings, token);

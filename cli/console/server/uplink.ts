@@ -1,4 +1,6 @@
-/** Shares one stream of the state among all tabs. Without a tab the console has no connection to any agent. */
+/**
+ * Shares one stream of the state among all tabs. Without a tab the console has no connection to any agent.
+ */
 import type { StateStreamLine } from '../../../protocol/base/contract/state.ts';
 import { applyStateChange } from '../../../protocol/base/formats/state.ts';
 import { CommandError } from '../../base/failure.ts';

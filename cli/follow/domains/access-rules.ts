@@ -31,7 +31,10 @@ export async function untilProtected(
   return faults.length > 0 ? EXIT.failed : EXIT.done;
 }
 
-/** Waits for the own rules of the services `protectedNames`, and for the rules of the domains that the services `routed` have. */
+/**
+ * Waits for the own rules of the services `protectedNames`, and for the rules of the domains that the
+ * services `routed` have.
+ */
 export async function untilServicesProtected(
   context: Context,
   protectedNames: readonly string[],

@@ -1,4 +1,7 @@
-/** The notes and waits of `shoal deploy` and `shoal host drain` for public DNS. Without a DNS zone there are none. */
+/**
+ * The notes and waits of `shoal deploy` and `shoal host drain` for public DNS. Without a DNS zone there are
+ * none.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
@@ -14,7 +17,10 @@ import { pollAgentUntil } from '../wait/look.ts';
 
 const zonesOf = async (context: Context): Promise<ZoneInfo[]> => (await context.call('GET /zones', {})).data;
 
-/** Returns notes on the domains that shoal cannot point at the mesh. The deploy is already applied, so errors are ignored. */
+/**
+ * Returns notes on the domains that shoal cannot point at the mesh. The deploy is already applied, so errors
+ * are ignored.
+ */
 export async function recordNotes(context: Context, services: readonly ServiceSpec[]): Promise<string[]> {
   const labels = services.flatMap(({ Labels, TaskTemplate }) => [Labels, TaskTemplate.ContainerSpec.Labels]);
   const routes = readRoutes(labels.map((one) => one?.[DOMAINS_LABEL] ?? '').join());
@@ -33,7 +39,10 @@ export async function recordNotes(context: Context, services: readonly ServiceSp
   return zones.flatMap((zone) => (own(zone).length > 0 ? [...zone.faults, ...foreign(zone)] : []));
 }
 
-/** Waits until DNS and resolvers no longer name a drained host. Returns false, and says why, if DNS still does. */
+/**
+ * Waits until DNS and resolvers no longer name a drained host. Returns false, and says why, if DNS still
+ * does.
+ */
 export async function untilOutOfDns(context: Context, host: string): Promise<boolean> {
   // An address that another host shares, such as a router's, stays in DNS, so do not wait for it.
   const timesOf = (zones: ZoneInfo[]): (number | null)[] =>

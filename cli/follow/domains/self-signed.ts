@@ -1,4 +1,7 @@
-/** Asks a person before a self-signed certificate replaces one of another issuer. A script goes on, and gets the agent's warning. */
+/**
+ * Asks a person before a self-signed certificate replaces one of another issuer. A script goes on, and gets
+ * the agent's warning.
+ */
 import { X509Certificate } from 'node:crypto';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { badRequest } from '../../base/failure.ts';

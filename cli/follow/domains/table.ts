@@ -21,7 +21,9 @@ function stateCell({ name, state, health = [] }: DomainInfo, path: string, style
   return { text: state, paint: state === 'ready' ? style.good : style.bad };
 }
 
-/** Lists outages of ready domains only. Any other domain has faults that say more, or is still being set up. */
+/**
+ * Lists outages of ready domains only. Any other domain has faults that say more, or is still being set up.
+ */
 const outagesOfReady = (domains: readonly DomainInfo[]): string[] =>
   outageLines(domains.flatMap(({ state, health = [] }) => (state === 'ready' ? health : [])));
 

@@ -19,7 +19,9 @@ const CERTIFICATE_MS = 120_000;
 /** Extra time for HTTPS: the poll that first finds a domain served may have tested HTTPS just before that. */
 const HTTPS_GRACE_MS = 10_000;
 
-/** The state of a domain's proxies and certificate. The outcome of a service says whether its tasks answer. */
+/**
+ * The state of a domain's proxies and certificate. The outcome of a service says whether its tasks answer.
+ */
 const proxyState = ({ state, isServed }: DomainInfo): DomainInfo['state'] => (isServed ? 'ready' : state);
 
 /** True if the domain still has the certificate with this serial number. */
@@ -78,7 +80,10 @@ interface Answered {
   text: string;
   /** serial number of the certificate that is to be replaced */
   replaces?: string | null;
-  /** the service that got the names: the command fails if its outcome is bad, or if HTTPS fails in front of the hosts */
+  /**
+   * the service that got the names: the command fails if its outcome is bad, or if HTTPS fails in front of
+   * the hosts
+   */
   service?: string;
 }
 
@@ -126,8 +131,8 @@ const isDark = (one: DomainInfo): boolean =>
   proxyState(one) === 'failed' || one.hosts.length === 0 || one.failsHttps === true;
 
 /**
- * Waits for the proxies and certificates of a deploy, and returns why it fails, if it does. A name whose DNS leads elsewhere only
- * gets a note, since people deploy first and switch their records afterwards (rule E24).
+ * Waits for the proxies and certificates of a deploy, and returns why it fails, if it does. A name whose DNS
+ * leads elsewhere only gets a note, since people deploy first and switch their records afterwards (rule E24).
  */
 export async function untilDeployServed(
   context: Context,

@@ -32,7 +32,10 @@ const printOutput = async (context: Context, service: string, abandon: AbortSign
     display.print(sanitizeLine(stream === 'shoal' ? `note: ${task}: ${line}` : `${task} | ${line}`));
 };
 
-/** Ends when all services are done, one can no longer finish, or the time is up. Prints the output of the jobs that others wait for. */
+/**
+ * Ends when all services are done, one can no longer finish, or the time is up. Prints the output of the jobs
+ * that others wait for.
+ */
 export const waitForServices = async (
   context: Context,
   wanted: readonly DeployedService[],

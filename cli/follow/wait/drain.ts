@@ -99,7 +99,10 @@ async function leftOn(context: Context, host: string, heardMs: number): Promise<
   return { tasks, containers: found ? containerCountOn(found, heardMs) : 0 };
 }
 
-/** Waits for a drained host by polling, after a restart of the agent has ended its drain operation. `since`: `performance.now()` when the host was drained. Throws if the agent does not answer when the time is up. */
+/**
+ * Waits for a drained host by polling, after a restart of the agent has ended its drain operation. `since`:
+ * `performance.now()` when the host was drained. Throws if the agent does not answer when the time is up.
+ */
 const watchDrain = (
   context: Context,
   host: HostInfo,

@@ -9,7 +9,10 @@ import { pollAgentUntil } from './look.ts';
 
 const LOOK_MS = 250;
 
-/** True while hosts are still switching. Pairs with a failed host do not count, since waiting does not help them. */
+/**
+ * True while hosts are still switching. Pairs with a failed host do not count, since waiting does not help
+ * them.
+ */
 const isMoving = ({ pairs, hosts }: EncryptionInfo): boolean =>
   pairs.some(({ isAway }) => !isAway) || hosts.some(({ traffic }) => traffic === 'cut-off');
 

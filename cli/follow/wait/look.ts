@@ -8,7 +8,10 @@ const SILENT_PAUSE_MS = 750;
 
 type Heard<T> = { answer: T; silence?: undefined } | { answer: null; silence: string };
 
-/** Returns the answer, or why there is none: the agent may be restarting or slow, which is no failure of the service. */
+/**
+ * Returns the answer, or why there is none: the agent may be restarting or slow, which is no failure of the
+ * service.
+ */
 export async function orSilence<T>(look: Promise<T>): Promise<Heard<T>> {
   try {
     return { answer: await look };
@@ -29,7 +32,10 @@ export async function orNone<T>(look: Promise<{ data: T[] }>): Promise<T[]> {
   }
 }
 
-/** Returns the first answer that `isOver` accepts, or the one after the timeout. Throws if that last one does not come. */
+/**
+ * Returns the first answer that `isOver` accepts, or the one after the timeout. Throws if that last one does
+ * not come.
+ */
 export async function pollAgentUntil<T extends object>(
   look: () => Promise<T>,
   isOver: (answer: T) => boolean,

@@ -1,4 +1,7 @@
-/** Waits for the end of containers that were replaced or removed. Scripts for Compose expect that no old code runs after a command. */
+/**
+ * Waits for the end of containers that were replaced or removed. Scripts for Compose expect that no old code
+ * runs after a command.
+ */
 
 import type { Context } from '../../connection/context.ts';
 import { detachable } from './detachable.ts';

@@ -42,7 +42,9 @@ export interface SettleOptions extends ReleaseOptions {
   scope?: WaitScope;
   /** hides the progress lines of a wait that goes well */
   isQuiet?: boolean;
-  /** runs after the wait and before the final output; returns the reasons, if any, why the command still fails */
+  /**
+   * runs after the wait and before the final output; returns the reasons, if any, why the command still fails
+   */
   finish?: (isDone: boolean, standings: ServiceProgress[]) => Promise<string[]>;
 }
 
@@ -114,7 +116,10 @@ async function wait(
   return { standings, isDone: standings.every(({ isDone }) => isDone), waitedMs: performance.now() - start };
 }
 
-/** Falls back to the stack's rollback: a deploy that has only timed out has no problem yet, but can still be rolled back. */
+/**
+ * Falls back to the stack's rollback: a deploy that has only timed out has no problem yet, but can still be
+ * rolled back.
+ */
 function fixesAfter(standings: readonly ServiceProgress[], back?: RollbackAdvice | null): Fix[][] {
   const { fixes } = shortfallOf(standings, back?.name);
   return fixes.flat().length === 0 && back ? [[back.fix]] : fixes;
@@ -148,7 +153,10 @@ function outcomeKeys(standings: readonly ServiceProgress[], back?: RollbackAdvic
   };
 }
 
-/** Waits for the outcome of services whose version the command has not changed. `failure` has its last lines, if it fails. */
+/**
+ * Waits for the outcome of services whose version the command has not changed. `failure` has its last lines,
+ * if it fails.
+ */
 export async function awaitOutcome(
   context: Context,
   names: readonly string[],
@@ -169,8 +177,8 @@ export function endWith(context: Context, failure: readonly string[]): number {
 }
 
 /**
- * Waits as long as the options say and returns the exit code. With --json it prints the agent's answer to the command
- * together with the outcome.
+ * Waits as long as the options say and returns the exit code. With --json it prints the agent's answer to the
+ * command together with the outcome.
  */
 export const settle = async (
   context: Context,

@@ -13,7 +13,10 @@ export interface WaitDisplay {
   print(line: string): void;
 }
 
-/** Plain lines begin after this much waiting, not counting time spent monitoring new tasks. Failures are printed at once. */
+/**
+ * Plain lines begin after this much waiting, not counting time spent monitoring new tasks. Failures are
+ * printed at once.
+ */
 const QUIET_MS = 5_000;
 /** Shortest time between two plain lines of a row that differ only in their detail. */
 const DETAIL_MS = 5_000;
@@ -25,7 +28,10 @@ const COUNTERS = /\d+ failures|starts again in [\d.]+/g;
 const textOf = ({ message, detail }: ProgressRow): string =>
   [message, detail].filter((text) => text).join(', ');
 
-/** Returns a function that tells whether a line was already printed since the first failure. A crashing task repeats the same lines at each restart. */
+/**
+ * Returns a function that tells whether a line was already printed since the first failure. A crashing task
+ * repeats the same lines at each restart.
+ */
 function createRepeatCheck(): (row: ProgressRow) => boolean {
   const said = new Set<string>();
   return (row) => {
@@ -59,7 +65,8 @@ export function plainLines(): (now: number, rows: readonly ProgressRow[]) => str
   return (now, rows) => {
     if (last?.isWaiting) waitedMs += now - last.at;
     last = { at: now, isWaiting: rows.some(({ kind }) => kind === 'wait' || kind === 'failure') };
-    // Keep one row for each slot and host. A slot can have two tasks on one host, whose lines would alternate for ever.
+    // Keep one row for each slot and host. A slot can have two tasks on one host, whose lines would alternate
+    // for ever.
     const newest = new Map(rows.map((row) => [`${row.name} ${row.host}`, row]));
     return [...newest.values()].filter((row) => isDue(now, row) && !isRepeat(row)).map(lineOf);
   };
@@ -77,7 +84,10 @@ const tableLines = (rows: readonly ProgressRow[]): string[] => {
   return table(['name', 'host', 'state', 'message'], cells, createStyle({}, {})).split('\n');
 };
 
-/** Returns a function that takes the current rows, and now and then returns a line about a row that is not done. */
+/**
+ * Returns a function that takes the current rows, and now and then returns a line about a row that is not
+ * done.
+ */
 export function reminders(): (now: number, rows: readonly ProgressRow[]) => string[] {
   let dueAt: number | undefined;
   return (now, rows) => {

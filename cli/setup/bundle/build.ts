@@ -6,12 +6,15 @@ import { join, relative, resolve } from 'node:path';
 
 const FOLDERS = ['agent', 'cli', 'protocol'];
 const MANIFESTS = ['package.json', 'package-lock.json'];
-/** `git archive` writes the commit into this file (see `.gitattributes`). npm installs from GitHub by such an archive. */
+/**
+ * `git archive` writes the commit into this file (see `.gitattributes`). npm installs from GitHub by such an
+ * archive.
+ */
 const ARCHIVED_COMMIT = 'cli/setup/bundle/commit.txt';
 
 /**
- * Returns the commit of the sources in `root`, such as `3940b113`. Unless git confirms that they are unchanged, a
- * digest of them follows: `3940b113+5c1e07`, or `nogit+5c1e07` without a commit.
+ * Returns the commit of the sources in `root`, such as `3940b113`. Unless git confirms that they are
+ * unchanged, a digest of them follows: `3940b113+5c1e07`, or `nogit+5c1e07` without a commit.
  */
 export function buildOf(root: string): string {
   const head = git(root, 'rev-parse', '--verify', 'HEAD');
@@ -26,7 +29,9 @@ export function reflogOf(root: string): string | undefined {
   return path === undefined ? undefined : resolve(root, path);
 }
 
-/** Returns undefined if git is missing or fails, or if `root` merely lies inside another project's repository. */
+/**
+ * Returns undefined if git is missing or fails, or if `root` merely lies inside another project's repository.
+ */
 function git(root: string, ...args: string[]): string | undefined {
   if (!existsSync(join(root, '.git'))) return undefined;
   // In a git hook these variables name the caller's repository.

@@ -1,6 +1,6 @@
 /**
- * Joins the sources and the libraries that they use into a few CommonJS files. Node loads these in a fraction of the time
- * and memory that it needs for hundreds of modules.
+ * Joins the sources and the libraries that they use into a few CommonJS files. Node loads these in a fraction
+ * of the time and memory that it needs for hundreds of modules.
  */
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
@@ -46,7 +46,9 @@ const LEFT_OUT = [
   'tar-fs/',
 ];
 
-/** Writes the bundle into `out`, and returns the paths of all modules in it. Throws if a source has a fault. */
+/**
+ * Writes the bundle into `out`, and returns the paths of all modules in it. Throws if a source has a fault.
+ */
 export async function bundle(out: string, sourcemap = false): Promise<string[]> {
   const programs = PROGRAMS.map((program) => bundleOne(program, out, sourcemap));
   const modules = await Promise.all([bundlePage(out), ...programs]);
@@ -87,7 +89,8 @@ async function bundleOne(program: string, out: string, sourcemap: boolean): Prom
       // Names stay, so that stack traces can be read.
       minify: { compress: true, mangle: false },
       comments: false,
-      // V8 keeps the text of a program in memory, with two bytes a character if a single one is beyond Latin-1.
+      // V8 keeps the text of a program in memory, with two bytes a character if a single one is beyond
+      // Latin-1.
       charset: 'ascii',
       sourcemap,
       sourcemapExcludeSources: true,
@@ -98,7 +101,9 @@ async function bundleOne(program: string, out: string, sourcemap: boolean): Prom
 
 const PATH_OF_FILE = /new URL\('(\.[^']*)', import\.meta\.url\)/g;
 
-/** Rewrites each `new URL('./file', import.meta.url)`, since the code that contains it moves into `folder`. */
+/**
+ * Rewrites each `new URL('./file', import.meta.url)`, since the code that contains it moves into `folder`.
+ */
 const movedPaths = (folder: string): Plugin => ({
   name: 'moved-paths',
   transform: {
@@ -127,7 +132,8 @@ const PAGE_BUILDER = /\/cli\/setup\/bundle\/page\.ts$/;
 
 const leaveOut: Plugin = {
   name: 'leave-out',
-  // Fail if our own code imports a library in `LEFT_OUT`. Otherwise it would pass all tests of the sources, and fail only for users.
+  // Fail if our own code imports a library in `LEFT_OUT`. Otherwise it would pass all tests of the sources,
+  // and fail only for users.
   resolveId: {
     filter: { id: LEFT_OUT.map((name) => new RegExp(`^${name.replace(/\/$/, '')}(/|$)`)) },
     handler: (library, importer) => {

@@ -1,6 +1,7 @@
 /**
- * Makes the bundle of a checkout, and points `.build/current` to it. `cli/shoal` runs this file when a source or the commit has changed.
- * Each bundle has its own folder, since a running agent loads further parts of its version later.
+ * Makes the bundle of a checkout, and points `.build/current` to it. `cli/shoal` runs this file when a source
+ * or the commit has changed. Each bundle has its own folder, since a running agent loads further parts of its
+ * version later.
  */
 import {
   chmodSync,
@@ -21,7 +22,10 @@ import { bundle } from './bundle.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 const BUILDS = join(ROOT, '.build');
-/** A younger bundle stays, since another command may be making or starting it, or an agent of a test host may use it unseen. */
+/**
+ * A younger bundle stays, since another command may be making or starting it, or an agent of a test host may
+ * use it unseen.
+ */
 const YOUNG_MS = 2 * 3_600_000;
 
 mkdirSync(BUILDS, { recursive: true });

@@ -1,4 +1,7 @@
-/** Builds the console's page for browsers: one script and one style sheet, which the server puts into the document. */
+/**
+ * Builds the console's page for browsers: one script and one style sheet, which the server puts into the
+ * document.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build, type Plugin } from 'rolldown';
@@ -11,7 +14,10 @@ export interface PageCode {
   styles: string;
 }
 
-/** HTML's parser would end an inline element at these, or change them so that the script's hash no longer fits. */
+/**
+ * HTML's parser would end an inline element at these, or change them so that the script's hash no longer
+ * fits.
+ */
 const UNSAFE_INLINE = /<\/script|<\/style|<!--|[\r\0]/i;
 
 /** Returns the code, and the paths of all modules. Throws if a source has a fault. */
@@ -34,7 +40,10 @@ export async function buildPage(): Promise<{ code: PageCode; modules: string[] }
   return { code: { script, styles }, modules: moduleIds };
 }
 
-/** Joins all imported CSS into `page.css`. Styles of code behind `import()` come last, so they override the shared ones. */
+/**
+ * Joins all imported CSS into `page.css`. Styles of code behind `import()` come last, so they override the
+ * shared ones.
+ */
 const styleSheet: Plugin = {
   name: 'style-sheet',
   load: { filter: { id: /\.css$/ }, handler: () => ({ code: '', moduleType: 'js' }) },

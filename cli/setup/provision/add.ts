@@ -1,4 +1,7 @@
-/** `shoal host add`: turns a machine with SSH and sudo into a member of the mesh. Steps that are already done are skipped. */
+/**
+ * `shoal host add`: turns a machine with SSH and sudo into a member of the mesh. Steps that are already done
+ * are skipped.
+ */
 
 import type { HostInfo, PingInfo } from '../../../protocol/base/contract/api.ts';
 import { CONFIRMED_ATTR_PREFIX, SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
@@ -48,7 +51,10 @@ async function supply(host: Addition): Promise<void> {
   checkConflicts(shell.name, host.facts, flags);
 }
 
-/** Returns the mesh to join; null: the host makes a new one, or stays in its own. An unreachable mesh is never replaced. */
+/**
+ * Returns the mesh to join; null: the host makes a new one, or stays in its own. An unreachable mesh is never
+ * replaced.
+ */
 async function meshFor({ context, options, shell, facts }: Addition): Promise<Mesh | null> {
   if (options.newMesh || !isMeshNamed(context)) return null;
   const mesh = await readMesh(context).catch((error) => {
@@ -77,7 +83,10 @@ function checkName({ shell, facts, given }: Addition, mesh: Mesh | null): void {
   );
 }
 
-/** Checks that the new host's version fits the mesh. An agent that the installer has not started keeps its own version. */
+/**
+ * Checks that the new host's version fits the mesh. An agent that the installer has not started keeps its own
+ * version.
+ */
 function checkRelease({ shell, facts }: Addition, mesh: Mesh, packages: Packages): void {
   const { version } = facts.agent && !facts.isInstalled ? facts.agent : packages;
   checkVersionMix(mesh.hosts, [{ name: shell.name, version, processor: facts.processor }]);
@@ -89,7 +98,10 @@ function flagsFor({ facts, given }: Addition): readonly string[] | null {
   return flags === facts.flags ? null : flags;
 }
 
-/** Returns why the host must encrypt. The flags decide only for a new mesh, so one that contradicts the mesh is refused. */
+/**
+ * Returns why the host must encrypt. The flags decide only for a new mesh, so one that contradicts the mesh
+ * is refused.
+ */
 async function whyEncrypt(host: Addition, mesh: Mesh | null): Promise<string | undefined> {
   const { context, facts, options, given, shell } = host;
   if (options.site) return 'for --site';
@@ -120,7 +132,10 @@ async function installAgent(host: Addition, found: Package): Promise<void> {
   host.facts = await readFacts(host.shell);
 }
 
-/** Starts an installed agent that does not run. Without `--package` only a damaged program is replaced, and never by an older one. */
+/**
+ * Starts an installed agent that does not run. Without `--package` only a damaged program is replaced, and
+ * never by an older one.
+ */
 async function revive(host: Addition, packages: Packages): Promise<void> {
   const { shell, facts, options } = host;
   await supply(host);
@@ -135,7 +150,10 @@ async function revive(host: Addition, packages: Packages): Promise<void> {
   }
 }
 
-/** Installs shoal unless the host is a member or has this version. Members are upgraded by `host upgrade` alone. */
+/**
+ * Installs shoal unless the host is a member or has this version. Members are upgraded by `host upgrade`
+ * alone.
+ */
 async function setUpAgent(host: Addition, packages: Packages): Promise<void> {
   const { shell, facts } = host;
   const flags = flagsFor(host);
@@ -152,7 +170,10 @@ async function setUpAgent(host: Addition, packages: Packages): Promise<void> {
   else if (flags) await startAgent(host, flags);
 }
 
-/** Yields members with the installer's program for a processor. Members that cannot be reached are passed over. */
+/**
+ * Yields members with the installer's program for a processor. Members that cannot be reached are passed
+ * over.
+ */
 async function* membersWith(job: Job, processor: Processor, mesh: Mesh | null, user: string | undefined) {
   if (!mesh) return;
   const find = memberFinder(job, mesh, user);
@@ -162,7 +183,10 @@ async function* membersWith(job: Job, processor: Processor, mesh: Mesh | null, u
   }
 }
 
-/** Lets the user open the agent's socket, since later commands cannot give sudo a password. False: that is not possible. */
+/**
+ * Lets the user open the agent's socket, since later commands cannot give sudo a password. False: that is not
+ * possible.
+ */
 async function admitUser({ context, shell, changes }: Addition): Promise<boolean> {
   if (!shell.needsPassword) return true;
   const user = quote(shell.user);
@@ -257,7 +281,10 @@ async function report(
   return EXIT.failed;
 }
 
-/** Remembers the host, and says so if later commands then go to another mesh than before. Returns the context's name. */
+/**
+ * Remembers the host, and says so if later commands then go to another mesh than before. Returns the
+ * context's name.
+ */
 function remember({ io, tell }: Context, mesh: string, url: string): string {
   const { current } = readContexts(io.env);
   const name = rememberHost(io.env, mesh, url);
@@ -282,7 +309,8 @@ export function addHost(
     const members = (processor: Processor) => membersWith(job, processor, mesh, address.user ?? undefined);
     const packages = await openPackages(job, options.package ?? [], members);
     const host: Addition = { context, options, given, changes: [], ...(await connectToHost(job, address)) };
-    // Start a stopped agent first: only a running one reports its mesh, and it may be the only way to reach that mesh.
+    // Start a stopped agent first: only a running one reports its mesh, and it may be the only way to reach
+    // that mesh.
     if (host.facts.isInstalled && !host.facts.agent) await revive(host, packages);
     mesh = await meshFor(host);
     if (!mesh && options.role === 'worker' && !host.facts.agent?.mesh)
@@ -321,7 +349,11 @@ export function addHost(
   });
 }
 
-/** Confirms the name and labels that `shoal host add` has given to a worker, so that they count for secrets (rule S3). `given` has the agent's flags from the command line. Returns true if something new was confirmed. */
+/**
+ * Confirms the name and labels that `shoal host add` has given to a worker, so that they count for secrets
+ * (rule S3). `given` has the agent's flags from the command line. Returns true if something new was
+ * confirmed.
+ */
 async function confirmWorker(
   context: Context,
   agent: Pick<PingInfo, 'id' | 'host'>,

@@ -1,4 +1,6 @@
-/** The steps of `shoal invite --cloud-init`. The invite is made last, so that a failure leaves none behind. */
+/**
+ * The steps of `shoal invite --cloud-init`. The invite is made last, so that a failure leaves none behind.
+ */
 import type { InviteRoutes } from '../../../protocol/base/contract/invites.ts';
 import { isOlderVersion } from '../../../protocol/base/formats/releases.ts';
 import { badRequest, UsageError } from '../../base/failure.ts';

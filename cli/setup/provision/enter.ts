@@ -33,7 +33,10 @@ function flagsOf({ context, shell, options }: Addition, outer: string | undefine
   return `--json${outer ? ` --public-address ${outer}` : ''}${site}`;
 }
 
-/** Takes the host's mesh from the answer of `init` or `join`, since a new member may be too busy for another question. */
+/**
+ * Takes the host's mesh from the answer of `init` or `join`, since a new member may be too busy for another
+ * question.
+ */
 async function noteMembership(host: Addition, answer: JoinResult | undefined): Promise<void> {
   const { facts, shell } = host;
   if (facts.agent && answer)
@@ -112,7 +115,10 @@ export function tellFirewall(host: Addition, hosts: readonly HostInfo[]): void {
     );
 }
 
-/** Labels a new host with its public address, by which public DNS names it. `outer`: the host's address outside of NAT; `isFirst`: only the host itself knows the mesh. */
+/**
+ * Labels a new host with its public address, by which public DNS names it. `outer`: the host's address
+ * outside of NAT; `isFirst`: only the host itself knows the mesh.
+ */
 export async function labelPublicAddress(
   { context, shell, facts, given }: ConnectedHost & { context: Context; given: string[] },
   outer: string | undefined,

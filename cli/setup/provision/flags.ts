@@ -1,4 +1,7 @@
-/** Chooses the flags of a host's agent: those that it has and those that are given. Finds its address behind NAT. */
+/**
+ * Chooses the flags of a host's agent: those that it has and those that are given. Finds its address behind
+ * NAT.
+ */
 import { spawnSync } from 'node:child_process';
 import { lookup } from 'node:dns/promises';
 import { isIPv4 } from 'node:net';
@@ -73,7 +76,10 @@ function checkByAgent(flags: readonly string[]): void {
     throw new UsageError(stderr.trim().replace(/^shoal agent: /, 'invalid agent flags: '));
 }
 
-/** Given flags replace those of the same name, and labels those of the same key. Returns `present` itself if nothing changes. */
+/**
+ * Given flags replace those of the same name, and labels those of the same key. Returns `present` itself if
+ * nothing changes.
+ */
 export function mergeFlags(present: readonly string[], given: readonly string[]): readonly string[] {
   const keyOf = ([name, value = '']: string[]) =>
     name === '--label' ? `${name} ${value.split('=')[0]}` : name;
@@ -94,6 +100,9 @@ export async function addressesOf(address: SshAddress, env: NodeJS.ProcessEnv): 
   return found.map((entry) => entry.address);
 }
 
-/** Returns the address that ssh has used if no device of the host has it. A tunnel from this machine does not count. */
+/**
+ * Returns the address that ssh has used if no device of the host has it. A tunnel from this machine does not
+ * count.
+ */
 export const natAddress = (used: readonly string[], { addresses }: Facts): string | undefined =>
   used.some((address) => addresses.includes(address) || address.startsWith('127.')) ? undefined : used[0];

@@ -15,7 +15,10 @@ const IN_FOLDER = `set -e; folder=$(mktemp -d /var/tmp/shoal.XXXXXX); trap 'rm -
 /** null: the host keeps its flags */
 type Flags = readonly string[] | null;
 
-/** Runs `$folder/install.sh`. If that fails, the last line of the output is the reason that an agent has logged meanwhile. */
+/**
+ * Runs `$folder/install.sh`. If that fails, the last line of the output is the reason that an agent has
+ * logged meanwhile.
+ */
 function installerLines(source: string, flags: Flags): string {
   const options = ['--start', ...(flags ? ['--', ...flags] : [])].map(quote).join(' ');
   return `logged=$(stat -c %s /var/log/shoal.log 2>/dev/null || echo 0); since=$(date +%s)
@@ -46,7 +49,10 @@ ${installerLines('$folder/shoal.tgz', flags)}`;
 export const damagedVersion = ({ message }: Error): string | undefined =>
   /\/opt\/shoal\/([\d.]+)\S* is damaged: install/.exec(message)?.[1];
 
-/** Starts the installed agent, or restarts it with other flags. This program's installer does that, since older ones cannot. */
+/**
+ * Starts the installed agent, or restarts it with other flags. This program's installer does that, since
+ * older ones cannot.
+ */
 export async function restart(context: Context, shell: Shell, flags: Flags): Promise<void> {
   context.tell(`${shell.name}: starting the agent${flags ? ` with ${flags.join(' ')}` : ''}`);
   const script = `${IN_FOLDER}; cat >$folder/install.sh; ${installerLines('--installed', flags)}`;

@@ -46,8 +46,8 @@ export const connectToHost = async (job: Job, address: SshAddress | null): Promi
 };
 
 /**
- * Returns a function that logs in to a member. Remembered addresses come first, then the member's address in the mesh with
- * `user`. The agent that answers there must be that member.
+ * Returns a function that logs in to a member. Remembered addresses come first, then the member's address in
+ * the mesh with `user`. The agent that answers there must be that member.
  */
 export function memberFinder(
   job: Job,
@@ -88,7 +88,10 @@ export function memberFinder(
   };
 }
 
-/** Logs in to the hosts that the command names, by their name in the mesh or as USER@HOST. No name stands for all hosts. */
+/**
+ * Logs in to the hosts that the command names, by their name in the mesh or as USER@HOST. No name stands for
+ * all hosts.
+ */
 export async function connectToMembers(
   job: Job,
   mesh: Mesh,

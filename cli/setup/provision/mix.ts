@@ -22,7 +22,10 @@ function isTooOldFor(version: string, newer: string): boolean {
   return oldest !== null && isOlderVersion(version, oldest);
 }
 
-/** Throws CommandError if the mesh would have incompatible versions after any of the installations, which happen in this order. */
+/**
+ * Throws CommandError if the mesh would have incompatible versions after any of the installations, which
+ * happen in this order.
+ */
 export function checkVersionMix(hosts: readonly Host[], installations: readonly Installation[]): void {
   let others = hosts;
   for (const installation of installations) {
@@ -30,7 +33,8 @@ export function checkVersionMix(hosts: readonly Host[], installations: readonly 
     others = others.filter((host) => host.id !== id);
     const newer = others.find((host) => isTooOldFor(version, host.version));
     if (newer) throw badRequest(oldPackageText(newer, installation));
-    // Allow this if the mesh already has incompatible versions, since upgrading host by host is how that ends.
+    // Allow this if the mesh already has incompatible versions, since upgrading host by host is how that
+    // ends.
     const older = others.filter((host) => isTooOldFor(host.version, version));
     const isMixed = (old: Host) => hosts.some((host) => isTooOldFor(old.version, host.version));
     if (!older.every(isMixed)) throw badRequest(oldHostsText(hosts, installation));

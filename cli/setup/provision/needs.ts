@@ -49,7 +49,10 @@ export function checkMachine(name: string, { machine, processor, glibc, freeMega
   return processor;
 }
 
-/** Throws CommandError for obstacles that only the administrator may remove, since other programs depend on them. */
+/**
+ * Throws CommandError for obstacles that only the administrator may remove, since other programs depend on
+ * them.
+ */
 export function checkConflicts(name: string, facts: Facts, flags: readonly string[]): void {
   const { docker, dockerRoot, listener, agent } = facts;
   if (docker && !isSet('--engine', flags, facts)) {
@@ -66,11 +69,17 @@ export function checkConflicts(name: string, facts: Facts, flags: readonly strin
     );
 }
 
-/** Makes a network and removes it. Docker may keep its rules elsewhere than in the chains that `readFacts` looks for. */
+/**
+ * Makes a network and removes it. Docker may keep its rules elsewhere than in the chains that `readFacts`
+ * looks for.
+ */
 const TRY_NETWORK =
   'export DOCKER_HOST=unix:///var/run/docker.sock; made=$(docker network create shoal-trial-$$) && docker network rm $made';
 
-/** Throws CommandError if a reload of the firewall has deleted Docker's chains, without which it makes no network. */
+/**
+ * Throws CommandError if a reload of the firewall has deleted Docker's chains, without which it makes no
+ * network.
+ */
 export async function checkChains(shell: Shell, facts: Facts, flags: readonly string[]): Promise<void> {
   if (!facts.docker || facts.hasDockerChains || isSet('--engine', flags, facts)) return;
   if (IPTABLES_CHAIN_ERROR.test((await shell.run(TRY_NETWORK)).words))
@@ -83,7 +92,9 @@ export async function checkChains(shell: Shell, facts: Facts, flags: readonly st
 const isOfRedHat = ([system = '', ...relatives]: string[]): boolean =>
   system !== 'amzn' && relatives.includes('fedora');
 
-/** Ubuntu's Docker only suggests buildx, without which it cannot use BuildKit. Debian 12 has no such package. */
+/**
+ * Ubuntu's Docker only suggests buildx, without which it cannot use BuildKit. Debian 12 has no such package.
+ */
 const BUILDX_IF_OFFERED = '$(apt-cache pkgnames docker-buildx | grep -x docker-buildx)';
 
 export function dockerPackage(manager: string, systems: string[]): string {
@@ -102,8 +113,8 @@ export function installCommand(manager: string, { withRecommended = true } = {})
 }
 
 /**
- * Debian's Docker only recommends its command and AppArmor, and some providers turn recommended packages off. Beside
- * wireguard-tools, apt would install another kernel on a host whose own is not Debian's.
+ * Debian's Docker only recommends its command and AppArmor, and some providers turn recommended packages off.
+ * Beside wireguard-tools, apt would install another kernel on a host whose own is not Debian's.
  */
 const installing = (manager: string, names: readonly string[]): string[] =>
   (manager === 'apt-get'

@@ -1,4 +1,7 @@
-/** Finds the package for a processor: from `--package`, this installation, its release, npm or a member, in that order. */
+/**
+ * Finds the package for a processor: from `--package`, this installation, its release, npm or a member, in
+ * that order.
+ */
 import { copyFileSync, createWriteStream, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
@@ -117,14 +120,20 @@ export async function openPackages(
   };
 }
 
-/** Returns null without a home, and for a program that runs from its sources, since no build id tells whether they have changed. */
+/**
+ * Returns null without a home, and for a program that runs from its sources, since no build id tells whether
+ * they have changed.
+ */
 function cacheFile({ context }: Job, processor: Processor): string | null {
   const { XDG_CACHE_HOME, HOME } = context.io.env;
   const folder = XDG_CACHE_HOME || (HOME && join(HOME, '.cache'));
   return folder && OWN_VERSION.build ? join(folder, 'shoal', `linux-${processor}.tgz`) : null;
 }
 
-/** Keeps the last package that this user has built for each processor, so that the next command need not build it again. Returns null if the package is missing, damaged, another user's or of another build. */
+/**
+ * Keeps the last package that this user has built for each processor, so that the next command need not build
+ * it again. Returns null if the package is missing, damaged, another user's or of another build.
+ */
 export async function cachedPackage(job: Job, processor: Processor): Promise<Package | null> {
   const file = cacheFile(job, processor);
   try {

@@ -11,7 +11,10 @@ const PATHS_MS = 30_000;
 /** A single check may take all of `PATHS_MS` on a slow host, so there is a minimum number of checks too. */
 const MIN_CHECKS = 6;
 
-/** Lists the faults of the host and of its paths to and from each live host. A path that was not tried is a fault. */
+/**
+ * Lists the faults of the host and of its paths to and from each live host. A path that was not tried is a
+ * fault.
+ */
 function faultsOf(name: string, others: readonly HostInfo[], { hosts, pairs }: NetworkCheckInfo): string[] {
   const paths = others.flatMap((other) => [
     [name, other.name],

@@ -7,7 +7,9 @@ import { checksumOf, type Package, type Processor, packageName, readPackage } fr
 import { runProgram } from '../../install/make.ts';
 import type { Job } from './job.ts';
 
-/** curl uses the machine's proxy and certificates, as it did for `get.sh`. Node's `fetch` would use neither. */
+/**
+ * curl uses the machine's proxy and certificates, as it did for `get.sh`. Node's `fetch` would use neither.
+ */
 const CURL_FLAGS =
   '--fail --silent --show-error --location --globoff --proto =https --retry 2 --connect-timeout 15 --speed-time 30';
 
@@ -18,7 +20,9 @@ export function releasedUrl(releases: string, processor: Processor): string {
   return `${releases.replace(/\/$/, '')}/download/v${OWN_VERSION.version}/${name}`;
 }
 
-/** Uses no login, since a server that downloads the package itself has none. Throws an Error with the reason. */
+/**
+ * Uses no login, since a server that downloads the package itself has none. Throws an Error with the reason.
+ */
 export async function readReleasedChecksum(cwd: string, url: string): Promise<string> {
   const content = await runProgram(cwd, 'curl', ...CURL_FLAGS.split(' '), `${url}.sha256`);
   const checksum = /^[0-9a-f]{64}\b/.exec(String(content))?.[0];
@@ -26,7 +30,10 @@ export async function readReleasedChecksum(cwd: string, url: string): Promise<st
   return checksum;
 }
 
-/** Returns null if this build is no release, or the release has no such package to give. Throws if the download is damaged. */
+/**
+ * Returns null if this build is no release, or the release has no such package to give. Throws if the
+ * download is damaged.
+ */
 export async function downloadReleased(job: Job, processor: Processor): Promise<Package | null> {
   const { context, work } = job;
   const releases = context.io.env['SHOAL_RELEASES'] || RELEASES_URL;

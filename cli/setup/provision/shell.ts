@@ -1,4 +1,7 @@
-/** Runs scripts as root on a host, by ssh and sudo or on this machine. Passwords and invites go by standard input only. */
+/**
+ * Runs scripts as root on a host, by ssh and sudo or on this machine. Passwords and invites go by standard
+ * input only.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Readable } from 'node:stream';
@@ -43,7 +46,10 @@ const LAST_WORDS_MS = 300;
 const PASSWORD_TRIES = 3;
 /** Output before this line comes from the user's start-up files. */
 const BEGIN = 'shoal: begin';
-/** The PATH of sudo lacks /usr/local/bin on some systems, and a strict umask would hide the program from users. */
+/**
+ * The PATH of sudo lacks /usr/local/bin on some systems, and a strict umask would hide the program from
+ * users.
+ */
 const PRELUDE = `echo '${BEGIN}'; umask 022; PATH=$PATH:/usr/local/bin:/usr/sbin:/sbin:/snap/bin; unset SHOAL_HOST`;
 
 /** Quotes a word for sh, bash, zsh and fish. */

@@ -22,14 +22,20 @@ export const hasSites = (hosts: readonly HostInfo[]): boolean =>
 export const agentPort = ({ flags }: Facts): number =>
   Number(/:(\d+)$/.exec(flagValue('--listen', flags) ?? '')?.[1] ?? DEFAULT_PORT);
 
-/** Turns encryption on explicitly. Unlike setting a site label, this waits for agents to find a WireGuard that was just installed. */
+/**
+ * Turns encryption on explicitly. Unlike setting a site label, this waits for agents to find a WireGuard that
+ * was just installed.
+ */
 async function turnEncryptionOn(context: Context): Promise<void> {
   if ((await context.call('GET /networks/encryption', {})).data.isOn) return;
   context.tell(`turning encryption on, since ${SITES_NEED_ENCRYPTION}`);
   await context.call('POST /networks/encryption', { body: { isOn: true } });
 }
 
-/** Gives the members WireGuard, since the new host's `join` turns encryption on. That `join` names those that still lack it. */
+/**
+ * Gives the members WireGuard, since the new host's `join` turns encryption on. That `join` names those that
+ * still lack it.
+ */
 export async function prepareMembers(
   job: Job,
   mesh: Mesh,
@@ -57,7 +63,10 @@ export async function prepareMembers(
   if (role === 'worker') await turnEncryptionOn(context);
 }
 
-/** Gives a member another site. `mesh` is null if only the host itself knows its mesh. Returns false if it is at that site already. */
+/**
+ * Gives a member another site. `mesh` is null if only the host itself knows its mesh. Returns false if it is
+ * at that site already.
+ */
 export async function moveToSite(
   { context, shell, facts }: ConnectedHost & { context: Context },
   mesh: Mesh | null,
@@ -81,7 +90,10 @@ export async function moveToSite(
   return true;
 }
 
-/** True if the agent's port is reachable at this address, as behind a cloud's NAT but not behind a home router that forwards only ssh. The first host has no member to call it back, so this machine does. */
+/**
+ * True if the agent's port is reachable at this address, as behind a cloud's NAT but not behind a home router
+ * that forwards only ssh. The first host has no member to call it back, so this machine does.
+ */
 export function isForwarded(address: string, facts: Facts): Promise<boolean> {
   const socket = connect({ host: address, port: agentPort(facts), timeout: CONNECT_MS });
   const { promise, resolve } = Promise.withResolvers<boolean>();

@@ -1,4 +1,7 @@
-/** `shoal host upgrade`: checks all hosts, then upgrades one after the other, and stops at the first that does not come back. */
+/**
+ * `shoal host upgrade`: checks all hosts, then upgrades one after the other, and stops at the first that does
+ * not come back.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HostInfo } from '../../../protocol/base/contract/api.ts';
@@ -29,13 +32,18 @@ interface Step extends Member {
 }
 
 const COME_BACK_MS = 90_000;
-/** One process of the new agent must be a member for this long. systemd would hide an agent that keeps crashing. */
+/**
+ * One process of the new agent must be a member for this long. systemd would hide an agent that keeps
+ * crashing.
+ */
 const STEADY_MS = 5_000;
 
 const isSame = (one: Versioned, other: Versioned): boolean =>
   one.build !== undefined && versionText(one) === versionText(other);
 
-/** The host that answers this command comes last, since its agent reports whether the others have come back. */
+/**
+ * The host that answers this command comes last, since its agent reports whether the others have come back.
+ */
 const inOrder = (members: readonly Member[]): Step[] =>
   members
     .map((member) => ({ ...member, found: null }))
@@ -60,7 +68,10 @@ async function packageFor(
   return isSame(runs, found) ? null : found;
 }
 
-/** Returns the new agent's process ids if it and the mesh see each other, or throws the reason why they do not. */
+/**
+ * Returns the new agent's process ids if it and the mesh see each other, or throws the reason why they do
+ * not.
+ */
 async function examine(
   context: Context,
   { host, shell }: Step,
@@ -109,7 +120,10 @@ async function untilBack(
   }
 }
 
-/** Returns a check that the host's paths still work, or null if some fail already. Otherwise host after host could be cut off. */
+/**
+ * Returns a check that the host's paths still work, or null if some fail already. Otherwise host after host
+ * could be cut off.
+ */
 async function notePaths({ host, shell }: Step, mesh: Mesh): Promise<(() => Promise<void>) | null> {
   const others = mesh.hosts.filter(({ id, state }) => id !== host.id && state === 'alive');
   const before = others.length > 0 && (await tryPaths(doctorOn(shell), host.name, others, () => true));

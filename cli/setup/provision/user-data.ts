@@ -146,7 +146,9 @@ WantedBy=multi-user.target
 const writeCommand = ({ path, permissions, content }: File): string =>
   `(umask 077 && cat >${path}) <<'END_OF_FILE'\n${content}END_OF_FILE\nchmod ${permissions} ${path}`;
 
-/** cloud-init runs this script before the provider's `runcmd`, so the setup waits until cloud-init has ended. */
+/**
+ * cloud-init runs this script before the provider's `runcmd`, so the setup waits until cloud-init has ended.
+ */
 export const scriptUserData = (setup: Setup, invite: string): string => `#!/bin/sh
 set -eu
 mkdir -p ${FOLDER}

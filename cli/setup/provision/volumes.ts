@@ -1,4 +1,7 @@
-/** `shoal host volumes` and `shoal host add --volumes`: puts Docker's volumes on xfs. `install/volumes.sh` has the steps. */
+/**
+ * `shoal host volumes` and `shoal host add --volumes`: puts Docker's volumes on xfs. `install/volumes.sh` has
+ * the steps.
+ */
 
 import { readFileSync } from 'node:fs';
 import { HOST_ID_LABEL, PROXY_CONTAINER_LABEL, RESTIC_LABEL } from '../../../protocol/base/formats/labels.ts';

@@ -1,4 +1,7 @@
-/** Reads and changes the files of a host's resolver. They lie below a root, which is not `/` for the image of a host. */
+/**
+ * Reads and changes the files of a host's resolver. They lie below a root, which is not `/` for the image of
+ * a host.
+ */
 import {
   chmodSync,
   closeSync,
@@ -88,8 +91,8 @@ export function apply(root: string, { path, before, after }: Edit): void {
 }
 
 /**
- * Overwrites a file in place, which keeps its owner, mode, security label and mounts. The text is written at once and no
- * shorter than before, so that programs read either the old text or the new one.
+ * Overwrites a file in place, which keeps its owner, mode, security label and mounts. The text is written at
+ * once and no shorter than before, so that programs read either the old text or the new one.
  */
 function write(path: string, text: string): void {
   if (!existsSync(path)) {

@@ -15,7 +15,9 @@ export interface Plan {
   obstacles: string[];
 }
 
-/** `agent` null: remove everything that shoal has written. Throws CommandError if the change is not possible. */
+/**
+ * `agent` null: remove everything that shoal has written. Throws CommandError if the change is not possible.
+ */
 export function planFor(files: Files, agent: AgentDns | null): Plan {
   const resolver = RESOLVERS.find((one) => one.isUsed(files)) ?? resolvConf;
   const edits = RESOLVERS.map((one) => ({

@@ -1,6 +1,6 @@
 /**
- * Plain /etc/resolv.conf, which each program reads itself. Programs ask the agent first, which forwards names outside the
- * mesh. While the agent is down its port refuses at once, and programs ask the next server.
+ * Plain /etc/resolv.conf, which each program reads itself. Programs ask the agent first, which forwards names
+ * outside the mesh. While the agent is down its port refuses at once, and programs ask the next server.
  */
 
 import { badRequest } from '../../base/failure.ts';

@@ -1,6 +1,6 @@
 /**
- * systemd-resolved: asks the agent for names of the mesh. For other names it asks the agent and each link's own servers,
- * and takes the first answer, so that they resolve without the agent too.
+ * systemd-resolved: asks the agent for names of the mesh. For other names it asks the agent and each link's
+ * own servers, and takes the first answer, so that they resolve without the agent too.
  */
 
 import { badRequest } from '../../base/failure.ts';
@@ -22,7 +22,8 @@ const LINKS: readonly [folder: string, servers: RegExp][] = [
 ];
 
 /**
- * True if resolved uses only its fallback servers. It would drop them for the agent, which would then be its only server.
+ * True if resolved uses only its fallback servers. It would drop them for the agent, which would then be its
+ * only server.
  */
 const isOnFallback = (files: Files): boolean =>
   files.list('/run/systemd/resolve') !== null &&

@@ -25,7 +25,10 @@ export interface Resolver {
 
 const HEAD = '# Written by `shoal dns setup`; `shoal dns setup --remove` deletes it.';
 
-/** Plans a file of our own in a folder that the resolver reads. Refuses to replace a file that somebody else wrote. */
+/**
+ * Plans a file of our own in a folder that the resolver reads. Refuses to replace a file that somebody else
+ * wrote.
+ */
 export function dropIn(files: Files, path: string, lines: readonly string[] | null): Edit {
   const before = files.read(path);
   const isOurs = before?.startsWith(HEAD) ?? true;

@@ -1,4 +1,7 @@
-/** `shoal dns setup`: lets the host's own programs resolve names of the mesh, or undoes that, and shows each change. */
+/**
+ * `shoal dns setup`: lets the host's own programs resolve names of the mesh, or undoes that, and shows each
+ * change.
+ */
 import { spawnSync } from 'node:child_process';
 import { isIP } from 'node:net';
 import type { DnsListeners } from '../../../protocol/base/contract/api.ts';
@@ -35,7 +38,10 @@ export async function setUp(context: Context, options: SetupOptions): Promise<vo
   for (const obstacle of plan.obstacles) context.tell(`warning: ${obstacle}`);
 }
 
-/** Docker mounts a resolv.conf into each container. A machine made from an image has /.dockerenv, but no such mount. */
+/**
+ * Docker mounts a resolv.conf into each container. A machine made from an image has /.dockerenv, but no such
+ * mount.
+ */
 const DOCKERS_FILE = /\/containers\/[0-9a-f]{64}\/resolv\.conf \/etc\/resolv\.conf /;
 
 function checkNoContainer(files: Files): void {
@@ -48,8 +54,8 @@ function checkNoContainer(files: Files): void {
 }
 
 /**
- * Chooses the best address of the agent's DNS: on port 53, which all programs can ask, and on the loopback device, which
- * refuses questions at once while no agent runs.
+ * Chooses the best address of the agent's DNS: on port 53, which all programs can ask, and on the loopback
+ * device, which refuses questions at once while no agent runs.
  */
 function chooseAgent({ domain, listen, failed }: DnsListeners): AgentDns {
   const worth = ({ address, port }: DnsListeners['listen'][number]): number =>

@@ -1,4 +1,7 @@
-/** Keeps a slot on the host that has its anonymous volumes, for as long as that host is there and may run it (rule D19). */
+/**
+ * Keeps a slot on the host that has its anonymous volumes, for as long as that host is there and may run it
+ * (rule D19).
+ */
 
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
@@ -19,7 +22,10 @@ import { sourcesByTarget } from '../../model/volumes/of-slot.ts';
 import { isLostHost } from '../../model/volumes/standbys.ts';
 import { canRunGroup } from '../filters/feasible.ts';
 
-/** Returns the host whose anonymous volumes keep the slot there. Undefined if that is `host` itself, or the slot may run anywhere. */
+/**
+ * Returns the host whose anonymous volumes keep the slot there. Undefined if that is `host` itself, or the
+ * slot may run anywhere.
+ */
 export function otherAnonymousHome(
   state: State,
   service: Service,
@@ -40,7 +46,10 @@ export function otherAnonymousHome(
   return homes.includes(host) ? undefined : homes[0];
 }
 
-/** Returns the database that binds the slot's group to its host, also to a lost or drained one. A deploy may still rule that host out. */
+/**
+ * Returns the database that binds the slot's group to its host, also to a lost or drained one. A deploy may
+ * still rule that host out.
+ */
 export function pinningDatabase(state: State, slot: Slot): AnonymousRecord | undefined {
   const group = state.table.unnamedBySlot.size === 0 ? [] : colocatedSlots(state, slot);
   const users = group.flatMap((one) => state.services.get(slotService(one)) ?? []);
@@ -51,7 +60,10 @@ export function pinningDatabase(state: State, slot: Slot): AnonymousRecord | und
     .find(({ host }) => isLostHost(state, host) || canRunGroup(state, host, users, true));
 }
 
-/** True if a named volume on another host is now mounted at the anonymous volume's path. No host could run a task that needs both. */
+/**
+ * True if a named volume on another host is now mounted at the anonymous volume's path. No host could run a
+ * task that needs both.
+ */
 function isReplacedElsewhere(state: State, { slot, path, host }: AnonymousRecord): boolean {
   const service = state.services.get(slotService(slot));
   if (!service || !sourcesByTarget(service.spec).has(path)) return false;
@@ -59,8 +71,9 @@ function isReplacedElsewhere(state: State, { slot, path, host }: AnonymousRecord
 }
 
 /**
- * Lists the slot's volumes with files on a host that reboots (rule V26). They still count just after its return, since its record may
- * arrive before its heartbeats. They yield to named volumes that have failed over.
+ * Lists the slot's volumes with files on a host that reboots (rule V26). They still count just after its
+ * return, since its record may arrive before its heartbeats. They yield to named volumes that have failed
+ * over.
  */
 function keptInShutdown(state: State, slot: Slot): AnonymousRecord[] {
   const service = state.services.get(slotService(slot));

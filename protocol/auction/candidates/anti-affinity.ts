@@ -1,4 +1,7 @@
-/** Finds the services that are likely members of one quorum: those of a stack with the same image and command (rule C46). */
+/**
+ * Finds the services that are likely members of one quorum: those of a stack with the same image and command
+ * (rule C46).
+ */
 
 import { withoutDigest } from '../../base/formats/image-name.ts';
 import type { State } from '../../base/state.ts';
@@ -57,7 +60,10 @@ export function antiAffinityAmong(
   return keys && { ...keys, fewestRelated: Math.min(...hosts.map((host) => relatedTasks(host, keys))) };
 }
 
-/** Returns a penalty of 0 to 0.6 for the host's tasks with the same image and another command, beyond the number that every host has. */
+/**
+ * Returns a penalty of 0 to 0.6 for the host's tasks with the same image and another command, beyond the
+ * number that every host has.
+ */
 export function sameImagePenalty(candidate: Candidate, { antiAffinity: keys }: TaskRequest): number {
   const related = keys ? relatedTasks(candidate, keys) - (keys.fewestRelated ?? 0) : 0;
   return (0.6 * related) / (1 + related);

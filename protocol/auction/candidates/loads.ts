@@ -15,7 +15,8 @@ const UNKNOWN_MILLE = 500;
 function heardLoadOf(state: State, host: HostId): Candidate['heard'] {
   const { membership } = state;
   if (host === state.self) {
-    // A host ranks itself by the load that it last sent. Otherwise other hosts would expect a different winner (rule C14).
+    // A host ranks itself by the load that it last sent. Otherwise other hosts would expect a different
+    // winner (rule C14).
     const sent = liveHosts(state).length > 1 ? membership.sentLoad : null;
     return { load: sent ?? membership.load, ageMs: 0 };
   }
@@ -38,13 +39,17 @@ export function hostUsage(state: State, host: HostId): Usage {
   const memoryMille = isFullByRecord ? 1000 : (heard?.load.memoryMille ?? UNKNOWN_MILLE);
   const { memoryBytes = 0, nanoCpus = 0, load: recorded = IDLE_LOAD } = hostBody(state, host) ?? {};
   const headroomBytes = availableMemory(memoryBytes, memoryMille) - spareMemory(memoryBytes);
-  // The recorded load changes only slowly. Using it too keeps a busy host from looking free in a quiet moment.
+  // The recorded load changes only slowly. Using it too keeps a busy host from looking free in a quiet
+  // moment.
   const busyMille = Math.max(heard?.load.cpuMille ?? 0, recorded.cpuMille);
   const idleNanoCpus = (nanoCpus * (1000 - busyMille)) / 1000;
   return { heard, strain, cpuMille, memoryMille, headroomBytes, idleNanoCpus };
 }
 
-/** Returns the idle CPU that a host needs for a replica added by autoscaling. A replica count set by hand needs none (rule U21). */
+/**
+ * Returns the idle CPU that a host needs for a replica added by autoscaling. A replica count set by hand
+ * needs none (rule U21).
+ */
 export const idleCpuNeeded = ({ autoscale, slots }: Service): number =>
   autoscale && slots.length > autoscale.min ? autoscale.cpus * 1e9 : 0;
 

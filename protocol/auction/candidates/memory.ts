@@ -1,4 +1,7 @@
-/** How much memory a task needs, and whether a host has it. This orders hosts, and refuses only a replica that `autoscale` has added (rules C66, U21). */
+/**
+ * How much memory a task needs, and whether a host has it. This orders hosts, and refuses only a replica that
+ * `autoscale` has added (rules C66, U21).
+ */
 
 import { hash32 } from '../../base/random.ts';
 import { slotService } from '../../base/slot.ts';
@@ -8,18 +11,31 @@ import type { RowEntry } from '../../rows/records/kind.ts';
 import { entriesOfService } from '../../rows/records/table.ts';
 import type { Candidate, TaskRequest } from '../filters/filter.ts';
 
-/** Returns the measured memory use of the claim's present container. Undefined if the figure is from an earlier container. */
+/**
+ * Returns the measured memory use of the claim's present container. Undefined if the figure is from an
+ * earlier container.
+ */
 export const measuredMemory = ({ usedBytes, usedBy, containerId }: ClaimBody): number | undefined =>
   usedBy !== undefined && containerId !== null && usedBy === hash32(containerId) ? usedBytes : undefined;
 
-/** True if the host's load shows this task. Hosts of 0.5 measure nothing, so a container that they have started counts. */
+/**
+ * True if the host's load shows this task. Hosts of 0.5 measure nothing, so a container that they have
+ * started counts.
+ */
 export const isInMeasuredLoad = (body: ClaimBody): boolean =>
   measuredMemory(body) !== undefined || (!body.keepsSpread && body.containerId !== null);
 
-/** A cache, keyed by the service's list of entries. The table creates a new list whenever a row of the service changes. */
+/**
+ * A cache, keyed by the service's list of entries. The table creates a new list whenever a row of the service
+ * changes.
+ */
 const largestUses = new WeakMap<readonly RowEntry[], { ofAll: number; withoutCache: number }>();
 
-/** Returns the largest measured memory use among the service's claims, of any version and host, or else the task's reservation. Figures from release 0.6, which include the page cache, count only until one task is measured again. */
+/**
+ * Returns the largest measured memory use among the service's claims, of any version and host, or else the
+ * task's reservation. Figures from release 0.6, which include the page cache, count only until one task is
+ * measured again.
+ */
 export function expectedMemory(
   state: State,
   { slot, memoryBytes }: Pick<TaskRequest, 'slot' | 'memoryBytes'>,

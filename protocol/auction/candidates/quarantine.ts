@@ -1,7 +1,7 @@
 /**
- * Crash loops: a service that fails too often on one host is left to other hosts, until the failures are old or the service
- * has a new version. The host's claims show the crash loop, so that all hosts compute the same winner and can tell the reason
- * (rule C17).
+ * Crash loops: a service that fails too often on one host is left to other hosts, until the failures are old
+ * or the service has a new version. The host's claims show the crash loop, so that all hosts compute the same
+ * winner and can tell the reason (rule C17).
  */
 
 import type { FailureRecord } from '../../base/reasons/reason.ts';
@@ -38,8 +38,8 @@ export function crashLoopIn(state: State, { row, body }: ClaimEntry): FailureRec
 }
 
 /**
- * Removes crash loops from own claims once the failures are old. An agent that has restarted knows of no failures, so it
- * removes all.
+ * Removes crash loops from own claims once the failures are old. An agent that has restarted knows of no
+ * failures, so it removes all.
  */
 export function expireCrashLoops(state: State): void {
   for (const entry of claimsOfHost(state, state.self)) {

@@ -6,7 +6,10 @@ import type { Candidate, TaskRequest } from '../filters/filter.ts';
 export const replicasOn = ({ replicas }: Candidate, service: string): number =>
   replicas.get(service)?.size ?? 0;
 
-/** Counts the service's replicas on the host, except the slot being placed, whose present container is to be replaced. */
+/**
+ * Counts the service's replicas on the host, except the slot being placed, whose present container is to be
+ * replaced.
+ */
 export const otherReplicasOn = (host: Candidate, { service, slot }: TaskRequest): number =>
   replicasOn(host, service) - (host.replicas.get(service)?.has(slot) ? 1 : 0);
 
@@ -14,7 +17,9 @@ export const otherReplicasOn = (host: Candidate, { service, slot }: TaskRequest)
 export const spreadZoneOf = (host: Candidate, attributes: readonly string[]): string =>
   attributes.map((attribute) => attributeOf(host, attribute)?.toLowerCase()).join('/');
 
-/** Returns one function for each `spread` preference, which counts the other replicas in the zone of a host. */
+/**
+ * Returns one function for each `spread` preference, which counts the other replicas in the zone of a host.
+ */
 export function zoneCounters(
   item: TaskRequest,
   hosts: readonly Candidate[],

@@ -1,4 +1,6 @@
-/** Decides whether a claim counts in this host's view. Auction, names and updates all ask here, so they agree. */
+/**
+ * Decides whether a claim counts in this host's view. Auction, names and updates all ask here, so they agree.
+ */
 
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
@@ -19,7 +21,9 @@ interface ClaimStatus {
   counts: boolean;
   /** true if DNS may answer with its container once that is healthy */
   serves: boolean;
-  /** when others may take the slot if nothing changes: -Infinity for lost claims, Infinity while all is well */
+  /**
+   * when others may take the slot if nothing changes: -Infinity for lost claims, Infinity while all is well
+   */
   opensAt: Millis;
 }
 
@@ -30,7 +34,8 @@ export function claimStatus(state: State, entry: ClaimEntry): ClaimStatus {
   const host = entry.row.origin;
   const record = hostBody(state, host);
   if (!record || isRemovedHost(state.table, host)) return LOST;
-  // Use the present boot for this host itself: while it cannot store, its record may still name an earlier one.
+  // Use the present boot for this host itself: while it cannot store, its record may still name an earlier
+  // one.
   const boot = host === state.self ? state.facts.boot : record.boot;
   const isOfThisBoot = boot === entry.body.boot && record.engineStart === entry.body.engineStart;
   if (host === state.self) return isOfThisBoot ? ownStatus(state, entry) : awaited(Number.POSITIVE_INFINITY);
@@ -69,7 +74,10 @@ const hasEnded = ({ local }: State, { body }: ClaimEntry): boolean =>
 
 const answers = (state: State, entry: ClaimEntry): boolean => endpointDeadSince(state, entry) === null;
 
-/** True if DNS lists the container only because it still answers at its own address, although its slot is open (rule V21). */
+/**
+ * True if DNS lists the container only because it still answers at its own address, although its slot is open
+ * (rule V21).
+ */
 export function isDnsLastResort(state: State, entry: ClaimEntry): boolean {
   const { serves, opensAt } = claimStatus(state, entry);
   return serves && state.now >= opensAt;
@@ -87,14 +95,18 @@ export function isClaimAwaited(state: State, entry: ClaimEntry): boolean {
   return !counts && state.now < opensAt;
 }
 
-/** Returns the time at which the slot of an unattended container opens: never while its port answers (rule V3). */
+/**
+ * Returns the time at which the slot of an unattended container opens: never while its port answers
+ * (rule V3).
+ */
 function endpointOpensAt(state: State, entry: ClaimEntry): Millis {
   const { body, row } = entry;
   if (!lacksAgentOrEngine(state, row.origin)) return Number.POSITIVE_INFINITY;
   const { agentDownAfterMs, endpointOpenAfterMs } = state.config.tunables;
   const since = endpointDeadSince(state, entry);
   if (since !== null) return since + endpointOpenAfterMs;
-  // An answering port keeps only a healthy task's slot. Without the agent, nobody would learn that a starting task has become healthy.
+  // An answering port keeps only a healthy task's slot. Without the agent, nobody would learn that a starting
+  // task has become healthy.
   if (tcpPort(body) !== undefined && isHealthy(body)) return Number.POSITIVE_INFINITY;
   // Nothing serves without a container, and no agent is there to start one.
   const afterMs = body.container === null ? endpointOpenAfterMs : agentDownAfterMs;

@@ -1,4 +1,6 @@
-/** Reads from a claim whether its container is still running although it fails its health check (rule C53). */
+/**
+ * Reads from a claim whether its container is still running although it fails its health check (rule C53).
+ */
 
 import type { ReasonOf } from '../../base/reasons/reason.ts';
 import { type ClaimBody, isClaimStarting } from '../../rows/records/claim.ts';

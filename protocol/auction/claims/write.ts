@@ -23,7 +23,9 @@ export const ownClaim = (
   { slot, generation }: { slot: Slot; generation: Generation },
 ): ClaimEntry | undefined => entryOf(state.table, 'claim', slot, generation, state.self);
 
-/** Fields that may become known later. Setting them does not change the task, so the claim's `since` stays. */
+/**
+ * Fields that may become known later. Setting them does not change the task, so the claim's `since` stays.
+ */
 const FACTS: (keyof Claim)[] = [
   'imageId',
   'digests',

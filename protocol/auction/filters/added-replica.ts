@@ -2,8 +2,8 @@ import { formatBytes } from '../../base/text/bytes.ts';
 import type { PlacementFilter } from './filter.ts';
 
 /**
- * Refuses a host that cannot spare the memory for a replica that `autoscale` has added (rule U21). A new version may still
- * replace such a replica on its own host.
+ * Refuses a host that cannot spare the memory for a replica that `autoscale` has added (rule U21). A new
+ * version may still replace such a replica on its own host.
  */
 export const autoscaleFilter: PlacementFilter = {
   name: 'added-replica',

@@ -13,8 +13,9 @@ export const constraintFilter: PlacementFilter<StaticHostFacts, HostNeeds> = {
 };
 
 /**
- * Turns a reason for which `refuse` left out every host into one line, such as `no host has the label disk=ssd`. Returns
- * undefined if the reason came from another filter. `isAll`: no host is away that might meet the constraint.
+ * Turns a reason for which `refuse` left out every host into one line, such as
+ * `no host has the label disk=ssd`. Returns undefined if the reason came from another filter. `isAll`: no
+ * host is away that might meet the constraint.
  */
 export function unmetConstraintMessage(
   { constraints }: Pick<TaskRequest, 'constraints'>,

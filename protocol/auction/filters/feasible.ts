@@ -1,4 +1,7 @@
-/** Answers whether a host can run a group of services, for everybody who chooses a host outside an auction (rule C71). */
+/**
+ * Answers whether a host can run a group of services, for everybody who chooses a host outside an auction
+ * (rule C71).
+ */
 
 import type { HostRequirement } from '../../base/engine.ts';
 import { isBindPath, isWithin } from '../../base/formats/folder.ts';

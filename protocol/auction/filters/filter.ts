@@ -1,4 +1,7 @@
-/** The input of placement filters. A filter returns null if the host may take the task, else the reason in one line. */
+/**
+ * The input of placement filters. A filter returns null if the host may take the task, else the reason in one
+ * line.
+ */
 
 import type { HostStrain } from '../../base/contract/hosts.ts';
 import type { HostRequirement } from '../../base/engine.ts';
@@ -46,7 +49,10 @@ export interface Candidate extends HostAttributes {
   tasks: number;
   /** how many of these tasks the measured load does not show yet */
   unmeasured: number;
-  /** by service, the slots that count here for the spread: each one counts only at the host of its newest claim */
+  /**
+   * by service, the slots that count here for the spread: each one counts only at the host of its newest
+   * claim
+   */
   replicas: Map<string, Set<Slot>>;
   /** the numbers of these replicas by their services' anti-affinity keys */
   tasksByKey: Map<string, number>;
@@ -68,7 +74,9 @@ export interface Candidate extends HostAttributes {
   diskPressure: number;
   /** services in a crash loop on this host, or whose image it cannot get, with the reason (rules C17, N30) */
   quarantine: Map<string, string>;
-  /** slots that the host does not take for now after a failure, with the reason; each host knows only its own */
+  /**
+   * slots that the host does not take for now after a failure, with the reason; each host knows only its own
+   */
   pauses: Map<Slot, string>;
 }
 
@@ -103,7 +111,10 @@ export interface TaskRequest {
   antiAffinity?: (AntiAffinity & { fewestRelated?: number }) | undefined;
   /** tasks that must run on the same host as this task */
   followers?: readonly TaskRequest[];
-  /** the followers that the host must suit in every respect; absent: the task does not wait for such a host (rule C71) */
+  /**
+   * the followers that the host must suit in every respect; absent: the task does not wait for such a host
+   * (rule C71)
+   */
   required?: readonly TaskRequest[];
   /** the host on which the followers run now */
   near?: HostId | null;

@@ -1,4 +1,7 @@
-/** All placement filters. The first one that refuses a host gives the reason. To add a filter, write its file and list it here. */
+/**
+ * All placement filters. The first one that refuses a host gives the reason. To add a filter, write its file
+ * and list it here.
+ */
 import { autoscaleFilter } from './added-replica.ts';
 import { availabilityFilter } from './availability.ts';
 import { coresFilter } from './cores.ts';
@@ -38,7 +41,10 @@ const FILTERS: PlacementFilter[] = [
   ...TEMPORARY,
 ];
 
-/** Returns why the host could not run these tasks even if it were idle, or null (rule C71). `hasData`: it has their anonymous volumes. */
+/**
+ * Returns why the host could not run these tasks even if it were idle, or null (rule C71). `hasData`: it has
+ * their anonymous volumes.
+ */
 export function whyInfeasible(
   host: StaticHostFacts,
   group: readonly HostNeeds[],

@@ -1,8 +1,8 @@
 import type { PlacementFilter } from './filter.ts';
 
 /**
- * Refuses a host if another slot uses a port that the task needs. An older container of the same slot is no obstacle, since
- * it is stopped first.
+ * Refuses a host if another slot uses a port that the task needs. An older container of the same slot is no
+ * obstacle, since it is stopped first.
  */
 export const portsFilter: PlacementFilter = {
   name: 'ports',

@@ -1,7 +1,10 @@
 import { slotService } from '../../base/slot.ts';
 import type { PlacementFilter } from './filter.ts';
 
-/** Refuses a host that has reached the service's `max_replicas_per_node`. Surplus replicas do not count (rule C85). */
+/**
+ * Refuses a host that has reached the service's `max_replicas_per_node`. Surplus replicas do not count
+ * (rule C85).
+ */
 export const maxReplicasFilter: PlacementFilter = {
   name: 'replicas',
   refuse: (candidate, item) => {

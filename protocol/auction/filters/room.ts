@@ -29,6 +29,9 @@ export const capacityFilter: PlacementFilter = {
 const mayMakeRoom = (candidate: Candidate, { slot, makesRoom }: TaskRequest): boolean =>
   makesRoom === true && candidate.slots.has(slot) && candidate.hasFormer?.(slot) === true;
 
-/** True if the task fits on this host only once its older version has stopped there. Any other host is better then (rule C58). */
+/**
+ * True if the task fits on this host only once its older version has stopped there. Any other host is better
+ * then (rule C58).
+ */
 export const fitsOnlyAfterStop = (candidate: Candidate, item: TaskRequest): boolean =>
   mayMakeRoom(candidate, item) && capacityFilter.refuse(candidate, { ...item, makesRoom: false }) !== null;

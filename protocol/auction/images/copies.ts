@@ -8,7 +8,10 @@ import { isDrained, liveHosts } from '../../membership/verdict/view.ts';
 import { hasBuiltImage } from '../../model/services/options/built.ts';
 import { ensureImagePull } from './pull.ts';
 
-/** At each site, the first two hosts in the image's hash order keep a copy. Copies are per site, since a whole site may lose power. */
+/**
+ * At each site, the first two hosts in the image's hash order keep a copy. Copies are per site, since a whole
+ * site may lose power.
+ */
 const TURNS = [0, 1];
 /** The engine may lose images, so each host checks its copies again after this time. */
 const LOOK_EVERY_MS: Millis = 60_000;

@@ -10,7 +10,10 @@ import { containerOptions } from '../../model/services/options/index.ts';
 import type { Service } from '../../model/services/read.ts';
 import { reportPull } from './reports.ts';
 
-/** An image that was seen this recently counts as present. If it is gone after all, the start of the container fails. */
+/**
+ * An image that was seen this recently counts as present. If it is gone after all, the start of the container
+ * fails.
+ */
 const SEEN_MS: Millis = 5_000;
 
 export const wasImageJustSeen = (state: State, image: string): boolean =>

@@ -30,7 +30,10 @@ export const hostsWithFailedPull = (state: State, image: string): HostId[] =>
     (host) => imageStatus(state, host, image) === 'failed' && liveHosts(state).includes(host),
   );
 
-/** Returns the services that a host leaves to others because it cannot get their images, each with that reason. */
+/**
+ * Returns the services that a host leaves to others because it cannot get their images, each with that
+ * reason.
+ */
 export function servicesWithoutImage(state: State, host: HostId): Map<string, string> {
   const reasons = new Map<string, string>();
   for (const { image } of imageReportsOf(state, host).filter(({ status }) => status === 'failed'))
@@ -74,7 +77,9 @@ export function reportPull(state: State, image: string, hasFailed: boolean): voi
   reportImage(state, image, 'failed');
 }
 
-/** Reports whether the engine has the image. A reported failure stays, since only a successful pull ends it. */
+/**
+ * Reports whether the engine has the image. A reported failure stays, since only a successful pull ends it.
+ */
 export function reportImagePresence(state: State, image: string, isHere: boolean): void {
   if (imageStatus(state, state.self, image) !== 'failed')
     reportImage(state, image, isHere ? 'present' : 'absent');

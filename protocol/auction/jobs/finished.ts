@@ -1,6 +1,6 @@
 /**
- * Keeps one-off jobs finished (rule D11): when the host that holds the record of a job is drained or gone, another host
- * takes over the record alone and starts nothing.
+ * Keeps one-off jobs finished (rule D11): when the host that holds the record of a job is drained or gone,
+ * another host takes over the record alone and starts nothing.
  */
 
 import type { HostId } from '../../base/identity.ts';
@@ -20,7 +20,10 @@ import { isDesired, isSpecified, type SlotView, viewSlot } from '../slots/slots.
 import { unfinishedFormerRun } from './former-runs.ts';
 import { isRunOnceJob, storedSuccess, successClaimIn } from './once.ts';
 
-/** Returns the best record of a finished job on this slot. Records of older versions do not count, since a changed job runs again. */
+/**
+ * Returns the best record of a finished job on this slot. Records of older versions do not count, since a
+ * changed job runs again.
+ */
 const finishedOf = (state: State, service: Service, slot: Slot): ClaimEntry | undefined =>
   wantedClaims(state, service, slot)
     .filter(({ body }) => body.finished)
@@ -48,8 +51,8 @@ export function finishedJobRecord(state: State, service: Service, slot: Slot): C
 }
 
 /**
- * Returns true if the job of this open slot has finished or may yet, so that nobody may bid for it. Takes over the job's
- * record if it is this host's turn.
+ * Returns true if the job of this open slot has finished or may yet, so that nobody may bid for it. Takes
+ * over the job's record if it is this host's turn.
  */
 export function keepJobFinished(state: State, service: Service, view: SlotView): boolean {
   const finished = finishedJobRecord(state, service, view.slot);
@@ -65,7 +68,10 @@ export function keepJobFinished(state: State, service: Service, view: SlotView):
   return true;
 }
 
-/** True if this host is to write the slot's record now: it is the successor, or the successor has not done so in time. */
+/**
+ * True if this host is to write the slot's record now: it is the successor, or the successor has not done so
+ * in time.
+ */
 function takesTurn(state: State, slot: Slot, heir: HostId | undefined): boolean {
   const until = (state.openSlots.get(slot)?.since ?? state.now) + winnerBidWaitMs(state);
   if (heir === state.self || state.now >= until) return true;
@@ -143,8 +149,8 @@ function takeOverRecord(
 }
 
 /**
- * Takes over the records of jobs that have finished on a host which is about to be removed. All rows of that host become void
- * at once.
+ * Takes over the records of jobs that have finished on a host which is about to be removed. All rows of that
+ * host become void at once.
  */
 export function takeOverJobRecords(state: State, host: HostId): void {
   for (const entry of claimsOfHost(state, host)) {

@@ -1,4 +1,7 @@
-/** Finds the runs of a job's former versions. A new version waits for their end, and does not cut them off (rule C58). */
+/**
+ * Finds the runs of a job's former versions. A new version waits for their end, and does not cut them off
+ * (rule C58).
+ */
 
 import type { State } from '../../base/state.ts';
 import { lacksAgentOrEngine } from '../../membership/verdict/endpoints.ts';
@@ -19,7 +22,10 @@ export function isAwaitedJob({ order, services }: State, { ownName }: Service): 
     .some(({ service, condition }) => service === ownName && condition === 'service_completed_successfully');
 }
 
-/** True for the job modes, and for services with `runs` or whose end another one awaits. Scheduled jobs and `shoal run` are handled elsewhere (rules J1, D13). */
+/**
+ * True for the job modes, and for services with `runs` or whose end another one awaits. Scheduled jobs and
+ * `shoal run` are handled elsewhere (rules J1, D13).
+ */
 export const isDeployJob = (state: State, service: Service): boolean =>
   !service.schedule && !isOneOff(service) && (isDeclaredJob(service.spec) || isAwaitedJob(state, service));
 
@@ -27,7 +33,10 @@ export const isDeployJob = (state: State, service: Service): boolean =>
 export const isAnyJob = (state: State, service: Service): boolean =>
   service.schedule !== undefined || isDeployJob(state, service);
 
-/** A file may say only `restart: "no"` of a migration, so such a service is treated with the same care as a job. */
+/**
+ * A file may say only `restart: "no"` of a migration, so such a service is treated with the same care as a
+ * job.
+ */
 export const isJobOrNeverRestarts = (state: State, service: Service): boolean =>
   isAnyJob(state, service) ||
   isOneOff(service) ||

@@ -1,4 +1,7 @@
-/** Setting a config or secret by command does not run a job again. The job gets the new content with its next version (rule D11). */
+/**
+ * Setting a config or secret by command does not run a job again. The job gets the new content with its next
+ * version (rule D11).
+ */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { httpCheckOf } from '../../base/formats/check.ts';
@@ -12,7 +15,10 @@ import { wantedClaims } from '../slots/rollout-rows.ts';
 import { specifiedSlots } from '../slots/slots.ts';
 import { isDeployJob } from './former-runs.ts';
 
-/** True if the task has ended the way a job does. A migration may be a plain service with `restart: "no"`. A crashed server with that policy differs by having a port or a health check. */
+/**
+ * True if the task has ended the way a job does. A migration may be a plain service with `restart: "no"`. A
+ * crashed server with that policy differs by having a port or a health check.
+ */
 export function isEndOfJob(spec: ServiceSpec, { finished, exitCode }: ClaimBody): boolean {
   const mayServe =
     portsOf(spec).length > 0 ||
@@ -20,7 +26,10 @@ export function isEndOfJob(spec: ServiceSpec, { finished, exitCode }: ClaimBody)
   return finished && (exitCode === 0 || !mayServe);
 }
 
-/** True for a job that keeps its configs and secrets, since it has ended or is in its first try. A job that waits or keeps failing may need the new content. */
+/**
+ * True for a job that keeps its configs and secrets, since it has ended or is in its first try. A job that
+ * waits or keeps failing may need the new content.
+ */
 export function jobKeepsOldFiles(state: State, service: Service): boolean {
   if (service.schedule) return false;
   const slots = specifiedSlots(state, service).map((slot) => wantedClaims(state, service, slot));
@@ -46,7 +55,10 @@ function servedVersion(
   return fileVersionsOf(state.table, kind, name).find(({ id }) => used.has(id));
 }
 
-/** Updates `spec` to the configs and secrets that commands have set since, unless the long-running services among `peers` were rolled back from those versions. */
+/**
+ * Updates `spec` to the configs and secrets that commands have set since, unless the long-running services
+ * among `peers` were rolled back from those versions.
+ */
 export function withCurrentFiles(state: State, spec: ServiceSpec, peers: readonly Service[]): ServiceSpec {
   return withFileVersions(spec, (use) => {
     const { kind, name, id } = use;
@@ -57,7 +69,11 @@ export function withCurrentFiles(state: State, spec: ServiceSpec, peers: readonl
   });
 }
 
-/** Returns `wanted` with the config and secret versions that the next run of the stored service `held` needs. The spec of a long-running service is unchanged. Without `wanted`, the run follows a restore. It then uses the versions of the stack's long-running services, which may have been rolled back without the job. */
+/**
+ * Returns `wanted` with the config and secret versions that the next run of the stored service `held` needs.
+ * The spec of a long-running service is unchanged. Without `wanted`, the run follows a restore. It then uses
+ * the versions of the stack's long-running services, which may have been rolled back without the job.
+ */
 export function specForNextRun(state: State, held: Service, wanted?: ServiceSpec): ServiceSpec {
   const spec = wanted ?? held.spec;
   if (fileUses(spec).length === 0 || !mayHaveOldFiles(state, held)) return spec;

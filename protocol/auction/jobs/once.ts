@@ -13,9 +13,15 @@ import { entriesOf } from '../../rows/records/table.ts';
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
 import { specifiedSlots } from '../slots/slots.ts';
 
-/** The field group that stores the generation which `update --force` has replaced. Writing a `Former.` group causes neither a release nor an event. */
+/**
+ * The field group that stores the generation which `update --force` has replaced. Writing a `Former.` group
+ * causes neither a release nor an event.
+ */
 const FORCED_GROUP = 'Former.forced';
-/** The field group that stores when the job succeeded, in Unix ms. It is for jobs restored, cloned or scaled since, whose claims may not show the success. */
+/**
+ * The field group that stores when the job succeeded, in Unix ms. It is for jobs restored, cloned or scaled
+ * since, whose claims may not show the success.
+ */
 const SUCCEEDED_GROUP = 'Former.succeeded';
 
 export const isRunOnceJob = ({ Labels }: ServiceSpec): boolean => Labels?.[RUN_POLICY_LABEL] === 'once';
@@ -29,7 +35,10 @@ export function successClaimIn({ table }: State, job: Service, slot: Slot): Clai
     .sort(compareClaims)[0];
 }
 
-/** Returns the success that is stored with the service, and the host that has stored it. Each host of a global job needs its own. */
+/**
+ * Returns the success that is stored with the service, and the host that has stored it. Each host of a global
+ * job needs its own.
+ */
 export function storedSuccess({ table }: State, job: Service, spec = job.spec) {
   if (!isRunOnceJob(spec) || isGlobal(spec)) return undefined;
   const entry = fieldGroupRow(table, job.id, SUCCEEDED_GROUP);

@@ -1,7 +1,8 @@
 /**
- * Decides whether a move of one task evens out the hosts (rules C42, C65). Measured load can prevent a move, but never
- * causes one. The measures are, in this order: how evenly the service is spread over zones, then over hosts, then reservations, then the
- * number of tasks. A move improves one measure and worsens no earlier one, so no task moves back.
+ * Decides whether a move of one task evens out the hosts (rules C42, C65). Measured load can prevent a move,
+ * but never causes one. The measures are, in this order: how evenly the service is spread over zones, then
+ * over hosts, then reservations, then the number of tasks. A move improves one measure and worsens no earlier
+ * one, so no task moves back.
  */
 
 import type { HostId } from '../../base/identity.ts';
@@ -92,7 +93,9 @@ export function whyNotMoveTarget(host: Candidate, item: TaskRequest): string | n
 
 const meanOf = (values: number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length;
 
-/** True if no later move must make up for this one. Only the fullest and the emptiest host may pass the mean. */
+/**
+ * True if no later move must make up for this one. Only the fullest and the emptiest host may pass the mean.
+ */
 function isFinalMove(high: number, low: number, counts: number[]): boolean {
   const mean = meanOf(counts);
   const mayGive = high - 1 >= mean || high === Math.max(...counts);

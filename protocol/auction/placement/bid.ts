@@ -71,8 +71,8 @@ function bid(state: State, service: Service, view: SlotView, nomination: Nominat
 }
 
 /**
- * Returns true if the container of this claim already runs, and only the claim was lost with the store. That container is
- * adopted; a bid would start a second one beside it (rule C18).
+ * Returns true if the container of this claim already runs, and only the claim was lost with the store. That
+ * container is adopted; a bid would start a second one beside it (rule C18).
  */
 const runsUnclaimed = (state: State, id: ClaimId): boolean =>
   [...state.local.containers.values()].some(
@@ -85,7 +85,8 @@ export function bidBody(state: State, service: Service, view: SlotView, nominati
   const held = bodyByOrigin(state.table, 'claim', view.slot, service.generation, state.self);
   return {
     run: CLAIM_PHASE.bidding,
-    // A slot that has rolled back bids for its former version. The failed version would void a bid that never ran (rules C5, D8).
+    // A slot that has rolled back bids for its former version. The failed version would void a bid that never
+    // ran (rules C5, D8).
     ran: held?.ran === true || service.generation !== state.services.get(service.id)?.generation,
     finished: false,
     exitCode: undefined,
@@ -160,8 +161,8 @@ export function createClaimWork(
 }
 
 /**
- * Collects what `shoal why` shows later. Lists and numbers are cut to what a row may contain, since a mesh may be large and
- * hosts may report any load.
+ * Collects what `shoal why` shows later. Lists and numbers are cut to what a row may contain, since a mesh
+ * may be large and hosts may report any load.
  */
 const reasonsOf = (nomination: Nomination, term: number, count: number): AuctionRecord => ({
   // Shows what every host would bid, since most of them write no bid (rule C14).
@@ -182,8 +183,9 @@ const reasonsOf = (nomination: Nomination, term: number, count: number): Auction
 });
 
 /**
- * Returns a new name for a container, `shop_web.3.TASK` as with Swarm. No name is tried twice, since a foreign container may
- * have it. The id of the task comes from this start of the agent, and a counter that begins anew with each start.
+ * Returns a new name for a container, `shop_web.3.TASK` as with Swarm. No name is tried twice, since a
+ * foreign container may have it. The id of the task comes from this start of the agent, and a counter that
+ * begins anew with each start.
  */
 export function containerName(state: State, service: Service, slot: Slot): string {
   const index = slotIndex(slot);

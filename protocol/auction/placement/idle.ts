@@ -80,8 +80,8 @@ export function noteIfSettled(state: State, service: Service): void {
 }
 
 /**
- * Returns `held` if the slot needs nothing, `waiting` if it is open and was offered to the hosts, and `moving` if something
- * is under way.
+ * Returns `held` if the slot needs nothing, `waiting` if it is open and was offered to the hosts, and
+ * `moving` if something is under way.
  */
 function slotRest(state: State, slot: Slot, view: SlotView, desired: boolean): 'held' | 'waiting' | 'moving' {
   const own = entriesOf(state.table, 'claim', slot).filter(
@@ -95,8 +95,8 @@ function slotRest(state: State, slot: Slot, view: SlotView, desired: boolean): '
 }
 
 /**
- * Returns true if no host can take any open slot, of this service or another, until other rows change. A full disk or a
- * recent failure here may pass without a change of rows, so then the answer is no.
+ * Returns true if no host can take any open slot, of this service or another, until other rows change. A full
+ * disk or a recent failure here may pass without a change of rows, so then the answer is no.
  */
 const hasNoTaker = (state: State, service: Service): boolean =>
   canBid(state) &&

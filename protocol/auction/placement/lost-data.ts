@@ -16,7 +16,10 @@ import { canRunGroup } from '../filters/feasible.ts';
 import { preferredSite } from './stack-site.ts';
 import { tasksTiedToVolume } from './volume-users.ts';
 
-/** Lists the live hosts that take tasks, meet the constraints of the volume's services, and have the other data of its tasks. */
+/**
+ * Lists the live hosts that take tasks, meet the constraints of the volume's services, and have the other
+ * data of its tasks.
+ */
 export function allowedRestoreHosts(state: State, volume: string): HostId[] {
   const users = volumeUsers(state, volume);
   const hasRest = (host: HostId): boolean =>
@@ -32,7 +35,10 @@ export function allowedRestoreHosts(state: State, volume: string): HostId[] {
   });
 }
 
-/** Lists the allowed hosts that can run all tasks that go with the volume. If none can, lists all allowed hosts: the data is still restored, and the tasks wait. */
+/**
+ * Lists the allowed hosts that can run all tasks that go with the volume. If none can, lists all allowed
+ * hosts: the data is still restored, and the tasks wait.
+ */
 export function feasibleRestoreHosts(
   state: State,
   volume: string,
@@ -45,8 +51,9 @@ export function feasibleRestoreHosts(
 }
 
 /**
- * Chooses the host for `volume restore` without `--host`: the one with the former name, or else the one with the fewest volumes, so that
- * replicas spread. A folder stays on this host, like that of a deploy (rule D6). Null: the volume is not lost, or no host suits.
+ * Chooses the host for `volume restore` without `--host`: the one with the former name, or else the one with
+ * the fewest volumes, so that replicas spread. A folder stays on this host, like that of a deploy (rule D6).
+ * Null: the volume is not lost, or no host suits.
  */
 export function chooseRestoreHost(
   state: State,

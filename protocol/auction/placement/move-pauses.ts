@@ -8,7 +8,10 @@ import type { Service } from '../../model/services/read.ts';
 /** By target, and then by version of a service: a new version may run where the former one failed. */
 export type MovePauses = Map<HostId, Map<string, { ms: Millis; until: Millis }>>;
 
-/** The pause after a declined offer is short: it starts no container, and is usual when several hosts offer at once. */
+/**
+ * The pause after a declined offer is short: it starts no container, and is usual when several hosts offer at
+ * once.
+ */
 const FIRST_PAUSE_MS = { declined: 5_000, failed: 600_000 };
 const MAX_PAUSE_MS = 86_400_000;
 

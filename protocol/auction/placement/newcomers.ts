@@ -26,13 +26,19 @@ import { latestEntry } from '../../rows/records/table.ts';
 import { isClaimLost } from '../claims/status.ts';
 import type { MovePauses } from './move-pauses.ts';
 
-/** `lost`: the host has failed, or other hosts have taken its tasks. `closed`: an operator has drained or paused it, or it reboots. */
+/**
+ * `lost`: the host has failed, or other hosts have taken its tasks. `closed`: an operator has drained or
+ * paused it, or it reboots.
+ */
 type Presence = 'here' | 'lost' | 'closed';
 
 interface Newcomer {
   /** the host gets tasks from this time on, for `rebalanceForMs` */
   from: Millis;
-  /** true if the host is back from a failure and has accepted no task since; its next task counts towards `SHARES_A_DAY` */
+  /**
+   * true if the host is back from a failure and has accepted no task since; its next task counts towards
+   * `SHARES_A_DAY`
+   */
   isToCount: boolean;
 }
 
@@ -66,7 +72,9 @@ export const createNewcomers = (): NewcomerState => ({
  */
 const SHARES_A_DAY = 2;
 const DAY_MS = 86_400_000;
-/** In a large mesh hosts begin at different times, so that they do not all offer tasks to one host at once. */
+/**
+ * In a large mesh hosts begin at different times, so that they do not all offer tasks to one host at once.
+ */
 const STAGGER_MS = { perHost: 50, most: 20_000 };
 
 const stampOf = (state: State, host: HostId): Hlc | undefined =>
@@ -87,7 +95,8 @@ export function noteNewcomers(state: State, arrivals: NewcomerState): void {
   // Keep checking while a host has no agent or engine: its tasks become lost by timeout, with no change of
   // the view.
   if (view === arrivals.view && view.withoutVote.size + state.membership.engineGone.size === 0) return;
-  // A host without tasks notes no newcomer. The auctions that give it tasks later include the newcomer anyway.
+  // A host without tasks notes no newcomer. The auctions that give it tasks later include the newcomer
+  // anyway.
   const hasTasks = claimsOfHost(state, state.self).some(({ body }) => hasWon(body));
   const unattended = [...view.withoutVote, ...state.membership.engineGone.keys()];
   for (const host of [...hostsChangedSince(view, arrivals.view), ...unattended].sort()) {
@@ -147,7 +156,10 @@ export const isRebalanceHost = (state: State, host: HostId): boolean =>
   !isShuttingDown(state, host) &&
   hostBody(state, host)?.meets?.includes(REBALANCING_FEATURE) === true;
 
-/** Returns true if the verdict on any host is open, or has changed lately. Tasks may then be about to be replaced or resumed. */
+/**
+ * Returns true if the verdict on any host is open, or has changed lately. Tasks may then be about to be
+ * replaced or resumed.
+ */
 export function isMeshUnsettled(state: State): boolean {
   const { membership, now, config } = state;
   const since = now - config.tunables.rebalanceAfterMs;

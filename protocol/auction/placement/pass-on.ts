@@ -54,7 +54,10 @@ export function handOverRemoteVolumes(
   for (const name of volumes) writeHome(state, name, best.host, true);
 }
 
-/** After failures this host first tries again itself. Otherwise hosts would pass a volume around that none of them can mount. */
+/**
+ * After failures this host first tries again itself. Otherwise hosts would pass a volume around that none of
+ * them can mount.
+ */
 const startsSoon = ({ local, now }: State, slot: Slot): boolean =>
   [...local.failures.values()].some(
     (failed) => failed.slot === slot && failed.retryAt > now && failed.retryAt - now < SOON_MS,

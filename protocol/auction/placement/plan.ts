@@ -1,6 +1,7 @@
 /**
- * Makes one plan for the slots that have opened together: it places them one after the other, each on the host that
- * suits it best. Every host makes the same plan from the same rows, and bids only for its own slots (rule C14).
+ * Makes one plan for the slots that have opened together: it places them one after the other, each on the
+ * host that suits it best. Every host makes the same plan from the same rows, and bids only for its own slots
+ * (rule C14).
  */
 
 import type { HostId } from '../../base/identity.ts';
@@ -47,7 +48,10 @@ export function planQueuedSlots(state: State): Service[] {
   return [...draft.sites.keys()];
 }
 
-/** A slot of the queue counts as load only from its turn on. So the plan is the same before and after other hosts have acted on it. */
+/**
+ * A slot of the queue counts as load only from its turn on. So the plan is the same before and after other
+ * hosts have acted on it.
+ */
 function createDraft(state: State): Draft {
   const holders: Draft['holders'] = new Map();
   for (const slot of state.auction.queue) {
@@ -87,7 +91,10 @@ function leaveToBidder(state: State, draft: Draft, service: Service, slot: Slot,
   if (open) open.planned = { plan, service };
 }
 
-/** True while this host should wait to hear from all others. Otherwise the first host to start would expect to win every slot, and take them all. */
+/**
+ * True while this host should wait to hear from all others. Otherwise the first host to start would expect to
+ * win every slot, and take them all.
+ */
 function awaitsUnheardHosts(state: State, service: Service, since: number): boolean {
   if (isEverybodyHeard(state)) return false;
   const until = since + winnerBidWaitMs(state) + state.config.tunables.resumeAloneMs;

@@ -1,6 +1,6 @@
 /**
- * Follows the progress of plans. Each wait counts from the last progress, so slow hosts cause no further work. After a
- * time-out the slots without a bid get a new plan, which adds one bidder for each (rule C14).
+ * Follows the progress of plans. Each wait counts from the last progress, so slow hosts cause no further
+ * work. After a time-out the slots without a bid get a new plan, which adds one bidder for each (rule C14).
  */
 
 import type { HostId } from '../../base/identity.ts';
@@ -45,7 +45,8 @@ export function awaitPlannedBids(state: State, plan: AuctionPlan): void {
   plan.backlog = planned.length + state.auction.queue.size;
   const awaited = planned.filter((open) => open.planned?.plan === plan && !open.bid);
   if (!awaited.every(({ silent, expected }) => expected && silent?.hosts.includes(expected))) return;
-  // All of these winners have timed out before. They keep their slots only because no other host has the same rank.
+  // All of these winners have timed out before. They keep their slots only because no other host has the same
+  // rank.
   const deadlines = awaited.map((open) => overdueAt(state, open)).filter((at) => at > state.now);
   plan.reviewAt = Math.min(state.now + REVIEW_MS, ...deadlines);
 }
@@ -77,7 +78,9 @@ export function noteBestClaim(state: State, { slot, current }: SlotView): void {
   }
 }
 
-/** True if the slot needs no periodic evaluation, since it is about to get a plan, or its plan makes progress. */
+/**
+ * True if the slot needs no periodic evaluation, since it is about to get a plan, or its plan makes progress.
+ */
 export function isAuctionUnderWay({ auction, openSlots, now, config }: State, slot: Slot): boolean {
   if (auction.queue.has(slot)) return true;
   const plan = openSlots.get(slot)?.planned?.plan;
@@ -93,7 +96,10 @@ export function auctionDueAt(state: State): Millis {
   return plans.reduce((at, plan) => Math.min(at, dueAt(state, plan, waitMs)), Number.POSITIVE_INFINITY);
 }
 
-/** Returns when the plan times out. Unless the plan is in doubt, the wait grows with its size and with the time that its bids have taken so far. */
+/**
+ * Returns when the plan times out. Unless the plan is in doubt, the wait grows with its size and with the
+ * time that its bids have taken so far.
+ */
 function dueAt({ config }: State, plan: AuctionPlan, waitMs: Millis): Millis {
   if (plan.reviewAt !== undefined) return plan.reviewAt;
   if (plan.isInDoubt) return plan.bidAt + waitMs;
@@ -102,7 +108,10 @@ function dueAt({ config }: State, plan: AuctionPlan, waitMs: Millis): Millis {
   return Math.max(plan.bidAt + takenMs, plan.madeAt + readingMs) + waitMs;
 }
 
-/** Marks a plan as in doubt if its missing winners have all rows and are idle, since they will no longer bid. Called once a second. */
+/**
+ * Marks a plan as in doubt if its missing winners have all rows and are idle, since they will no longer bid.
+ * Called once a second.
+ */
 export function doubtStalledPlans(state: State): void {
   const { auction, membership, self } = state;
   for (const plan of auction.plans) {
@@ -150,7 +159,10 @@ function timeOut(state: State, plan: AuctionPlan): void {
   plan.reviewAt = state.now + REVIEW_MS;
 }
 
-/** Plans all slots without a bid again, which gives every host the same plan. Used when plans differ: a winner has bid only for other slots. */
+/**
+ * Plans all slots without a bid again, which gives every host the same plan. Used when plans differ: a winner
+ * has bid only for other slots.
+ */
 function planAfresh(state: State): void {
   for (const slot of [...state.openSlots.keys()].sort()) {
     const open = state.openSlots.get(slot)!;
@@ -158,7 +170,10 @@ function planAfresh(state: State): void {
   }
 }
 
-/** Plans all slots of silent winners again, also those that others have just taken. So hosts that time out later get the same plan. */
+/**
+ * Plans all slots of silent winners again, also those that others have just taken. So hosts that time out
+ * later get the same plan.
+ */
 function replaceWinners(state: State, plan: AuctionPlan, silent: readonly HostId[]): void {
   for (const [slot, winner] of plan.winners) {
     if (!silent.includes(winner)) continue;
@@ -206,7 +221,10 @@ function passOver(plan: AuctionPlan, open: OpenSlot, host: HostId): void {
 const isNew = ({ now, membership, config }: State, host: HostId): boolean =>
   now - (membership.peers.get(host)?.lastStartAt ?? 0) < config.tunables.resumeAloneMs;
 
-/** Returns the time from which a host of a worse rank may replace a silent one. Until then, that one may just be slow. Otherwise a busy host would get none of three replicas, and another host two. */
+/**
+ * Returns the time from which a host of a worse rank may replace a silent one. Until then, that one may just
+ * be slow. Otherwise a busy host would get none of three replicas, and another host two.
+ */
 const overdueAt = ({ now, config }: State, { silent }: OpenSlot): Millis =>
   (silent?.since ?? now) + config.tunables.slowHostMs;
 

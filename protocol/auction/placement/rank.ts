@@ -1,4 +1,6 @@
-/** The ranking of the hosts that can take a task (rule C64). To add a criterion, list it in `RANK_CRITERIA`. */
+/**
+ * The ranking of the hosts that can take a task (rule C64). To add a criterion, list it in `RANK_CRITERIA`.
+ */
 
 import { prefixHasher } from '../../base/random.ts';
 import { equivalentTasksOn } from '../candidates/anti-affinity.ts';
@@ -13,7 +15,10 @@ interface Criterion {
   name: string;
   /** for `why`: what the better host had */
   advantage: string;
-  /** Returns what to count on each host, in order. Less is better. `hosts` includes those that refuse the task. */
+  /**
+   * Returns what to count on each host, in order. Less is better. `hosts` includes those that refuse the
+   * task.
+   */
   measures(item: TaskRequest, hosts: readonly Candidate[]): ((host: Candidate) => number)[];
 }
 
@@ -167,7 +172,9 @@ interface Ranked {
   emptiest: Candidate;
 }
 
-/** Sorts the best host first. The worse ones stay in the list, since they must bid if the best one does not. */
+/**
+ * Sorts the best host first. The worse ones stay in the list, since they must bid if the best one does not.
+ */
 export function rankHosts(
   takers: readonly Candidate[],
   item: TaskRequest,

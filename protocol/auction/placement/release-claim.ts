@@ -42,13 +42,15 @@ export function reasonToRelease(
   own: ClaimEntry,
   desired: boolean,
 ): TaskReason | null {
-  // Each further write to data that was given up would be lost, so such a task waits for no successor (rule F5).
+  // Each further write to data that was given up would be lost, so such a task waits for no successor
+  // (rule F5).
   if (!own.body.finished && isOnSupersededData(state, service, view.slot)) return { kind: 'taken-over' };
   const version =
     own.row.group === service.generation ? service : serviceAtGeneration(state, service, own.row.group);
   if (!own.body.finished && writesAbandonedCopy(state, version, view.slot))
     return { kind: 'unsuitable', hasEnded: false };
-  // A scheduled task that has begun runs to its end: on a drained host, in an older version, and beside its twin from a partition.
+  // A scheduled task that has begun runs to its end: on a drained host, in an older version, and beside its
+  // twin from a partition.
   const run = hasWon(own.body) ? ownOpenRun(state, service, view.slot) : undefined;
   if (run && (run.result === undefined || !isStopped(service))) return null;
   if (isStopped(service)) return reasonToStop(state, service, own);
@@ -56,8 +58,8 @@ export function reasonToRelease(
     if (!desired) return { kind: 'run-over' };
     if (!isWantedIn(state, service, view.slot, own.row.group)) return { kind: 'outdated' };
   }
-  // Keep the record of a finished job of a global service. Otherwise this host would run the job again once it is no longer
-  // drained.
+  // Keep the record of a finished job of a global service. Otherwise this host would run the job again once
+  // it is no longer drained.
   const isOfJob = own.body.finished || isRunningJob(service, own.body);
   if (!desired && isOfJob && isGlobal(service.spec) && isDrained(state, state.self)) return null;
   if (!desired && isKeptDuringDrain(state, service, own)) return null;
@@ -75,14 +77,20 @@ export function reasonToRelease(
 
 const SURPLUS_REVIEW_MS = 500;
 
-/** True if this surplus replica stays for now. Sets a timer, since the answer depends on other slots and services, whose changes do not trigger this slot. */
+/**
+ * True if this surplus replica stays for now. Sets a timer, since the answer depends on other slots and
+ * services, whose changes do not trigger this slot.
+ */
 function isKeptSurplus(state: State, service: Service, own: ClaimEntry): boolean {
   if (!keptSurplusReplicas(state, service).includes(own)) return false;
   scheduleEvaluation(state, service.id, state.now + SURPLUS_REVIEW_MS);
   return true;
 }
 
-/** Releases a task that is starting beside a surplus replica, if that one is wanted again and the host may not run both (rule C85). */
+/**
+ * Releases a task that is starting beside a surplus replica, if that one is wanted again and the host may not
+ * run both (rule C85).
+ */
 function overReplicaLimit(state: State, service: Service, own: ClaimEntry): TaskReason | null {
   if (!service.spec.TaskTemplate.Placement?.MaxReplicas || !isClaimStarting(own.body)) return null;
   if (hasTurnedUnhealthy(own.body) || !hasDisruptionBudget(service)) return null;
@@ -99,12 +107,16 @@ export function unwantedSlotReason(state: State, service: Service): TaskReason {
 }
 
 /**
- * Returns true if this host is drained or shuts down, and still has the task. The task serves until another host has taken over (rule C12).
+ * Returns true if this host is drained or shuts down, and still has the task. The task serves until another
+ * host has taken over (rule C12).
  */
 const isLeaving = (state: State, own: ClaimEntry): boolean =>
   (isDrained(state, state.self) || isShuttingDown(state, state.self)) && claimStatus(state, own).counts;
 
-/** Releases a claim of an older version once the slot's new container serves and the update is trusted (rule C28). Bids of older versions end at once. */
+/**
+ * Releases a claim of an older version once the slot's new container serves and the update is trusted
+ * (rule C28). Bids of older versions end at once.
+ */
 function replacedByNew(state: State, service: Service, view: SlotView, own: ClaimEntry): TaskReason | null {
   const isTooLate = hasNoContainerYet(state, own) && !mayStartIn(state, service, view.slot, own.row.group);
   if (isBidding(own.body) || isTooLate) return { kind: 'outdated' };
@@ -121,7 +133,10 @@ function replacedByNew(state: State, service: Service, view: SlotView, own: Clai
   return { kind: 'replaced', by: next.row.origin };
 }
 
-/** How long an old container waits for its successor to listen on ports that rule C57 does not demand. It is short, since such a port may be unused. */
+/**
+ * How long an old container waits for its successor to listen on ports that rule C57 does not demand. It is
+ * short, since such a port may be unused.
+ */
 export const SUCCESSOR_LISTEN_MS = 45_000;
 
 /** True for a while if this container takes connections, and its successor does not yet (rule C32). */
@@ -137,8 +152,9 @@ function isOnlyListener(state: State, own: ClaimEntry, { row, body }: ClaimEntry
 }
 
 /**
- * Releases a claim of an older version if another host also runs an old container of the slot, and that claim is the better
- * one. Two can run after a partition or a drain, and one is enough until the update reaches the slot.
+ * Releases a claim of an older version if another host also runs an old container of the slot, and that claim
+ * is the better one. Two can run after a partition or a drain, and one is enough until the update reaches the
+ * slot.
  */
 function outrankedByOld(state: State, service: Service, view: SlotView, own: ClaimEntry): TaskReason | null {
   const [rival] = view.older
@@ -146,14 +162,15 @@ function outrankedByOld(state: State, service: Service, view: SlotView, own: Cla
     .sort(compareClaims);
   if (!rival) return null;
   const isWorse = isLeaving(state, own) || compareClaims(rival, own) < 0;
-  // The later of two old versions has never completed its update, so it may be the one that keeps failing (rule C28).
+  // The later of two old versions has never completed its update, so it may be the one that keeps failing
+  // (rule C28).
   if (!isLeaving(state, own) && rival.row.group > own.row.group && keepsOldTasks(state, service)) return null;
   return isWorse ? yieldedTo(state, own, rival) : null;
 }
 
 /**
- * Gives way to a better claim on the same slot, but only once that one is healthy and this host has reached its container
- * (rule C10). Otherwise a claim that serves nobody could take a service down.
+ * Gives way to a better claim on the same slot, but only once that one is healthy and this host has reached
+ * its container (rule C10). Otherwise a claim that serves nobody could take a service down.
  */
 function yieldedTo(state: State, own: ClaimEntry, rival: ClaimEntry): TaskReason | null {
   // Most lost bids become void without a release (rule C5). Bids of a higher term do not, nor do bids of a
@@ -174,8 +191,8 @@ function yieldedTo(state: State, own: ClaimEntry, rival: ClaimEntry): TaskReason
 const BEFORE_START = new Set<ClaimWork['phase']>(['awaiting', 'pulling', 'clearing']);
 
 /**
- * Returns true if this host has won the slot but not started a container yet. Then nothing is lost by giving way to another
- * host that won it at the same moment.
+ * Returns true if this host has won the slot but not started a container yet. Then nothing is lost by giving
+ * way to another host that won it at the same moment.
  */
 function hasNoContainerYet(state: State, own: ClaimEntry): boolean {
   const work = state.local.work.get(claimId(own.row.id, own.row.group));
@@ -183,8 +200,8 @@ function hasNoContainerYet(state: State, own: ClaimEntry): boolean {
 }
 
 /**
- * Returns true if the published TCP port of the rival has answered this host. A rival without such a port only has to be
- * alive.
+ * Returns true if the published TCP port of the rival has answered this host. A rival without such a port
+ * only has to be alive.
  */
 export function isRivalReached(state: State, rival: ClaimEntry): boolean {
   if (hostState(state, rival.row.origin) !== 'alive') return false;
@@ -198,14 +215,14 @@ export function isRivalReached(state: State, rival: ClaimEntry): boolean {
 }
 
 /**
- * Releases the claim of a drained host at once if no other host can take the task. Otherwise the task serves until another
- * host has taken over (rule C12).
+ * Releases the claim of a drained host at once if no other host can take the task. Otherwise the task serves
+ * until another host has taken over (rule C12).
  */
 function drainedAway(state: State, service: Service, view: SlotView, own: ClaimEntry): TaskReason | null {
   if (!isDrained(state, state.self)) return null;
   if (isBidding(own.body)) return { kind: 'drained' };
-  // A finished job waits until another host takes over its record (rule D11). A command of `shoal run` is run to its end here
-  // (rule D13).
+  // A finished job waits until another host takes over its record (rule D11). A command of `shoal run` is run
+  // to its end here (rule D13).
   if (own.body.finished || isOneOff(service) || isRunningJob(service, own.body)) return null;
   // The leader of the task's group is still on this host, and has to move first.
   if (isGroupLeaderHere(state, view.slot)) return null;

@@ -12,7 +12,10 @@ import type { TaskRequest } from '../filters/filter.ts';
 import { reportImagePresence } from '../images/reports.ts';
 import { serviceAtGeneration } from '../slots/rollout-rows.ts';
 
-/** Returns whether this host has all that a task and its required followers need; null: its engine has not answered yet. */
+/**
+ * Returns whether this host has all that a task and its required followers need; null: its engine has not
+ * answered yet.
+ */
 export function meetsRequirements(state: State, task: Pick<TaskRequest, 'requirements' | 'required'>) {
   const requirements = [...new Set([task, ...(task.required ?? [])].flatMap((one) => one.requirements))];
   const { known, asked } = state.local.requirements;
@@ -49,7 +52,10 @@ export function onRequirementsChecked(
   publishHost(state);
 }
 
-/** The last version that worked may start again, so its requirements count until the update is complete (rule C75). */
+/**
+ * The last version that worked may start again, so its requirements count until the update is complete
+ * (rule C75).
+ */
 function requirementsInUse(state: State, service: Service): HostRequirement[] {
   const earlier = serviceAtGeneration(state, service, service.fallback?.generations.at(-1) ?? null);
   return [...service.requirements, ...earlier.requirements];

@@ -1,4 +1,7 @@
-/** Connects to the container of a rival before this host gives way to it (rule C10). One attempt at a time is under way. */
+/**
+ * Connects to the container of a rival before this host gives way to it (rule C10). One attempt at a time is
+ * under way.
+ */
 
 import type { ProbeOutcome } from '../../base/input.ts';
 import { splitClaimId } from '../../base/slot.ts';
@@ -27,7 +30,8 @@ export function probeRival(state: State, rival: RowEntry<ClaimBody>, claim: stri
   const { confirmMs } = state.config.tunables;
   const target = { about: 'rival', host, claim } as const;
   if (isAtOtherSite(state, host)) {
-    // Published ports are not open between sites, so the agent answers for a container outside the overlay network.
+    // Published ports are not open between sites, so the agent answers for a container outside the overlay
+    // network.
     const to = isOnOverlay(state, host, address) ? { address, port: port.target } : at;
     return startTcpProbe(state, to, OTHER_SITE_CONNECT_MS, target);
   }
@@ -42,7 +46,10 @@ export function onRivalProbed(state: State, claim: string, outcome: ProbeOutcome
   if (outcome === 'open') state.dirty.slots.add(splitClaimId(claim).slot);
 }
 
-/** Forgets which rivals were reached; called at intervals. A host that has not given way by then connects once more. */
+/**
+ * Forgets which rivals were reached; called at intervals. A host that has not given way by then connects once
+ * more.
+ */
 export function resetRivalProbes(state: State): void {
   for (const name of state.local.reached.keys()) state.dirty.slots.add(splitClaimId(name).slot);
   state.local.reached.clear();

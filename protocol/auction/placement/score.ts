@@ -1,17 +1,18 @@
 /**
- * Computes how well a host suits a task: 0 to 10^6, larger is better. It decides only between hosts of one rank (`rank.ts`).
- * Measured loads count in coarse steps, as the hosts' records have them.
+ * Computes how well a host suits a task: 0 to 10^6, larger is better. It decides only between hosts of one
+ * rank (`rank.ts`). Measured loads count in coarse steps, as the hosts' records have them.
  *
- * Greedy auctions converge if no score rises when a host takes more tasks (Choi, Brunet, How 2009). A tight fit breaks that, which does
- * no harm here: a bid is never raised, and nobody bids against a claim that has started (rule C2).
+ * Greedy auctions converge if no score rises when a host takes more tasks (Choi, Brunet, How 2009). A tight
+ * fit breaks that, which does no harm here: a bid is never raised, and nobody bids against a claim that has
+ * started (rule C2).
  */
 
 import { sameImagePenalty } from '../candidates/anti-affinity.ts';
 import type { BinPacking, Candidate, TaskRequest } from '../filters/filter.ts';
 
 /**
- * The term `tasks` fades as all hosts fill up. `excess` counts only the tasks above the emptiest host's, so one more task
- * always outweighs one step of load.
+ * The term `tasks` fades as all hosts fill up. `excess` counts only the tasks above the emptiest host's, so
+ * one more task always outweighs one step of load.
  */
 const WEIGHT = { spread: 0.5, tasks: 0.14, excess: 0.06, memory: 0.15, cpu: 0.15 };
 /** For tasks with reservations. */
@@ -21,9 +22,15 @@ const ABOVE_MEAN = 1.1;
 const CROWDED = 0.6;
 const FULLEST = 0.97;
 const STEPS = 8;
-/** The load assumed for each new task that a host has beyond the emptiest host's. It keeps one lightly loaded host from attracting a whole deploy. */
+/**
+ * The load assumed for each new task that a host has beyond the emptiest host's. It keeps one lightly loaded
+ * host from attracting a whole deploy.
+ */
 const NEW_TASK_LOAD = 1 / 16;
-/** Lowers the score of a host that must first stop the older container of this slot, since both need the same port. */
+/**
+ * Lowers the score of a host that must first stop the older container of this slot, since both need the same
+ * port.
+ */
 const STOP_FIRST_FACTOR = 0.4;
 /** Lowers the score of a host if the task's followers run elsewhere and would have to move. */
 const MOVES_OTHERS_FACTOR = 0.2;
@@ -122,7 +129,10 @@ export function binPackingOf(candidates: readonly Candidate[]): BinPacking {
   };
 }
 
-/** Returns the larger one of the reserved shares of memory and processors, with one more task if that is given. */
+/**
+ * Returns the larger one of the reserved shares of memory and processors, with one more task if that is
+ * given.
+ */
 export const reservedShare = (host: Candidate, more?: TaskRequest): number =>
   Math.max(
     share(host.usedMemoryBytes + (more?.memoryBytes ?? 0), host.memoryBytes),

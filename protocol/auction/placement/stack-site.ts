@@ -1,4 +1,7 @@
-/** Decides at which site the tasks of a service belong: with the data of their stack, or else where the stack says (rule C61). */
+/**
+ * Decides at which site the tasks of a service belong: with the data of their stack, or else where the stack
+ * says (rule C61).
+ */
 
 import { SITE_LABEL, STACK_SITE_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -27,7 +30,10 @@ export interface VolumeSite {
 export const hostsAt = (state: State, site: string): HostId[] =>
   presentHosts(state).filter((host) => confirmedSiteOf(state, host) === site);
 
-/** Lists all sites, those with an operator host first. In each part, the empty name of hosts without a site comes first. */
+/**
+ * Lists all sites, those with an operator host first. In each part, the empty name of hosts without a site
+ * comes first.
+ */
 export function siteNames(state: State): string[] {
   const hosts = presentHosts(state);
   const operators = hosts.filter((host) => isOperator(state, host));
@@ -43,7 +49,10 @@ export function configuredSite(state: State, { spec }: Service): string | null {
 
 const MIN_CLUSTER = 3;
 
-/** True for the members of a database cluster that would have to share hosts, although their stack names no site (rule C46). */
+/**
+ * True for the members of a database cluster that would have to share hosts, although their stack names no
+ * site (rule C46).
+ */
 function isLargeCluster(state: State, service: Service): boolean {
   if (!hasVolumes(service) || configuredSite(state, service) !== null) return false;
   const alike = equivalentServices(state, service);
@@ -71,7 +80,10 @@ function stackOf(state: State, service: Service): Service[] {
   return all.filter((one) => !isEverywhere(state, one) && !isOneOff(one));
 }
 
-/** Lists the stack's volumes that decide the site of a service. Leaves out those of services that cannot run at the configured site. */
+/**
+ * Lists the stack's volumes that decide the site of a service. Leaves out those of services that cannot run
+ * at the configured site.
+ */
 export function stackVolumeSites(state: State, service: Service): VolumeSite[] {
   const named = configuredSite(state, service);
   const present = presentHosts(state);
@@ -137,7 +149,8 @@ export function auctionSiteFor(
   name: string,
 ): TaskRequest['site'] {
   if (isBoundToSite(state, service, slot, name)) return { name, isBinding: true };
-  // Drop the preference once the slot is overdue. The site's hosts may be backing off after a failure, which only they know.
+  // Drop the preference once the slot is overdue. The site's hosts may be backing off after a failure, which
+  // only they know.
   const openMs = state.now - (state.openSlots.get(slot)?.since ?? state.now);
   const isOverdue = openMs > state.config.tunables.slowHostMs;
   const isReturning = viewSlot(state, service, slot).leaving.some(({ body }) => body.placed === 'leaves');

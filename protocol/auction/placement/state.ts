@@ -9,7 +9,10 @@ import type { Nomination } from './nominate.ts';
 
 export interface OpenSlot {
   since: Millis;
-  /** the best bidder, or else the winner by the plan; the slot counts as its load while other slots are decided (rule C7) */
+  /**
+   * the best bidder, or else the winner by the plan; the slot counts as its load while other slots are
+   * decided (rule C7)
+   */
   expected: HostId | null;
   /** absent while no host can take the slot; `nomination` is kept only by the winner, until it has bid */
   planned?: { plan: AuctionPlan; service: Service; nomination?: Nomination | undefined } | undefined;
@@ -34,7 +37,10 @@ export interface AuctionPlan {
   bidAt: Millis;
   /** when the last slot got a bid or a holder */
   progressAt: Millis;
-  /** true once a host has bid for a slot of another host, or the awaited winners are idle: slowness then does not explain a missing bid */
+  /**
+   * true once a host has bid for a slot of another host, or the awaited winners are idle: slowness then does
+   * not explain a missing bid
+   */
   isInDoubt: boolean;
   /** true once the wait was repeated because its timer fired late */
   isRearmed: boolean;

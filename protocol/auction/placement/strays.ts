@@ -1,4 +1,7 @@
-/** Finds the replicas that run at another site than their stack, and the hosts to which they could return (rule C63). */
+/**
+ * Finds the replicas that run at another site than their stack, and the hosts to which they could return
+ * (rule C63).
+ */
 
 import { REBALANCE_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';

@@ -66,7 +66,9 @@ function unreadySlots(state: State, service: Service, surplus: readonly ClaimEnt
   });
 }
 
-/** Returns a surplus replica that has a port, device or room without which the remaining ones cannot start. */
+/**
+ * Returns a surplus replica that has a port, device or room without which the remaining ones cannot start.
+ */
 function findObstacle(
   state: State,
   service: Service,

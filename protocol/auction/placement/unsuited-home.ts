@@ -15,7 +15,10 @@ import { whyInfeasible } from '../filters/index.ts';
 import { meetsRequirements } from './requirements.ts';
 import { tasksMovingWith, tasksTiedToVolume, whyCannotRunAll } from './volume-users.ts';
 
-/** Gives up the homes of volumes whose task group cannot run here, unless the group has data here. If only a follower cannot run here, another host must be able to take the whole group. */
+/**
+ * Gives up the homes of volumes whose task group cannot run here, unless the group has data here. If only a
+ * follower cannot run here, another host must be able to take the whole group.
+ */
 export function declineUnfitHomes(state: State, service: Service, slot: Slot): void {
   const item = taskGroupRequest(state, service, slot);
   if (isGlobal(service.spec) || meetsRequirements(state, item) === null) return;
@@ -40,7 +43,10 @@ export function declineUnfitHomes(state: State, service: Service, slot: Slot): v
   for (const one of group) declineHomes(state, userOf(one), one.slot);
 }
 
-/** Names a host that can run all tasks that are tied to the volume as the home of their volumes. Only the present home knows that none is being created. */
+/**
+ * Names a host that can run all tasks that are tied to the volume as the home of their volumes. Only the
+ * present home knows that none is being created.
+ */
 function nameSuccessor(state: State, volume: string): void {
   if (state.identity.role !== 'operator') return;
   const users = tasksMovingWith(state, volume);

@@ -20,7 +20,10 @@ export interface VolumeUser {
   names: string[];
 }
 
-/** Returns the tasks that use this volume, and all tasks that share volumes or a host with them, directly or not. */
+/**
+ * Returns the tasks that use this volume, and all tasks that share volumes or a host with them, directly or
+ * not.
+ */
 export function tasksTiedToVolume(state: State, volume: string): VolumeUser[] {
   const found = new Map<Slot, VolumeUser>();
   const names = new Set([volume]);
@@ -40,7 +43,10 @@ export function tasksTiedToVolume(state: State, volume: string): VolumeUser[] {
   return [...found.values()];
 }
 
-/** Like `tasksTiedToVolume`, plus the tasks that read one of the folders and all tasks tied to those, since readers follow the writer (rule D6). */
+/**
+ * Like `tasksTiedToVolume`, plus the tasks that read one of the folders and all tasks tied to those, since
+ * readers follow the writer (rule D6).
+ */
 export function tasksMovingWith(state: State, volume: string): VolumeUser[] {
   const found = new Map<Slot, VolumeUser>();
   const names = new Set([volume]);
@@ -66,7 +72,10 @@ function readersOf(state: State, name: string): VolumeUser[] {
     });
 }
 
-/** Asks the placement filters whether the host could run all these tasks at once, if it had the volumes (rule D21). `arriving`: the folders that a move brings. */
+/**
+ * Asks the placement filters whether the host could run all these tasks at once, if it had the volumes
+ * (rule D21). `arriving`: the folders that a move brings.
+ */
 export function whyCannotRunAll(
   state: State,
   host: HostId,

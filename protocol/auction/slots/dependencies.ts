@@ -16,7 +16,10 @@ import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
 import { rerunWaitsFor } from './repeats.ts';
 
-/** The conditions that a service meets now, whether any of its tasks has failed, and whether an update of it is under way. */
+/**
+ * The conditions that a service meets now, whether any of its tasks has failed, and whether an update of it
+ * is under way.
+ */
 export type DependencyStatus = Record<DependsOnCondition | 'hasFailed' | 'isUpdating', boolean>;
 
 export interface StartOrder {
@@ -24,7 +27,10 @@ export interface StartOrder {
   dependants: Map<string, Set<string>>;
   /** the state of each dependency, by name; absent if this host has never known that service */
   statuses: Map<string, DependencyStatus>;
-  /** ids of the services whose next release may wait, each with what it waited for at the last look; undefined: not looked at yet */
+  /**
+   * ids of the services whose next release may wait, each with what it waited for at the last look;
+   * undefined: not looked at yet
+   */
   releases: Map<string, ReasonOf<'waits-for'> | null | undefined>;
   /** by the id of a dependency: from when each of its containers without a health check counts as healthy */
   healthyAt: Map<string, ReadonlyMap<string, Millis>>;
@@ -45,7 +51,8 @@ const ARRIVAL_MS: Millis = 60_000;
  * may arrive one after the other, so a new service also waits for a dependency that does not exist yet.
  */
 function awaitedByNew(state: State, service: Service): ReasonOf<'waits-for'> | null {
-  // The former release of a dependency may meet its condition, but the first tasks need the new one (rule C27).
+  // The former release of a dependency may meet its condition, but the first tasks need the new one
+  // (rule C27).
   const [first] = service.next && !service.next.spec ? service.next.awaits : [];
   const seen = state.order.releases.get(service.id);
   if (first && seen !== null && !hasRun(state, service, service.generation))
@@ -62,12 +69,14 @@ function awaitedByNew(state: State, service: Service): ReasonOf<'waits-for'> | n
  * removed since.
  */
 export function awaitedKnownDependency(state: State, service: Service): ReasonOf<'waits-for'> | null {
-  // Do not wait: the dependencies are being updated to a release that these tasks do not belong to (rule C27).
+  // Do not wait: the dependencies are being updated to a release that these tasks do not belong to
+  // (rule C27).
   if (service.next?.spec) return null;
   const unmet = service.dependsOn.find((one) => {
     const status = state.order.statuses.get(one.service);
     if (!status || status[one.condition] || (!one.required && status.hasFailed)) return false;
-    // A version that has run before does not wait for a job that runs again, or that fails in a later release.
+    // A version that has run before does not wait for a job that runs again, or that fails in a later
+    // release.
     return (
       one.condition !== 'service_completed_successfully' || !hasRun(state, service, service.generation, true)
     );
@@ -75,7 +84,10 @@ export function awaitedKnownDependency(state: State, service: Service): ReasonOf
   return unmet ? waitsForReason(unmet) : null;
 }
 
-/** Returns true if a task of the service has run and is still wanted. `generation`: only tasks of that one count. `orStopped`: stopped ones count too. */
+/**
+ * Returns true if a task of the service has run and is still wanted. `generation`: only tasks of that one
+ * count. `orStopped`: stopped ones count too.
+ */
 export const hasRun = (
   { table }: State,
   service: Service,
@@ -107,7 +119,8 @@ export const waitsForReason = ({
 /**
  * Returns true if the task has not run before, as far as this host knows. The replacement of a lost or failed
  * task never waits. A task whose host was not heard since this agent started counts as new: both hosts have
- * probably lost power together. So does a job's next version if the last one finished before the service was stopped or started.
+ * probably lost power together. So does a job's next version if the last one finished before the service was
+ * stopped or started.
  */
 const isNewTask = (state: State, service: Service, slot: Slot): boolean =>
   entriesOf(state.table, 'claim', slot).every(

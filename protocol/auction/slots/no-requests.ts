@@ -8,14 +8,19 @@ import { replacementOf, type TaskReplacement } from '../../model/volumes/replace
 import { hasWon } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 
-/** True if the slot's task is known to take no requests, and so stops before its successor starts (rule C58). */
+/**
+ * True if the slot's task is known to take no requests, and so stops before its successor starts (rule C58).
+ */
 export function takesNoRequests({ table }: State, service: Service, slot: Slot): boolean {
   const claims = entriesOf(table, 'claim', slot);
   if (!claims.some(({ body }) => body.hasNoPorts) || !orderDependsOnListening(service)) return false;
   return !claims.some(({ body }) => hasWon(body) && body.listening);
 }
 
-/** Says whether the slot's old task stops before the new one starts. With `host`, only anonymous volumes on that host count. */
+/**
+ * Says whether the slot's old task stops before the new one starts. With `host`, only anonymous volumes on
+ * that host count.
+ */
 export const replacementInSlot = (
   state: State,
   service: Service,

@@ -10,7 +10,10 @@ import { hasJobMode, isOneOff, type Service } from '../../model/services/read.ts
 import { type ClaimBody, hasWon, isReleased } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 
-/** Returns true if the command has begun on any host. Even if that host is lost, a part of the work may be done. */
+/**
+ * Returns true if the command has begun on any host. Even if that host is lost, a part of the work may be
+ * done.
+ */
 export const hasOneOffBegun = (state: State, service: Service, slot: Slot): boolean =>
   isOneOff(service) &&
   entriesOf(state.table, 'claim', slot).some(

@@ -1,4 +1,7 @@
-/** Delays a job that must run again after a failover, until its data and its dependencies are ready (rule J10). */
+/**
+ * Delays a job that must run again after a failover, until its data and its dependencies are ready
+ * (rule J10).
+ */
 
 import type { Dependency } from '../../base/contract/services.ts';
 import type { Slot } from '../../base/slot.ts';
@@ -60,7 +63,9 @@ function isMet(state: State, { service, condition, required }: Dependency): bool
   return !standing || standing[condition] || (!required && standing.hasFailed);
 }
 
-/** The task on the former primary may still meet the condition, and the job would then change the wrong data. */
+/**
+ * The task on the former primary may still meet the condition, and the job would then change the wrong data.
+ */
 function isOnNewData(
   state: State,
   { dependency, service }: Needed,

@@ -1,4 +1,7 @@
-/** Lists the slots of a service, and computes for each one who holds it, who serves it and whether hosts may bid for it. */
+/**
+ * Lists the slots of a service, and computes for each one who holds it, who serves it and whether hosts may
+ * bid for it.
+ */
 
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotIndex, slotOf } from '../../base/slot.ts';
@@ -38,7 +41,10 @@ export interface SlotView {
   holder: ClaimEntry | undefined;
   /** claims of older versions that run: they serve until they are replaced */
   older: ClaimEntry[];
-  /** claims that run on drained or ruled-out hosts, or away from their data or their leader: they serve until they are replaced */
+  /**
+   * claims that run on drained or ruled-out hosts, or away from their data or their leader: they serve until
+   * they are replaced
+   */
   leaving: ClaimEntry[];
   /** a host may return with the task, or runs a newer version that is not known here yet */
   blocked: boolean;
@@ -48,7 +54,10 @@ export interface SlotView {
   open: boolean;
 }
 
-/** Returns the slots that the specification asks for. A global service has one for each host that meets its constraints. */
+/**
+ * Returns the slots that the specification asks for. A global service has one for each host that meets its
+ * constraints.
+ */
 export function specifiedSlots(state: State, service: Service): readonly Slot[] {
   if (!isGlobal(service.spec)) return service.slots;
   return liveHosts(state)
@@ -56,7 +65,10 @@ export function specifiedSlots(state: State, service: Service): readonly Slot[] 
     .map((host) => slotOf(service.id, host));
 }
 
-/** Returns the slots that are to be filled now. A stopped service has none, nor has a scheduled job between its runs. */
+/**
+ * Returns the slots that are to be filled now. A stopped service has none, nor has a scheduled job between
+ * its runs.
+ */
 export function desiredSlots(state: State, service: Service): readonly Slot[] {
   if (isStopped(service)) return [];
   const slots = specifiedSlots(state, service);
@@ -155,13 +167,16 @@ const leavesForShutdown = (state: State, service: Service, { row, body }: ClaimE
 const isMisplaced = (state: State, service: Service, slot: Slot, host: HostId): boolean =>
   runsOnOutdatedCopy(state, service, slot, host) || hasLeaderMovedAway(state, slot, host);
 
-/** Returns true if a host that is not heard yet has replaced this claim. Starting its task now could make two of them run. */
+/**
+ * Returns true if a host that is not heard yet has replaced this claim. Starting its task now could make two
+ * of them run.
+ */
 export const isTakenByUnheardHost = (state: State, { row, body }: ClaimEntry): boolean =>
   unheardHolders(state, row.id, row.group).some((other) => other.body.term > body.term);
 
 /**
- * Returns claims of this generation that do not count now, but whose hosts may still run the slot. Older generations are left
- * out, since this one is to replace them.
+ * Returns claims of this generation that do not count now, but whose hosts may still run the slot. Older
+ * generations are left out, since this one is to replace them.
  */
 export const unheardHolders = (state: State, slot: Slot, generation: Generation): ClaimEntry[] =>
   entriesOf(state.table, 'claim', slot).filter(
@@ -176,7 +191,10 @@ export function servingClaim(state: State, slot: Slot): ClaimEntry | undefined {
   return best;
 }
 
-/** Returns the best claim of the slot whose container runs but is not healthy (rule N11). One that was healthy before comes first (rule C54). */
+/**
+ * Returns the best claim of the slot whose container runs but is not healthy (rule N11). One that was healthy
+ * before comes first (rule C54).
+ */
 export const startingClaim = (state: State, slot: Slot): ClaimEntry | undefined =>
   entriesOf(state.table, 'claim', slot)
     .filter(({ body }) => isClaimStarting(body) && body.container !== null && !body.finished)
@@ -186,7 +204,9 @@ export const startingClaim = (state: State, slot: Slot): ClaimEntry | undefined 
         Number(hasTurnedUnhealthy(b.body)) - Number(hasTurnedUnhealthy(a.body)) || compareClaims(a, b),
     )[0];
 
-/** Returns the claim of the slot whose container is healthy, or else one that has been healthy and still runs. */
+/**
+ * Returns the claim of the slot whose container is healthy, or else one that has been healthy and still runs.
+ */
 export function onceHealthyClaim(state: State, slot: Slot): ClaimEntry | undefined {
   const other = startingClaim(state, slot);
   return servingClaim(state, slot) ?? (other && hasTurnedUnhealthy(other.body) ? other : undefined);
@@ -199,8 +219,8 @@ export function dnsLastResortClaim(state: State, slot: Slot): ClaimEntry | undef
 }
 
 /**
- * Compares two claims as `compareClaims` does, but within a version prefers a host whose agent works. Nobody knows whether
- * the container of the other one still runs, since its host may have restarted.
+ * Compares two claims as `compareClaims` does, but within a version prefers a host whose agent works. Nobody
+ * knows whether the container of the other one still runs, since its host may have restarted.
  */
 function isPreferred(state: State, entry: ClaimEntry, best: ClaimEntry): boolean {
   if (isDnsLastResort(state, entry) !== isDnsLastResort(state, best)) return isDnsLastResort(state, best);

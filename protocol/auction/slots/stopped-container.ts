@@ -16,14 +16,20 @@ const nextTurn = ({ table }: State, slot: Slot): number =>
   1 +
   Math.max(0, ...entriesOf(table, 'claim', slot).map(({ body }) => (body.kept ?? body.resumed)?.turn ?? 0));
 
-/** Returns the record for a task that stops now. One that had no container yet keeps the record of its last stop. */
+/**
+ * Returns the record for a task that stops now. One that had no container yet keeps the record of its last
+ * stop.
+ */
 export function stoppedContainerRecord(state: State, { row, body }: ClaimEntry): ClaimBody['kept'] {
   const { container, address, kept } = body;
   if (container === null) return kept;
   return { container, address, turn: Math.min(MAX_CLAIM_TERM, nextTurn(state, row.id)) };
 }
 
-/** Returns the claim whose container has run last in this slot and waits to start again. A host that was away may have an older one. */
+/**
+ * Returns the claim whose container has run last in this slot and waits to start again. A host that was away
+ * may have an older one.
+ */
 export function stoppedContainerClaim(state: State, service: Service, slot: Slot): ClaimEntry | undefined {
   const claims = entriesOf(state.table, 'claim', slot);
   const isLatest = (turn: number): boolean =>
@@ -35,7 +41,10 @@ export function stoppedContainerClaim(state: State, service: Service, slot: Slot
     .sort((a, b) => (a.row.origin < b.row.origin ? -1 : 1))[0];
 }
 
-/** Drops this host's records of containers that will not start again. They then count as any other ended container. */
+/**
+ * Drops this host's records of containers that will not start again. They then count as any other ended
+ * container.
+ */
 export function dropStoppedRecords(state: State, service: Service, { slot, holder }: SlotView): void {
   for (const entry of entriesOf(state.table, 'claim', slot)) {
     if (!entry.body.kept || entry.row.origin !== state.self) continue;

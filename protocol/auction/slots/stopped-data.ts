@@ -1,4 +1,7 @@
-/** Lists the volumes of stopped services. No container protects them from `docker volume prune`, and a start would not notice the loss (rule C50). */
+/**
+ * Lists the volumes of stopped services. No container protects them from `docker volume prune`, and a start
+ * would not notice the loss (rule C50).
+ */
 
 import type { State } from '../../base/state.ts';
 import { isStopped, type Service } from '../../model/services/read.ts';
@@ -8,7 +11,9 @@ import { isOnEachHost } from '../../model/volumes/known.ts';
 import { slotVolumes } from '../../model/volumes/of-slot.ts';
 import { specifiedSlots } from './slots.ts';
 
-/** Lists the volumes and folders that the tasks of a service get at their next start, with or without a name. */
+/**
+ * Lists the volumes and folders that the tasks of a service get at their next start, with or without a name.
+ */
 export function serviceVolumes(state: State, service: Service): string[] {
   const names = specifiedSlots(state, service).flatMap((slot) => [
     ...slotVolumes(state, service, slot).map(({ name }) => name),

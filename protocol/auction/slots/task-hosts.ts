@@ -16,7 +16,10 @@ export function hasLiveTasks(state: State, service: Service): boolean {
   return isDue || claims.some(({ body }) => isClaimActive(body));
 }
 
-/** A stopped container counts unless the task runs elsewhere. One on a lost host counts, since that may only be cut off. */
+/**
+ * A stopped container counts unless the task runs elsewhere. One on a lost host counts, since that may only
+ * be cut off.
+ */
 function hostsOfSlot(state: State, slot: Slot): HostId[] {
   const claims = entriesOf(state.table, 'claim', slot);
   const started = claims.filter(({ body }) => hasWon(body) && body.ran);
@@ -24,7 +27,10 @@ function hostsOfSlot(state: State, slot: Slot): HostId[] {
   return (started.length > 0 ? started : stopped).map(({ row }) => row.origin);
 }
 
-/** Lists the hosts whose tasks mount this path, without global services. `only`: the name of the one service that counts. */
+/**
+ * Lists the hosts whose tasks mount this path, without global services. `only`: the name of the one service
+ * that counts.
+ */
 export function hostsMounting(state: State, path: string, only?: string): HostId[] {
   const users = [...state.services.values()].filter(
     ({ spec, ownName }) => ownName === (only ?? ownName) && !isGlobal(spec) && bindsPath(spec, path),

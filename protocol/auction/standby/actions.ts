@@ -63,7 +63,10 @@ export function dateAbandonedCopies(state: State): void {
   if (due) beginStandbyAction(state, { do: 'date', volume: due.volume });
 }
 
-/** Names data that is set aside by the time until which it was in use. An action repeated after a crash gets the same name. */
+/**
+ * Names data that is set aside by the time until which it was in use. An action repeated after a crash gets
+ * the same name.
+ */
 function nameForFormerData(state: State, volume: string): string {
   const { takeover: stamp, at } = formerData(state, volume);
   const isSame = (other: SetAsideInfo | undefined): boolean =>
@@ -124,7 +127,8 @@ function formerData(state: State, of: string, writtenAt = 0): SetAsideInfo {
   const taken = recordedFailovers(state)
     .filter(({ volume, fromId, stamp }) => volume === of && fromId === state.self && stamp > since)
     .toSorted((a, b) => b.stamp - a.stamp)[0];
-  // A former primary that takes over again has set its data aside long ago, and that volume must keep its description.
+  // A former primary that takes over again has set its data aside long ago, and that volume must keep its
+  // description.
   const isDealtWith = ownCopy(state, of)?.gone === true && mustInstallStandby(state, of);
   if (isDealtWith || (!taken && formerPrimary(state, of) !== state.self))
     return {
@@ -137,7 +141,8 @@ function formerData(state: State, of: string, writtenAt = 0): SetAsideInfo {
   if (taken?.finalMark !== undefined) {
     const syncedAt = taken.until ?? 0;
     const isUntouched = ownQuiesceMark(state, of) === taken.finalMark && writtenAt <= syncedAt;
-    // The failover becomes a problem only if the time is in a later second than the reported one, so add a second (rule D43).
+    // The failover becomes a problem only if the time is in a later second than the reported one, so add a
+    // second (rule D43).
     at = isUntouched ? syncedAt : Math.max(at, syncedAt + 1_000);
   }
   return { of, kind: 'owner', at, takeover: taken?.stamp ?? lastFailover(state, of) };

@@ -1,4 +1,7 @@
-/** Decides when volumes fail over to this host automatically, for `failover: auto` and `fenced` (rules F7, F8). */
+/**
+ * Decides when volumes fail over to this host automatically, for `failover: auto` and `fenced` (rules F7,
+ * F8).
+ */
 
 import type { StandbySettings } from '../../base/contract/standby.ts';
 import { formatInterval } from '../../base/formats/auto-update.ts';

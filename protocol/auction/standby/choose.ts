@@ -16,7 +16,10 @@ import { whyInfeasible } from '../filters/index.ts';
 import { whyCannotRunAll } from '../placement/volume-users.ts';
 import type { VolumeSet } from './sets.ts';
 
-/** A standby host that is away is not replaced at once, since a new one needs all data while a reboot is soon over. */
+/**
+ * A standby host that is away is not replaced at once, since a new one needs all data while a reboot is soon
+ * over.
+ */
 const AWAY_MS = 60_000;
 /** Most hosts whose reasons one line names. */
 const MAX_REASONS = 3;
@@ -30,7 +33,9 @@ export function whyUnfitAsStandby(state: State, { users }: VolumeSet, host: Host
   return whyInfeasible(candidate, group) ?? unreadable;
 }
 
-/** Returns why the host is no good standby host at present, or null. `isStandbyHost`: it was chosen before. */
+/**
+ * Returns why the host is no good standby host at present, or null. `isStandbyHost`: it was chosen before.
+ */
 function whyNotNow(state: State, host: HostId, isStandbyHost: boolean): string | null {
   const { isShuttingDown, paused, engineUp, disk } = emptyCandidate(state, host);
   if (isDrained(state, host)) return 'drained';
@@ -49,7 +54,10 @@ function whyNotNow(state: State, host: HostId, isStandbyHost: boolean): string |
 const othersThan = (state: State, primary: HostId): HostId[] =>
   presentHosts(state).filter((host) => host !== primary);
 
-/** Returns the standby hosts, sorted. `before`: the present ones, which stay unless a better host can replace them. */
+/**
+ * Returns the standby hosts, sorted. `before`: the present ones, which stay unless a better host can replace
+ * them.
+ */
 export function chooseStandbyHosts(
   state: State,
   set: VolumeSet,
@@ -64,7 +72,8 @@ export function chooseStandbyHosts(
   const staying = before.filter((host) => others.includes(host) && isFit(host));
   const isApart = (host: HostId): boolean =>
     !isSameSite(state, primary, host) && confirmedSiteOf(state, primary) !== confirmedSiteOf(state, host);
-  // If a cut leaves neither side a majority, a fenced primary runs on only while it reaches its standby hosts (rule F8).
+  // If a cut leaves neither side a majority, a fenced primary runs on only while it reaches its standby hosts
+  // (rule F8).
   const staysNear = isFenced === true && 2 * others.filter(isApart).length === others.length + 1;
   const isAtBestSite = (host: HostId): boolean => (staysNear ? !isApart(host) : isApart(host));
   const hasRoom = (host: HostId): boolean => whyCannotRunAll(state, host, set.users) === null;

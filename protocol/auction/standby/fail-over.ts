@@ -78,7 +78,10 @@ export function failOver(
   return { notes: fate === null ? notes : [...notes, fate] };
 }
 
-/** Returns the set that fails over. Sets synced with it are included if their primary is lost, and this host has their standbys and capacity for their tasks (rule F9). */
+/**
+ * Returns the set that fails over. Sets synced with it are included if their primary is lost, and this host
+ * has their standbys and capacity for their tasks (rule F9).
+ */
 function takenWith(state: State, volume: string, host: HostId): VolumeSet {
   const [own, ...others] = setsSyncedTogether(state, volume);
   if (liveHosts(state).includes(volumeHome(state, volume) ?? '')) return own;
@@ -88,7 +91,10 @@ function takenWith(state: State, volume: string, host: HostId): VolumeSet {
   }, own);
 }
 
-/** Returns the time span whose writes the failover loses. The row of a current standby gives only an upper limit for its age. */
+/**
+ * Returns the time span whose writes the failover loses. The row of a current standby gives only an upper
+ * limit for its age.
+ */
 function spanOf(state: State, volume: string, host: HostId): Span {
   const {
     isCurrent = true,
@@ -145,7 +151,10 @@ export function writeFailovers(
 export const doesFenceHold = (state: State, volume: string, host: HostId): boolean =>
   isFencedAgainst(state, volume, host) && whyTwoWriters(state, [volume], host) === null;
 
-/** True if only the standby host may write this failover, once the lease of the lost primary has expired (rule D29). */
+/**
+ * True if only the standby host may write this failover, once the lease of the lost primary has expired
+ * (rule D29).
+ */
 export const mustStandbyHostFailOver = (state: State, volume: string, host: HostId): boolean =>
   doesFenceHold(state, volume, host) && isLostHost(state, volumeHome(state, volume) ?? host);
 
@@ -184,7 +193,10 @@ function refuseUnsafe(state: State, set: VolumeSet, volume: string, host: HostId
   );
 }
 
-/** True if the primary is alive and all tasks of the set are healthy there. For a stopped service it is enough that the data is there. */
+/**
+ * True if the primary is alive and all tasks of the set are healthy there. For a stopped service it is enough
+ * that the data is there.
+ */
 export function isHealthyOnPrimary(state: State, set: VolumeSet, volume: string): boolean {
   const primary = primaryCopyOf(state, volume)?.host;
   if (primary === undefined || !liveHosts(state).includes(primary)) return false;

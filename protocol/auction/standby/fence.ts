@@ -1,6 +1,7 @@
 /**
  * Freezes the tasks of a volume with `failover: fenced` while this host has no lease on it (rule F8).
- * This needs no write, so it also works on a read-only host, which freezes the tasks of any volume that has failed over.
+ * This needs no write, so it also works on a read-only host, which freezes the tasks of any volume that has
+ * failed over.
  */
 
 import type { Effect } from '../../base/effect.ts';
@@ -29,7 +30,11 @@ const REFREEZE_MS = 5_000;
 
 const ownFence = (state: State, volume: string) => standbyRow(state, volume, state.self)?.plan?.fence;
 
-/** Returns the hosts that have or will get a standby, and could find a majority without this host. A host with too old a version grants no leases. While the mesh has one, there are no successors and nothing freezes (rule K6). */
+/**
+ * Returns the hosts that have or will get a standby, and could find a majority without this host. A host with
+ * too old a version grants no leases. While the mesh has one, there are no successors and nothing freezes
+ * (rule K6).
+ */
 function possibleSuccessors(state: State, volume: string): HostId[] {
   const hosts = presentHosts(state);
   if (hosts.length < 3 || hasTooOldHost(state)) return [];
@@ -40,7 +45,10 @@ function possibleSuccessors(state: State, volume: string): HostId[] {
   });
 }
 
-/** True if an operator has chosen this host since the fence was written. That choice rewrites the row of the home. */
+/**
+ * True if an operator has chosen this host since the fence was written. That choice rewrites the row of the
+ * home.
+ */
 function isChosenAgain(state: State, volume: string): boolean {
   const since = homeChosenAt(state, volume);
   const fencedSince = ownFence(state, volume)?.home ?? since;
@@ -53,7 +61,11 @@ function nextSuccessors(state: State, volume: string, isChosen: boolean): HostId
   return isChosen ? [] : failoverHosts(state, volume);
 }
 
-/** Returns the fences for the plans of volumes that are copied together. A fence changes only under a lease, so that the change itself never freezes or thaws a task. The exception is an operator who chooses this host: the fences then have no successors until there is a lease again. */
+/**
+ * Returns the fences for the plans of volumes that are copied together. A fence changes only under a lease,
+ * so that the change itself never freezes or thaws a task. The exception is an operator who chooses this
+ * host: the fences then have no successors until there is a lease again.
+ */
 export function plannedFences(
   state: State,
   volumes: readonly string[],
@@ -82,7 +94,10 @@ function hasFailedOver(state: State, { claim }: ObservedContainer): boolean {
   return service !== undefined && isOnSupersededData(state, service, slot);
 }
 
-/** True if shoal has frozen the container. A restarted agent does not remember that, so a paused container with a reason to be frozen counts too. */
+/**
+ * True if shoal has frozen the container. A restarted agent does not remember that, so a paused container
+ * with a reason to be frozen counts too.
+ */
 export function isFrozen(state: State, container: ObservedContainer): boolean {
   if (state.standbys.leases.frozen.has(container.name)) return true;
   if (!container.isPaused) return false;
@@ -116,7 +131,9 @@ export function unfencedPrimaryWarning(state: State, volume: string, host: HostI
   ];
 }
 
-/** True if this host is a successor of a lost primary, or is the new primary and waits for its first lease. */
+/**
+ * True if this host is a successor of a lost primary, or is the new primary and waits for its first lease.
+ */
 function wantsFirstLease(state: State, volume: string): boolean {
   const isHeir = standbyPlan(state, volume)?.fence?.heirs.includes(state.self);
   const primary = volumeHome(state, volume) ?? state.self;
@@ -150,7 +167,10 @@ interface Decision {
   mayRun: boolean;
 }
 
-/** Only a real lease thaws a task, whereas a running task gets the benefit of the doubt after a restart of the agent. */
+/**
+ * Only a real lease thaws a task, whereas a running task gets the benefit of the doubt after a restart of the
+ * agent.
+ */
 function decide(state: State, container: ObservedContainer): Decision {
   const volumes = volumesOfContainer(state, container);
   const wasFrozen = isFrozen(state, container);
@@ -170,7 +190,10 @@ function mayThaw(state: State, volumes: readonly string[]): boolean {
 const mayKeepRunning = (state: State, volumes: readonly string[]): boolean =>
   volumes.every((volume) => mayRunUnderLease(state, volume) && !isGivenUp(state, volume));
 
-/** Notes until when the task could write. A failover reports that time as the end of the lost writes (rule F10). */
+/**
+ * Notes until when the task could write. A failover reports that time as the end of the lost writes
+ * (rule F10).
+ */
 function noteLastRun(state: State, { volumes, wasFrozen, mayRun }: Decision): void {
   const { ranUntil } = state.standbys.leases;
   for (const volume of volumes) {
@@ -195,7 +218,10 @@ function pauseOrResume(state: State, name: string, { mayRun }: Decision): void {
   emit(state, { kind: 'engine', op: { op: 'fence', name, isFrozen: !mayRun } });
 }
 
-/** Docker reports a paused container as unhealthy. If we believed that, the task would be replaced at the thaw. */
+/**
+ * Docker reports a paused container as unhealthy. If we believed that, the task would be replaced at the
+ * thaw.
+ */
 function rewriteHealth(container: ObservedContainer): void {
   if (container.isPaused && container.health === 'unhealthy') container.health = 'healthy';
   delete container.isPaused;
@@ -208,7 +234,10 @@ function writeEvent(state: State, { volumes, wasFrozen, mayRun }: Decision): voi
   if (!wasFrozen && !mayRun) emitEvent(state, { kind: 'volume.frozen', detail });
 }
 
-/** Asks for leases, and freezes and thaws containers. Returns the containers that it has changed. Call this at each review. */
+/**
+ * Asks for leases, and freezes and thaws containers. Returns the containers that it has changed. Call this at
+ * each review.
+ */
 export function enforceFences(state: State): ObservedContainer[] {
   if (!state.table.kinds.get('standby')?.size) return [];
   requestLeases(state);
@@ -248,7 +277,10 @@ export function freezeWhileStalled(waiting: State, now: Millis, wall: Millis): E
   return state.out.effects;
 }
 
-/** Makes the next review freeze or thaw these containers again, because their engine operations were dropped or may arrive out of order. */
+/**
+ * Makes the next review freeze or thaw these containers again, because their engine operations were dropped
+ * or may arrive out of order.
+ */
 export function resendFenceOps({ standbys }: State, effects: readonly Effect[]): void {
   for (const effect of effects) {
     if (effect.kind === 'engine' && effect.op.op === 'fence')

@@ -1,4 +1,7 @@
-/** Final marks: the primary records that no task has used a volume since some moment. A standby with that mark has every write (rules D40, D41). */
+/**
+ * Final marks: the primary records that no task has used a volume since some moment. A standby with that mark
+ * has every write (rules D40, D41).
+ */
 
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
@@ -59,7 +62,10 @@ function nextMark(state: State, volume: string): number | undefined {
   return hasLease(state, volume) ? undefined : mark;
 }
 
-/** Lists the standbys of this primary's volumes that are not final. `isPossible`: both hosts are able to make that sync. */
+/**
+ * Lists the standbys of this primary's volumes that are not final. `isPossible`: both hosts are able to make
+ * that sync.
+ */
 export function missingFinalSyncs(
   state: State,
   primary: HostId,

@@ -1,4 +1,7 @@
-/** Asks for, grants and counts the leases of `failover: fenced`, which a majority of the hosts grants (rule F8). */
+/**
+ * Asks for, grants and counts the leases of `failover: fenced`, which a majority of the hosts grants
+ * (rule F8).
+ */
 import type { HostId } from '../../base/identity.ts';
 import type { LeaseGrantMessage, Message } from '../../base/message.ts';
 import { emit, type State } from '../../base/state.ts';
@@ -10,7 +13,10 @@ import { isRemovedHost } from '../../rows/records/merge.ts';
 
 /** Counted from the primary's request. A restart of another agent fits into this time. */
 const LEASE_MS = 15_000;
-/** How long a granting host honours a lease, from the grant. The margin covers the primary's next review, its engine, and clock drift. */
+/**
+ * How long a granting host honours a lease, from the grant. The margin covers the primary's next review, its
+ * engine, and clock drift.
+ */
 export const LEASE_GRANT_MS = LEASE_MS + 5_000;
 const RENEW_MS = 3_000;
 /** The successors are asked first. All hosts are asked once the lease is this old. */
@@ -19,7 +25,10 @@ const ASK_ALL_MS = 5_000;
 const ASK_PAUSE_MS = 900;
 const NEVER = Number.NEGATIVE_INFINITY;
 
-/** Returns the hosts to which this host's volume may fail over automatically. Without any, its tasks need no lease. */
+/**
+ * Returns the hosts to which this host's volume may fail over automatically. Without any, its tasks need no
+ * lease.
+ */
 export const failoverHosts = (state: State, volume: string): HostId[] =>
   standbyRow(state, volume, state.self)?.plan?.fence?.heirs.filter(
     (host) => !isRemovedHost(state.table, host),
@@ -47,7 +56,10 @@ const ageOfLease = (state: State, volume: string, heirs: readonly HostId[]): Mil
 export const hasLease = (state: State, volume: string, heirs = failoverHosts(state, volume)): boolean =>
   heirs.length === 0 || ageOfLease(state, volume, heirs) < LEASE_MS;
 
-/** True while running tasks may continue. A restarted agent assumes that all hosts, except failed ones, renewed the lease at its start. */
+/**
+ * True while running tasks may continue. A restarted agent assumes that all hosts, except failed ones,
+ * renewed the lease at its start.
+ */
 export function mayRunUnderLease(state: State, volume: string): boolean {
   const { owned, since } = state.standbys.leases;
   const assumed: Answers = (host) =>
@@ -55,7 +67,10 @@ export function mayRunUnderLease(state: State, volume: string): boolean {
   return state.now - leasedAt(state, failoverHosts(state, volume), assumed) < LEASE_MS;
 }
 
-/** True if a lease that this host has granted to another host than `asker` may still run. An earlier agent may have granted one to any host. */
+/**
+ * True if a lease that this host has granted to another host than `asker` may still run. An earlier agent may
+ * have granted one to any host.
+ */
 function hasGranted({ now, standbys: { leases } }: State, volume: string, asker: HostId): boolean {
   const last = leases.granted.get(volume);
   const at = (last?.to === asker ? last.formerAt : last?.at) ?? NEVER;
@@ -67,7 +82,9 @@ export const haveOtherLeasesExpired = (state: State, volume: string): boolean =>
   !hasGranted(state, volume, state.self) &&
   state.now - byMajority(state, answersIn(state.standbys.leases.clear, volume)) < RENEW_MS;
 
-/** True if a majority has stored that this host is the home, and so grants the former primary no lease again. */
+/**
+ * True if a majority has stored that this host is the home, and so grants the former primary no lease again.
+ */
 export function isHomeConfirmed(state: State, volume: string): boolean {
   const { owned, clear } = state.standbys.leases;
   const both: Answers = (host) => {
@@ -77,7 +94,10 @@ export function isHomeConfirmed(state: State, volume: string): boolean {
   return !hasGranted(state, volume, state.self) && state.now - byMajority(state, both) < RENEW_MS;
 }
 
-/** Renews the leases on `owned` that are due, each with the hosts that it could fail over to. Asks all hosts about `wanted`. */
+/**
+ * Renews the leases on `owned` that are due, each with the hosts that it could fail over to. Asks all hosts
+ * about `wanted`.
+ */
 export function askForLeases(state: State, owned: ReadonlyMap<string, HostId[]>, wanted: string[]): void {
   const { leases } = state.standbys;
   const age = Math.max(0, ...[...owned].map(([volume, heirs]) => ageOfLease(state, volume, heirs)));

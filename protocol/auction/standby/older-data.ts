@@ -1,4 +1,7 @@
-/** Records the jobs whose work is lost when a person chooses older data. They only run again if asked (rule J10). */
+/**
+ * Records the jobs whose work is lost when a person chooses older data. They only run again if asked
+ * (rule J10).
+ */
 
 import type { State } from '../../base/state.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';

@@ -1,4 +1,7 @@
-/** Keeps migrations with their data: a sync follows each of them, and a failover to older data repeats them (rules J9, J10). */
+/**
+ * Keeps migrations with their data: a sync follows each of them, and a failover to older data repeats them
+ * (rules J9, J10).
+ */
 
 import type { State } from '../../base/state.ts';
 import { type Hlc, hlcOfStamp, type Millis } from '../../base/time.ts';
@@ -40,7 +43,10 @@ export const currentJobRuns = (state: State, job: Service): ClaimBody[] =>
 export const isJobRerunDue = (state: State, job: Service): boolean =>
   specifiedSlots(state, job).some((slot) => dueJobRerun(state, job, slot));
 
-/** Returns the moment at which the job's present version first succeeded. A run that a failover has repeated brings nothing new. */
+/**
+ * Returns the moment at which the job's present version first succeeded. A run that a failover has repeated
+ * brings nothing new.
+ */
 export function firstJobSuccessAt(state: State, job: Service): Millis | undefined {
   const ends = currentJobRuns(state, job).filter(hasClaimSucceeded).map(claimEndedAt);
   return rerunOrderOf(state, job)?.firstEnd ?? (ends.length > 0 ? Math.ceil(Math.max(...ends)) : undefined);
@@ -61,7 +67,9 @@ export function lastMigrationEnd(state: State, { users }: VolumeSet): Millis {
   return Math.max(0, ...runs.filter(hasClaimSucceeded).map(claimEndedAt));
 }
 
-/** Orders the jobs to run again whose work these failovers may have given up. An undo takes such orders back. */
+/**
+ * Orders the jobs to run again whose work these failovers may have given up. An undo takes such orders back.
+ */
 export function orderJobReruns(state: State, taken: readonly Taken[], isUndo: boolean): void {
   for (const job of state.services.values()) {
     const own = isMigration(state, job)
@@ -91,7 +99,10 @@ function mustRepeat(state: State, job: Service, taken: readonly Taken[]): boolea
   return isJobRerunDue(state, job) || currentJobRuns(state, job).some(isLost);
 }
 
-/** True if services that await the job have rolled back. A rollback leaves a finished job itself in its version. */
+/**
+ * True if services that await the job have rolled back. A rollback leaves a finished job itself in its
+ * version.
+ */
 export function areDependantsRolledBack(state: State, job: Service): boolean {
   // The job of a release that was deployed again is at a former version as well.
   if (isRollback(state.table, job)) return false;

@@ -1,4 +1,6 @@
-/** The primary's part: chooses standby hosts for its volumes, and lists the syncs that its agent is to make. */
+/**
+ * The primary's part: chooses standby hosts for its volumes, and lists the syncs that its agent is to make.
+ */
 
 import type { StandbySyncPlan } from '../../base/contract/standby.ts';
 import type { HostId } from '../../base/identity.ts';

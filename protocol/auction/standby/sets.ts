@@ -33,7 +33,9 @@ export interface VolumeSet {
 const NONE: ReadonlyMap<string, StandbySettings> = new Map();
 const known = new WeakMap<ServiceSpec, typeof NONE>();
 
-/** Returns the settings by the sources of a service's mounts. A label that cannot be read asks for nothing. */
+/**
+ * Returns the settings by the sources of a service's mounts. A label that cannot be read asks for nothing.
+ */
 export function standbySettingsOf(spec: ServiceSpec): typeof NONE {
   if (spec.Labels?.[STANDBY_LABEL] === undefined || isGlobal(spec)) return NONE;
   const read = known.get(spec) ?? readStandbyLabels(spec.Labels);
@@ -42,7 +44,10 @@ export function standbySettingsOf(spec: ServiceSpec): typeof NONE {
   return asked;
 }
 
-/** Merges two settings so that each gets at least the safety that it asks for. All volumes share one pause, so the longest allowed pause counts. */
+/**
+ * Merges two settings so that each gets at least the safety that it asks for. All volumes share one pause, so
+ * the longest allowed pause counts.
+ */
 const joined = (a: StandbySettings, b: StandbySettings): StandbySettings => {
   const ofAuto = failoverModeOf(a) === failoverModeOf(b) ? [a, b] : [a.isFenced || !b.isAuto ? a : b];
   const maxPauseMs = Math.max(a.maxPauseMs ?? 0, b.maxPauseMs ?? 0);
@@ -104,7 +109,10 @@ export function primaryCopyOf(state: State, volume: string): { host: HostId; sin
   return copy ? { host, since: copy.body.since } : null;
 }
 
-/** Returns the lineage: a number that distinguishes these volumes from earlier ones with the same names on the same host (rule F6). */
+/**
+ * Returns the lineage: a number that distinguishes these volumes from earlier ones with the same names on the
+ * same host (rule F6).
+ */
 export const volumeLineage = (state: State, volumes: readonly string[]): number =>
   Math.max(0, ...volumes.map((volume) => primaryCopyOf(state, volume)?.since ?? 0));
 
@@ -118,5 +126,7 @@ export const isTaskHealthyOn = (state: State, slot: Slot, host: HostId): boolean
       claimStatus(state, entry).counts,
   );
 
-/** A standby is late after three intervals. The minimum leaves time for a sync and for a restart of an agent. */
+/**
+ * A standby is late after three intervals. The minimum leaves time for a sync and for a restart of an agent.
+ */
 export const lateAfterMs = (everyMs: Millis): Millis => Math.max(15_000, 3 * everyMs);

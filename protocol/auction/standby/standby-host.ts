@@ -1,4 +1,7 @@
-/** The standby host's part: decides which syncs may change a standby and when it is no longer needed, and reports its age. */
+/**
+ * The standby host's part: decides which syncs may change a standby and when it is no longer needed, and
+ * reports its age.
+ */
 import type { LocalStandby } from '../../base/contract/standby.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
@@ -19,10 +22,13 @@ const SAME_LOSS_MS = 2_000;
 const isPlanned = (state: State, volume: string, host = state.self): boolean =>
   standbyPlan(state, volume)?.keepers.includes(host) === true;
 
-/** True if the data in use has all that this standby has: it is the same copy, or was moved from it (rule F6). */
+/**
+ * True if the data in use has all that this standby has: it is the same copy, or was moved from it (rule F6).
+ */
 function isCovered(state: State, { volume, from, line, newFolder }: LocalStandby): boolean {
   const source = primaryCopyOf(state, volume);
-  // An empty folder may only mean that its disk is not mounted yet, so the standby stays. The agent refuses syncs from it.
+  // An empty folder may only mean that its disk is not mounted yet, so the standby stays. The agent refuses
+  // syncs from it.
   if (source?.host === from) return source.since <= line && newFolder !== 'filled';
   if (newFolder) return false;
   const left = copiesOf(state, volume).find(({ row }) => row.group === from);
@@ -54,7 +60,10 @@ function isSurplus(state: State, volume: string, primary: HostId): boolean {
   );
 }
 
-/** Decides whether a standby becomes a volume, since it may be the last copy of its data, or is deleted. Null: it stays. */
+/**
+ * Decides whether a standby becomes a volume, since it may be the last copy of its data, or is deleted. Null:
+ * it stays.
+ */
 export function standbyDisposal(state: State, held: LocalStandby): 'keep' | 'discard' | null {
   const { volume } = held;
   if (volumeHome(state, volume) === null) return latestHomeRow(state.table, volume) ? 'keep' : null;
@@ -75,7 +84,10 @@ function isOpen(state: State, volume: string): boolean {
   return held !== null && !isBusy && isPlanned(state, volume) && (!copy || isCovered(state, copy));
 }
 
-/** Returns why this host takes no sync with these volumes, or null. Ask before a sync, and again before it replaces the standby. */
+/**
+ * Returns why this host takes no sync with these volumes, or null. Ask before a sync, and again before it
+ * replaces the standby.
+ */
 export function whySyncRefused(
   state: State,
   from: HostId,
@@ -101,7 +113,10 @@ export function standbyAgeMs(
   return Math.min(ageMs, Math.abs(state.wall - takenAt));
 }
 
-/** Returns the time from the copy to the loss of its primary. While this host was cut off, the primary may have served on (rule F7). */
+/**
+ * Returns the time from the copy to the loss of its primary. While this host was cut off, the primary may
+ * have served on (rule F7).
+ */
 function lossOf(
   state: State,
   copy: LocalStandby,
@@ -158,7 +173,8 @@ export function reportStandby(state: State, volume: string): void {
   const { held } = state.standbys;
   const own = standbyRow(state, volume, state.self);
   const before = own?.held ?? null;
-  // Until the agent has listed its copies, use the row's own data. Otherwise the row could stay current for ever.
+  // Until the agent has listed its copies, use the row's own data. Otherwise the row could stay current for
+  // ever.
   const copy = held ? held.get(volume) : before && { volume, ...before };
   const accepts = isOpen(state, volume) ? (primaryCopyOf(state, volume)?.since ?? null) : null;
   const fault = accepts !== null || copy ? pullStandbyImages(state, volume) : undefined;

@@ -1,4 +1,7 @@
-/** This host's work on standby copies. Nothing of this is stored: the agent lists the copies on its disk after each start. */
+/**
+ * This host's work on standby copies. Nothing of this is stored: the agent lists the copies on its disk after
+ * each start.
+ */
 
 import type { LocalStandby, StandbyAction, StandbySyncPlan } from '../../base/contract/standby.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -19,7 +22,10 @@ export interface StandbysState {
   warnings: Map<string, string | undefined>;
   /** why the last automatic failover was refused, by volume */
   refusals: Map<string, FailoverRefusal>;
-  /** the last pull of each image of the kept volumes' tasks: its start, and why it has failed; `refusal`: the registry's, while other hosts are asked */
+  /**
+   * the last pull of each image of the kept volumes' tasks: its start, and why it has failed; `refusal`: the
+   * registry's, while other hosts are asked
+   */
   pulls: Map<string, { at: Millis; error: string | null; refusal?: string }>;
   /** when the joint pause of each volume was last too long */
   tooLong: Map<string, Millis>;
@@ -28,14 +34,22 @@ export interface StandbysState {
   majority: { since: Millis | null; lookedAt: Millis };
 }
 
-/** The leases of `failover: fenced` (rule F8). They outlive a reload of the core, and all times are by the monotonic clock. */
+/**
+ * The leases of `failover: fenced` (rule F8). They outlive a reload of the core, and all times are by the
+ * monotonic clock.
+ */
 export interface VolumeLeases {
   /** the start of this agent */
   since: Millis | null;
-  /** by volume, the time of the last request that each host has granted; `clear` has only answers that no other host holds a lease */
+  /**
+   * by volume, the time of the last request that each host has granted; `clear` has only answers that no
+   * other host holds a lease
+   */
   owned: Map<string, Map<HostId, Millis>>;
   clear: Map<string, Map<HostId, Millis>>;
-  /** the last lease that this host has granted on each volume, and the last one to another host before that */
+  /**
+   * the last lease that this host has granted on each volume, and the last one to another host before that
+   */
   granted: Map<string, { to: HostId; at: Millis; formerAt: Millis }>;
   askedAt: Millis;
   /** the containers that are frozen, by name, with the time of the last order */

@@ -1,6 +1,6 @@
 /**
- * Decides which volume sets of a stack are copied in one pause, so that a database and its uploads fail over to the
- * same point in time (rule F9).
+ * Decides which volume sets of a stack are copied in one pause, so that a database and its uploads fail over
+ * to the same point in time (rule F9).
  */
 import { withoutDigest } from '../../base/formats/image-name.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -34,7 +34,10 @@ export function writerImageOf(state: State, set: VolumeSet): string {
   return withoutDigest(user?.service.spec.TaskTemplate.ContainerSpec.Image ?? '');
 }
 
-/** Returns the one stack that writes the set, or null. A stack that only reads another one's volume does not count (rule D34). */
+/**
+ * Returns the one stack that writes the set, or null. A stack that only reads another one's volume does not
+ * count (rule D34).
+ */
 export function stackWritingSet(state: State, { users }: VolumeSet): string | null {
   const stacks = [...Map.groupBy(users, ({ service }) => service.stack)].map(([stack, own]) => ({
     stack,
@@ -115,7 +118,10 @@ export interface AdvisedMove {
   to: HostId;
 }
 
-/** Writes the command that brings sets to one host: where `advised` sends one of them, or else where the first one is. */
+/**
+ * Writes the command that brings sets to one host: where `advised` sends one of them, or else where the first
+ * one is.
+ */
 function moveCommand(state: State, sets: readonly VolumeSet[], advised: readonly AdvisedMove[]): string {
   const move = advised.find(({ volume }) => sets.some((set) => set.volumes.includes(volume)));
   const to = move?.to ?? primaryOf(state, sets[0]!)!;
@@ -125,7 +131,10 @@ function moveCommand(state: State, sets: readonly VolumeSet[], advised: readonly
     .join(' && ');
 }
 
-/** Says why `other` is not copied in the same pause as `first`, and how to change that. Both must have a primary. */
+/**
+ * Says why `other` is not copied in the same pause as `first`, and how to change that. Both must have a
+ * primary.
+ */
 function explainSeparation(
   state: State,
   first: VolumeSet,
@@ -153,7 +162,10 @@ function explainSeparation(
 const withNextSettings = (state: State, set: VolumeSet): VolumeSet =>
   volumeSetOf(state, firstVolume(set), ({ spec, next }) => next?.spec ?? spec);
 
-/** Warns of the volumes of a stack that would fail over to different points in time. `advised`: the moves that `shoal status` recommends. */
+/**
+ * Warns of the volumes of a stack that would fail over to different points in time. `advised`: the moves that
+ * `shoal status` recommends.
+ */
 export function splitSyncWarnings(
   state: State,
   stack: string | null,

@@ -36,8 +36,8 @@ export const isHostJustLost = (state: State): boolean =>
   );
 
 /**
- * True if the task has finished, or exits on purpose between its runs, so that its absence explains nothing. A single
- * exit with 0 and a quick restart may be a database that somebody has stopped.
+ * True if the task has finished, or exits on purpose between its runs, so that its absence explains nothing.
+ * A single exit with 0 and a quick restart may be a database that somebody has stopped.
  */
 export function exitsOnPurpose({ holder }: SlotView): boolean {
   const { cleanEnds = 0, pauseMs = 0 } = holder?.body.lastExit ?? {};
@@ -48,8 +48,8 @@ const dependsOn = (service: Service, other: Service): boolean =>
   service.dependsOn.some((named) => named.service === other.ownName);
 
 /**
- * Many files leave `depends_on` out, so a service without data also counts as needing those of its stack that keep data.
- * No two services need each other, or each would excuse the other's crashes.
+ * Many files leave `depends_on` out, so a service without data also counts as needing those of its stack that
+ * keep data. No two services need each other, or each would excuse the other's crashes.
  */
 export function isDependencyDown(state: State, service: Service): boolean {
   const isNeeded = (other: Service): boolean =>

@@ -22,7 +22,10 @@ import { wantedClaims } from '../slots/rollout-rows.ts';
 import { desiredSlots, servingClaim, specifiedSlots, viewSlot } from '../slots/slots.ts';
 import { isProvenHealthy, scheduleAssumedHealth } from './unchecked.ts';
 
-/** Stores a newly read service, and records its dependencies. Without that record it would wait for them for ever. */
+/**
+ * Stores a newly read service, and records its dependencies. Without that record it would wait for them for
+ * ever.
+ */
 export function registerService(state: State, service: Service): void {
   const before = state.services.get(service.id);
   state.services.set(service.id, service);
@@ -93,8 +96,8 @@ export function refreshDependencyStatus(state: State, name: string): void {
 /**
  * Returns the conditions that a service meets. One running or healthy task is enough: DNS answers with it,
  * and another task may lack a host for long. A job is complete when all its tasks are. A service without
- * tasks, as when scaled to 0, meets every condition; a stopped one does not. `asked`: the dependencies on this service. Fields that
- * need a pass over all tasks stay false unless a dependency asks for them.
+ * tasks, as when scaled to 0, meets every condition; a stopped one does not. `asked`: the dependencies on
+ * this service. Fields that need a pass over all tasks stay false unless a dependency asks for them.
  */
 function statusOf(state: State, service: Service, asked: readonly Dependency[]): DependencyStatus {
   // No service waits for the runs of a scheduled job (rule J8).
@@ -158,7 +161,8 @@ export function updatingDependency(
   const own = auto?.stamp === hlcOfStamp(generation) ? auto : undefined;
   for (const { service, restart } of dependsOn) {
     if (skipped?.has(service)) continue;
-    // Requests go to the other service's new container at once, and nothing would listen in its network (rule C40).
+    // Requests go to the other service's new container at once, and nothing would listen in its network
+    // (rule C40).
     if (containerJoins(spec).some((join) => join.part === 'network' && join.service === service)) continue;
     const other = restart && state.services.get(serviceIdOf(state.table, service) ?? '');
     if (!other || !(isFromSameCommand(generation, other.generation) || isSameAutoRelease(own, other.auto)))

@@ -46,7 +46,10 @@ export function dependantsOf({ order, services }: State, service: Service): Set<
   return found;
 }
 
-/** True while a task of a global service waits for this host's replicated tasks, unless one of them or a final sync waits for it. */
+/**
+ * True while a task of a global service waits for this host's replicated tasks, unless one of them or a final
+ * sync waits for it.
+ */
 export function globalTaskStopsLast(state: State, service: Service, slot: Slot): boolean {
   if (!isGlobal(service.spec)) return false;
   const others = tasksRunningHere(state).filter((one) => !one.isJob && !isGlobal(one.service.spec));

@@ -24,7 +24,10 @@ const hostsAtWork = ({ table }: State, { id }: Service): HostId[] =>
     row.kind === 'claim' && hasContainer(body as ClaimBody) ? row.origin : [],
   );
 
-/** True while a stopped service still has containers on live hosts. Hosts that do not answer are not waited for. */
+/**
+ * True while a stopped service still has containers on live hosts. Hosts that do not answer are not waited
+ * for.
+ */
 export const isStopping = (state: State, service: Service): boolean =>
   isStopped(service) && hostsAtWork(state, service).some((host) => hostState(state, host) === 'alive');
 
@@ -55,7 +58,10 @@ function stoppedDependants({ order, services }: State, service: Service): Servic
   return [...found].slice(1);
 }
 
-/** Returns the reason to release a stopped service's claim, once its dependants have ended. A finished job keeps its record, so that a start does not run it again. */
+/**
+ * Returns the reason to release a stopped service's claim, once its dependants have ended. A finished job
+ * keeps its record, so that a start does not run it again.
+ */
 export function reasonToStop(state: State, service: Service, { body }: ClaimEntry): TaskReason | null {
   if (body.finished) return null;
   const dependants = body.container === null ? [] : stoppedDependants(state, service);

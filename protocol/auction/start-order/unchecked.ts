@@ -1,6 +1,7 @@
 /**
- * A container without a health check meets `service_healthy` only once it has run for the default monitoring period
- * (rule C25). Each host measures that time by its own clock, and only for the services that others wait for in this way.
+ * A container without a health check meets `service_healthy` only once it has run for the default monitoring
+ * period (rule C25). Each host measures that time by its own clock, and only for the services that others
+ * wait for in this way.
  */
 
 import { slotService } from '../../base/slot.ts';
@@ -12,7 +13,9 @@ import { entriesOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { specifiedSlots } from '../slots/slots.ts';
 
-/** Notes when the running containers of the named service will count as healthy, and has it evaluated then. */
+/**
+ * Notes when the running containers of the named service will count as healthy, and has it evaluated then.
+ */
 export function scheduleAssumedHealth(state: State, name: string): void {
   const service = state.services.get(serviceIdOf(state.table, name) ?? '');
   if (!service) return;

@@ -1,6 +1,6 @@
 /**
- * Says which dependencies an update waits for (rules C26, C27). A broken member of a cluster does not wait for members
- * whose own update waits for its repair (rule C81).
+ * Says which dependencies an update waits for (rules C26, C27). A broken member of a cluster does not wait
+ * for members whose own update waits for its repair (rule C81).
  */
 
 import { slotService } from '../../base/slot.ts';
@@ -27,7 +27,9 @@ export function blockingUpdate(state: State, service: Service): string | null {
   );
 }
 
-/** Returns the names of the members that this service's broken tasks hold back, also through other members. */
+/**
+ * Returns the names of the members that this service's broken tasks hold back, also through other members.
+ */
 function membersWaitingFor(state: State, service: Service): Set<string> {
   if (service.slots.every((slot) => servingClaim(state, slot))) return new Set();
   const others = otherClusterMembers(state, service);

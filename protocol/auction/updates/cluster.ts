@@ -6,7 +6,10 @@ import { isGlobal, isJobModeOrOneOff, type Service, serviceIdOf } from '../../mo
 import { writtenSourcesOf } from '../../model/volumes/of-slot.ts';
 import { isDeployJob } from '../jobs/former-runs.ts';
 
-/** The fewest services that count as a cluster. Two are not enough, since unrelated databases often share an image. */
+/**
+ * The fewest services that count as a cluster. Two are not enough, since unrelated databases often share an
+ * image.
+ */
 const MIN_MEMBERS = 3;
 
 interface Traits {
@@ -47,7 +50,10 @@ export function otherClusterMembers(state: State, service: Service): Service[] {
   return members.length >= MIN_MEMBERS && others.length < members.length ? others : [];
 }
 
-/** Returns the ids of the services that this one depends on, also through others. Within a cycle there is no order, so it returns none. */
+/**
+ * Returns the ids of the services that this one depends on, also through others. Within a cycle there is no
+ * order, so it returns none.
+ */
 export function allDependencyIds(state: State, service: Service): Set<string> {
   const directOf = (id: string): string[] =>
     (state.services.get(id)?.dependsOn ?? []).flatMap((one) => serviceIdOf(state.table, one.service) ?? []);

@@ -1,6 +1,6 @@
 /**
- * Answers the question before a planned stop: what is left serving, and may this task stop now (rules C80, C81)?
- * It only reads rows and membership, so views can ask too.
+ * Answers the question before a planned stop: what is left serving, and may this task stop now (rules C80,
+ * C81)? It only reads rows and membership, so views can ask too.
  */
 
 import type { Slot } from '../../base/slot.ts';
@@ -29,10 +29,15 @@ import {
 import { desiredSlots, type SlotView, servingClaim } from '../slots/slots.ts';
 import { allDependencyIds, otherClusterMembers } from './cluster.ts';
 
-/** A slot that counts against the budget. It belongs to the service itself, or to another member of its cluster. */
+/**
+ * A slot that counts against the budget. It belongs to the service itself, or to another member of its
+ * cluster.
+ */
 export interface Disruption {
   slot: Slot;
-  /** `down`: it does not serve, and this change is not the cause. `updating`: it has its turn, or comes first. */
+  /**
+   * `down`: it does not serve, and this change is not the cause. `updating`: it has its turn, or comes first.
+   */
   cause: 'down' | 'updating';
   /** its host has failed, or has no working agent */
   isHostLost: boolean;
@@ -42,7 +47,10 @@ interface Budget {
   /** the wanted slots of the service that serve, in whatever version */
   serving: ReadonlySet<Slot>;
   disruptions: readonly Disruption[];
-  /** Returns what the slot's task waits for before it is replaced; nothing if that may begin. `busy`: further slots that are being replaced. */
+  /**
+   * Returns what the slot's task waits for before it is replaced; nothing if that may begin. `busy`: further
+   * slots that are being replaced.
+   */
   awaitedBy(slot: Slot, busy?: ReadonlySet<Slot>): Disruption[];
 }
 
@@ -65,7 +73,10 @@ export function disruptionBudget(state: State, service: Service, isInPlace = fal
   return { serving, disruptions, awaitedBy };
 }
 
-/** Returns the slots whose old task waits for the steward's permission. One that has a holder needs none, since nobody may bid for it. */
+/**
+ * Returns the slots whose old task waits for the steward's permission. One that has a holder needs none,
+ * since nobody may bid for it.
+ */
 export function slotsAwaitingUpdate(state: State, service: Service, views: readonly SlotView[]): Slot[] {
   const allowed = rolloutAllowedSlots(state, service);
   return views
@@ -73,7 +84,9 @@ export function slotsAwaitingUpdate(state: State, service: Service, views: reado
     .map(({ slot }) => slot);
 }
 
-/** Returns what keeps the service's update from replacing any further task; nothing if the budget does not. */
+/**
+ * Returns what keeps the service's update from replacing any further task; nothing if the budget does not.
+ */
 export function budgetBlockers(state: State, service: Service, views: readonly SlotView[]): Disruption[] {
   const pending = slotsAwaitingUpdate(state, service, views);
   if (pending.length === 0 || allowsDowntime(state, service)) return [];
@@ -138,7 +151,10 @@ function hasTurn(state: State, member: Service, { row, body }: ClaimEntry, relat
   return state.wall < clampToPast(state, body.since) + firstMs;
 }
 
-/** A task in a crash loop serves for moments at a time. It counts as down, so that no other task stops in such a moment. */
+/**
+ * A task in a crash loop serves for moments at a time. It counts as down, so that no other task stops in such
+ * a moment.
+ */
 const hasJustCrashed = (state: State, { body }: ClaimEntry): boolean =>
   (body.attempts ?? 0) > 0 && state.wall < clampToPast(state, body.since) + state.config.tunables.steadyMs;
 

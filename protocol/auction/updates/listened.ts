@@ -1,4 +1,7 @@
-/** Finds the ports that a new task's predecessor has listened on. The new claim keeps them until its task listens too (rule C57). */
+/**
+ * Finds the ports that a new task's predecessor has listened on. The new claim keeps them until its task
+ * listens too (rule C57).
+ */
 
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
@@ -23,7 +26,11 @@ export function predecessorPorts(state: State, service: Service, slot: Slot): nu
   return ports?.length ? ports : undefined;
 }
 
-/** Returns the claim whose ports the new task must listen on: that of the oldest version still running, since later ones have not completed their updates. If that version was stopped first, the latest try to replace it has its ports. */
+/**
+ * Returns the claim whose ports the new task must listen on: that of the oldest version still running, since
+ * later ones have not completed their updates. If that version was stopped first, the latest try to replace
+ * it has its ports.
+ */
 function predecessorIn(claims: readonly ClaimEntry[], { generation }: Service): ClaimEntry | undefined {
   const [oldest] = claims
     .filter(({ row, body }) => row.group < generation && isClaimActive(body))

@@ -1,4 +1,7 @@
-/** Finds the version to which a task that takes no requests rolls back if it fails early. The task's claim records it, on whatever host (rule D8). */
+/**
+ * Finds the version to which a task that takes no requests rolls back if it fails early. The task's claim
+ * records it, on whatever host (rule D8).
+ */
 
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';

@@ -116,7 +116,9 @@ function watchSlot(state: State, service: Service, watch: UpdateWatch, { slot, h
   return task;
 }
 
-/** The steward's note outlasts a reboot or the loss of a host, after which the failed claim counts no more. */
+/**
+ * The steward's note outlasts a reboot or the loss of a host, after which the failed claim counts no more.
+ */
 function hasFailed(state: State, service: Service, slot: Slot): boolean {
   return triesOf(state, service, slot).failed !== undefined || updateFailures(state, service).slots.has(slot);
 }
@@ -146,7 +148,9 @@ export const isUnrecovered = (state: State, service: Service, { slots }: UpdateW
   !awaitsUpdateTurn(state, service, slot) &&
   !awaitsEngine(state, service, slot);
 
-/** A pull that has failed on a host whose engine is down says nothing about the release. A failed start might. */
+/**
+ * A pull that has failed on a host whose engine is down says nothing about the release. A failed start might.
+ */
 function awaitsEngine(state: State, { generation }: Service, slot: Slot): boolean {
   const tries = entriesOf(state.table, 'claim', slot).filter(({ row }) => row.group === generation);
   const isOfEngine = ({ row, body }: ClaimEntry): boolean =>
@@ -154,7 +158,10 @@ function awaitsEngine(state: State, { generation }: Service, slot: Slot): boolea
   return tries.length > 0 && tries.every(isOfEngine);
 }
 
-/** Returns true if a new task has failed and not recovered, unless the service's update settings tolerate that. */
+/**
+ * Returns true if a new task has failed and not recovered, unless the service's update settings tolerate
+ * that.
+ */
 export function hasUnrecoveredTask(state: State, service: Service, watch: UpdateWatch): boolean {
   const slots = desiredSlots(state, service);
   const noted = updateFailures(state, service).slots;
@@ -163,7 +170,10 @@ export function hasUnrecoveredTask(state: State, service: Service, watch: Update
   return slots.some((slot) => isUnrecovered(state, service, watch, slot) && !(tolerates && noted.has(slot)));
 }
 
-/** True if the old task has the slot again, as after a drain was undone. No new task can recover there before the update reaches it. */
+/**
+ * True if the old task has the slot again, as after a drain was undone. No new task can recover there before
+ * the update reaches it.
+ */
 export function awaitsUpdateTurn(state: State, service: Service, slot: Slot): boolean {
   const { holder, older } = viewSlot(state, service, slot);
   return holder === undefined && older.length > 0 && !rolloutAllows(state, service, slot);
@@ -183,9 +193,9 @@ export const viewsOf = (state: State, service: Service): SlotView[] =>
   desiredSlots(state, service).map((slot) => viewSlot(state, service, slot));
 
 /**
- * Returns why the new task of a slot has failed, or null. For a service with a failure action, failures do not
- * count once the task's watch is over. The failed check of a task that is left running never counts, since a
- * rollback would stop the task (rule C53).
+ * Returns why the new task of a slot has failed, or null. For a service with a failure action, failures do
+ * not count once the task's watch is over. The failed check of a task that is left running never counts,
+ * since a rollback would stop the task (rule C53).
  */
 export function whyNewTaskFailed(
   state: State,

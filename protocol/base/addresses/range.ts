@@ -44,12 +44,18 @@ const PRIVATE = ['10.0.0.0/8', '100.64.0.0/10', '172.16.0.0/12', '192.168.0.0/16
   (text) => parseRange(text)!,
 );
 
-/** True for private ranges. With a public range, one member could hide addresses of the internet from all hosts. */
+/**
+ * True for private ranges. With a public range, one member could hide addresses of the internet from all
+ * hosts.
+ */
 export const isPrivateRange = ({ first, bits }: AddressRange): boolean =>
   first % blockCount({ first, bits }) === 0 &&
   PRIVATE.some((range) => bits >= range.bits && isInRange(range, first));
 
-/** Ranges for a new mesh, all private. The first ones are hardly ever used by offices, clouds and Docker. The last are Tailscale's. */
+/**
+ * Ranges for a new mesh, all private. The first ones are hardly ever used by offices, clouds and Docker. The
+ * last are Tailscale's.
+ */
 const CANDIDATES = [
   ...[208, 224, 192, 176, 160, 144, 128, 112, 96, 80, 64, 48, 32, 16, 0].map((at) => `10.${at}.0.0/12`),
   '198.18.0.0/15',

@@ -1,6 +1,7 @@
 /**
- * The addresses of a service, which outlive its containers (rule L3). Each service has one block of 256: `.N` stands for replica N, and
- * `.254` for the whole service. The client's own host translates them, so they are never on a wire.
+ * The addresses of a service, which outlive its containers (rule L3). Each service has one block of 256: `.N`
+ * stands for replica N, and `.254` for the whole service. The client's own host translates them, so they are
+ * never on a wire.
  */
 import { hash32 } from '../random.ts';
 import { addressIn, type IpBlock } from './range.ts';
@@ -19,7 +20,10 @@ export const serviceAddressIn = (block: IpBlock): string => addressIn(block, MAX
 export const isServiceBlock = (block: unknown): block is IpBlock =>
   Number.isInteger(block) && Number(block) >= FIRST_BLOCK && Number(block) < FIRST_BLOCK + BLOCKS;
 
-/** Chooses a block by the service's name, so that a service which is removed and deployed again gets the same addresses. */
+/**
+ * Chooses a block by the service's name, so that a service which is removed and deployed again gets the same
+ * addresses.
+ */
 export function chooseServiceBlock(name: string, taken: ReadonlySet<IpBlock | null>): IpBlock {
   for (let draw = 0; ; draw++) {
     const block = FIRST_BLOCK + (hash32(`${name} ${draw}`) % BLOCKS);

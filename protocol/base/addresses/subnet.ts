@@ -15,8 +15,8 @@ export const unmapIpv4 = (text: string): string =>
   text.startsWith(MAPPED) ? text.slice(MAPPED.length) : text;
 
 /**
- * Reads `10.1.2.3` as an unsigned number. Undefined: not an address. It runs for every DNS query, so it avoids
- * regular expressions.
+ * Reads `10.1.2.3` as an unsigned number. Undefined: not an address. It runs for every DNS query, so it
+ * avoids regular expressions.
  */
 export function parseIpv4(text: string): number | undefined {
   let value = 0;
@@ -41,7 +41,10 @@ export function parseIpv4(text: string): number | undefined {
 export const ipv4Bytes = (address: number): Uint8Array =>
   Uint8Array.of(address >>> 24, address >>> 16, address >>> 8, address);
 
-/** Normalizes an address before it goes into a command. Another host may have written it in a form that programs read differently. */
+/**
+ * Normalizes an address before it goes into a command. Another host may have written it in a form that
+ * programs read differently.
+ */
 export const canonicalIpv4 = (address = ''): string => ipv4Bytes(parseIpv4(address) ?? 0).join('.');
 
 /** Reads `172.17.0.0/16` or a single address. Undefined: anything else. */

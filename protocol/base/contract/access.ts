@@ -3,7 +3,10 @@
 export interface AccessRoutes {
   /** Lists the access rules, what stands behind them, and the proxies that have not confirmed that. */
   'GET /access': { out: AccessRuleList };
-  /** Creates an access rule, or changes the given parts of it. `notes` warns of a proxy that is not safe for the rule, and of rules that it replaces. */
+  /**
+   * Creates an access rule, or changes the given parts of it. `notes` warns of a proxy that is not safe for
+   * the rule, and of rules that it replaces.
+   */
   'POST /access': { body: AccessRuleChange; out: { name: string; notes?: string[] } };
   /** Removes an access rule that nothing uses. */
   'DELETE /access/:name': { out: { removed: string } };
@@ -44,7 +47,10 @@ export interface ProtectedName {
   except: string[];
   /** the paths that need the rule; absent if all do */
   only?: string[];
-  /** the hosts whose proxies may still serve this name without the rule, or with a former rule, each with its state */
+  /**
+   * the hosts whose proxies may still serve this name without the rule, or with a former rule, each with its
+   * state
+   */
   unconfirmed: { host: string; state: string }[];
   /** why the rule admits nobody, or can be got round */
   fault: string | null;

@@ -26,8 +26,9 @@ export interface AutoUpdateInfo {
   /** why the last check has failed; null if it has not */
   error: string | null;
   /**
-   * current: all services have the digest; waiting: for `min_age`, or for the end of another update; refused: the digest has failed or was
-   * taken back, and is not tried again; blocked: an operator must remove what `message` names
+   * current: all services have the digest; waiting: for `min_age`, or for the end of another update; refused:
+   * the digest has failed or was taken back, and is not tried again; blocked: an operator must remove what
+   * `message` names
    */
   state: 'unchecked' | 'current' | 'waiting' | 'updating' | 'refused' | 'blocked';
   /** one line that explains the state */

@@ -19,7 +19,9 @@ export interface Backup {
   networks?: NetworkInput[];
   /** objects of all other types that backups have; absent if there are none */
   objects?: ObjectInBackup[];
-  /** all rows of this host as stored, in base64, for finding out what happened; `restore` does not read them */
+  /**
+   * all rows of this host as stored, in base64, for finding out what happened; `restore` does not read them
+   */
   rows: string[];
   /** this host's key files; `root` is null unless the mesh's root key lies beside them */
   keys: { identity: string; root: string | null } | null;
@@ -32,7 +34,10 @@ export interface Backup {
 export interface ServiceInBackup {
   name: string;
   spec: ServiceSpec;
-  /** services that have left the compose file and write this service's volumes, so that it never runs together with them */
+  /**
+   * services that have left the compose file and write this service's volumes, so that it never runs together
+   * with them
+   */
   succeeds?: string[];
   /** when this job with `runs: once` has succeeded, in Unix ms */
   succeededAt?: number;
@@ -116,7 +121,10 @@ export interface LocateVolumeRequest {
   dryRun?: boolean;
 }
 
-/** found: the host has its files · lost: its tasks wait · settled: tasks have it already, or an operator has let them start empty */
+/**
+ * found: the host has its files · lost: its tasks wait · settled: tasks have it already, or an operator has
+ * let them start empty
+ */
 export type LocateResult = 'found' | 'lost' | 'settled';
 
 /** The file that `shoal backup` writes. */

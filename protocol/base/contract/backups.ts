@@ -48,7 +48,10 @@ export interface MeshBackupSettings {
   beforeRelease?: boolean | undefined;
 }
 
-/** A setting that is absent stays as it is. At first, backups are nightly, and 7 daily, 4 weekly and 6 monthly ones are kept. */
+/**
+ * A setting that is absent stays as it is. At first, backups are nightly, and 7 daily, 4 weekly and 6 monthly
+ * ones are kept.
+ */
 interface MeshBackupRequest {
   repository: ResticRepo;
   schedule?: string | undefined;
@@ -68,7 +71,9 @@ export interface MeshBackupResult {
   notes: string[];
 }
 
-/** The test of new settings or secrets, in which the hosts of the data open the repository and write a lock. */
+/**
+ * The test of new settings or secrets, in which the hosts of the data open the repository and write a lock.
+ */
 export interface RepositoryTest {
   /** changes with the address, the image and the secrets */
   id: string;
@@ -136,7 +141,10 @@ export interface BackupInfo {
   /** the volumes that a backup would hold now, and the others with the reason */
   volumes: string[];
   leftOut: { name: string; why: string }[];
-  /** new: none was due yet; failed: the last try has failed; late: the last success is too old, which is an alert */
+  /**
+   * new: none was due yet; failed: the last try has failed; late: the last success is too old, which is an
+   * alert
+   */
   state: 'new' | 'ok' | 'running' | 'failed' | 'late';
   /** why the last try has failed; null if it has not */
   error: string | null;
@@ -144,7 +152,10 @@ export interface BackupInfo {
   next: string | null;
   /** the last success */
   last: BackupRun | null;
-  /** the number of backups that the repository had after the last success, and the newest 100 of them, the newest first */
+  /**
+   * the number of backups that the repository had after the last success, and the newest 100 of them, the
+   * newest first
+   */
   count: number;
   backups: ListedBackup[];
 }
@@ -154,19 +165,27 @@ export interface BackupRoutes {
   'GET /backups': { out: BackupInfo[] };
   /** Returns the backups of one stack or volume. */
   'GET /backups/:name': { out: BackupInfo };
-  /** Asks the repository of a stack for the backups that other meshes have made of it. `at`: the start of the newest one. */
+  /**
+   * Asks the repository of a stack for the backups that other meshes have made of it. `at`: the start of the
+   * newest one.
+   */
   'GET /backups/:name/foreign': { out: { count: number; at: string | null } };
   /**
-   * Makes a backup now, which deletes no old one, after the one that may be running, and ends with its first outcome. A backup that has failed is tried again
-   * afterwards. `init` creates the repository again if it is gone. The name `@mesh` stands for all stacks of the mesh's repository, and then its settings.
+   * Makes a backup now, which deletes no old one, after the one that may be running, and ends with its first
+   * outcome. A backup that has failed is tried again afterwards. `init` creates the repository again if it is
+   * gone. The name `@mesh` stands for all stacks of the mesh's repository, and then its settings.
    */
   'POST /backups/:name/run': { body: { init?: boolean }; out: OperationLine<BackupInfo> };
   /**
-   * Makes the backup that a stack needs before a release. Call it when a deploy or an update is refused with the kind `backup-first`, and then
-   * repeat that request, a deploy with the `plannedAt` of this answer. A deployer may call it for its stacks that have `before_release`.
+   * Makes the backup that a stack needs before a release. Call it when a deploy or an update is refused with
+   * the kind `backup-first`, and then repeat that request, a deploy with the `plannedAt` of this answer. A
+   * deployer may call it for its stacks that have `before_release`.
    */
   'POST /backups/:name/before-release': { out: OperationLine<BackupInfo> };
-  /** Gives the mesh a repository for its settings and for each stack without a `backup`. Changes nothing unless all live operator hosts can write to it. */
+  /**
+   * Gives the mesh a repository for its settings and for each stack without a `backup`. Changes nothing
+   * unless all live operator hosts can write to it.
+   */
   'POST /backups': { body: MeshBackupRequest; out: OperationLine<MeshBackupResult> };
   /** Ends the backups into the mesh's repository, and deletes none. */
   'DELETE /backups': { out: { to: string } };

@@ -1,4 +1,7 @@
-/** Clones, which are isolated copies of a stack with its data, and drills, which prove with a clone that the data can be recovered. */
+/**
+ * Clones, which are isolated copies of a stack with its data, and drills, which prove with a clone that the
+ * data can be recovered.
+ */
 import type { OperationLine } from './operations.ts';
 import type { DeployedService } from './results.ts';
 
@@ -75,11 +78,14 @@ export interface DrillInfo {
 }
 
 export interface CloneRoutes {
-  /** Copies the data of a stack, and creates the stack `as` with it, cut off from everything but itself and DNS. A failure leaves nothing behind. */
+  /**
+   * Copies the data of a stack, and creates the stack `as` with it, cut off from everything but itself and
+   * DNS. A failure leaves nothing behind.
+   */
   'POST /stacks/:stack/clone': { body: CloneOptions & { as: string }; out: OperationLine<CloneResult> };
   /**
-   * Makes a clone from the last backups or standbys, waits until it is healthy, runs the checks, and removes it. Absent keys have the values
-   * of the stack's compose file.
+   * Makes a clone from the last backups or standbys, waits until it is healthy, runs the checks, and removes
+   * it. Absent keys have the values of the stack's compose file.
    */
   'POST /stacks/:stack/drill': { body: DrillOptions; out: OperationLine<DrillResult> };
   /** Lists the stacks that have settings for drills or have had a drill, with the last result. */

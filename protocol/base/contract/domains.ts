@@ -5,9 +5,15 @@ import type { AddressHealth } from './status.ts';
 import type { DnsRecordStatus } from './zones.ts';
 
 export interface DomainRoutes {
-  /** Lists the domains with their routes, certificates and faults. Asks the proxies of all hosts, and public DNS. */
+  /**
+   * Lists the domains with their routes, certificates and faults. Asks the proxies of all hosts, and public
+   * DNS.
+   */
   'GET /domains': { out: DomainInfo[] };
-  /** Gives a service domains. `routes` is written as in the label `shoal.host`, and `access` as in `shoal.access`. `options` are those of `shoal.proxy-options`. */
+  /**
+   * Gives a service domains. `routes` is written as in the label `shoal.host`, and `access` as in
+   * `shoal.access`. `options` are those of `shoal.proxy-options`.
+   */
   'POST /services/:service/expose': {
     body: { routes: string; access?: string; options?: string[] };
     out: { service: string; routes: string[]; notes?: string[]; findings?: Finding[] };
@@ -19,7 +25,10 @@ export interface DomainRoutes {
   };
   /** Stores the operator's own certificate. Both texts are in PEM. */
   'POST /domains/:name/certificate': { body: { chain: string; key: string }; out: CertificateInfo };
-  /** Orders or renews a certificate now, unless the CA has asked for a pause. `replaces` is the serial number of the present certificate. */
+  /**
+   * Orders or renews a certificate now, unless the CA has asked for a pause. `replaces` is the serial number
+   * of the present certificate.
+   */
   'POST /domains/:name/retry': { out: { name: string; replaces: string | null } };
   /** Returns the CA, the e-mail address for it, the image of the proxy and the trusted proxies. */
   'GET /domain-settings': { out: IngressSettings };
@@ -29,7 +38,10 @@ export interface DomainRoutes {
   'GET /entry': { out: IngressCheckInfo };
   /** Requests the front pages of a stack's or a service's domains from its tasks. Takes up to ten seconds. */
   'GET /visits/:name': { out: VisitInfo[] };
-  /** Returns a line for each front page of a stack or a service that answers with status 500, also at published web ports. */
+  /**
+   * Returns a line for each front page of a stack or a service that answers with status 500, also at
+   * published web ports.
+   */
   'GET /visits/:name/errors': { out: string[] };
 }
 
@@ -42,9 +54,15 @@ export interface IngressSettings {
   email: string | null;
   /** image with the program `caddy` */
   image: string;
-  /** addresses, CIDR ranges, `cloudflare` or `private`: the senders whose `X-Forwarded-For` and `X-Forwarded-Proto` count */
+  /**
+   * addresses, CIDR ranges, `cloudflare` or `private`: the senders whose `X-Forwarded-For` and
+   * `X-Forwarded-Proto` count
+   */
   trustedProxies: string[];
-  /** request headers with `_` or `.` in their names that reach the tasks; Caddy 2.11.5 and newer drop all others */
+  /**
+   * request headers with `_` or `.` in their names that reach the tasks; Caddy 2.11.5 and newer drop all
+   * others
+   */
   keptHeaders: string[];
 }
 
@@ -59,14 +77,23 @@ export interface CertificateInfo {
 
 export interface DomainInfo {
   name: string;
-  /** ready: proxies serve the name, and it has no problem; waiting: for proxies, the certificate or a task's first answer; failed: `faults` says why */
+  /**
+   * ready: proxies serve the name, and it has no problem; waiting: for proxies, the certificate or a task's
+   * first answer; failed: `faults` says why
+   */
   state: 'ready' | 'waiting' | 'failed';
   /** what visitors get at each route that leads to a service; absent before 0.8 */
   health?: AddressHealth[];
-  /** the proxies and the certificate are ready, whatever the tasks answer; absent in answers of agents before 0.6 */
+  /**
+   * the proxies and the certificate are ready, whatever the tasks answer; absent in answers of agents before
+   * 0.6
+   */
   isServed?: boolean;
   isPlain: boolean;
-  /** tasks: how many take requests now; access: as in the label `shoal.access`, and absent for a public route. The console has one route, whose service is empty. */
+  /**
+   * tasks: how many take requests now; access: as in the label `shoal.access`, and absent for a public route.
+   * The console has one route, whose service is empty.
+   */
   routes: {
     path: string;
     service: string;
@@ -80,7 +107,10 @@ export interface DomainInfo {
   certificate: CertificateInfo | null;
   /** host that orders the next certificate; null: none is ordered for this name */
   orderedBy: string | null;
-  /** open: an order is under way; refused: the CA has refused the last try, or asks for a pause; absent in answers of agents before 0.3 */
+  /**
+   * open: an order is under way; refused: the CA has refused the last try, or asks for a pause; absent in
+   * answers of agents before 0.3
+   */
   order?: 'open' | 'refused' | null;
   /** hosts whose proxies serve the name */
   hosts: string[];
@@ -88,7 +118,9 @@ export interface DomainInfo {
   addresses: string[];
   /** one of `addresses` leads to this mesh, or the mesh keeps the records itself */
   pointsHere?: boolean;
-  /** a CDN, load balancer or router answers at one of `addresses`, but HTTPS fails there; `faults` says why */
+  /**
+   * a CDN, load balancer or router answers at one of `addresses`, but HTTPS fails there; `faults` says why
+   */
   failsHttps?: boolean;
   /** the records of the name, if a zone of the mesh keeps them */
   records?: DnsRecordStatus;

@@ -5,7 +5,9 @@ export interface NetworkRoutes {
   'GET /networks': { out: ListedNetwork[] };
   /** Tells whether traffic between containers of different hosts is encrypted, and what is missing for it. */
   'GET /networks/encryption': { out: EncryptionInfo };
-  /** Turns encryption on or off, and answers before the hosts have switched. `traffic` shows when they have. */
+  /**
+   * Turns encryption on or off, and answers before the hosts have switched. `traffic` shows when they have.
+   */
   'POST /networks/encryption': { body: { isOn: boolean }; out: EncryptionInfo };
 }
 
@@ -40,6 +42,9 @@ export interface EncryptionInfo {
 export interface HostEncryption {
   /** null: the host cannot encrypt */
   wireGuard: 'kernel' | 'wireguard-go' | null;
-  /** towards the other hosts; `cut-off`: encryption is on and the host cannot encrypt, so no other host's containers talk to it */
+  /**
+   * towards the other hosts; `cut-off`: encryption is on and the host cannot encrypt, so no other host's
+   * containers talk to it
+   */
   traffic: TrafficEncryption | 'cut-off';
 }

@@ -27,7 +27,10 @@ export type ErrorCode = keyof typeof ERROR_STATUS;
 export interface Failure {
   code: ErrorCode;
   message: string;
-  /** the guard that has refused a change, or a kind that distinguishes errors with one code; absent from agents before 0.6 */
+  /**
+   * the guard that has refused a change, or a kind that distinguishes errors with one code; absent from
+   * agents before 0.6
+   */
   kind?: FailureKind;
 }
 

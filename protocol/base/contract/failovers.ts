@@ -6,8 +6,9 @@ export interface FailoverRoutes {
   /** Tells what `POST /failovers/:stack` would do and what it would cost, and changes nothing. */
   'GET /failovers/:stack/plan': { query: { action?: FailoverSubcommand; to?: string }; out: FailoverPlan };
   /**
-   * Fails a stack over to its standby copies, or keeps or undoes its failover. Deletes nothing. `:stack` may also be a service without a stack.
-   * A failover of fenced volumes first waits up to 30 s until their primary has stopped writing.
+   * Fails a stack over to its standby copies, or keeps or undoes its failover. Deletes nothing. `:stack` may
+   * also be a service without a stack. A failover of fenced volumes first waits up to 30 s until their
+   * primary has stopped writing.
    */
   'POST /failovers/:stack': {
     body: { action?: FailoverSubcommand; to?: string; force?: boolean };

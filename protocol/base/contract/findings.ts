@@ -9,8 +9,9 @@ export interface Finding {
 }
 
 /**
- * `info` needs no action, or is not new, so only `--verbose` prints it. A `warning` is a fault that does not stop this change. For `ask`,
- * the command asks a person first. `refuse` stops the change, and the API answers with an error of that kind.
+ * `info` needs no action, or is not new, so only `--verbose` prints it. A `warning` is a fault that does not
+ * stop this change. For `ask`, the command asks a person first. `refuse` stops the change, and the API
+ * answers with an error of that kind.
  */
 export type FindingLevel = 'info' | 'note' | 'warning' | 'ask' | 'refuse';
 

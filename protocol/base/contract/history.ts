@@ -2,9 +2,9 @@
 
 export interface UsageHistoryRoutes {
   /**
-   * Returns the past usage of all hosts and services, or of one `service` or `host`; with both, of the service on that host.
-   * `sinceMs` is Unix time, by default an hour ago. `points` limits the number of steps: up to 1,000 (default 300) with `service` or
-   * `host`, otherwise up to 100 (default 60).
+   * Returns the past usage of all hosts and services, or of one `service` or `host`; with both, of the
+   * service on that host. `sinceMs` is Unix time, by default an hour ago. `points` limits the number of
+   * steps: up to 1,000 (default 300) with `service` or `host`, otherwise up to 100 (default 60).
    */
   'GET /history': {
     query: { service?: string; host?: string; sinceMs?: number; points?: number };
@@ -20,7 +20,9 @@ export interface UsageHistoryInfo {
   hosts: { host: string; hostId: string; seenBy: string | null; usage: UsageSeries }[];
   /** `usage` is the sum of the service's tasks on `hosts` */
   services: { service: string; hosts: string[]; usage: UsageSeries }[];
-  /** only if there are any, and not with `host`: all domains, or those of the service, summed over all proxies */
+  /**
+   * only if there are any, and not with `host`: all domains, or those of the service, summed over all proxies
+   */
   domains?: { domain: string; requests: RequestSeries }[];
   /** hosts that did not answer within 4 s or whose agent is too old; the sums lack their tasks */
   silent: { host: string; reason: string }[];

@@ -32,25 +32,38 @@ export interface HostInfo {
   /** absent for a host without a site */
   site?: string;
   /**
-   * Only in a mesh with sites: how the answering host reaches this other host. local: at its own address; public: at its public address;
-   * tunnel: through the WireGuard tunnel that it keeps open; none: neither host has a public address
+   * Only in a mesh with sites: how the answering host reaches this other host. local: at its own address;
+   * public: at its public address; tunnel: through the WireGuard tunnel that it keeps open; none: neither
+   * host has a public address
    */
   way?: 'local' | 'public' | 'tunnel' | 'none';
   /** present if the host is at another site, and the answering host cannot reach its containers */
   isTunnelDown?: true;
   heardMsAgo: number | null;
   labels: Record<string, string>;
-  /** only of a worker: the attributes, such as `node.hostname`, that count for secrets besides the labels of `shoal host label` */
+  /**
+   * only of a worker: the attributes, such as `node.hostname`, that count for secrets besides the labels of
+   * `shoal host label`
+   */
   confirmed?: Record<string, string> | undefined;
-  /** only of a worker: the keys of the labels that no operator has set or confirmed, and that give it no secret */
+  /**
+   * only of a worker: the keys of the labels that no operator has set or confirmed, and that give it no
+   * secret
+   */
   unconfirmed?: string[] | undefined;
   /** only of a demoted host that has an operator's key: says how to take its rights away */
   demotion?: string | undefined;
   engine: string;
   version: string;
-  /** commit of the agent, as in `Ping`; `0.1` or `0.2` for the two releases that print 0.1.0; absent if unknown */
+  /**
+   * commit of the agent, as in `Ping`; `0.1` or `0.2` for the two releases that print 0.1.0; absent if
+   * unknown
+   */
   build?: string | undefined;
-  /** level of the host's version, 0 for 0.1 and 0.2; the lowest of all members is the mesh's; absent in answers of 0.1 and 0.2 */
+  /**
+   * level of the host's version, 0 for 0.1 and 0.2; the lowest of all members is the mesh's; absent in
+   * answers of 0.1 and 0.2
+   */
   level?: number | undefined;
   nanoCpus: number;
   memoryBytes: number;
@@ -88,7 +101,10 @@ export interface NetworkCheckInfo {
     underlayMs: number | null;
     /** null also if one of the two hosts is not on the overlay network */
     overlayMs: number | null;
-    /** absent: plain. `down`: no packets pass WireGuard, and none are sent without it. `cut-off`: one of the two cannot encrypt */
+    /**
+     * absent: plain. `down`: no packets pass WireGuard, and none are sent without it. `cut-off`: one of the
+     * two cannot encrypt
+     */
     encryption?: 'encrypted' | 'changing' | 'down' | 'cut-off';
     fault: string | null;
   }[];

@@ -16,7 +16,11 @@ export interface InviteInfo {
 }
 
 export interface InviteRoutes {
-  /** Makes an invite for another host. `notes` names members of older versions, which do not enforce its limits. With `dial`, an agent without a public address connects to the new host, which must join within three minutes. */
+  /**
+   * Makes an invite for another host. `notes` names members of older versions, which do not enforce its
+   * limits. With `dial`, an agent without a public address connects to the new host, which must join within
+   * three minutes.
+   */
   'POST /invite': {
     body: {
       role?: 'operator' | 'worker';
@@ -26,8 +30,14 @@ export interface InviteRoutes {
     };
     out: { invite: string; notes?: string[] };
   };
-  /** Lists the invites that have neither expired nor been removed. One of an older version shows once it has admitted a host. */
+  /**
+   * Lists the invites that have neither expired nor been removed. One of an older version shows once it has
+   * admitted a host.
+   */
   'GET /invites': { out: InviteInfo[] };
-  /** Ends invites, each given by its id or its whole text, and returns their ids. Hosts that they have admitted stay. */
+  /**
+   * Ends invites, each given by its id or its whole text, and returns their ids. Hosts that they have
+   * admitted stay.
+   */
   'POST /invites/remove': { body: { invites: string[] }; out: { removed: string[]; notes?: string[] } };
 }

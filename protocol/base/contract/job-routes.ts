@@ -7,8 +7,8 @@ export interface JobRoutes {
   /** Returns one scheduled job, by name or id. */
   'GET /jobs/:service': { out: JobInfo };
   /**
-   * Runs a scheduled job now, and answers before the run begins. Refused while a run lasts. The run is the first of the job's
-   * `runs` at or after `scheduledAt`. Its logs take that time as `run`.
+   * Runs a scheduled job now, and answers before the run begins. Refused while a run lasts. The run is the
+   * first of the job's `runs` at or after `scheduledAt`. Its logs take that time as `run`.
    */
   'POST /jobs/:service/run': { out: JobRunReceipt };
 }

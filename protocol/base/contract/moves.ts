@@ -21,22 +21,24 @@ export interface RestartingTasks {
 
 export interface MoveRoutes {
   /**
-   * Prepares the answering host for a reboot or a power-off: its tasks move or stop, and its standbys get a final sync. Repeat the request to see how
-   * far that has come. The host takes tasks again when its agent restarts, or after five minutes.
+   * Prepares the answering host for a reboot or a power-off: its tasks move or stop, and its standbys get a
+   * final sync. Repeat the request to see how far that has come. The host takes tasks again when its agent
+   * restarts, or after five minutes.
    */
   'POST /shutdown': { body: { isPowerOff?: boolean }; out: ShutdownProgress };
   /**
-   * Drains a host, and waits up to `timeoutMs` (default: 60 s) until it runs nothing; 0 does not wait. `withData` first moves the volumes of its tasks,
-   * at `bytesPerSecond` at most, and drains it only if all have moved.
-   * A cancel gives up the present move; once the host is drained, it only ends the wait.
+   * Drains a host, and waits up to `timeoutMs` (default: 60 s) until it runs nothing; 0 does not wait.
+   * `withData` first moves the volumes of its tasks, at `bytesPerSecond` at most, and drains it only if all
+   * have moved. A cancel gives up the present move; once the host is drained, it only ends the wait.
    */
   'POST /hosts/:host/drain': {
     body: { withData?: boolean; timeoutMs?: number; bytesPerSecond?: number };
     out: OperationLine<DrainResult> | MoveProgressLine | DrainedLine;
   };
   /**
-   * Moves a volume, with the tasks that need it, to the host `to`; by default to the target of a broken move, or else to the host that suits them
-   * best. `bytesPerSecond` (at least 65,536) limits the bandwidth. After a cancel the tasks run where they were, unless all files had arrived.
+   * Moves a volume, with the tasks that need it, to the host `to`; by default to the target of a broken move,
+   * or else to the host that suits them best. `bytesPerSecond` (at least 65,536) limits the bandwidth. After
+   * a cancel the tasks run where they were, unless all files had arrived.
    */
   'POST /volumes/:volume/move': {
     body: { to?: string; bytesPerSecond?: number };
@@ -53,7 +55,10 @@ export interface MoveProgressLine {
 export interface MoveProgress {
   /** sent since the move began */
   bytes: number;
-  /** the sync: the `first` one, one for the `changes` while the tasks still run, or the last one, for which they are `stopped` */
+  /**
+   * the sync: the `first` one, one for the `changes` while the tasks still run, or the last one, for which
+   * they are `stopped`
+   */
   stage: 'first' | 'changes' | 'stopped';
   /** name of the target */
   to?: string;
@@ -80,6 +85,9 @@ export interface DrainResult extends DrainRemainder {
 export interface DrainRemainder {
   /** tasks that have not left the host */
   tasks: TaskInfo[];
-  /** running containers once no task is left, by the host's last report: some stop only after their tasks have moved; null: no report yet */
+  /**
+   * running containers once no task is left, by the host's last report: some stop only after their tasks have
+   * moved; null: no report yet
+   */
   containers: number | null;
 }

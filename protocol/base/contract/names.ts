@@ -30,5 +30,7 @@ export interface ServiceAddresses {
   }[];
 }
 
-/** TCP port on the overlay network at which agents serve metrics to services with `x-shoal: {metrics: true}`. */
+/**
+ * TCP port on the overlay network at which agents serve metrics to services with `x-shoal: {metrics: true}`.
+ */
 export const METRICS_PORT = 7081;

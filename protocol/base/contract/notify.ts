@@ -1,4 +1,7 @@
-/** Targets of alerts, the messages that they get, and the routes for both. No answer contains the address of a target. */
+/**
+ * Targets of alerts, the messages that they get, and the routes for both. No answer contains the address of a
+ * target.
+ */
 import type { Problem, ProblemKind } from './problems.ts';
 
 /** A watcher gets no alerts. The mesh calls it regularly, and it raises its own alarm when the calls stop. */
@@ -68,13 +71,17 @@ export interface TargetTestResult {
 export interface NotifyRoutes {
   /** Lists what is wrong in the mesh now, the critical problems first. */
   'GET /alerts': { out: Problem[] };
-  /** Mutes the alerts of the present problems whose subject or kind is `name`, for `forMs`. 0 unmutes them. `names` has each as `KIND:SUBJECT`. */
+  /**
+   * Mutes the alerts of the present problems whose subject or kind is `name`, for `forMs`. 0 unmutes them.
+   * `names` has each as `KIND:SUBJECT`.
+   */
   'POST /alerts/mute': { body: { name: string; forMs: number }; out: { names: string[] } };
   /** Lists the targets of alerts, without their addresses. */
   'GET /notify': { out: ListedAlertTarget[] };
   /**
-   * Stores a target of alerts, encrypted. The default of `kind` follows from `url`, and that of `name` from the kind. A given
-   * `name` replaces the target that has it. `to` and `from` are for mail, `everyMs` is for a watcher.
+   * Stores a target of alerts, encrypted. The default of `kind` follows from `url`, and that of `name` from
+   * the kind. A given `name` replaces the target that has it. `to` and `from` are for mail, `everyMs` is for
+   * a watcher.
    */
   'POST /notify': {
     body: {
@@ -89,9 +96,15 @@ export interface NotifyRoutes {
   };
   /** Removes a target of alerts, and drops the messages that wait for it. */
   'DELETE /notify/:name': { out: { removed: string } };
-  /** Sends a test message from this host to the targets in `names`, by default to all. Takes up to 10 s, and for mail up to 90 s. */
+  /**
+   * Sends a test message from this host to the targets in `names`, by default to all. Takes up to 10 s, and
+   * for mail up to 90 s.
+   */
   'POST /notify/test': { body: { names?: string[] }; out: TargetTestResult[] };
-  /** Pauses the targets in `names`, by default all but watchers. With 0 as `forMs` it ends their pause. `until` is Unix time in ms. */
+  /**
+   * Pauses the targets in `names`, by default all but watchers. With 0 as `forMs` it ends their pause.
+   * `until` is Unix time in ms.
+   */
   'POST /notify/pause': {
     body: { names?: string[]; forMs: number };
     out: { names: string[]; until: number };

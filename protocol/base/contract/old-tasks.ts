@@ -9,7 +9,10 @@ export interface TaskWithStop extends TaskInfo {
 export interface TaskStopInfo {
   /** the `stop_grace_period` of its container */
   graceMs: number;
-  /** how long it has been stopping, without the pause in which clients forget its address; 0 once it was killed */
+  /**
+   * how long it has been stopping, without the pause in which clients forget its address; 0 once it was
+   * killed
+   */
   forMs: number;
   isKilled: boolean;
 }

@@ -1,4 +1,6 @@
-/** Operations: long changes that the agent carries to their end, and whose progress it streams to a client. */
+/**
+ * Operations: long changes that the agent carries to their end, and whose progress it streams to a client.
+ */
 
 import type { ApiEnvelope } from './api.ts';
 import type { Failure } from './errors.ts';
@@ -12,11 +14,15 @@ export interface OperationRoutes {
   'GET /operations': { out: OperationInfo[] };
   /** Follows an operation of this agent: first its last 1,000 lines, then the new ones until its end. */
   'GET /operations/:operation': { out: OperationLine<unknown> };
-  /** Asks an operation to stop, and answers at once. Its last line tells how it has ended. An operation that has ended stays as it is. */
+  /**
+   * Asks an operation to stop, and answers at once. Its last line tells how it has ended. An operation that
+   * has ended stays as it is.
+   */
   'POST /operations/:operation/cancel': { out: OperationInfo };
   /**
-   * Replaces the running Compose project named `stack` by these services, on whatever host it runs. If they do not run within
-   * `timeoutMs` (default: 60 s after the last progress) and for `monitorMs`, the stack is removed and the project starts again. `dryRun` changes nothing.
+   * Replaces the running Compose project named `stack` by these services, on whatever host it runs. If they
+   * do not run within `timeoutMs` (default: 60 s after the last progress) and for `monitorMs`, the stack is
+   * removed and the project starts again. `dryRun` changes nothing.
    */
   'POST /deploy/replace-compose': { body: ReplaceComposeRequest; out: OperationLine<ReplaceComposeResult> };
 }
@@ -38,8 +44,9 @@ export interface OperationInfo {
 }
 
 /**
- * A line in the answer of an operation. The first line has `operation`, the last `result` or `error`. A line comes at least every 5 s.
- * A result with `shortfall` is no success: a drain whose time was up, a restore that left something out, a command that did not end with 0.
+ * A line in the answer of an operation. The first line has `operation`, the last `result` or `error`. A line
+ * comes at least every 5 s. A result with `shortfall` is no success: a drain whose time was up, a restore
+ * that left something out, a command that did not end with 0.
  */
 export type OperationLine<T> =
   | { operation: OperationInfo }
@@ -48,8 +55,9 @@ export type OperationLine<T> =
   | { error: Failure };
 
 /**
- * `step` says what begins now, `message` what has happened, and `note` is a remark for the operator. `progress` replaces the lines of the last
- * `progress`, and `rows` says the same as a table. `output` is a line of a job, after the name of its task.
+ * `step` says what begins now, `message` what has happened, and `note` is a remark for the operator.
+ * `progress` replaces the lines of the last `progress`, and `rows` says the same as a table. `output` is a
+ * line of a job, after the name of its task.
  */
 export type OperationProgress =
   | { step: string }

@@ -6,21 +6,39 @@ import type { ServiceSpec } from './spec.ts';
 export interface PartialDeploy {
   /** services of the file that are not sent: they stay as they are, also with `prune` */
   alsoInFile?: string[];
-  /** volumes that are also mounted by services that are not sent: replicas share them, unless they already have their own */
+  /**
+   * volumes that are also mounted by services that are not sent: replicas share them, unless they already
+   * have their own
+   */
   sharedVolumes?: string[];
-  /** the services that the user has named; the others that are sent are their dependencies, and keep their digests */
+  /**
+   * the services that the user has named; the others that are sent are their dependencies, and keep their
+   * digests
+   */
   named?: string[];
   /** replaces the containers of the named services, or of all without `named`, even if nothing has changed */
   renew?: boolean;
   /** the containers that this deploy replaces leave their anonymous volumes behind; all hosts must run 0.6 */
   renewAnonymous?: boolean;
-  /** runs finished jobs again if they are named, or if they have a bind mount and the caller is an admin, even if no service waits for them */
+  /**
+   * runs finished jobs again if they are named, or if they have a bind mount and the caller is an admin, even
+   * if no service waits for them
+   */
   rerun?: boolean;
-  /** the sources of bind mounts that depend on the client's folder, each as the file has it; a service that the caller may not change keeps its stored ones */
+  /**
+   * the sources of bind mounts that depend on the client's folder, each as the file has it; a service that
+   * the caller may not change keeps its stored ones
+   */
   checkout?: Record<string, string>;
-  /** files and folders that the agent's host mounts in place of their copies in `files`; ignored for a deployer */
+  /**
+   * files and folders that the agent's host mounts in place of their copies in `files`; ignored for a
+   * deployer
+   */
   liveFolders?: CopiedPath[];
-  /** files and folders that the agent's host only watches, to report an outdated copy; ignored for a deployer, and refused by agents before 0.6 */
+  /**
+   * files and folders that the agent's host only watches, to report an outdated copy; ignored for a deployer,
+   * and refused by agents before 0.6
+   */
   copiedPaths?: CopiedPath[];
   /** agents before 0.6 refuse this key */
   project?: ComposeFileFacts;

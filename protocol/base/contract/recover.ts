@@ -6,15 +6,21 @@ import type { RestartedTask } from './sessions.ts';
 
 export interface RecoveryRoutes {
   /**
-   * Brings a stack back from a scheduled backup: first its volumes and images, then its configs, secrets and services. Nothing that exists is
-   * overwritten without `overwrite`. After a failure or a cancel, the volumes that have arrived whole stay.
+   * Brings a stack back from a scheduled backup: first its volumes and images, then its configs, secrets and
+   * services. Nothing that exists is overwritten without `overwrite`. After a failure or a cancel, the
+   * volumes that have arrived whole stay.
    */
   'POST /stacks/:stack/restore': { body: StackRestoreRequest; out: OperationLine<RestoredStack> };
-  /** Brings back all that one mesh has saved in a repository: settings, volumes, services, and then DNS names. It waits for the tasks. The same request continues a restore that broke off. */
+  /**
+   * Brings back all that one mesh has saved in a repository: settings, volumes, services, and then DNS names.
+   * It waits for the tasks. The same request continues a restore that broke off.
+   */
   'POST /repository/restore': { body: MeshRestoreRequest; out: OperationLine<RestoredMesh> };
   /** Lists the backups in a repository, the newest first. It writes nothing. */
   'POST /repository/list': { body: { from: ResticRepo }; out: OperationLine<BackupInRepository[]> };
-  /** Fills one volume from a scheduled backup. The files take the volume's place only when all have arrived. */
+  /**
+   * Fills one volume from a scheduled backup. The files take the volume's place only when all have arrived.
+   */
   'POST /volumes/:volume/restore': { body: VolumeRestoreRequest; out: OperationLine<RestoredVolume> };
 }
 
@@ -28,7 +34,9 @@ export interface BackupSelector {
 interface StackRestoreRequest extends BackupSelector {
   /** uses the volumes that have data as they are; otherwise such a volume refuses the restore */
   keepData?: boolean;
-  /** like `keepData`, but a volume of another mesh's backup is missing if a deploy has created it empty here */
+  /**
+   * like `keepData`, but a volume of another mesh's backup is missing if a deploy has created it empty here
+   */
   resume?: boolean;
   /** stops the stack, sets its volumes aside, and brings back the data and the services of the backup */
   overwrite?: boolean;
@@ -52,7 +60,10 @@ export interface RestoredStack {
 export interface RecoveredItem {
   type: string;
   name: string;
-  /** `kept`: the mesh has something else under this name, which stays · `missing`: `detail` says what to do · `skipped`: left out on purpose */
+  /**
+   * `kept`: the mesh has something else under this name, which stays · `missing`: `detail` says what to do ·
+   * `skipped`: left out on purpose
+   */
   result: 'restored' | 'unchanged' | 'kept' | 'missing' | 'removed' | 'skipped';
   detail: string | null;
 }
@@ -85,7 +96,9 @@ interface MeshRestoreRequest extends BackupSelector {
   users?: boolean;
   /** takes the DNS names and resumes backups even if the old mesh answers, or a stack is missing */
   force?: boolean;
-  /** `answersAt` from a dry run, so that the restore remains a rehearsal even if the old mesh misses a request */
+  /**
+   * `answersAt` from a dry run, so that the restore remains a rehearsal even if the old mesh misses a request
+   */
   answersAt?: string | null;
   dryRun?: boolean;
 }

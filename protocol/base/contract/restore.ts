@@ -5,8 +5,9 @@ import type { OperationLine } from './operations.ts';
 
 export interface RestoreRoutes {
   /**
-   * Brings back what a backup has and the mesh lacks or holds in an older state. The body is the file of `shoal backup`, of up to 64 MiB.
-   * A line with `progress` names each change. Cancelling stops before the next change, and undoes none.
+   * Brings back what a backup has and the mesh lacks or holds in an older state. The body is the file of
+   * `shoal backup`, of up to 64 MiB. A line with `progress` names each change. Cancelling stops before the
+   * next change, and undoes none.
    */
   'POST /restore': { body: RestoreRequest; out: OperationLine<RestoredItem[]> };
 }
@@ -24,13 +25,15 @@ export interface RestoreRequest extends BackupDocument {
   hosts?: string[];
 }
 
-/** One item of a backup. The item is not back if `action` is `impossible`, or if `error` or `waits` is set. */
+/**
+ * One item of a backup. The item is not back if `action` is `impossible`, or if `error` or `waits` is set.
+ */
 export interface RestoredItem {
   type: 'service' | 'host' | 'volume' | 'network' | 'object' | FileKind;
   name: string;
   /**
-   * create: missing in the mesh · update: older in the mesh, or to be overwritten · same · newer: changed after the backup,
-   * so it stays · impossible: `detail` has the reason
+   * create: missing in the mesh · update: older in the mesh, or to be overwritten · same · newer: changed
+   * after the backup, so it stays · impossible: `detail` has the reason
    */
   action: 'create' | 'update' | 'same' | 'newer' | 'impossible';
   /** differing keys of the specification, labels and availability of a host, or the host of a volume */

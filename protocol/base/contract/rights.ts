@@ -1,8 +1,8 @@
 /** Callers and their rights (rule A5). */
 
 /**
- * `read` changes nothing, and sees no secret, key, content of a file or value of a variable. `deploy` also changes the stacks of a user.
- * `admin` may do everything.
+ * `read` changes nothing, and sees no secret, key, content of a file or value of a variable. `deploy` also
+ * changes the stacks of a user. `admin` may do everything.
  */
 export const RIGHTS = ['read', 'deploy', 'admin'] as const;
 export type Right = (typeof RIGHTS)[number];

@@ -7,25 +7,26 @@ import type { LogLine } from './streams.ts';
 
 export interface RunRoutes {
   /**
-   * Runs one command with a service's settings, as a service of its own. The agent removes that service when the command has ended, when
-   * the operation is cancelled, and when no client has followed it for 5 s.
+   * Runs one command with a service's settings, as a service of its own. The agent removes that service when
+   * the command has ended, when the operation is cancelled, and when no client has followed it for 5 s.
    */
   'POST /run': { body: RunRequest; out: OperationLine<RunResult> | RunProgress };
   /**
-   * Waits for a one-off command whose operation is lost, as after a restart of the agent, and removes it as `POST /run` does.
-   * Any host can do so. The answer has none of the command's output.
+   * Waits for a one-off command whose operation is lost, as after a restart of the agent, and removes it as
+   * `POST /run` does. Any host can do so. The answer has none of the command's output.
    */
   'POST /run/:service/resume': { out: OperationLine<RunResult> | RunProgress };
   /**
-   * Lets a one-off command with `attach` start, and carries its input and output as `POST /exec` does. Answers BUSY after 10 s if
-   * no host is ready to start it: ask again. If the connection breaks, a command with input is killed, and any other runs on.
+   * Lets a one-off command with `attach` start, and carries its input and output as `POST /exec` does.
+   * Answers BUSY after 10 s if no host is ready to start it: ask again. If the connection breaks, a command
+   * with input is killed, and any other runs on.
    */
   'POST /run/:service/attach': { body: Pick<ExecRequest, 'size'>; out: never };
 }
 
 /**
- * `service` names the one-off service. `log` is a line of output, which only the clients that follow at that moment get.
- * `attachTo` names the service again, once it waits for `POST /run/:service/attach`.
+ * `service` names the one-off service. `log` is a line of output, which only the clients that follow at that
+ * moment get. `attachTo` names the service again, once it waits for `POST /run/:service/attach`.
  */
 export type RunProgress = { service: string } | { log: LogLine } | { attachTo: string };
 
@@ -38,7 +39,10 @@ export interface RunRequest extends RunOverrides {
   dryRun?: boolean;
 }
 
-/** A service as a deploy would send it. The command starts once its `depends_on` is met, and gets its own copies of `files`. */
+/**
+ * A service as a deploy would send it. The command starts once its `depends_on` is met, and gets its own
+ * copies of `files`.
+ */
 export interface ServiceToRun {
   stack: string;
   spec: ServiceSpec;

@@ -15,7 +15,10 @@ export interface ServiceInfo {
   mode: 'replicated' | 'global' | 'replicated-job' | 'global-job';
   /** name that people use, `nginx:1.31` */
   image: string;
-  /** digest that all tasks run, `sha256:...`; null: each host runs its own image of that name; absent from older agents */
+  /**
+   * digest that all tasks run, `sha256:...`; null: each host runs its own image of that name; absent from
+   * older agents
+   */
   digest?: string | null;
   running: number;
   desired: number;
@@ -32,7 +35,9 @@ export interface ServiceInfo {
   progress?: string | null;
   /** the service has rolled back automatically, since the new version has failed */
   wentBack?: boolean;
-  /** the update only waits for the end of its monitoring period; absent from older agents, like the next three */
+  /**
+   * the update only waits for the end of its monitoring period; absent from older agents, like the next three
+   */
   isWatched?: boolean;
   /** the latest release that a command has asked for; a later one sorts after it */
   release?: string;
@@ -47,7 +52,10 @@ export interface ServiceInfo {
   /** names of its networks; absent in answers of 0.1 and 0.2, like the next two */
   networks?: string[];
   dependsOn?: Dependency[];
-  /** while an update runs or has paused: how many of the `desired` tasks run the version that is wanted now; else null */
+  /**
+   * while an update runs or has paused: how many of the `desired` tasks run the version that is wanted now;
+   * else null
+   */
   updated?: number | null;
   /** only if other programs have its published ports: one line for each host and port */
   shutPorts?: string[];
@@ -57,7 +65,10 @@ export interface ServiceInfo {
   releaseFault?: string;
   /** only while it keeps crashing: how its last container ended */
   keepsCrashing?: string;
-  /** only if tasks without a check have refused connections at its ports since their start, 45 s ago or more: one line that says so */
+  /**
+   * only if tasks without a check have refused connections at its ports since their start, 45 s ago or more:
+   * one line that says so
+   */
   notListening?: string;
   /** only while it has something that the last file no longer has */
   kept?: DeferredRemoval[];
@@ -117,7 +128,10 @@ export interface BlockingTask {
   isDown: boolean;
 }
 
-/** What a problem means for a release. A problem of weight `delays` may still heal, so a command waits until its timeout. */
+/**
+ * What a problem means for a release. A problem of weight `delays` may still heal, so a command waits until
+ * its timeout.
+ */
 export type ReleaseImpact = 'fails' | 'delays' | 'warns';
 
 export interface ReleaseProblem extends Problem {
@@ -180,9 +194,15 @@ export interface TaskInfo {
   containerId: string | null;
   ports: string[];
   address: string | null;
-  /** exit code of a task that has ended for good; -1: not known, as when it never started; absent from older agents */
+  /**
+   * exit code of a task that has ended for good; -1: not known, as when it never started; absent from older
+   * agents
+   */
   exitCode?: number | null;
-  /** true if it does not run the latest release; absent from older agents and while no host has it, like the next */
+  /**
+   * true if it does not run the latest release; absent from older agents and while no host has it, like the
+   * next
+   */
   isFormer?: boolean;
   hasHealthCheck?: boolean;
   /** only while it starts: how long its container may take to become healthy, or to listen */
@@ -193,15 +213,27 @@ export interface TaskInfo {
   restarts?: number;
   /** only while its service is stopped: the exit code of its container; absent before 0.6 */
   stopCode?: number;
-  /** only after a stop or a restart in place: a number that rises with each, and whether the task has kept its container */
+  /**
+   * only after a stop or a restart in place: a number that rises with each, and whether the task has kept its
+   * container
+   */
   resumed?: { turn: number; isKept: boolean };
-  /** only after a restart: when and how its last container has ended; `isClean`: with code 0, absent before 0.6 */
+  /**
+   * only after a restart: when and how its last container has ended; `isClean`: with code 0, absent before
+   * 0.6
+   */
   lastExit?: { at: string; text: string; isClean?: boolean };
-  /** only during the short pause after the loss of its host, or while a host is late to take it: what else keeps it from starting, or an empty text */
+  /**
+   * only during the short pause after the loss of its host, or while a host is late to take it: what else
+   * keeps it from starting, or an empty text
+   */
   obstacle?: string;
   /** only if the kernel has killed one of its processes for memory: the last time, to a minute */
   outOfMemoryAt?: string;
-  /** only if it is unhealthy and is never stopped for that, since it writes to a volume or has `unhealthy: keep` */
+  /**
+   * only if it is unhealthy and is never stopped for that, since it writes to a volume or has
+   * `unhealthy: keep`
+   */
   isLeftRunning?: boolean;
   /** only if its service was scaled down, and it keeps serving until the remaining replicas are ready */
   isSurplus?: boolean;

@@ -13,7 +13,10 @@ export interface ExecRequest {
   size?: { columns: number; rows: number };
 }
 
-/** The limit of forwarded connections of one agent. They share the streams of its socket and of its links with failovers. */
+/**
+ * The limit of forwarded connections of one agent. They share the streams of its socket and of its links with
+ * failovers.
+ */
 export const MAX_FORWARDED_CONNECTIONS = 64;
 
 export interface ForwardRequest {
@@ -21,7 +24,10 @@ export interface ForwardRequest {
   target: string;
   /** the TCP port in the container */
   port: number;
-  /** checks the request without connecting, and returns JSON with the `target` to use: one replica if the service has volumes */
+  /**
+   * checks the request without connecting, and returns JSON with the `target` to use: one replica if the
+   * service has volumes
+   */
   dryRun?: boolean;
 }
 
@@ -32,7 +38,10 @@ export interface ForwardPlan {
 export interface FileCopyRequest {
   /** a task or container, as in ExecRequest */
   target: string;
-  /** look: returns FileInfo as JSON, or null; read: returns a tar of the path; write: unpacks a tar into that folder */
+  /**
+   * look: returns FileInfo as JSON, or null; read: returns a tar of the path; write: unpacks a tar into that
+   * folder
+   */
   action: 'look' | 'read' | 'write';
   /** absolute path in the container */
   path: string;
@@ -40,7 +49,10 @@ export interface FileCopyRequest {
 
 export interface VolumeTarRequest {
   volume: string;
-  /** read: returns the files; write: replaces them by a tar, plain or with gzip or zstd, and returns RestoredTask[] as JSON */
+  /**
+   * read: returns the files; write: replaces them by a tar, plain or with gzip or zstd, and returns
+   * RestoredTask[] as JSON
+   */
   action: 'read' | 'write';
   /** default: the host with the data; for a new volume, the host that is asked */
   host?: string;

@@ -1,6 +1,6 @@
 /**
- * Docker's ServiceSpec (Engine API, swarm mode), as far as the core reads it. Other keys are stored and served back
- * unchanged, so the types allow them.
+ * Docker's ServiceSpec (Engine API, swarm mode), as far as the core reads it. Other keys are stored and
+ * served back unchanged, so the types allow them.
  */
 export interface ServiceSpec {
   Name: string;
@@ -17,7 +17,9 @@ export interface ServiceSpec {
 export interface ServiceMode {
   Replicated?: { Replicas: number };
   Global?: Record<string, never>;
-  /** tasks that run to their end, `MaxConcurrent` at a time (default 1) until `TotalCompletions` have finished */
+  /**
+   * tasks that run to their end, `MaxConcurrent` at a time (default 1) until `TotalCompletions` have finished
+   */
   ReplicatedJob?: { MaxConcurrent?: number; TotalCompletions?: number };
   /** one such task on each host */
   GlobalJob?: Record<string, never>;
@@ -44,7 +46,10 @@ export interface UpdateConfig {
   [key: string]: unknown;
 }
 
-/** MaxReplicas: on one host; 0: any number. SpreadDescriptor: an attribute of hosts, such as `node.labels.zone`. */
+/**
+ * MaxReplicas: on one host; 0: any number. SpreadDescriptor: an attribute of hosts, such as
+ * `node.labels.zone`.
+ */
 export interface Placement {
   Constraints?: string[];
   Preferences?: { Spread?: { SpreadDescriptor: string } }[];
@@ -69,7 +74,10 @@ export interface RestartPolicy {
   [key: string]: unknown;
 }
 
-/** Command replaces the image's entrypoint, Args its command. Env as KEY=VALUE. StopGracePeriod in nanoseconds. */
+/**
+ * Command replaces the image's entrypoint, Args its command. Env as KEY=VALUE. StopGracePeriod in
+ * nanoseconds.
+ */
 export interface ContainerTemplate {
   Image: string;
   Command?: string[];

@@ -1,4 +1,7 @@
-/** Standby copies of volumes: the label that asks for them, the actions that the core gives its agent, and their state as the API shows it. */
+/**
+ * Standby copies of volumes: the label that asks for them, the actions that the core gives its agent, and
+ * their state as the API shows it.
+ */
 import type { HostId } from '../identity.ts';
 import type { HostState } from './hosts.ts';
 
@@ -48,19 +51,29 @@ export interface StandbySyncPlan {
   line: number;
   /** the tasks have ended because their service was stopped. A change of this flag begins a sync at once. */
   isStill?: true;
-  /** the last end of a restore, or of a job that a service of the stack awaits, in Unix ms. A new value begins a sync at once (rule J9). */
+  /**
+   * the last end of a restore, or of a job that a service of the stack awaits, in Unix ms. A new value begins
+   * a sync at once (rule J9).
+   */
   jobEndedAt?: number;
-  /** the mark of each volume that no task uses any more, in the order of `volumes`. A change begins a sync at once (rule D40). */
+  /**
+   * the mark of each volume that no task uses any more, in the order of `volumes`. A change begins a sync at
+   * once (rule D40).
+   */
   finalMarks?: (number | null)[] | undefined;
 }
 
-/** An action of the duty effect `standby`. An action may come again after a crash, and must then give the same result. */
+/**
+ * An action of the duty effect `standby`. An action may come again after a crash, and must then give the same
+ * result.
+ */
 export type StandbyAction =
   /** Sends these volumes from now on, and no others. Result: `LocalStandby[]`. */
   | { do: 'follow'; sends: StandbySyncPlan[] }
   /**
-   * Renames the standby, or the volume `from`, into its volume's place, and a volume that is there to `aside`. Changes nothing if the standby is missing.
-   * Result: `{ isKept: boolean, writtenAt?: number }`: true if a volume was renamed, and the last change of its files.
+   * Renames the standby, or the volume `from`, into its volume's place, and a volume that is there to
+   * `aside`. Changes nothing if the standby is missing. Result: `{ isKept: boolean, writtenAt?: number }`:
+   * true if a volume was renamed, and the last change of its files.
    */
   | {
       do: 'install';
@@ -70,7 +83,10 @@ export type StandbyAction =
       labels?: Record<string, string>;
       from?: string;
     }
-  /** Renames the volume of a former primary. Result: as for `install`; `isKept` is false if neither name exists. */
+  /**
+   * Renames the volume of a former primary. Result: as for `install`; `isKept` is false if neither name
+   * exists.
+   */
   | { do: 'set-aside'; volume: string; as: string }
   /** Makes a volume of a standby that may be the last copy of its data. */
   | { do: 'keep'; volume: string; as: string }
@@ -84,7 +100,10 @@ export interface StandbyHost {
   host: string;
   hostId: HostId;
   state: HostState;
-  /** first: no whole copy yet; current: younger than three intervals; behind: older; former: gets no more copies */
+  /**
+   * first: no whole copy yet; current: younger than three intervals; behind: older; former: gets no more
+   * copies
+   */
   stage: 'first' | 'current' | 'behind' | 'former';
 }
 

@@ -14,7 +14,10 @@ export interface StateStreamRoutes {
   'GET /state': { out: StateStreamLine };
 }
 
-/** The first line has `snapshot`. A line with neither `snapshot` nor `change` only shows that the agent is there. */
+/**
+ * The first line has `snapshot`. A line with neither `snapshot` nor `change` only shows that the agent is
+ * there.
+ */
 export interface StateStreamLine {
   snapshot?: MeshState;
   change?: StateChange;
@@ -25,7 +28,10 @@ export interface StateStreamLine {
 export type WithListKey<T> = T & { key: string };
 
 export interface MeshState {
-  /** `load` and the other measured values are renewed every 2 s at most; `freshness` says when a host was last heard */
+  /**
+   * `load` and the other measured values are renewed every 2 s at most; `freshness` says when a host was last
+   * heard
+   */
   hosts: WithListKey<HostInfo>[];
   services: WithListKey<ServiceInfo>[];
   /** as `GET /tasks` lists them; two tasks have one `name` while one replaces the other */

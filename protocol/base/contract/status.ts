@@ -30,7 +30,10 @@ export interface AddressHealth {
   name: string;
   service: string;
   stack: string | null;
-  /** down: no task is reached; failing: requests have failed; at-risk: they may fail, as when a service of the stack is down */
+  /**
+   * down: no task is reached; failing: requests have failed; at-risk: they may fail, as when a service of the
+   * stack is down
+   */
   health: 'serving' | 'at-risk' | 'failing' | 'down' | 'stopped';
   /** null if it is serving or stopped */
   reason: string | null;
@@ -54,7 +57,10 @@ export interface StatusInfo {
   stopped?: string[];
   /** absent in answers of agents before 0.5 */
   trials?: ReleaseTrialStatus[];
-  /** only if there are any: how releases on trial answer differently than their predecessors; these are not problems */
+  /**
+   * only if there are any: how releases on trial answer differently than their predecessors; these are not
+   * problems
+   */
   differences?: Finding[];
   /** only if there are any: the services that have something which their last file no longer has */
   kept?: { service: string; parts: DeferredRemoval[] }[] | undefined;
@@ -63,7 +69,10 @@ export interface StatusInfo {
 export interface StatusRoutes {
   /** Returns the problems and the risks of the mesh, or those that concern one `stack`. */
   'GET /status': { query: { stack?: string }; out: StatusInfo };
-  /** Dismisses the present risks whose kind or subject is `name`, or restores them. `names` has each as `KIND:SUBJECT`. */
+  /**
+   * Dismisses the present risks whose kind or subject is `name`, or restores them. `names` has each as
+   * `KIND:SUBJECT`.
+   */
   'POST /status/dismiss': {
     body: { name: string; stack?: string; isDismissed: boolean };
     out: { names: string[] };

@@ -2,10 +2,15 @@
 
 import type { HostId } from '../identity.ts';
 
-/** One event. All keys are always there, null if they do not apply; protocol/base/event-kinds.ts lists the kinds. */
+/**
+ * One event. All keys are always there, null if they do not apply; protocol/base/event-kinds.ts lists the
+ * kinds.
+ */
 export interface EventInfo {
   id: string;
-  /** ISO time in UTC, by the clock of the host that saw it; for an operator's change the time of the change */
+  /**
+   * ISO time in UTC, by the clock of the host that saw it; for an operator's change the time of the change
+   */
   at: string;
   /** `host.failed`, `task.moved` ...; later versions may add some */
   kind: string;
@@ -21,7 +26,10 @@ export interface EventInfo {
   from: string | null;
   /** host whose operator asked for it */
   by: string | null;
-  /** name that the operator's client gave, such as the user of the `shoal` command; null without a name, or if the host `by` does not answer */
+  /**
+   * name that the operator's client gave, such as the user of the `shoal` command; null without a name, or if
+   * the host `by` does not answer
+   */
   caller: string | null;
   /** the user who asked for it, as the agent has checked by an ssh key */
   user: string | null;
@@ -42,8 +50,9 @@ export interface EventGap {
 
 export interface HostLogRoutes {
   /**
-   * Streams the last 1 MiB that an agent has logged since its start, or with `proxy` the log of its proxy. The default of `host` is the host that answers.
-   * `task` is `agent` or `proxy`. `sinceMs` is Unix time. An interrupted log ends with a line that has an `error`.
+   * Streams the last 1 MiB that an agent has logged since its start, or with `proxy` the log of its proxy.
+   * The default of `host` is the host that answers. `task` is `agent` or `proxy`. `sinceMs` is Unix time. An
+   * interrupted log ends with a line that has an `error`.
    */
   'GET /host-logs': {
     query: { host?: string; proxy?: boolean; follow?: boolean; tail?: number; sinceMs?: number };
@@ -57,7 +66,10 @@ export interface LogLine {
   /** `shoal`: no output of the task but a remark for the reader, such as that a host does not answer */
   stream: 'stdout' | 'stderr' | 'shoal';
   line: string;
-  /** only for lines of more than 4 million characters: the line goes on in the next piece of this task and stream */
+  /**
+   * only for lines of more than 4 million characters: the line goes on in the next piece of this task and
+   * stream
+   */
   isPartial?: true;
   /** only for the last remark of logs that are not followed: reading has failed, and no task was reached */
   isFailure?: true;

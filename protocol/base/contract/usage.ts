@@ -24,7 +24,10 @@ export interface UsageInfo {
     memoryBytes: number;
     limitBytes: number | null;
   }[];
-  /** only if the mesh has domains: the requests of the last minute, those with a status from 500 on, and the time until an answer began */
+  /**
+   * only if the mesh has domains: the requests of the last minute, those with a status from 500 on, and the
+   * time until an answer began
+   */
   domains?: { domain: string; requests: number; failed: number; meanMs: number | null }[];
   silent: { host: string; reason: string }[];
 }

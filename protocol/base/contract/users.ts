@@ -4,11 +4,19 @@ import type { Right, User } from './rights.ts';
 export interface UserRoutes {
   /** Lists the users, and asks the operator hosts whom they admit. */
   'GET /users': { out: { users: UserInfo[]; notes: string[] } };
-  /** Adds a user, or replaces all keys and rights of the user with this name. Answers once the operator hosts have it, or after 5 s. */
+  /**
+   * Adds a user, or replaces all keys and rights of the user with this name. Answers once the operator hosts
+   * have it, or after 5 s.
+   */
   'POST /users': { body: NewUser; out: UserChangeResult & { isNew: boolean; hosts: string[] } };
-  /** Removes a user, and ends its open connections. Answers once the operator hosts know that, or after 5 s. */
+  /**
+   * Removes a user, and ends its open connections. Answers once the operator hosts know that, or after 5 s.
+   */
   'DELETE /users/:name': { out: UserChangeResult };
-  /** Changes the keys of a user or when they expire, and keeps its rights. Answers once the operator hosts know that, or after 5 s. */
+  /**
+   * Changes the keys of a user or when they expire, and keeps its rights. Answers once the operator hosts
+   * know that, or after 5 s.
+   */
   'POST /users/:name': { body: UserUpdate; out: UserChangeResult };
   /** Lists the grants of all stacks, or those that apply to one. */
   'GET /grants': { query: { stack?: string }; out: GrantInfo[] };
@@ -60,7 +68,9 @@ export type GrantKind = (typeof GRANT_KINDS)[number];
 /** Something that the deployers of a stack may give to its services. */
 export interface Grant {
   kind: GrantKind;
-  /** a port as `[ADDRESS:]PORT[/udp]`, a domain as `[http://]NAME[/PATH]`, a volume as `NAME[/SUBPATH][:ro]` */
+  /**
+   * a port as `[ADDRESS:]PORT[/udp]`, a domain as `[http://]NAME[/PATH]`, a volume as `NAME[/SUBPATH][:ro]`
+   */
   name: string;
   /** the `shoal.access` with which an admin has deployed a domain */
   access?: string;

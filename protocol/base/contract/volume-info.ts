@@ -48,24 +48,39 @@ export interface VolumeInfo {
   /** the volume is on a file server, which other hosts reach as well */
   isRemote: boolean;
   /**
-   * Only for an anonymous volume. `isFormer`: its task has gone on without it, so `prune` deletes it; `isDatabase`: its task waits for it;
+   * Only for an anonymous volume. `isFormer`: its task has gone on without it, so `prune` deletes it;
+   * `isDatabase`: its task waits for it;
    * `losesFiles`: it has files, and a drain would not keep its task on their host for them.
    */
   unnamed?: { task: string; path: string; isFormer: boolean; isDatabase?: true; losesFiles?: true };
   /**
-   * Only for a set-aside volume: the data of the former `owner` of the volume `of`, a `copy` that a move had left, a `standby`, or the files
-   * that a `restore` has replaced. It has the writes up to the ISO time `at`.
+   * Only for a set-aside volume: the data of the former `owner` of the volume `of`, a `copy` that a move had
+   * left, a `standby`, or the files that a `restore` has replaced. It has the writes up to the ISO time `at`.
    */
   aside?: { of: string; kind: 'owner' | 'copy' | 'standby' | 'restore'; at: string };
-  /** Only for a set-aside volume: all volumes that a revert to it takes back, and warnings about the jobs whose work that loses. */
+  /**
+   * Only for a set-aside volume: all volumes that a revert to it takes back, and warnings about the jobs
+   * whose work that loses.
+   */
   revert?: { volumes: string[]; warnings: string[] };
-  /** set while tasks wait for the files of a restored backup: the name of the host that had them; empty for a global service */
+  /**
+   * set while tasks wait for the files of a restored backup: the name of the host that had them; empty for a
+   * global service
+   */
   lostOn?: string;
-  /** Only while the host of the copy in use is failed or out of the mesh: its other data, the newest first. */
+  /**
+   * Only while the host of the copy in use is failed or out of the mesh: its other data, the newest first.
+   */
   recoveries?: RecoveryOption[];
-  /** Targets of broken moves, which keep what has arrived until that ISO time. Only the routes below `GET /volumes` list them. */
+  /**
+   * Targets of broken moves, which keep what has arrived until that ISO time. Only the routes below
+   * `GET /volumes` list them.
+   */
   partialMoves?: { host: string; hostId: HostId; until: string }[];
-  /** The last pause for a standby, backup or clone since the agent of its host has started. Only the routes below `GET /volumes` have it. */
+  /**
+   * The last pause for a standby, backup or clone since the agent of its host has started. Only the routes
+   * below `GET /volumes` have it.
+   */
   lastPause?: VolumePause;
   /** hosts with data; after a partition there may be several */
   copies: {
@@ -100,8 +115,9 @@ export interface VolumeInfo {
     why: string | null;
     copies: (StandbyHost & {
       /**
-       * ISO time in UTC: the copy has all writes up to then. Null before the first whole copy. For a current copy only its host
-       * knows the time, so it is null also in the state stream, and if that host does not answer.
+       * ISO time in UTC: the copy has all writes up to then. Null before the first whole copy. For a current
+       * copy only its host knows the time, so it is null also in the state stream, and if that host does not
+       * answer.
        */
       takenAt: string | null;
       /** only if its host could not start the tasks: the reason */

@@ -2,14 +2,18 @@
 
 export interface WhatIfRoutes {
   /**
-   * Answers what would happen if the hosts in `lose` failed and those in `drain` were drained, all at once. Changes nothing. Without
-   * hosts, the answer has one case for the loss of each host that has not failed. `site:NAME` stands for all hosts of a site.
+   * Answers what would happen if the hosts in `lose` failed and those in `drain` were drained, all at once.
+   * Changes nothing. Without hosts, the answer has one case for the loss of each host that has not failed.
+   * `site:NAME` stands for all hosts of a site.
    */
   'POST /whatif': { body: { lose?: string[]; drain?: string[] }; out: WhatIfReport };
 }
 
 export interface WhatIfReport {
-  /** false if a task would find no host in any case, or finds none today; tasks that wait for their data do not count */
+  /**
+   * false if a task would find no host in any case, or finds none today; tasks that wait for their data do
+   * not count
+   */
   fits: boolean;
   cases: WhatIfCase[];
   /** tasks that wait already, and the outages that exist already; the cases do not repeat them */
@@ -36,9 +40,10 @@ export interface WhatIfTask {
   task: string;
   service: string;
   /**
-   * moves: it would run on `to`; no-host: no host could take it; data: it would wait for the host with its data; waits: it
-   * would wait for something else, such as `depends_on`; ends: nothing would replace it, as with a task of a global service;
-   * paused: its host survives, but would pause it because of `failover: fenced`
+   * moves: it would run on `to`; no-host: no host could take it; data: it would wait for the host with its
+   * data; waits: it would wait for something else, such as `depends_on`; ends: nothing would replace it, as
+   * with a task of a global service; paused: its host survives, but would pause it because of
+   * `failover: fenced`
    */
   outcome: 'moves' | 'no-host' | 'data' | 'waits' | 'ends' | 'paused';
   /** null: it runs nowhere today */

@@ -17,9 +17,14 @@ export interface PlacementInfo {
   updateFailure?: string | undefined;
   /** why `holder` got the task, in words that follow its name; missing if that is not known */
   choice?: string | undefined;
-  /** what chose the host among several: `container`, `memory`, `cpu`, `zones`, `replicas`, `ports`, `alike`, `well`, `paths` or `score`; `tie`; or `late` if a better host did not bid in time */
+  /**
+   * what chose the host among several: `container`, `memory`, `cpu`, `zones`, `replicas`, `ports`, `alike`,
+   * `well`, `paths` or `score`; `tie`; or `late` if a better host did not bid in time
+   */
   decidedBy?: { entry: string; text: string } | undefined;
-  /** `parts`: the terms that add up to the score, such as `rank` and `memory`; kept for the best three bids */
+  /**
+   * `parts`: the terms that add up to the score, such as `rank` and `memory`; kept for the best three bids
+   */
   bids: {
     host: string;
     score: number;

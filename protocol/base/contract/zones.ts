@@ -7,7 +7,10 @@ export interface ZoneRoutes {
   'POST /zones': { body: NewZone; out: { zone: string; notes: string[] } };
   /** Forgets the key of a zone. All records stay. */
   'DELETE /zones/:zone': { out: { removed: string } };
-  /** Lets shoal take over a name that has other records. Without `replace` it only shows these records; `replace` must list them as shown. */
+  /**
+   * Lets shoal take over a name that has other records. Without `replace` it only shows these records;
+   * `replace` must list them as shown.
+   */
   'POST /domains/:name/take': { body: { replace?: string[] }; out: DnsTakeoverResult };
 }
 
@@ -40,7 +43,10 @@ export interface ZoneInfo {
   provider: NewZone['provider'] | null;
   isCertificatesOnly: boolean;
   names: ({ name: string } & DnsRecordStatus)[];
-  /** all hosts that could serve. `whyOut`: why DNS does not list the host, or null if it does; `cachedMs`: how long resolvers may still list it, or null while DNS does */
+  /**
+   * all hosts that could serve. `whyOut`: why DNS does not list the host, or null if it does; `cachedMs`: how
+   * long resolvers may still list it, or null while DNS does
+   */
   hosts: { name: string; addresses: string[]; whyOut: string | null; cachedMs: number | null }[];
   /** the host that looks after the records */
   by: string | null;
@@ -49,7 +55,10 @@ export interface ZoneInfo {
 }
 
 export interface DnsRecordStatus {
-  /** own: shoal keeps its records; wildcard: shoal's wildcard answers it; foreign: shoal leaves it alone; empty: no host can be named yet */
+  /**
+   * own: shoal keeps its records; wildcard: shoal's wildcard answers it; foreign: shoal leaves it alone;
+   * empty: no host can be named yet
+   */
   state: 'unchecked' | 'empty' | 'own' | 'wildcard' | 'foreign';
   /** addresses, or the target of a CNAME */
   pointsTo: string[];

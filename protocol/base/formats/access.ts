@@ -47,7 +47,10 @@ export function formatAccessRule({ rule, only = [], except }: AccessRule): strin
   return [[rule, ...only].join(', only '), ...except].join(', except ');
 }
 
-/** Matches the decoded paths that `only` covers, if letter case is ignored. Some applications take `İ` and `ı` for `i`. */
+/**
+ * Matches the decoded paths that `only` covers, if letter case is ignored. Some applications take `İ` and `ı`
+ * for `i`.
+ */
 export function ruleScopePattern(only: readonly string[]): string {
   const starts = only.map((path) => path.replace(/[.+]/g, '\\$&').replace(/i/gi, '[iİı]'));
   return `^(?:${starts.join('|')})(?:[^\\w-]|$)`;
@@ -62,7 +65,10 @@ export const serviceOrTaskLabel = ({ Labels, TaskTemplate }: ServiceSpec, key: s
 export const ruleUnlessPublic = (text: string | undefined): string | undefined =>
   wordsOf(text ?? '').join() === PUBLIC_ACCESS ? undefined : text;
 
-/** Release 0.5 has stored this prefix before the rule of a service while the mesh had a host of 0.4 (rule E23). */
+/**
+ * Release 0.5 has stored this prefix before the rule of a service while the mesh had a host of 0.4
+ * (rule E23).
+ */
 const CLOSED_MARK = '(domain)';
 
 export function storedAccessRule(spec: ServiceSpec | undefined): string | undefined {
@@ -70,7 +76,10 @@ export function storedAccessRule(spec: ServiceSpec | undefined): string | undefi
   return text?.startsWith(CLOSED_MARK) ? text.slice(CLOSED_MARK.length) || undefined : text;
 }
 
-/** Releases before 0.4 have stored `shoal.access` like any other label, so that label counts if no rule is stored. */
+/**
+ * Releases before 0.4 have stored `shoal.access` like any other label, so that label counts if no rule is
+ * stored.
+ */
 export const accessRuleText = (spec: ServiceSpec): string | undefined =>
   storedAccessRule(spec) ?? ruleUnlessPublic(serviceOrTaskLabel(spec, ACCESS_LABEL));
 
@@ -86,7 +95,10 @@ export const accessRuleOf = (spec: ServiceSpec): AccessRule | undefined =>
 export const PROXY_OPTIONS = ['sticky', 'strip-path', 'https-task', 'compress'] as const;
 export type ProxyOption = (typeof PROXY_OPTIONS)[number];
 
-/** Reads `shoal.proxy-options`. `route` is a name and path in lower case, or undefined for all routes of the service. */
+/**
+ * Reads `shoal.proxy-options`. `route` is a name and path in lower case, or undefined for all routes of the
+ * service.
+ */
 export const readProxyOptions = (text = ''): { option: string; route: string | undefined }[] =>
   wordsOf(text.toLowerCase()).map((word) => {
     const [option = '', route] = word.split(/=(.*)/);

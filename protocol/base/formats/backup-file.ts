@@ -17,7 +17,9 @@ export const toBackupDocument = (backup: Backup, sha256: Hash): BackupDocument =
   backup,
 });
 
-/** Says why a file's JSON cannot be restored, in words that follow the file's name. Null: the file is whole. */
+/**
+ * Says why a file's JSON cannot be restored, in words that follow the file's name. Null: the file is whole.
+ */
 export function backupDocumentFault(value: unknown, sha256: Hash): string | null {
   const { format, version, sha256: sum, backup } = (value ?? {}) as Partial<BackupDocument>;
   if (format !== FORMAT || typeof version !== 'number' || backup === undefined)

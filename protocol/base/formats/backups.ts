@@ -29,7 +29,10 @@ const EXAMPLES = {
   folder: 's3:HOST/BUCKET/PATH, sftp:USER@HOST:/PATH, or a folder that begins with /',
 };
 
-/** Returns what is wrong with the address of a repository, or null. The line omits the address, which may contain a password. */
+/**
+ * Returns what is wrong with the address of a repository, or null. The line omits the address, which may
+ * contain a password.
+ */
 export function repositoryFault(to: string): string | null {
   const kind = repositoryKind(to);
   return FORMS[kind].test(to) && to.length <= 500 ? null : `expected an address such as ${EXAMPLES[kind]}`;

@@ -15,5 +15,8 @@ export function readHttpCheck(text: string): { port: number | null; path: string
   return { port: port === undefined ? null : Number(port), path };
 }
 
-/** Ends the message about a failed first request to a new container. The claim stores only that message, as the output of a health check. */
+/**
+ * Ends the message about a failed first request to a new container. The claim stores only that message, as
+ * the output of a health check.
+ */
 export const WATCH_REQUESTS_HINT = '(if that is intended, set `x-shoal: {watch_requests: false}`)';

@@ -16,7 +16,10 @@ export const isPlaceholderFile = (name: string): boolean => PLACEHOLDER.test(nam
 /** A folder with more entries counts as filled, so that the search ends soon. */
 const MAX_ENTRIES = 100;
 
-/** True if the folder has only placeholders and empty folders. False for a file, and for a folder that cannot be read. */
+/**
+ * True if the folder has only placeholders and empty folders. False for a file, and for a folder that cannot
+ * be read.
+ */
 export function isEmptyFolder(path: string, open: Open): boolean {
   let entries = 0;
   const isEmpty = (folder: string): boolean => {

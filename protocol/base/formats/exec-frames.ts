@@ -1,10 +1,13 @@
 /**
- * Frames on an upgraded connection between the command line and its agent: one byte of type, four bytes of length
- * (big-endian), then the data. The end of the input has its own frame, so a closed connection always means that the other
- * side is gone.
+ * Frames on an upgraded connection between the command line and its agent: one byte of type, four bytes of
+ * length (big-endian), then the data. The end of the input has its own frame, so a closed connection always
+ * means that the other side is gone.
  */
 
-/** `error`: one line (UTF-8) instead of an exit code; `exit`: 32 bits; `resize`: columns and rows, 16 bits each. */
+/**
+ * `error`: one line (UTF-8) instead of an exit code; `exit`: 32 bits; `resize`: columns and rows, 16 bits
+ * each.
+ */
 export const EXEC_FRAME = {
   input: 0,
   stdout: 1,
@@ -58,7 +61,10 @@ export function readResizeFrame({ payload }: ExecFrame): { columns: number; rows
   return { columns: view.getUint16(0), rows: view.getUint16(2) };
 }
 
-/** Returns a function that splits incoming data into frames. It throws if a frame is too long for this protocol. */
+/**
+ * Returns a function that splits incoming data into frames. It throws if a frame is too long for this
+ * protocol.
+ */
 export function execFrameReader(): (chunk: Uint8Array) => ExecFrame[] {
   let pieces: Uint8Array[] = [];
   let missing = 0;

@@ -13,13 +13,19 @@ export const isSystemPath = (path: string): boolean => SYSTEM.test(path);
 export const isKernelOrSocketPath = (path: string): boolean =>
   /^\/$|^\/(?:proc|sys|dev|run|var\/run)(?:\/|$)|\.sock$/.test(path);
 
-/** True for a system path at which a user may keep data. That excludes the paths of the kernel, of Docker and of the time zone. */
+/**
+ * True for a system path at which a user may keep data. That excludes the paths of the kernel, of Docker and
+ * of the time zone.
+ */
 export const isSystemDataPath = (path: string): boolean =>
   isSystemPath(path) &&
   !isKernelOrSocketPath(path) &&
   !/^\/(?:var\/lib\/(?:docker|containerd)|etc\/(?:localtime|timezone))(?:\/|$)/.test(path);
 
-/** True for paths such as `/library`, which `isSystemPath` matches only because its pattern also covers `/lib64`. */
+/**
+ * True for paths such as `/library`, which `isSystemPath` matches only because its pattern also covers
+ * `/lib64`.
+ */
 export const isLibLookalikePath = (path: string): boolean => /^\/lib(?!(?:x?32|64|exec)?(?:\/|$))/.test(path);
 
 /** Normalizes an absolute path: without `.`, `..` and needless slashes. One folder must not count as two. */
@@ -36,14 +42,19 @@ export function cleanPath(path: string): string {
 export const isWithin = (path: string, folder: string): boolean =>
   folder === '/' || `${path}/`.startsWith(`${folder}/`);
 
-/** True if a name as in `shoal volume ls` is that of a bind mount. Names of named volumes contain no slash. */
+/**
+ * True if a name as in `shoal volume ls` is that of a bind mount. Names of named volumes contain no slash.
+ */
 export const isBindPath = (name: string): boolean => name.startsWith('/');
 
 /** True for the types of file systems that other machines may have too. */
 export const isNetworkFileSystem = (type: string): boolean =>
   /^(nfs4?|cifs|smb3?|9p|ceph|glusterfs|fuse\..+)$/.test(type);
 
-/** True if a volume of this driver, with this `type` among its options, is the same on every host. Plugins count as file servers. */
+/**
+ * True if a volume of this driver, with this `type` among its options, is the same on every host. Plugins
+ * count as file servers.
+ */
 export const isRemoteDriver = (driver: string, type = ''): boolean =>
   driver !== 'local' || isNetworkFileSystem(type);
 

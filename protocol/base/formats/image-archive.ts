@@ -1,13 +1,16 @@
 /**
- * Removes the layers that the receiver has from an archive of `docker save`. `docker load` opens the file of a layer only if the engine
- * lacks that layer on the same parents.
+ * Removes the layers that the receiver has from an archive of `docker save`. `docker load` opens the file of
+ * a layer only if the engine lacks that layer on the same parents.
  */
 import { readTarText, tarSplitter } from './tar.ts';
 
 /** The most chain keys that a receiver offers. */
 export const MAX_LAYER_CHAINS = 2_000;
 
-/** Returns one key for each layer, which also stands for all layers below it. A collision of two keys only costs a second transfer. */
+/**
+ * Returns one key for each layer, which also stands for all layers below it. A collision of two keys only
+ * costs a second transfer.
+ */
 export function layerChainKeys(layers: readonly string[]): string[] {
   let key = 0n;
   return layers.map((digest) => {
@@ -58,9 +61,10 @@ export function createArchiveIndex(): ArchiveIndex {
 const SMALL_BYTES = 64 * 1024;
 
 /**
- * Returns a filter that yields an archive without the lowest `shared` of `layers`. Docker 25 and later name the file of a layer by its
- * digest. Older versions and the containerd image store use names that only the manifest at the archive's end explains. Then the filter
- * yields `ArchiveIndex` once, and the caller must add a second `docker save` to it before it continues.
+ * Returns a filter that yields an archive without the lowest `shared` of `layers`. Docker 25 and later name
+ * the file of a layer by its digest. Older versions and the containerd image store use names that only the
+ * manifest at the archive's end explains. Then the filter yields `ArchiveIndex` once, and the caller must add
+ * a second `docker save` to it before it continues.
  */
 export function sharedLayerFilter(
   layers: readonly string[],

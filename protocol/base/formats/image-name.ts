@@ -1,6 +1,9 @@
 /** Reads names of images as Docker does: `[HOST[:PORT]/]PATH[:TAG][@DIGEST]`. */
 
-/** Writes a name as Docker's client does: without Docker's own registry, and with the tag `latest` if there is none. */
+/**
+ * Writes a name as Docker's client does: without Docker's own registry, and with the tag `latest` if there is
+ * none.
+ */
 export const familiarImage = (image: string): string => {
   if (isImageId(image)) return image;
   const short = image.replace(/^(index\.)?docker\.io\//, '').replace(/^library\/(?=[^/]+$)/, '');
@@ -85,7 +88,10 @@ function nameFault(name: string): string | null {
   return `'${wrong}' is not a valid name: use lowercase letters and digits, with '.', '_', '__' or '-' between them`;
 }
 
-/** Short name of an image: with its tag, or with the first letters of its digest if it has no tag or is an upload. */
+/**
+ * Short name of an image: with its tag, or with the first letters of its digest if it has no tag or is an
+ * upload.
+ */
 export const shortImageName = (image: string): string =>
   withoutDigest(image).replace(/((?:sha\d+|^shoal\.invalid\/.*):[0-9a-f]{12})[0-9a-f]+$/, '$1');
 

@@ -3,7 +3,11 @@
 import * as label from './service-labels.ts';
 import { STACK_LABEL } from './spec.ts';
 
-/** Only labels of the class `release` are rolled back with a version. A deployer may copy a `data-protection` label unchanged to a further service, but may neither change nor drop it. A `state` label is no setting: it records what a command has done to the service. `scaling` belongs to the service, like its replicas. */
+/**
+ * Only labels of the class `release` are rolled back with a version. A deployer may copy a `data-protection`
+ * label unchanged to a further service, but may neither change nor drop it. A `state` label is no setting: it
+ * records what a command has done to the service. `scaling` belongs to the service, like its replicas.
+ */
 type LabelClass = 'release' | 'scaling' | 'protection' | 'data-protection' | 'state';
 type ServiceLabel = (typeof label)[keyof typeof label] | typeof STACK_LABEL;
 

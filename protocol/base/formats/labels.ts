@@ -1,26 +1,38 @@
 /**
  * All labels `shoal.*`. Their names are a promise to users and to hosts of other versions.
  *
- * `npm run docs` writes docs/reference/labels.md from this file and `service-labels.ts`: each heading `// ##` is a table, and the comment of each label
- * under it is a row.
+ * `npm run docs` writes docs/reference/labels.md from this file and `service-labels.ts`: each heading `// ##`
+ * is a table, and the comment of each label under it is a row.
  */
 
 export * from './service-labels.ts';
 
-/** The prefix of all labels. On the mesh itself, labels with this prefix hold the settings of `docker swarm update`. */
+/**
+ * The prefix of all labels. On the mesh itself, labels with this prefix hold the settings of
+ * `docker swarm update`.
+ */
 export const LABEL_PREFIX = 'shoal.';
 /** The prefix of the mesh's labels that revoke the invites of a role (rule T6). */
 export const INVITE_ROTATION_PREFIX = 'shoal.rotated.';
-/** The prefix of the labels by which operators confirm an attribute of a worker, such as `node.hostname` (rule S3). */
+/**
+ * The prefix of the labels by which operators confirm an attribute of a worker, such as `node.hostname`
+ * (rule S3).
+ */
 export const CONFIRMED_ATTR_PREFIX = 'shoal.confirmed.';
 
 // ## Set by users on hosts
 
 /** `false`: this host runs no proxy for domains. */
 export const RUNS_PROXY_LABEL = 'shoal.ingress';
-/** the addresses that [public DNS](../guides/dns-and-cdns.md#let-shoal-manage-your-records) lists for this host: IPv4, IPv6, or both with a comma */
+/**
+ * the addresses that [public DNS](../guides/dns-and-cdns.md#let-shoal-manage-your-records) lists for this
+ * host: IPv4, IPv6, or both with a comma
+ */
 export const PUBLIC_ADDRESS_LABEL = 'shoal.public-address';
-/** the site of this host, such as `home`. Hosts of one site reach each other at their own addresses, and all hosts without the label form one site. */
+/**
+ * the site of this host, such as `home`. Hosts of one site reach each other at their own addresses, and all
+ * hosts without the label form one site.
+ */
 export const SITE_LABEL = 'shoal.site';
 
 // ## In `ContainerSpec.Labels`
@@ -53,13 +65,18 @@ export const PORT_ADDRESSES_LABEL = 'shoal.port-addresses';
 export const CREATE_OPTIONS_LABEL = 'shoal.create';
 /** `build`: the id of the image, which hosts get from each other */
 export const BUILT_ID_LABEL = 'shoal.built';
-/** `x-shoal: {schedule: ...}`: the cron expression of a service in the mode `replicated-job` or `global-job` */
+/**
+ * `x-shoal: {schedule: ...}`: the cron expression of a service in the mode `replicated-job` or `global-job`
+ */
 export const SCHEDULE_LABEL = 'shoal.schedule'; // rule J5
 /** `x-shoal: {timezone: ...}`: the time zone of the schedule; `UTC` by default */
 export const TIMEZONE_LABEL = 'shoal.timezone';
 /** `x-shoal: {timeout: ...}`: the seconds after which a scheduled task is stopped; 86400 by default */
 export const JOB_TIMEOUT_LABEL = 'shoal.timeout';
-/** written by `shoal clone` and `shoal drill`: the original stack. Such containers reach only their clone and DNS. */
+/**
+ * written by `shoal clone` and `shoal drill`: the original stack. Such containers reach only their clone and
+ * DNS.
+ */
 export const CLONE_LABEL = 'shoal.clone'; // rule Q2
 /** written by each deploy: the mount of `docker.sock` leads to the mesh's Docker API */
 export const MESH_SOCKET_LABEL = 'shoal.mesh-socket';
@@ -72,7 +89,10 @@ export const SAME_HOST_LABEL = 'shoal.same-host';
 export const SHARED_VOLUME_LABEL = 'shoal.shared';
 /** driver option of a network attachment, for `internal: true` */
 export const INTERNAL_NETWORK_OPTION = 'shoal.internal';
-/** label of a host, for `docker node demote` and `promote`: with `worker` it does not meet `node.role==manager`; its rights stay */
+/**
+ * label of a host, for `docker node demote` and `promote`: with `worker` it does not meet
+ * `node.role==manager`; its rights stay
+ */
 export const ROLE_LABEL = 'shoal.role';
 /** label of a host, for the name that a Docker client has given to the node */
 export const NODE_NAME_LABEL = 'shoal.name';
@@ -103,7 +123,9 @@ export const BORROWS_VOLUME_LABEL = 'shoal.borrows-data';
 export const ANONYMOUS_VOLUMES_LABEL = 'shoal.unnamed';
 /** the files and folders that its bind mounts led to at its start, as JSON */
 export const MOUNTED_FOLDERS_LABEL = 'shoal.folders';
-/** the start period that the service or image sets, in nanoseconds, if 0.7 has given the container another one */
+/**
+ * the start period that the service or image sets, in nanoseconds, if 0.7 has given the container another one
+ */
 export const GIVEN_START_PERIOD_LABEL = 'shoal.given-start-period';
 /** the containers whose network, processes or volumes this one shares, if any */
 export const JOINED_CONTAINERS_LABEL = 'shoal.joined';
@@ -118,7 +140,10 @@ export const RESTIC_LABEL = 'shoal.restic';
 export const BRIDGE_SUBNET_LABEL = 'shoal.network';
 /** an image that `shoal deploy` has built */
 export const BUILT_IMAGE_LABEL = 'shoal.image';
-/** an image that `shoal compose build` has built with arguments that its file does not have; the value is its name */
+/**
+ * an image that `shoal compose build` has built with arguments that its file does not have; the value is its
+ * name
+ */
 export const EXTRA_BUILD_ARGS_LABEL = 'shoal.extra-args';
 /** the image of `npm start` */
 export const DEMO_IMAGE_LABEL = 'shoal.demo';

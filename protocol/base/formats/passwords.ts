@@ -1,4 +1,7 @@
-/** Recognises values that may be passwords. Plans, which may appear in the log of a CI job, and the console hide them. */
+/**
+ * Recognises values that may be passwords. Plans, which may appear in the log of a CI job, and the console
+ * hide them.
+ */
 
 /** Values of variables, labels and options with such names may be secret. */
 const SECRET = /pass|pwd|secret|token|key|credential/i;

@@ -6,7 +6,10 @@ export interface MachineType {
   arch: string;
 }
 
-/** Names that image platforms, engines and QEMU use for the same architecture. The name in platforms comes first. */
+/**
+ * Names that image platforms, engines and QEMU use for the same architecture. The name in platforms comes
+ * first.
+ */
 const PROCESSORS = [
   ['amd64', 'x86_64'],
   ['arm64', 'aarch64'],
@@ -37,7 +40,10 @@ export function machineOf(platform: string): MachineType {
   return { os, arch };
 }
 
-/** True if the platform names this machine's system and architecture. It may be one part alone, such as `arm64`. */
+/**
+ * True if the platform names this machine's system and architecture. It may be one part alone, such as
+ * `arm64`.
+ */
 export function matchesPlatform(platform: string, { os, arch }: MachineType): boolean {
   const wanted = partsOf(platform);
   return (wanted.os ?? os) === os && (wanted.arch === undefined || wanted.arch === usual(arch));
@@ -60,7 +66,10 @@ export function emulatorNames(platform: string, machine: MachineType): string[] 
   return PROCESSORS.find((names) => names.includes(arch)) ?? [arch];
 }
 
-/** True if the machine runs one of the platforms. Also true if there are no platforms, or the machine's architecture is unknown. */
+/**
+ * True if the machine runs one of the platforms. Also true if there are no platforms, or the machine's
+ * architecture is unknown.
+ */
 export const runsAnyPlatform = (platforms: readonly string[], machine: MachineType): boolean =>
   platforms.length === 0 ||
   machine.arch === '' ||

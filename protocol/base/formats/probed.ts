@@ -1,4 +1,7 @@
-/** The responses of a container at its front pages. They are stored in its claim, so they end with the task (rule E24). */
+/**
+ * The responses of a container at its front pages. They are stored in its claim, so they end with the task
+ * (rule E24).
+ */
 
 import { integer, list, object, oneOf, optional, text } from '../wire/shape.ts';
 
@@ -26,7 +29,10 @@ export const pageProbesShape = object({
 export type PageResponse = ReturnType<typeof answer>;
 export type PageProbes = ReturnType<typeof pageProbesShape>;
 
-/** An empty result. It distinguishes a host that has yet to probe from a host of release 0.5, which never probes. */
+/**
+ * An empty result. It distinguishes a host that has yet to probe from a host of release 0.5, which never
+ * probes.
+ */
 export const NO_PAGE_PROBES: PageProbes = { release: '', key: 0, pages: [] };
 
 export const isPageServed = ({ status, flaw }: PageResponse): boolean =>

@@ -10,7 +10,10 @@ export interface ProblemGroup {
   severity: Problem['severity'];
 }
 
-/** Groups come in the order of their first problems. An effect whose cause is not in the list heads a group itself. */
+/**
+ * Groups come in the order of their first problems. An effect whose cause is not in the list heads a group
+ * itself.
+ */
 export function groupProblems(problems: readonly Problem[]): ProblemGroup[] {
   const causes = new Map(problems.filter((one) => !one.causedBy).map((one) => [one.key, one]));
   const groups = new Map<Problem, ProblemGroup>();
@@ -27,7 +30,10 @@ export function groupProblems(problems: readonly Problem[]): ProblemGroup[] {
 const isAboutData = ({ kind, failover }: Problem): boolean =>
   kind === 'waits-for-data' || failover !== undefined;
 
-/** Returns the problems of a group whose fixes are shown. Fixing these also ends the other problems of the group (rule U16). */
+/**
+ * Returns the problems of a group whose fixes are shown. Fixing these also ends the other problems of the
+ * group (rule U16).
+ */
 export function problemsToFix({ cause, effects }: ProblemGroup): Problem[] {
   if (causalRoleOf(cause) === 'loss') {
     const waiting = effects.filter(isAboutData);
@@ -46,7 +52,10 @@ export function withoutRedundantFixes(problems: readonly Problem[]): Problem[] {
   return problems.map((problem) => (toFix.has(problem) ? problem : { ...problem, fixes: [] }));
 }
 
-/** Returns the problem whose command helps most: data that waits needs a decision, and failing tasks have logs. */
+/**
+ * Returns the problem whose command helps most: data that waits needs a decision, and failing tasks have
+ * logs.
+ */
 export const mostActionableProblem = ({ cause, effects }: ProblemGroup): Problem =>
   [cause, ...effects].find(isAboutData) ??
   [cause, ...effects].find(

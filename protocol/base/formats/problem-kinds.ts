@@ -19,7 +19,10 @@ interface Treatment {
   isShared: boolean;
   /** the highest weight that such a problem can have for a service's release; null: none */
   weight: ReleaseImpact | null;
-  /** a reboot mutes it if the host affects its subject, has one of its standby copies, or is in the mesh at all; null: never */
+  /**
+   * a reboot mutes it if the host affects its subject, has one of its standby copies, or is in the mesh at
+   * all; null: never
+   */
   reboot: 'subject' | 'copies' | 'mesh' | null;
 }
 
@@ -50,7 +53,8 @@ export const PROBLEM_KINDS: Record<ProblemKind, Treatment> = {
   'outdated-files': { delayS: 600, role: 'alone', isShared: false, weight: null, reboot: null },
   'slow-crashes': { delayS: 10, role: 'failure', isShared: false, weight: 'fails', reboot: 'subject' },
   'path-fails': { delayS: 10, role: 'answers', isShared: false, weight: 'fails', reboot: null },
-  // Deploy scripts run their migrations after the deploy. If the deploy exited with code 1, they would skip the migration that ends the error.
+  // Deploy scripts run their migrations after the deploy. If the deploy exited with code 1, they would skip
+  // the migration that ends the error.
   'server-error': { delayS: 60, role: 'failure', isShared: false, weight: 'warns', reboot: null },
   'out-of-memory': { delayS: 10, role: 'alone', isShared: false, weight: 'warns', reboot: null },
   'waits-for-data': { delayS: 10, role: 'effect', isShared: false, weight: 'delays', reboot: 'subject' },

@@ -6,7 +6,9 @@ export function isPublicIpv4(address: string): boolean {
   return first !== undefined && !isPrivateRange({ first, bits: 24 }) && !/^(?:127|169\.254)\./.test(address);
 }
 
-/** Returns the one way in which shoal writes an IPv4 or IPv6 address (RFC 5952). Null: the text is neither. */
+/**
+ * Returns the one way in which shoal writes an IPv4 or IPv6 address (RFC 5952). Null: the text is neither.
+ */
 export function canonicalIpAddress(written: string): string | null {
   if (/^(?:(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)\.){4}$/.test(`${written}.`)) return written;
   const [head = [], tail, ...more] = written.split('::').map((half) => (half === '' ? [] : half.split(':')));

@@ -18,8 +18,8 @@ export function isOlderVersion(version: string, than: string): boolean {
 }
 
 /**
- * Returns the oldest release that works in one mesh with this version, such as `0.4` for `0.5.1`. Null: there is no limit, or
- * the number does not tell it, as for `1.0.0`.
+ * Returns the oldest release that works in one mesh with this version, such as `0.4` for `0.5.1`. Null: there
+ * is no limit, or the number does not tell it, as for `1.0.0`.
  */
 export function oldestCompatibleRelease(version: string): string | null {
   const [major, minor = 0] = numbersOf(version);

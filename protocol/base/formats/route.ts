@@ -8,7 +8,9 @@ export interface DomainRoute {
   name: string;
   /** such as `/api`; '': all paths */
   path: string;
-  /** port of the containers; null: the first one that the service publishes, else that of `expose`, else 80 */
+  /**
+   * port of the containers; null: the first one that the service publishes, else that of `expose`, else 80
+   */
   port: number | null;
   /** the name has no HTTPS */
   isPlain: boolean;

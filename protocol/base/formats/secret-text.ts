@@ -1,4 +1,7 @@
-/** Reads a password or credentials as editors and shells save them: in UTF-8, or in UTF-16 as Windows PowerShell does. */
+/**
+ * Reads a password or credentials as editors and shells save them: in UTF-8, or in UTF-16 as Windows
+ * PowerShell does.
+ */
 
 function ofUtf8(bytes: Uint8Array): string | null {
   try {
@@ -18,8 +21,8 @@ function ofUtf16(bytes: Uint8Array, isLittleEndian: boolean): string | null {
 }
 
 /**
- * Returns null if the bytes are no text. Only a byte order mark makes them UTF-16, as in restic's `--password-file`, so the same file
- * opens the repository without shoal.
+ * Returns null if the bytes are no text. Only a byte order mark makes them UTF-16, as in restic's
+ * `--password-file`, so the same file opens the repository without shoal.
  */
 export function decodeSecretText(bytes: Uint8Array): string | null {
   const [first, second] = bytes;

@@ -1,6 +1,6 @@
 /**
- * The `z` and `Z` of bind mounts. They stand in a label of the service, not in its task template. Otherwise the first
- * deploy after an upgrade would replace containers, also on hosts without SELinux.
+ * The `z` and `Z` of bind mounts. They stand in a label of the service, not in its task template. Otherwise
+ * the first deploy after an upgrade would replace containers, also on hosts without SELinux.
  */
 
 import type { ServiceSpec } from '../contract/spec.ts';

@@ -1,22 +1,34 @@
-/** The labels `shoal.*` of services. Each needs a class in `label-classes.ts`. Import them from `labels.ts`. */
+/**
+ * The labels `shoal.*` of services. Each needs a class in `label-classes.ts`. Import them from `labels.ts`.
+ */
 
 // ## Set by users on services
 
 /**
- * Domains that the proxies serve for this service, with HTTPS. Write it under `deploy.labels`, where a change replaces no
- * container, or under `labels`. [Domains and HTTPS](../guides/domains-and-https.md#choose-a-port-path-or-redirect) has its forms.
+ * Domains that the proxies serve for this service, with HTTPS. Write it under `deploy.labels`, where a change
+ * replaces no container, or under `labels`. [Domains and
+ * HTTPS](../guides/domains-and-https.md#choose-a-port-path-or-redirect) has its forms.
  */
 export const DOMAINS_LABEL = 'shoal.host';
-/** the [access rule](../guides/domains-and-https.md#restrict-access) for all domains of the service, such as `staff, only /admin` or `staff, except /api/health`; `public`: none */
+/**
+ * the [access rule](../guides/domains-and-https.md#restrict-access) for all domains of the service, such as
+ * `staff, only /admin` or `staff, except /api/health`; `public`: none
+ */
 export const ACCESS_LABEL = 'shoal.access';
-/** [`compress`, `sticky`, `strip-path` and `https-task`](../guides/domains-and-https.md#set-proxy-options), with commas; `sticky=a.example.com/api` is for one route */
+/**
+ * [`compress`, `sticky`, `strip-path` and `https-task`](../guides/domains-and-https.md#set-proxy-options),
+ * with commas; `sticky=a.example.com/api` is for one route
+ */
 export const PROXY_OPTIONS_LABEL = 'shoal.proxy-options';
 
 // ## In `Labels` of a ServiceSpec
 
 /** `expose`: the port of domains that name none, unless the first published port may serve HTTP */
 export const DEFAULT_PORT_LABEL = 'shoal.default-port';
-/** `expose`: its TCP ports, such as `80,8000-8010`, unless `shoal.default-port` has the only one. `none` for `expose: []`: new tasks need not listen. */
+/**
+ * `expose`: its TCP ports, such as `80,8000-8010`, unless `shoal.default-port` has the only one. `none` for
+ * `expose: []`: new tasks need not listen.
+ */
 export const LISTEN_PORTS_LABEL = 'shoal.listens'; // rule C57
 /** `x-shoal: {allow_other_writers: true}`: tasks wait for no other writer of their volumes */
 export const OTHER_WRITERS_LABEL = 'shoal.allow-other-writers'; // rule D16
@@ -28,7 +40,10 @@ export const METRICS_LABEL = 'shoal.metrics';
 export const RUN_ONCE_LABEL = 'shoal.once'; // rule C67
 /** `x-shoal: {runs: ...}`: `once`, `changed` or `always` */
 export const RUN_POLICY_LABEL = 'shoal.runs'; // rule C67
-/** written by `shoal compose up` for a service without `restart` or `deploy`: a task that exits with code 0 has finished */
+/**
+ * written by `shoal compose up` for a service without `restart` or `deploy`: a task that exits with code 0
+ * has finished
+ */
 export const DONE_ON_EXIT_LABEL = 'shoal.finishes'; // rule C67
 /** `build`: the checksum of the sources, and the id of the image that was built from them */
 export const BUILD_SOURCES_LABEL = 'shoal.sources'; // rule N20
@@ -44,19 +59,40 @@ export const UNHEALTHY_POLICY_LABEL = 'shoal.unhealthy'; // rule C53
 export const WATCH_REQUESTS_LABEL = 'shoal.watch-requests'; // rule C29
 /** `x-shoal: {update: ...}`: `false`, or settings such as `every=1h,min_age=1d,with_volumes` */
 export const AUTO_UPDATE_LABEL = 'shoal.update'; // rule I1
-/** `x-shoal: {backup: ...}` of the file and of its volumes: a list in JSON, with [one entry for each backup](limits.md#back-up) */
+/**
+ * `x-shoal: {backup: ...}` of the file and of its volumes: a list in JSON, with [one entry for each
+ * backup](limits.md#back-up)
+ */
 export const BACKUP_LABEL = 'shoal.backup'; // rule G1
-/** `x-shoal: {copies: ...}` at its volumes: settings such as `shop_data:copies=1,failover=auto,every=1m`, separated by `;` */
+/**
+ * `x-shoal: {copies: ...}` at its volumes: settings such as `shop_data:copies=1,failover=auto,every=1m`,
+ * separated by `;`
+ */
 export const STANDBY_LABEL = 'shoal.copies'; // rule F1
-/** `x-shoal: {failover: fenced}` at its volumes: their names, separated by commas. `shoal.copies` has their other settings. */
+/**
+ * `x-shoal: {failover: fenced}` at its volumes: their names, separated by commas. `shoal.copies` has their
+ * other settings.
+ */
 export const FENCED_LABEL = 'shoal.fenced'; // rule F8
-/** `x-shoal: {max_pause: ...}` at its volumes: such as `shop_data=10s`, separated by commas. `shoal.copies` has their other settings. */
+/**
+ * `x-shoal: {max_pause: ...}` at its volumes: such as `shop_data=10s`, separated by commas. `shoal.copies`
+ * has their other settings.
+ */
 export const MAX_SYNC_PAUSE_LABEL = 'shoal.max-pause'; // rule M5
-/** `x-shoal: {shared: true}` at its bind mounts, and at volumes that bind a folder: the paths, as a list in JSON */
+/**
+ * `x-shoal: {shared: true}` at its bind mounts, and at volumes that bind a folder: the paths, as a list in
+ * JSON
+ */
 export const SHARED_FOLDERS_LABEL = 'shoal.shared-folders'; // rule D26
-/** `x-shoal: {data: true}` at its bind mounts, and written by each deploy: the [system paths that hold its data](../guides/volumes.md#keep-data-in-a-system-folder), as a list in JSON */
+/**
+ * `x-shoal: {data: true}` at its bind mounts, and written by each deploy: the [system paths that hold its
+ * data](../guides/volumes.md#keep-data-in-a-system-folder), as a list in JSON
+ */
 export const DATA_FOLDERS_LABEL = 'shoal.data-folders'; // rule D6
-/** written by each deploy: the folders that it reads and that a service of its file writes, as a list in JSON. It runs on their host. */
+/**
+ * written by each deploy: the folders that it reads and that a service of its file writes, as a list in JSON.
+ * It runs on their host.
+ */
 export const READS_FOLDERS_LABEL = 'shoal.reads-folders'; // rule D6
 /** written by each deploy: the mount point that hosts have for each shared folder, as JSON */
 export const SHARED_MOUNTS_LABEL = 'shoal.mount-points';

@@ -5,8 +5,8 @@ export const STACK_LABEL = 'com.docker.stack.namespace';
 export const IMAGE_LABEL = 'com.docker.stack.image';
 
 /**
- * Splits the path of a key into its names. Options that Docker's specification has no key for are labels, such as
- * `ContainerSpec.Labels.shoal.pid`; there `shoal.pid` is one name.
+ * Splits the path of a key into its names. Options that Docker's specification has no key for are labels,
+ * such as `ContainerSpec.Labels.shoal.pid`; there `shoal.pid` is one name.
  */
 export const splitKeyPath = (path: string): string[] => path.split(/(?<!\.shoal)\./);
 

@@ -16,7 +16,9 @@ const FIELDS = new Map([
 ]);
 const MAKE = 'make one with `ssh-keygen -t ed25519`';
 
-/** Splits a key into its fields, each of which follows its length. Returns none if the lengths do not add up. */
+/**
+ * Splits a key into its fields, each of which follows its length. Returns none if the lengths do not add up.
+ */
 function fieldsOf(bytes: Uint8Array): Uint8Array[] {
   const fields: Uint8Array[] = [];
   let at = 0;

@@ -50,7 +50,10 @@ const standbyLabel = (bySource: Readonly<Record<string, StandbyInput>>): string 
     .map(([source, given]) => `${source}:${settingsText(given)}`)
     .join(';');
 
-/** Writes the labels for these sources of a service's mounts. Older hosts know only `shoal.copies`, so they treat `fenced` as `manual`. */
+/**
+ * Writes the labels for these sources of a service's mounts. Older hosts know only `shoal.copies`, so they
+ * treat `fenced` as `manual`.
+ */
 export function standbyLabels(bySource: Readonly<Record<string, StandbyInput>>): Record<string, string> {
   const fenced = Object.keys(bySource).filter((source) => bySource[source]?.isFenced);
   const pauses = Object.entries(bySource).flatMap(([source, { maxPauseMs }]) =>
@@ -66,7 +69,9 @@ export function standbyLabels(bySource: Readonly<Record<string, StandbyInput>>):
 const wordsIn = (label: unknown): string[] =>
   typeof label === 'string' ? label.split(',').map((one) => one.trim()) : [];
 
-/** Reads the settings from the labels of a service. Returns a message that names the label if one is wrong. */
+/**
+ * Reads the settings from the labels of a service. Returns a message that names the label if one is wrong.
+ */
 export function readStandbyLabels(
   labels: Record<string, string> = {},
 ): Map<string, StandbySettings> | string {
@@ -118,5 +123,8 @@ function readCopies(label: string): Map<string, StandbySettings> | string {
   return found;
 }
 
-/** True for a volume with data that was set aside. Only a command that names such a volume deletes it (rule F5). */
+/**
+ * True for a volume with data that was set aside. Only a command that names such a volume deletes it
+ * (rule F5).
+ */
 export const isSetAsideName = (volume: string): boolean => /-aside-\d{8}-\d{6}$/.test(volume);

@@ -3,7 +3,10 @@
  * agent share this for images.
  */
 
-/** A part of one file: all its headers, or some of its content with the padding. The archive's end counts as files without a name. */
+/**
+ * A part of one file: all its headers, or some of its content with the padding. The archive's end counts as
+ * files without a name.
+ */
 interface TarPiece {
   name: string;
   size: number;

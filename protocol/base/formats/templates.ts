@@ -1,4 +1,7 @@
-/** Docker's templates for services, such as `{{.Task.Slot}}`. They stand for facts about a task and its host. Other text in braces stays as it is, since programs have templates of their own. */
+/**
+ * Docker's templates for services, such as `{{.Task.Slot}}`. They stand for facts about a task and its host.
+ * Other text in braces stays as it is, since programs have templates of their own.
+ */
 
 /** Names and ids of a task, its host and its service. */
 export interface TemplateContext {

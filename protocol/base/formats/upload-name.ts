@@ -1,4 +1,7 @@
-/** The names of images that deployers upload: `shoal.invalid/STACK/NAME:DIGEST`. No registry can answer for them (rule A12). */
+/**
+ * The names of images that deployers upload: `shoal.invalid/STACK/NAME:DIGEST`. No registry can answer for
+ * them (rule A12).
+ */
 import { imageRegistry } from './image-name.ts';
 
 const REGISTRY = 'shoal.invalid';

@@ -1,4 +1,8 @@
-/** All word lists by which shoal guesses something from the names that users have chosen. Don't add to them: when a user renames something, nothing else should change. The lists for resets and dumps prevent data loss, and a match prints a note. The other lists only tell what 0.5 did with a service. */
+/**
+ * All word lists by which shoal guesses something from the names that users have chosen. Don't add to them:
+ * when a user renames something, nothing else should change. The lists for resets and dumps prevent data
+ * loss, and a match prints a note. The other lists only tell what 0.5 did with a service.
+ */
 
 /** as in `artisan migrate:fresh --seed` */
 export const DATA_RESET_PATTERN =

@@ -40,7 +40,10 @@ const FAILURES = {
   /** without a limit the whole host was out of memory */
   'out-of-memory': { limitBytes: optional(integer()), ...wrote },
   unhealthy: wrote,
-  /** `afterMs`: how long the container had run. Rows of 0.4 have none. `isRefused`: the check got a status such as 404. */
+  /**
+   * `afterMs`: how long the container had run. Rows of 0.4 have none. `isRefused`: the check got a status
+   * such as 404.
+   */
   'never-healthy': { afterMs: optional(integer()), isRefused: optional(flag), ...unopened, ...wrote },
   'container-removed': {},
   /** the container was gone when the agent looked again */
@@ -55,7 +58,10 @@ const RELEASES = {
   stopped: { hasEnded: optional(flag) },
   /** the run of a scheduled job has ended, or is no longer due */
   'run-over': {},
-  /** the host no longer meets the constraints of the service; with `hasEnded`: an operator has chosen another host's copy of its data */
+  /**
+   * the host no longer meets the constraints of the service; with `hasEnded`: an operator has chosen another
+   * host's copy of its data
+   */
   unsuitable: { hasEnded: optional(flag) },
   /** a newer version is wanted, and this one had not started */
   outdated: {},

@@ -15,7 +15,10 @@ export interface ReasonContext {
 
 const MIB = 1024 * 1024;
 
-/** Shown when a job starts again although it ended well. Compose would not restart it; here, as in Swarm, a service without a restart policy runs for ever. */
+/**
+ * Shown when a job starts again although it ended well. Compose would not restart it; here, as in Swarm, a
+ * service without a restart policy runs for ever.
+ */
 const JOB_HINT = ', since restart: is not set; for a job write restart: "no"';
 /** `docker stack deploy` drops `x-shoal`, and with it a schedule. */
 const SCHEDULE_HINT = `, and for a schedule the label ${SCHEDULE_LABEL}`;

@@ -8,6 +8,9 @@ export const formatBytes = (count: number): string => {
   return `${amount < 10 && power > 0 ? amount.toFixed(1) : Math.round(amount)} ${UNITS[power]}`;
 };
 
-/** Writes the average rate of a transfer. It counts at least a second, since the first bytes only fill buffers. */
+/**
+ * Writes the average rate of a transfer. It counts at least a second, since the first bytes only fill
+ * buffers.
+ */
 export const formatByteRate = (count: number, ms: number): string =>
   `${formatBytes(count / Math.max(1, ms / 1_000))}/s`;

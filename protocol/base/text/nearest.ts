@@ -28,8 +28,8 @@ const tolerance = (word: string): number => Math.max(1, Math.floor(word.length /
 const MIN_PART = 3;
 
 /**
- * Finds the known name nearest to `word`, or undefined if none is near. Parts between `_`, `-` or `.` count too, so that
- * `web` and `wbe` find `shop_web`.
+ * Finds the known name nearest to `word`, or undefined if none is near. Parts between `_`, `-` or `.` count
+ * too, so that `web` and `wbe` find `shop_web`.
  */
 export const nearestName = (word: string, known: Iterable<string>): string | undefined => {
   const wanted = word.toLowerCase();
@@ -59,7 +59,10 @@ const NEGATING_PREFIXES = ['no', 'non', 'un', 'de', 'dis'];
 const isNegation = (word: string, of: string): boolean =>
   NEGATING_PREFIXES.some((prefix) => word === prefix + of);
 
-/** True for `env-add` and `env-rm`, `no-prune` and `prune`, `install` and `uninstall`. A typo such as `env-mr` is no opposite. */
+/**
+ * True for `env-add` and `env-rm`, `no-prune` and `prune`, `install` and `uninstall`. A typo such as `env-mr`
+ * is no opposite.
+ */
 const isOpposite = (typed: string, known: string): boolean => {
   const [word = '', name = ''] = [typed, known].map((one) => one.toLowerCase().replace(/^-+/, ''));
   if (isNegation(word, name) || isNegation(name, word)) return true;
@@ -70,7 +73,10 @@ const isOpposite = (typed: string, known: string): boolean => {
 const READING =
   /^(get|cat|show|view|read|print|dump|export|list|ls|ps|inspect|describe|stat|stats|status|top|logs?|events|history|why|version|hosts|stacks|services|updates)$/;
 
-/** Like `hint`, for flags and commands. It never proposes the opposite of what was typed, nor a command that changes something for one that reads. */
+/**
+ * Like `hint`, for flags and commands. It never proposes the opposite of what was typed, nor a command that
+ * changes something for one that reads.
+ */
 export const didYouMeanCommand = (word: string, known: readonly string[]): string =>
   didYouMean(
     word,

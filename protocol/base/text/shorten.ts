@@ -1,4 +1,6 @@
-/** Shortens a text by leaving out its middle, since an error begins with what failed and ends with its cause. */
+/**
+ * Shortens a text by leaving out its middle, since an error begins with what failed and ends with its cause.
+ */
 export function shorten(text: string, letters: number): string {
   if (text.length <= letters) return text;
   const kept = Math.max(0, letters - 1);

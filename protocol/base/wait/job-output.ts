@@ -1,4 +1,7 @@
-/** Decides whose output a wait follows, and how long it waits for the last lines. The command line and the agent read the logs. */
+/**
+ * Decides whose output a wait follows, and how long it waits for the last lines. The command line and the
+ * agent read the logs.
+ */
 import type { ServiceProgress } from './standing.ts';
 
 /** Longest wait for the last lines of a job that has ended, and of one that goes on or starts again. */

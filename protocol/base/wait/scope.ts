@@ -1,4 +1,7 @@
-/** Decides which problems of a release's outcome count against a command. The command prints the other problems as warnings (rule C59). */
+/**
+ * Decides which problems of a release's outcome count against a command. The command prints the other
+ * problems as warnings (rule C59).
+ */
 import type { Problem } from '../contract/problems.ts';
 import type { DeployedService } from '../contract/results.ts';
 import type { ReleaseProblem, ServiceInfo, TaskInfo } from '../contract/services.ts';
@@ -9,7 +12,10 @@ import { changesVersion, isRunningOrDone, type ServiceProgress } from './standin
 export interface WaitScope {
   /** the domains that must work; absent: a domain's problem counts only if it is new */
   domains?: 'all' | readonly string[];
-  /** the services as they were before the command; the agent's first answer counts as such too, unless the command has restarted `tasks` */
+  /**
+   * the services as they were before the command; the agent's first answer counts as such too, unless the
+   * command has restarted `tasks`
+   */
   before?: readonly ServiceInfo[];
   /** set if the command creates no new version, and waits only for the tasks of these names */
   tasks?: readonly string[];
@@ -17,7 +23,10 @@ export interface WaitScope {
 
 export const isCrashProblem = ({ kind }: Problem): boolean => kind === 'crashing' || kind === 'slow-crashes';
 
-/** Reduces a service to the named tasks, and hides its update. A task that exits with code 0 counts as having survived its restart. */
+/**
+ * Reduces a service to the named tasks, and hides its update. A task that exits with code 0 counts as having
+ * survived its restart.
+ */
 export function narrowToTasks(service: ServiceInfo, all: readonly TaskInfo[], names: readonly string[]) {
   const own = all.filter(({ serviceId, name }) => serviceId === service.id && names.includes(name));
   const tasks = [...Map.groupBy(own, ({ name }) => name).values()].map((ofSlot): TaskInfo => {
@@ -35,14 +44,20 @@ function answersFor({ domains, before = [] }: WaitScope, { key, kind, subject }:
   return !before.some(({ outcome }) => outcome?.problems.some((old) => old.key === key && old.kind === kind));
 }
 
-/** True if a domain's ports were closed before the command. The problem belongs to the service, but is excused like an old problem of the domain. */
+/**
+ * True if a domain's ports were closed before the command. The problem belongs to the service, but is excused
+ * like an old problem of the domain.
+ */
 function wasClosed({ domains, before = [] }: WaitScope, { key, ports = [] }: ReleaseProblem): boolean {
   if (domains || ports.length === 0) return false;
   const earlier = before.flatMap(({ outcome }) => outcome?.problems ?? []).filter((old) => old.key === key);
   return ports.every((port) => earlier.some((old) => old.ports?.includes(port)));
 }
 
-/** Adds the problems that count against the command. `standings` has the order of `wanted`. A service whose tasks run fails only once the tasks of all services run, since any of the others may fix it. */
+/**
+ * Adds the problems that count against the command. `standings` has the order of `wanted`. A service whose
+ * tasks run fails only once the tasks of all services run, since any of the others may fix it.
+ */
 export function withReleaseOutcomes(
   standings: readonly ServiceProgress[],
   wanted: readonly DeployedService[],

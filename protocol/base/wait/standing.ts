@@ -1,4 +1,7 @@
-/** Tells from the API's answers how far the tasks of a command's release have come. The outcome says whether they work. */
+/**
+ * Tells from the API's answers how far the tasks of a command's release have come. The outcome says whether
+ * they work.
+ */
 
 import type { DeployResult, ServiceDetail, ServiceInfo, TaskInfo } from '../contract/api.ts';
 import type { Problem } from '../contract/problems.ts';
@@ -57,7 +60,8 @@ export const changesVersion = (groups: readonly string[]): boolean =>
 export const isRunningOrDone = ({ state }: TaskInfo): boolean => state === 'running' || state === 'finished';
 
 /**
- * Judges one service. A service that the agent does not list yet, or only in an earlier release, runs nothing.
+ * Judges one service. A service that the agent does not list yet, or only in an earlier release, runs
+ * nothing.
  * `wasForward`: an earlier answer has shown the command's release before any rollback.
  */
 export const assessProgress = (
@@ -89,7 +93,8 @@ export const assessProgress = (
     state === 'failed' &&
     !isFormer &&
     (typeof exitCode === 'number' || spec.TaskTemplate.RestartPolicy?.Condition === 'none');
-  // A task that has gone back to its previous version gets the time to start, so that the command can say what runs.
+  // A task that has gone back to its previous version gets the time to start, so that the command can say
+  // what runs.
   const isReturning =
     progress === null && running < desired && own.length > 0 && own.every(({ state }) => state !== 'failed');
   const hasStopped = update === 'paused' && !isReturning;

@@ -2,10 +2,16 @@
 
 import type { StatusInfo } from '../contract/status.ts';
 
-/** A bad release ends the wait at once. Another problem may heal, as a single crash does, so it ends the wait only once it has lasted this long. */
+/**
+ * A bad release ends the wait at once. Another problem may heal, as a single crash does, so it ends the wait
+ * only once it has lasted this long.
+ */
 const HEAL_MS = 30_000;
 
-/** Returns a function that takes the agent's answers one after the other. `now`: milliseconds of a clock that never jumps. */
+/**
+ * Returns a function that takes the agent's answers one after the other. `now`: milliseconds of a clock that
+ * never jumps.
+ */
 export function createReleaseTrialWait(): (now: number, status: StatusInfo) => boolean {
   let wrongSince: number | undefined;
   return (now, { trials = [], hasBadRelease, isWell }) => {

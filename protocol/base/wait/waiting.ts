@@ -1,4 +1,7 @@
-/** Decides when a command has waited enough for its services. The command line and the agent wait by these rules. */
+/**
+ * Decides when a command has waited enough for its services. The command line and the agent wait by these
+ * rules.
+ */
 
 import type { ServiceInfo, TaskInfo } from '../contract/api.ts';
 import type { DeployedService } from '../contract/results.ts';
@@ -9,11 +12,17 @@ import { assessProgress, changesVersion, type ServiceProgress } from './standing
 
 export const DEFAULT_WAIT_TIMEOUT_MS = 60_000;
 
-/** A changed service must stay complete for this long, so that other hosts learn of it. The command's own monitoring period counts towards this. */
+/**
+ * A changed service must stay complete for this long, so that other hosts learn of it. The command's own
+ * monitoring period counts towards this.
+ */
 const SETTLE_MS = 500;
 
 export interface WaitLimits {
-  /** longest time to wait, not counting monitoring periods; absent: `DEFAULT_WAIT_TIMEOUT_MS` after the last progress */
+  /**
+   * longest time to wait, not counting monitoring periods; absent: `DEFAULT_WAIT_TIMEOUT_MS` after the last
+   * progress
+   */
   timeoutMs?: number;
   /** how long new tasks must run; absent: as their services say */
   monitorMs?: number;
@@ -36,8 +45,9 @@ interface Verdict {
 }
 
 /**
- * Returns a function that takes the agent's answers one after the other. `now`: milliseconds of a clock that never
- * jumps. `look` is null if the agent did not answer, which proves nothing about the tasks. `silence` says why.
+ * Returns a function that takes the agent's answers one after the other. `now`: milliseconds of a clock that
+ * never jumps. `look` is null if the agent did not answer, which proves nothing about the tasks. `silence`
+ * says why.
  */
 export function createDeployWait(
   wanted: readonly DeployedService[],
@@ -117,7 +127,10 @@ const hasUsedItsTries = ({ troubled }: ServiceProgress): boolean =>
 const hasCrashedAgain = ({ troubled, problems }: ServiceProgress): boolean =>
   problems.some(isCrashProblem) && troubled.some(({ state }) => state === 'failed');
 
-/** True if the time does not count towards the timeout. Each restart begins another monitoring period, so only the first one is exempt. */
+/**
+ * True if the time does not count towards the timeout. Each restart begins another monitoring period, so only
+ * the first one is exempt.
+ */
 function isFreeWatch({ isWatched, fault, arrived }: ServiceProgress, hasNoUpdate: boolean): boolean {
   if (!hasNoUpdate) return isWatched;
   // The tasks have run for their monitoring period, and will either crash again or soon count as recovered.
@@ -125,10 +138,16 @@ function isFreeWatch({ isWatched, fault, arrived }: ServiceProgress, hasNoUpdate
   return isWatched && !arrived.some(({ restarts }) => restarts);
 }
 
-/** This many attempts of a pull or a job always count as progress. Without a limit, one that keeps failing would prolong the wait for ever. */
+/**
+ * This many attempts of a pull or a job always count as progress. Without a limit, one that keeps failing
+ * would prolong the wait for ever.
+ */
 const FREE_ATTEMPTS = 3;
 
-/** Returns a function that tells whether more tasks run, bytes of an image have moved, or an awaited job works. */
+/**
+ * Returns a function that tells whether more tasks run, bytes of an image have moved, or an awaited job
+ * works.
+ */
 function createProgressCheck(): (now: number, standings: readonly ServiceProgress[]) => boolean {
   const counts = new Map<string, { last: number; attempts: number; best: number }>();
   const begunAt = new Map<string, number>();
@@ -162,8 +181,8 @@ function createProgressCheck(): (now: number, standings: readonly ServiceProgres
 const MAX_OPENING_MS = 120_000;
 
 /**
- * Returns a function that tells whether a task is within its start period, or its first container within the time that its
- * host allows. A restart renews neither, or the wait could last for ever.
+ * Returns a function that tells whether a task is within its start period, or its first container within the
+ * time that its host allows. A restart renews neither, or the wait could last for ever.
  */
 function createStartCheck(
   wanted: readonly DeployedService[],
@@ -196,8 +215,8 @@ const REMOVED = {
 const STOPPED = { ...REMOVED, isDone: false, progress: 'another command has stopped it in the meantime' };
 
 /**
- * Returns a function that holds a service back until each of its containers has run long enough (rule C28). After a
- * first deploy a health check is proof enough.
+ * Returns a function that holds a service back until each of its containers has run long enough (rule C28).
+ * After a first deploy a health check is proof enough.
  */
 function createWatch({ monitorMs, watchesAll, tasks }: WaitLimits & WaitScope) {
   const seenAt = new Map<string, number>();
@@ -213,7 +232,8 @@ function createWatch({ monitorMs, watchesAll, tasks }: WaitLimits & WaitScope) {
     const young = standing.arrived.filter(({ state, name, containerId, since, hasHealthCheck, lastExit }) => {
       if (tasks && lastExit?.isClean && ageOf(lastExit.at) < watchMs) return false;
       const key = `${name} ${containerId}`;
-      // Clocks may differ, so the task's own time counts only for containers that this command has not asked for.
+      // Clocks may differ, so the task's own time counts only for containers that this command has not asked
+      // for.
       const ageMs =
         isUpdate || tasks || result.result === 'created' || !since ? 0 : Math.max(0, ageOf(since));
       if (!seenAt.has(key)) seenAt.set(key, now - ageMs);

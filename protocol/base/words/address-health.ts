@@ -1,4 +1,7 @@
-/** The words for what visitors get at domains and published ports, which the command line and the console share. */
+/**
+ * The words for what visitors get at domains and published ports, which the command line and the console
+ * share.
+ */
 import type { Problem } from '../contract/problems.ts';
 import type { AddressHealth } from '../contract/status.ts';
 import { shortList } from '../text/few-of.ts';
@@ -20,7 +23,9 @@ export const sortByWorstHealth = <T extends AddressHealth>(addresses: readonly T
 export const addressDisplayName = ({ type, name }: AddressHealth): string =>
   type === 'port' ? `port ${name}` : name;
 
-/** Returns lines such as `shop.test is down: ...`, the worst first. Addresses with the same fault share one. */
+/**
+ * Returns lines such as `shop.test is down: ...`, the worst first. Addresses with the same fault share one.
+ */
 export function outageLines(addresses: readonly AddressHealth[]): string[] {
   const troubled = sortByWorstHealth(addresses).filter(({ reason }) => reason !== null);
   const groups = Map.groupBy(troubled, ({ health, reason }) => `${HEALTH_WORDS[health]}: ${reason}`);

@@ -1,4 +1,7 @@
-/** The note of a deploy about an anonymous volume. The agent gives it if its host has the image, and the command otherwise. */
+/**
+ * The note of a deploy about an anonymous volume. The agent gives it if its host has the image, and the
+ * command otherwise.
+ */
 
 const fact = (service: string, path: string): string =>
   `${service} keeps ${path} in an anonymous volume, which stays behind if the task moves to another host`;
@@ -11,7 +14,10 @@ export function anonymousVolumeNote(service: string, path: string): string {
   return `${fact(service, path)}. For a new, empty named volume, add \`${key}:${path}\` to the service's volumes, and \`${key}:\` to the top-level volumes`;
 }
 
-/** The note for an anonymous volume that the image fills. A database whose image brings seed data looks like a folder of code, so only the operator can tell which it is. */
+/**
+ * The note for an anonymous volume that the image fills. A database whose image brings seed data looks like a
+ * folder of code, so only the operator can tell which it is.
+ */
 export const prefilledVolumeNote = (service: string, path: string): string =>
   `${service}: each update deletes what tasks have written in ${path}, since the image has files there. If that is data, mount a named volume at this path`;
 

@@ -18,7 +18,10 @@ type Advised = Pick<Problem, 'done' | 'fixes'>;
 
 const allFixesText = ({ fixes = [] }: Advised): string => fixes.map(fixText).join('; or ');
 
-/** Appends the fixes to the text in `done`, where programs that were written before `fixes` existed read their advice. */
+/**
+ * Appends the fixes to the text in `done`, where programs that were written before `fixes` existed read their
+ * advice.
+ */
 export function withFixAdvice<T extends Advised>(problem: T): T {
   const done = [problem.done, allFixesText(problem)].filter(Boolean).join('; ');
   return { ...problem, done: done || null };

@@ -1,4 +1,7 @@
-/** Judges and describes the runs of scheduled jobs, in the words that the agent, the command line and the console share. */
+/**
+ * Judges and describes the runs of scheduled jobs, in the words that the agent, the command line and the
+ * console share.
+ */
 import type { JobInfo, JobRun } from '../contract/jobs.ts';
 
 export const isFailedResult = (result: JobRun['result'] | null | undefined): boolean =>
@@ -17,7 +20,10 @@ export function lastEndedRun({ runs, isRunning }: JobInfo): JobRun | undefined {
   return decisiveTaskOfRun(ended.filter(({ scheduledAt }) => scheduledAt === last?.scheduledAt));
 }
 
-/** Returns the tasks of the first run at or after a time. A tick may take the place of a run that an operator has asked for. */
+/**
+ * Returns the tasks of the first run at or after a time. A tick may take the place of a run that an operator
+ * has asked for.
+ */
 export function firstRunSince({ runs }: JobInfo, time: string): JobRun[] {
   const first = runs.findLast(({ scheduledAt }) => scheduledAt >= time);
   return runs.filter(({ scheduledAt }) => scheduledAt === first?.scheduledAt);

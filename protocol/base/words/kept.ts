@@ -1,4 +1,7 @@
-/** Says what a service keeps until a deploy has worked, in the words that the command line and the console share. */
+/**
+ * Says what a service keeps until a deploy has worked, in the words that the command line and the console
+ * share.
+ */
 
 import type { DeferredRemoval } from '../contract/results.ts';
 

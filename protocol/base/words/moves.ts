@@ -45,7 +45,11 @@ const REPORT_LAG_MS = 1_500;
 /** timeout for a new report, since not every host hears from every other */
 const REPORT_MS = 5_000;
 
-/** Returns the number of containers on a host, or null until a load report has come that was made during the wait. An older report may lack containers that have just started, and an agent that has just started has no report. A host that is down counts as empty, since its containers cannot be listed. */
+/**
+ * Returns the number of containers on a host, or null until a load report has come that was made during the
+ * wait. An older report may lack containers that have just started, and an agent that has just started has no
+ * report. A host that is down counts as empty, since its containers cannot be listed.
+ */
 export function containerCountOn({ state, self, load }: HostInfo, waitedMs: number): number | null {
   if (!['alive', 'unknown', 'suspect'].includes(state)) return 0;
   if (load && (self || load.containers > 0 || load.ageMs + REPORT_LAG_MS <= waitedMs)) return load.containers;
@@ -67,7 +71,10 @@ export const volumesUsedOn = (volumes: readonly VolumeInfo[], host: string): Vol
 export const volumesMovedByDrain = (volumes: readonly VolumeInfo[], host: string): VolumeInfo[] =>
   volumes.filter((one) => one.hostId === host && one.services.length > 0 && !one.isRemote && !one.unnamed);
 
-/** Returns a line for each anonymous volume among these: either its task loses the files on another host, or it stops because it cannot move. */
+/**
+ * Returns a line for each anonymous volume among these: either its task loses the files on another host, or
+ * it stops because it cannot move.
+ */
 export const anonymousDataLines = (volumes: readonly VolumeInfo[]): string[] =>
   volumes.flatMap(({ name, host, unnamed }) =>
     unnamed?.isDatabase
@@ -77,7 +84,10 @@ export const anonymousDataLines = (volumes: readonly VolumeInfo[]): string[] =>
         : [],
   );
 
-/** Names the files that tasks would lose in a drain of this host. A task with a named volume stays, unless the drain moves data. */
+/**
+ * Names the files that tasks would lose in a drain of this host. A task with a named volume stays, unless the
+ * drain moves data.
+ */
 export function drainLossLines(volumes: readonly VolumeInfo[], host: string, withData: boolean): string[] {
   const used = volumesUsedOn(volumes, host);
   const staying = withData ? [] : used.flatMap(({ unnamed, usedBy }) => (unnamed ? [] : usedBy));
@@ -98,7 +108,9 @@ export function pinnedTaskLines(volumes: readonly VolumeInfo[], { id, name: host
   return [...anonymousDataLines(used), ...lines];
 }
 
-/** Lists the warnings of `whatif` about a drain. Tasks that wait for their data are left to `pinnedTaskLines`. */
+/**
+ * Lists the warnings of `whatif` about a drain. Tasks that wait for their data are left to `pinnedTaskLines`.
+ */
 export function drainWarnings({ tasks, dark, notes }: WhatIfCase): string[] {
   const unplaced = tasks.filter(({ outcome }) => outcome === 'no-host');
   const unserved = dark.filter(({ isBrief }) => !isBrief);

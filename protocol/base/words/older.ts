@@ -1,4 +1,8 @@
-/** Reads the sentences that older rows and agents have in place of kinds. No other file may base a decision on the text of shoal's own messages. The texts here are fixed copies: they stay as they are when a message is reworded. */
+/**
+ * Reads the sentences that older rows and agents have in place of kinds. No other file may base a decision on
+ * the text of shoal's own messages. The texts here are fixed copies: they stay as they are when a message is
+ * reworded.
+ */
 import type { FailureKind } from '../contract/errors.ts';
 import type { ChangeKind, DeployResult, ListedChange, SpecDifference } from '../contract/results.ts';
 import type { FailureReason, FailureRecord, TaskReason } from '../reasons/reason.ts';

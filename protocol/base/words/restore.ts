@@ -10,7 +10,8 @@ export const isNotRestored = ({ action, error, waits }: RestoredItem): boolean =
   action === 'impossible' || error !== null || waits !== null;
 
 /**
- * Returns the restore to the backup before a release. Its time has a zone, or it would choose another backup on a laptop elsewhere.
+ * Returns the restore to the backup before a release. Its time has a zone, or it would choose another backup
+ * on a laptop elsewhere.
  * `from`: the address of the backup, if the stack no longer uses it.
  */
 export function createRestoreOffer(

@@ -11,7 +11,10 @@ const WAYS = {
   none: 'by private address only',
 };
 
-/** Says how the answering host reaches this one, such as `by tunnel, 24 ms`. It is empty in a mesh without sites. */
+/**
+ * Says how the answering host reaches this one, such as `by tunnel, 24 ms`. It is empty in a mesh without
+ * sites.
+ */
 export function describeReachability({ way, state, rttMs, isTunnelDown }: HostInfo): string {
   if (way === undefined || state === 'failed' || state === 'left') return '';
   if (isTunnelDown) return 'partly: tunnel down';

@@ -67,7 +67,10 @@ export function describeRecovery({ kind, until }: RecoveryOption, host: string):
 
 const OWN_WRITES = 'may have writes that no other copy has';
 
-/** Advises how to delete a copy that may have writes of its own (rule D20). The caller supplies the subject of the sentence. */
+/**
+ * Advises how to delete a copy that may have writes of its own (rule D20). The caller supplies the subject of
+ * the sentence.
+ */
 export function saveFirstAdvice(volume: string, host = 'HOST'): string {
   const copy = `${shellQuote(volume)} --host ${host}`;
   return `${OWN_WRITES}: save it with \`shoal volume backup ${copy} > FILE\` before you delete it with \`shoal volume rm ${copy}\``;
@@ -80,8 +83,8 @@ function unusedText({ hasLostWrites, mayHaveOwnWrites, unusedSince }: VolumeCopy
 }
 
 /**
- * Describes the state of one copy of a volume: missing, not the copy in use, without a task or service, or on a host that is not
- * alive.
+ * Describes the state of one copy of a volume: missing, not the copy in use, without a task or service, or on
+ * a host that is not alive.
  */
 export const describeVolumeCopy = (volume: VolumeInfo, copy: VolumeCopy): string => {
   const { unnamed, aside } = volume;

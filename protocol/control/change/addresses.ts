@@ -20,7 +20,10 @@ function giveAddresses(state: State, id: string, name: string, taken: Set<number
   writeGroup(state, id, VIP_BLOCK_GROUP, block);
 }
 
-/** Gives virtual IPs to a new service, and to a service stored by an older shoal that now asks for them (rule L4). The row gets the stamp of the service's other rows, so that all make one event. */
+/**
+ * Gives virtual IPs to a new service, and to a service stored by an older shoal that now asks for them
+ * (rule L4). The row gets the stamp of the service's other rows, so that all make one event.
+ */
 export function assignVirtualIps(
   state: State,
   result: DeployResult,
@@ -29,7 +32,8 @@ export function assignVirtualIps(
   taken: Set<number | null>,
 ): DeployResult {
   if (storedServiceBlock(state.table, result.id) !== null) return result;
-  // A restore, and a Docker client that scales a service, only repeat the stored endpoint mode: that is no request.
+  // A restore, and a Docker client that scales a service, only repeat the stored endpoint mode: that is no
+  // request.
   const isAsked =
     isVipMode(spec) && origin !== 'restore' && !(origin === 'docker' && held && isVipMode(held.spec));
   if (held && !isAsked) return result;

@@ -22,7 +22,10 @@ export function isServiceFailing(state: State, service: Service): boolean {
   );
 }
 
-/** True if the service has deferred removals that wait for another service, which still fails and is not among `steps`. */
+/**
+ * True if the service has deferred removals that wait for another service, which still fails and is not among
+ * `steps`.
+ */
 export function waitsForFailingService(
   state: State,
   { deferred }: Service,

@@ -1,4 +1,6 @@
-/** Refuses a release until its stack has a backup for it, and records the way back to that backup (rule G14). */
+/**
+ * Refuses a release until its stack has a backup for it, and records the way back to that backup (rule G14).
+ */
 
 import type { Failure } from '../../base/contract/errors.ts';
 import type { DeployResult } from '../../base/contract/results.ts';
@@ -94,7 +96,10 @@ export function stacksBeingReleased(state: State, change: Change): ReleasedStack
 export const lacksReleaseBackup = ({ wantsBackup, backupAt }: ReleasedStack): boolean =>
   wantsBackup && backupAt === undefined;
 
-/** Exempts Docker's clients, which cannot try again, and `--replace-compose`, which has already stopped its containers. */
+/**
+ * Exempts Docker's clients, which cannot try again, and `--replace-compose`, which has already stopped its
+ * containers.
+ */
 export function refuseWithoutBackup(change: Change, all: readonly ReleasedStack[]): Failure | null {
   const stack = all.find(lacksReleaseBackup)?.plan.name;
   if (stack === undefined || change.backup || change.origin === 'docker' || change.replacesCompose)

@@ -22,7 +22,10 @@ export function writeAutoscaleCount(
   writeGroup(state, id, AUTOSCALE_GROUP, change ? { count, seen, change } : { count, seen });
 }
 
-/** Call this after `held` was changed. The service keeps its number of replicas, within the new bounds, even if that number was fixed until now. A service that had no replicas begins at its minimum. */
+/**
+ * Call this after `held` was changed. The service keeps its number of replicas, within the new bounds, even
+ * if that number was fixed until now. A service that had no replicas begins at its minimum.
+ */
 export function keepAutoscaleCount(state: State, held: Service): void {
   const after = readService(state.table, held.id);
   if (!after?.autoscale) return;

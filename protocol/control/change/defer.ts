@@ -1,4 +1,7 @@
-/** Decides which removals a deploy defers (rule C91). `commands/deploy/finish.ts` carries them out once the deploy has worked. */
+/**
+ * Decides which removals a deploy defers (rule C91). `commands/deploy/finish.ts` carries them out once the
+ * deploy has worked.
+ */
 
 import type { Failure } from '../../base/contract/errors.ts';
 import type { UnfinishedDeploy } from '../../base/contract/results.ts';
@@ -46,7 +49,8 @@ export function planDeferredRemovals(state: State, change: Change): Deferral {
     return origin === 'rollback' ? { removals: new Map(), awaits: [] } : keepYielded(state, held);
   const mates = untouchedServices(state, change).filter((one) => one.stack === stack);
   const deferral = deferRemovals(state, change, mates);
-  // With `--only`, a service keeps its deferred removals while they wait for a failing service outside this deploy.
+  // With `--only`, a service keeps its deferred removals while they wait for a failing service outside this
+  // deploy.
   for (const service of held)
     if (waits && !service.deferred?.pruned && waitsForFailingService(state, service, steps))
       deferral.removals.delete(service);
@@ -54,7 +58,10 @@ export function planDeferredRemovals(state: State, change: Change): Deferral {
   return { ...deferral, awaits: [...new Set(deferral.awaits)] };
 }
 
-/** A deploy that fixes the last failing service also takes over the removals that `mate`, a service outside the deploy, has deferred for it. */
+/**
+ * A deploy that fixes the last failing service also takes over the removals that `mate`, a service outside
+ * the deploy, has deferred for it.
+ */
 function takeOver(
   state: State,
   { removals, awaits }: Deferral,
@@ -69,7 +76,10 @@ function takeOver(
   awaits.push(...mended);
 }
 
-/** A change to a rolled-back service omits the addresses that now belong to other services. Their removal is deferred, so the service keeps those that it still serves. */
+/**
+ * A change to a rolled-back service omits the addresses that now belong to other services. Their removal is
+ * deferred, so the service keeps those that it still serves.
+ */
 function keepYielded(state: State, held: readonly Service[]): Deferral {
   const removals = new Map<Service, DeferredRemovals>();
   for (const service of held.filter(({ failedSpec, deferred }) => failedSpec && !deferred)) {
@@ -103,7 +113,8 @@ function deferRemovals(state: State, change: Change, mates: readonly Service[]):
   for (const service of waits ? servicesPrunedLast(state, change, updating, asked) : [])
     removals.set(service, { ...deferAddressRemovals(state, service, asked), pruned: 'running' });
   const moved = [...removals.values()].flatMap((one) => one.moved);
-  // The command cannot wait for a new owner that is not part of this deploy. The finishing request checks that owner anyway.
+  // The command cannot wait for a new owner that is not part of this deploy. The finishing request checks
+  // that owner anyway.
   const isAwaited = ({ Name }: ServiceSpec): boolean =>
     mates.every((mate) => mate.ownName !== Name || isServiceFailing(state, mate));
   const newOwners = owners.filter(
@@ -137,7 +148,10 @@ export function writeDeferred(state: State, { id, deferred }: Service, removals:
   else if (deferred) writeGroup(state, id, DEFERRED_REMOVALS_GROUP, null);
 }
 
-/** Writes all rows with one stamp. Returns undefined if nothing is deferred, so that the deploy needs no second request. */
+/**
+ * Writes all rows with one stamp. Returns undefined if nothing is deferred, so that the deploy needs no
+ * second request.
+ */
 export function writeDeferral(state: State, { removals, awaits }: Deferral): UnfinishedDeploy | undefined {
   for (const [service, kept] of removals) writeDeferred(state, service, { ...kept, awaits });
   return [...removals.values()].some(hasDeferredRemovals) ? { stamp: state.meta.hlc, awaits } : undefined;

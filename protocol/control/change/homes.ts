@@ -1,6 +1,6 @@
 /**
- * Chooses the host for the data of new tasks, in the same batch as the command (rule D4). Otherwise both sides of a partition that
- * follows at once would create a volume.
+ * Chooses the host for the data of new tasks, in the same batch as the command (rule D4). Otherwise both
+ * sides of a partition that follows at once would create a volume.
  */
 
 import { emptyCandidate, whyDataElsewhere } from '../../auction/candidates/candidates.ts';
@@ -40,7 +40,10 @@ import { volumeNameOfRowId } from '../../rows/records/volume.ts';
 import { protectedSets } from '../../views/backups/companions.ts';
 import { type HostsLackingImage, hostForCompanions } from './one-host.ts';
 
-/** Call this after the rows of a command were written. `found` lists the hosts that already have each volume: such a host becomes its home (rule D3). */
+/**
+ * Call this after the rows of a command were written. `found` lists the hosts that already have each volume:
+ * such a host becomes its home (rule D3).
+ */
 export function chooseVolumeHomes(
   state: State,
   found: VolumeFindings['found'] = {},
@@ -71,7 +74,11 @@ export function chooseVolumeHomes(
     for (const slot of specifiedSlots(state, service)) chooseHome(state, service, slot, found, lacking);
 }
 
-/** Returns the services that are meant to share the volume. Removed and renamed services are left out, and so is a duplicate with the same name. Otherwise a rename would make later replicas of a database write one volume (rule D9). */
+/**
+ * Returns the services that are meant to share the volume. Removed and renamed services are left out, and so
+ * is a duplicate with the same name. Otherwise a rename would make later replicas of a database write one
+ * volume (rule D9).
+ */
 function sharersOf(state: State, source: string): ServiceSpec[] {
   const users = volumeUsers(state, source).filter(({ id }) => !isRemovedService(state.table, id));
   const isReplacedBy = ({ id, ownName }: Service, other: Service): boolean =>
@@ -107,7 +114,10 @@ function voidHomes(state: State, service: Service, slot: Slot): void {
   }
 }
 
-/** Names the volumes of a task, and the folders that it reads. Their writer may belong to a profile that is not deployed yet. */
+/**
+ * Names the volumes of a task, and the folders that it reads. Their writer may belong to a profile that is
+ * not deployed yet.
+ */
 const dataOf = (state: State, service: Service, slot: Slot): string[] => [
   ...slotVolumes(state, service, slot).map(({ name }) => name),
   ...writersFoldersReadBy(service.spec),
@@ -151,7 +161,10 @@ function chooseHome(
   state.openSlots.set(slot, { since: state.now, expected: host });
 }
 
-/** Returns the best host for the leader of the slot's group, since co-located tasks follow their leader. A task with a bind mount goes to a host that has the folder. */
+/**
+ * Returns the best host for the leader of the slot's group, since co-located tasks follow their leader. A
+ * task with a bind mount goes to a host that has the folder.
+ */
 function suitingHost(
   state: State,
   slot: Slot,
@@ -181,7 +194,10 @@ function suitingHost(
   return hostForCompanions(state, slot, best, sets, found, lacking) ?? best[0] ?? null;
 }
 
-/** Prefers the hosts that suit all tasks that share these volumes, and have their other data. A task with data on two hosts could never start. */
+/**
+ * Prefers the hosts that suit all tasks that share these volumes, and have their other data. A task with data
+ * on two hosts could never start.
+ */
 function nearTiedData(
   state: State,
   hosts: HostId[],
@@ -206,7 +222,10 @@ function nearTiedData(
 const preferring = (hosts: HostId[], isBetter: (host: HostId) => boolean): HostId[] =>
   hosts.some(isBetter) ? hosts.filter(isBetter) : hosts;
 
-/** True if the needs and the data of all readers of these folders, and of their other writers, allow this host. */
+/**
+ * True if the needs and the data of all readers of these folders, and of their other writers, allow this
+ * host.
+ */
 function suitsReaders(state: State, host: HostId, folders: readonly string[]): boolean {
   const readers = [...state.services.values()].filter(({ spec }) =>
     writersFoldersReadBy(spec).some((path) => folders.includes(path)),

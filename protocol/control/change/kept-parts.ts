@@ -52,7 +52,10 @@ export function deferAddressRemovals(
   return { ...NO_REMOVALS, moved, settings, accessRule };
 }
 
-/** A new service with addresses may replace an old one, so the addresses that the file drops stay until the new service works. */
+/**
+ * A new service with addresses may replace an old one, so the addresses that the file drops stay until the
+ * new service works.
+ */
 export function addressesForSuccessors(state: State, { services: steps, removed = [] }: Change) {
   const former = [...steps.flatMap(({ held }) => held ?? []), ...removed];
   const unproven = steps.filter(
@@ -60,7 +63,8 @@ export function addressesForSuccessors(state: State, { services: steps, removed 
   );
   const waitsFor = ({ deferred }: Service, { spec }: ChangeStep): boolean =>
     deferred?.awaits.includes(spec.Name) ?? false;
-  // A repeated deploy keeps the same addresses. But a service that has been failing for weeks delays the removal of no further addresses.
+  // A repeated deploy keeps the same addresses. But a service that has been failing for weeks delays the
+  // removal of no further addresses.
   const keeping = former.filter(
     (one) => one.deferred?.moved.length && unproven.some((step) => waitsFor(one, step)),
   );
@@ -82,7 +86,10 @@ export const dnsNamesOf = (spec: ServiceSpec, stack: string | null): string[] =>
   ...aliasesOf({ spec }),
 ];
 
-/** Returns a function that adds one step's dropped networks and aliases to its deferred removals. If `keeps` is false, they are removed at once. */
+/**
+ * Returns a function that adds one step's dropped networks and aliases to its deferred removals. If `keeps`
+ * is false, they are removed at once.
+ */
 export function deferNetworkRemovals(
   { services: steps, stack = null }: Change,
   updating: readonly ChangeStep[],
@@ -120,8 +127,8 @@ const without = (all: readonly string[], some: readonly string[]): string[] =>
   all.filter((one) => !some.includes(one));
 
 /**
- * Compares the networks or aliases of all steps. A name is handed over if one service drops it and another one adds it, and
- * is then neither `dropped` nor `missing`.
+ * Compares the networks or aliases of all steps. A name is handed over if one service drops it and another
+ * one adds it, and is then neither `dropped` nor `missing`.
  */
 function compareNames(
   steps: readonly ChangeStep[],
@@ -132,7 +139,8 @@ function compareNames(
   const dropped = ({ held, spec }: ChangeStep): string[] => without(held ? before(held) : [], after(spec));
   const added = ({ held, spec }: ChangeStep): string[] => without(after(spec), held ? before(held) : []);
   const allAdded = steps.flatMap(added);
-  // When a failed deploy is repeated, the new owner already has the name, so look at the earlier handovers too.
+  // When a failed deploy is repeated, the new owner already has the name, so look at the earlier handovers
+  // too.
   const earlier = steps.flatMap(({ held }) =>
     held?.back || held?.fallback || held?.next?.spec ? (held.deferred?.handedOver ?? []) : [],
   );

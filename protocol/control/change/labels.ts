@@ -29,7 +29,10 @@ export const copyAccessRule = (
       })
     : spec;
 
-/** Gives the running release the access rule of a pending release. Paths that the new `only` would open stay private until that release is in place. */
+/**
+ * Gives the running release the access rule of a pending release. Paths that the new `only` would open stay
+ * private until that release is in place.
+ */
 export function withPendingAccessRule(held: ServiceSpec, next: ServiceSpec): ServiceSpec {
   const spec = copyAccessRule(next, held);
   const [before, after] = [accessRuleOf(held), accessRuleOf(next)];

@@ -18,14 +18,20 @@ import {
 /** For each image name, the hosts that cannot get that image. */
 export type HostsLackingImage = Record<string, HostId[]>;
 
-/** A task that cannot get its image gives up the host of its new volume, which would separate that volume from its companions. */
+/**
+ * A task that cannot get its image gives up the host of its new volume, which would separate that volume from
+ * its companions.
+ */
 const hasImages = (host: HostId, { users }: ProtectedSet, lacking: HostsLackingImage): boolean =>
   !Object.entries(lacking).some(
     ([image, hosts]) =>
       hosts.includes(host) && users.some(({ service }) => specImage(service.spec) === image),
   );
 
-/** Chooses the host in `ranked` (best first) that best keeps the slot's volumes with their companions. Returns undefined if they have none. */
+/**
+ * Chooses the host in `ranked` (best first) that best keeps the slot's volumes with their companions. Returns
+ * undefined if they have none.
+ */
 export function hostForCompanions(
   state: State,
   slot: Slot,
@@ -46,7 +52,10 @@ export function hostForCompanions(
   return able[counts.indexOf(Math.max(...counts))];
 }
 
-/** Counts the companion sets that are on this host, or could be placed there. Those already there weigh more, since they never move. */
+/**
+ * Counts the companion sets that are on this host, or could be placed there. Those already there weigh more,
+ * since they never move.
+ */
 function matesOn(
   state: State,
   host: HostId,

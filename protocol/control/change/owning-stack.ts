@@ -6,7 +6,10 @@ import type { State } from '../../base/state.ts';
 import { isOneOff } from '../../model/services/parts.ts';
 import { specsChangedBy } from '../../model/volumes/search.ts';
 
-/** The deploy of a one-off command names no stack, since it is not part of a stack's history. Its files are still removed with the stack of its label. */
+/**
+ * The deploy of a one-off command names no stack, since it is not part of a stack's history. Its files are
+ * still removed with the stack of its label.
+ */
 export function stackOwningFiles(state: State, command: Deploy): string | null {
   if (command.stack !== null || command.services.length !== 1) return command.stack;
   const [spec] = specsChangedBy(state, command);

@@ -14,7 +14,10 @@ import { servingClaims } from '../../network/domains/served.ts';
 import type { Change, ChangeStep } from '../guards/change.ts';
 import { deferAddressRemovals, dnsNamesOf } from './kept-parts.ts';
 
-/** A service runs on if one of the `asked` addresses is still its own, or if a release that still runs depends on it. */
+/**
+ * A service runs on if one of the `asked` addresses is still its own, or if a release that still runs depends
+ * on it.
+ */
 export function servicesPrunedLast(
   state: State,
   change: Change,

@@ -17,7 +17,10 @@ export const staysScheduledJob = (held: Service, spec: ServiceSpec): boolean =>
   !isStopped(held) &&
   spec.Labels?.[STOPPED_LABEL] === undefined;
 
-/** Lists the jobs that some service requires. Those that depend on a scheduled job are left out, since both would wait for ever. */
+/**
+ * Lists the jobs that some service requires. Those that depend on a scheduled job are left out, since both
+ * would wait for ever.
+ */
 export function requiredJobs(state: State, given: readonly ServiceSpec[]): Dependency[] {
   const present = [...state.services.values()].map(({ spec }) => spec);
   const specs = [...new Map([...present, ...given].map((spec) => [spec.Name, spec])).values()];

@@ -1,6 +1,6 @@
 /**
- * Answers commands once their rows are on this host's disk. Waits briefly for neighbours to confirm them, so that the answer
- * says on how many hosts the change is saved.
+ * Answers commands once their rows are on this host's disk. Waits briefly for neighbours to confirm them, so
+ * that the answer says on how many hosts the change is saved.
  */
 import type { WriteAcks } from '../../base/effect.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -32,8 +32,8 @@ export function replyWhenStored(state: State, request: RequestId, data: unknown,
 }
 
 /**
- * Neighbours to wait for: only neighbours heard lately, since dead hosts would delay the answer. A host that the command has
- * removed saves nothing.
+ * Neighbours to wait for: only neighbours heard lately, since dead hosts would delay the answer. A host that
+ * the command has removed saves nothing.
  */
 function heardNeighbours(state: State): HostId[] {
   const { confirmHeardMs } = state.config.tunables;

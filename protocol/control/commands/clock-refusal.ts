@@ -1,4 +1,7 @@
-/** Refuses a command whose stamp most neighbours would not accept yet, because it is ahead of their clocks (rules R13, R18). */
+/**
+ * Refuses a command whose stamp most neighbours would not accept yet, because it is ahead of their clocks
+ * (rules R13, R18).
+ */
 
 import type { Failure } from '../../base/contract/errors.ts';
 import { failure } from '../../base/failures/errors.ts';

@@ -1,6 +1,6 @@
 /**
- * Answers what a deploy would do, and does nothing: the command is carried out on a copy of the state. So the same code decides as in a
- * real deploy.
+ * Answers what a deploy would do, and does nothing: the command is carried out on a copy of the state. So the
+ * same code decides as in a real deploy.
  */
 
 import { isClaimLost } from '../../auction/claims/status.ts';
@@ -40,12 +40,15 @@ import { copyState } from './copy-state.ts';
 import { executeCommand, withAssumedBackup } from './execute.ts';
 import { readOnlyRefusal } from './state.ts';
 
-/** For each host, the requirements of `requirementsToCheck` that it does not meet. Null: the host has not answered. */
+/**
+ * For each host, the requirements of `requirementsToCheck` that it does not meet. Null: the host has not
+ * answered.
+ */
 export type UnmetByHost = ReadonlyMap<HostId, readonly HostRequirement[] | null>;
 
 /**
- * Lists the requirements to ask the hosts for, since they check only those of stored services by themselves (rule C30). A path that
- * a service of the deploy may still create is left out.
+ * Lists the requirements to ask the hosts for, since they check only those of stored services by themselves
+ * (rule C30). A path that a service of the deploy may still create is left out.
  */
 export function requirementsToCheck(state: State, command: Deploy): HostRequirement[] {
   const specs = specsChangedBy(state, command);

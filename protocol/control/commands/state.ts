@@ -1,5 +1,6 @@
 /**
- * Commands that wait until neighbours have confirmed their rows (rule R9), and the reason why a read-only host refuses commands.
+ * Commands that wait until neighbours have confirmed their rows (rule R9), and the reason why a read-only
+ * host refuses commands.
  */
 import type { Failure } from '../../base/contract/errors.ts';
 import { failure } from '../../base/failures/errors.ts';

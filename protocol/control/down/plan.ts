@@ -68,7 +68,10 @@ interface Chosen {
   removed: Service[];
 }
 
-/** Tries the removal on a copy of the state. A deployer must also be allowed to deploy the services again afterwards. */
+/**
+ * Tries the removal on a copy of the state. A deployer must also be allowed to deploy the services again
+ * afterwards.
+ */
 function refuseDown(
   state: State,
   { stack, meant, removed }: Chosen,
@@ -123,7 +126,10 @@ function hostsOf({ copies, standby }: VolumeInfo): string[] {
 const hasData = (state: State, { name, copies }: VolumeInfo): boolean =>
   copyHostsOf(state, name).length > 0 || copies.some((copy) => copy.isUsed || copy.state === 'alive');
 
-/** Returns the volumes with data that the project declares, for all replicas, and the anonymous volumes of the removed services. */
+/**
+ * Returns the volumes with data that the project declares, for all replicas, and the anonymous volumes of the
+ * removed services.
+ */
 function ownVolumes(
   state: State,
   stack: string,
@@ -138,7 +144,8 @@ function ownVolumes(
       'BAD_REQUEST',
       `${stack} has no services, so only its compose file can tell which volumes are its own: add -f FILE, or run \`shoal volume rm ${namesOf(unused).join(' ')}\``,
     );
-  // `docker stack deploy` does not mark external volumes, so without the file only those with the stack's prefix count.
+  // `docker stack deploy` does not mark external volumes, so without the file only those with the stack's
+  // prefix count.
   const mounted = removed.flatMap(({ spec }) => declaredVolumeNames(spec));
   const sources = declared ?? mounted.filter((source) => source.startsWith(`${stack}_`));
   const isAnonymous = (name: string): boolean =>

@@ -1,4 +1,7 @@
-/** The declaration of a duty: work that one host does for all, and that another takes over. `index.ts` lists all duties. */
+/**
+ * The declaration of a duty: work that one host does for all, and that another takes over. `index.ts` lists
+ * all duties.
+ */
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
@@ -16,8 +19,8 @@ interface Turn<About, Memory, Notes> {
 }
 
 /**
- * `Memory` is stored on all hosts, and must fit into one row. `Notes` may be changed in place, and last while this host has the
- * duty. An `Action` is a call to the outside, which `agent/serve/duties.ts` makes.
+ * `Memory` is stored on all hosts, and must fit into one row. `Notes` may be changed in place, and last while
+ * this host has the duty. An `Action` is a call to the outside, which `agent/serve/duties.ts` makes.
  */
 export interface Duty<
   About extends DutySubject = DutySubject,
@@ -32,17 +35,23 @@ export interface Duty<
   longestPauseMs: Millis;
   /** True if it changes services. It is then suspended while a member is too old (rule K6). */
   changesServices?: boolean;
-  /** True if, among hosts that hear each other but exchange no rows, each side does this duty for itself (rule V30). */
+  /**
+   * True if, among hosts that hear each other but exchange no rows, each side does this duty for itself
+   * (rule V30).
+   */
   isForEachSide?: boolean;
-  /** Lists the things that this duty is done for. Called each second on every operator host, so it must be cheap. */
+  /**
+   * Lists the things that this duty is done for. Called each second on every operator host, so it must be
+   * cheap.
+   */
   subjects(state: State): readonly About[];
   /** Limits which operator hosts may do this duty, for example to those that have a key. */
   isAble?(state: State, subject: About, host: HostId): boolean;
   newNotes(): Notes;
   /**
-   * Decides what is due. Called each second on the responsible host, but not while its action runs. `memory` is stored before the
-   * action begins, and only if it differs (rules U3, U4). During the pause after a failure, a step with an action is dropped,
-   * unless an operator waits for it (`isUrgent`).
+   * Decides what is due. Called each second on the responsible host, but not while its action runs. `memory`
+   * is stored before the action begins, and only if it differs (rules U3, U4). During the pause after a
+   * failure, a step with an action is dropped, unless an operator waits for it (`isUrgent`).
    */
   look(
     state: State,

@@ -17,15 +17,16 @@ export const canDoDuties = (state: State, host: HostId): boolean =>
   isOperator(state, host) && !isTooOld(state, host);
 
 /**
- * The host of the last turn keeps a duty, so a host that returns interrupts nothing. After each failed action the next host tries,
- * since one host may be unable to reach the outside.
+ * The host of the last turn keeps a duty, so a host that returns interrupts nothing. After each failed action
+ * the next host tries, since one host may be unable to reach the outside.
  */
 export function hostOfDuty(state: State, duty: AnyDuty, subject: DutySubject): HostId | undefined {
   const isAble = (host: HostId): boolean =>
     canDoDuties(state, host) && (duty.isAble?.(state, subject, host) ?? true);
   const [last] = dutyTurns(state.table, duty.type, subject);
   const failure = last?.body.failure;
-  // A host that gets no rows would never learn that it is next, so the larger side chooses among its own (rule V30).
+  // A host that gets no rows would never learn that it is next, so the larger side chooses among its own
+  // (rule V30).
   const apart = duty.isForEachSide || !last || failure ? hostsOutOfSync(state) : [];
   const isOnSmallerSide = apart.length > 0 && isOnMinoritySide(state, (host) => !apart.includes(host));
   if (isOnSmallerSide && !duty.isForEachSide) return undefined;

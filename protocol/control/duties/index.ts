@@ -1,4 +1,7 @@
-/** All duties, in the order in which a host looks at them. To add one, write its file in `types/` and add a line here. */
+/**
+ * All duties, in the order in which a host looks at them. To add one, write its file in `types/` and add a
+ * line here.
+ */
 
 import type { AnyDuty } from './duty.ts';
 import { alertsDuty } from './types/alerts.ts';

@@ -1,4 +1,6 @@
-/** Does the duties of this host: asks each what is due, hands its action to the agent, and stores the outcome. */
+/**
+ * Does the duties of this host: asks each what is due, hands its action to the agent, and stores the outcome.
+ */
 
 import { emit, log, type State } from '../../base/state.ts';
 import { shorten } from '../../base/text/shorten.ts';
@@ -52,7 +54,10 @@ export function runDuties(state: State): void {
 const isSuspended = (state: State, duty: AnyDuty): boolean =>
   duty.changesServices === true && hasTooOldHost(state);
 
-/** True once this host knows what the others have done (rule U2). A row that waits for a new epoch would not count. */
+/**
+ * True once this host knows what the others have done (rule U2). A row that waits for a new epoch would not
+ * count.
+ */
 function mayAct(state: State): boolean {
   const awakeMs = state.now - state.duties.awakeSince;
   if (!state.local.isReady || state.local.nextEpoch !== null || awakeMs < CATCH_UP_MS) return false;

@@ -1,4 +1,7 @@
-/** Finds access rules that cannot work, and changes that would open a private domain without saying so (rule E17). */
+/**
+ * Finds access rules that cannot work, and changes that would open a private domain without saying so
+ * (rule E17).
+ */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';

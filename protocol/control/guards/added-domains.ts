@@ -1,4 +1,7 @@
-/** Finds domains of `shoal domain add` that a rename would take offline, since no file gives them to the successor. */
+/**
+ * Finds domains of `shoal domain add` that a rename would take offline, since no file gives them to the
+ * successor.
+ */
 
 import { failure } from '../../base/failures/errors.ts';
 import { accessRuleText } from '../../base/formats/access.ts';

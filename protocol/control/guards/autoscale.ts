@@ -1,4 +1,7 @@
-/** Finds an `x-shoal: {autoscale: ...}` that is misspelled, or on a service whose replicas cannot come and go (rule U20). */
+/**
+ * Finds an `x-shoal: {autoscale: ...}` that is misspelled, or on a service whose replicas cannot come and go
+ * (rule U20).
+ */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { MIN_TARGET_CPUS, readAutoscaleLabel } from '../../base/formats/autoscale.ts';

@@ -1,4 +1,7 @@
-/** Finds a published port or domain that a change would redirect from an open container port to a closed one, without new containers (rule C57). */
+/**
+ * Finds a published port or domain that a change would redirect from an open container port to a closed one,
+ * without new containers (rule C57).
+ */
 
 import { viewsOf } from '../../auction/updates/watch.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';

@@ -15,7 +15,10 @@ export const encryptionGuard: ChangeGuard = (state, { services }) =>
     return refusal ? { ...refusal, service: spec.Name } : [];
   });
 
-/** Refuses networks with the option `encrypted` unless their traffic would really be encrypted. Only a new network also needs every pair of hosts to encrypt already. */
+/**
+ * Refuses networks with the option `encrypted` unless their traffic would really be encrypted. Only a new
+ * network also needs every pair of hosts to encrypt already.
+ */
 export function refuseUnencrypted(state: State, networks: readonly string[]): Failure | null {
   if (networks.length === 0) return null;
   const unmet = unmetEncryptionText(state, networks);

@@ -1,4 +1,7 @@
-/** Finds shared folders that are wrongly named, and bind mounts whose data a new container would not get (rules D25, D26). */
+/**
+ * Finds shared folders that are wrongly named, and bind mounts whose data a new container would not get
+ * (rules D25, D26).
+ */
 
 import { isWantedIn } from '../../auction/slots/rollout-rows.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
@@ -26,7 +29,11 @@ export const bindFoldersGuard: ChangeGuard = (state, change) =>
 /** The parts of a change that are known before its services are. */
 export type OriginAndFacts = Pick<Change, 'origin' | 'facts'>;
 
-/** Lists the service's bind-mounted folders that were replaced, removed or unmounted under its containers. Only the deploy of a file is checked: Docker's clients send a whole service just to scale it, and a restore deploys what has run before. */
+/**
+ * Lists the service's bind-mounted folders that were replaced, removed or unmounted under its containers.
+ * Only the deploy of a file is checked: Docker's clients send a whole service just to scale it, and a restore
+ * deploys what has run before.
+ */
 export function staleFoldersOf(
   state: State,
   { origin, facts }: OriginAndFacts,

@@ -1,4 +1,7 @@
-/** Lists all guards, and what each does about a change of each origin. To add one, write its file and add a line here. */
+/**
+ * Lists all guards, and what each does about a change of each origin. To add one, write its file and add a
+ * line here.
+ */
 
 import type { Failure } from '../../base/contract/errors.ts';
 import type { GuardKind } from '../../base/contract/findings.ts';
@@ -53,22 +56,28 @@ type OneForEach<Origins> = { [Column in keyof Origins]: Answer };
 type Line = [ChangeGuard, GuardKind, ...OneForEach<typeof CHANGE_ORIGINS>];
 
 /**
- * The guards run in this order, and the first refusal is the answer. Choose REFUSE unless there is a reason against it:
+ * The guards run in this order, and the first refusal is the answer. Choose REFUSE unless there is a reason
+ * against it:
  *
- * - A restore brings back services that have run, one after the other, so what they need may still be missing. It warns only of
+ * - A restore brings back services that have run, one after the other, so what they need may still be
+ *   missing. It warns only of
  *   what it takes from another service, and of a missing site.
- * - A rollback is wanted in an emergency. It is refused only if it could not run, would harm another service, or would expose data.
+ * - A rollback is wanted in an emergency. It is refused only if it could not run, would harm another service,
+ *   or would expose data.
  *   It has a note of its own for another volume.
  * - `rollbackClashGuard` only warns, because the update that it concerns may be the very repair.
  * - Nothing may keep an operator from taking a domain off the internet.
  * - Docker's clients may move a service to another stack.
- * - A release waits in one row only after a deploy, and `lostFilesGuard` and `folderRollbackGuard` concern only earlier versions.
- * - Only a file is planned before a build, or renames a service, so `overtaken` and `lostDomainsGuard` concern no other origin.
- * - An operator may pin an image by hand although it has automatic updates, and those check their services themselves.
+ * - A release waits in one row only after a deploy, and `lostFilesGuard` and `folderRollbackGuard` concern
+ *   only earlier versions.
+ * - Only a file is planned before a build, or renames a service, so `overtaken` and `lostDomainsGuard`
+ *   concern no other origin.
+ * - An operator may pin an image by hand although it has automatic updates, and those check their services
+ *   themselves.
  */
 // biome-ignore format: the columns stay aligned
 export const GUARDS: readonly Line[] = [
-  //                  kind                file    docker  restore update  scale   label   rollback secret  automatic remove
+  //                  kind file docker restore update scale label rollback secret automatic remove
   [specShapeGuard,             'shape',            REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [overtakenGuard,         'overtaken',        REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
   [cloneIsolationGuard,         'isolation',        REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],

@@ -1,4 +1,7 @@
-/** Finds folders whose files a rollback cannot restore, since versions stored by 0.5 mount the host's folder itself (rule D6). */
+/**
+ * Finds folders whose files a rollback cannot restore, since versions stored by 0.5 mount the host's folder
+ * itself (rule D6).
+ */
 
 import { hostName } from '../../membership/verdict/view.ts';
 import { fileUses } from '../../model/files/uses.ts';

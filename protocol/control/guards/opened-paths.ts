@@ -1,4 +1,7 @@
-/** Compares where requests lead before and after a change, to find what is private now and would be open (rule E17). */
+/**
+ * Compares where requests lead before and after a change, to find what is private now and would be open
+ * (rule E17).
+ */
 
 import { accessLabelOf, accessRuleFromText, ruleUnlessPublic } from '../../base/formats/access.ts';
 import { bareGrantName } from '../../base/formats/grants.ts';
@@ -91,7 +94,10 @@ export function newlyPublicPaths(state: State, change: Change, names = namesIn(c
   });
 }
 
-/** True if the change explicitly makes the path public. `public` covers the routes that its service names, but not a path that it inherits from another service. */
+/**
+ * True if the change explicitly makes the path public. `public` covers the routes that its service names, but
+ * not a path that it inherits from another service.
+ */
 function saysPublic({ origin, services }: Change, { path, former, heir }: NewlyPublicPath): boolean {
   if (heir.lock || services.every(({ spec }) => spec !== heir.spec)) return false;
   const isWritten = accessLabelOf(heir.spec) !== undefined;
@@ -100,13 +106,19 @@ function saysPublic({ origin, services }: Change, { path, former, heir }: NewlyP
   return routeKey(heir) === path && (isWritten || explicitlyPublicRoutes(heir.spec).includes(path));
 }
 
-/** True if the path falls to a shorter route of the same name, and neither that name nor all of that route has a rule. */
+/**
+ * True if the path falls to a shorter route of the same name, and neither that name nor all of that route has
+ * a rule.
+ */
 export function fallsToOpenRoute(state: State, { former, heir }: NewlyPublicPath): boolean {
   const isShorter = heir.name === former.name && heir.path.length < former.path.length;
   return isShorter && (!heir.lock || heir.lock.only !== undefined) && !hasDomainRule(state, heir.name);
 }
 
-/** True if the path falls to an open route of another service in the same stack, which may well serve the same pages. */
+/**
+ * True if the path falls to an open route of another service in the same stack, which may well serve the same
+ * pages.
+ */
 export function fallsWithinStack(state: State, opened: NewlyPublicPath): boolean {
   const { former, heir } = opened;
   const isOther = heir.spec.Name !== former.spec?.Name;

@@ -1,7 +1,7 @@
 /**
- * Finds a change that would give a service a new bind mount or volume in place of the one with its data (rules D6, D20).
- * This happens when `./data` is deployed from a checkout at another path, when the key of a volume is renamed, or when
- * a database loses its mount.
+ * Finds a change that would give a service a new bind mount or volume in place of the one with its data
+ * (rules D6, D20). This happens when `./data` is deployed from a checkout at another path, when the key of a
+ * volume is renamed, or when a database loses its mount.
  */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
@@ -35,7 +35,10 @@ export const swappedVolumeGuard: ChangeGuard = (state, change) =>
 const isSameProgram = (a: ServiceSpec, b: ServiceSpec): boolean =>
   imageRepository(specImage(a)) === imageRepository(specImage(b));
 
-/** Finds the services of the same image that have left the file, with a volume that no other service of the file takes over. */
+/**
+ * Finds the services of the same image that have left the file, with a volume that no other service of the
+ * file takes over.
+ */
 function renamedFrom(state: State, change: Change, spec: ServiceSpec): Service[] {
   const { origin, stack, services, removed = [], kept = [] } = change;
   if (origin !== 'file' || !stack) return [];
@@ -114,7 +117,8 @@ function swapFault(
     if (filled.length === 1 && filled[0] === home) return null;
     return `${where}. Use that path, or copy the folder and run \`shoal volume use ${source} ${host}\``;
   }
-  // A Docker client swaps mounts explicitly, and a volume that exists was created by an operator. Both get only a note.
+  // A Docker client swaps mounts explicitly, and a volume that exists was created by an operator. Both get
+  // only a note.
   const holders = isBindPath(source) ? filled : volumes.found[source];
   const isMeant = change.origin === 'docker' || holders?.length !== 0;
   if (isMeant || volumeSources(spec).includes(old)) return null;

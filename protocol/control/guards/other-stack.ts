@@ -1,4 +1,7 @@
-/** Finds a name that two stacks share. The service `x_db` of `shop` and `db` of `shop_x` would replace each other's containers. */
+/**
+ * Finds a name that two stacks share. The service `x_db` of `shop` and `db` of `shop_x` would replace each
+ * other's containers.
+ */
 
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { ChangeGuard } from './change.ts';

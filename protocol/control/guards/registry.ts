@@ -1,4 +1,7 @@
-/** Finds an image of a running service for which the registry gave no digest (rule N4). Otherwise only a part of a new release would run. */
+/**
+ * Finds an image of a running service for which the registry gave no digest (rule N4). Otherwise only a part
+ * of a new release would run.
+ */
 
 import { failure } from '../../base/failures/errors.ts';
 import { familiarImage } from '../../base/formats/image-name.ts';

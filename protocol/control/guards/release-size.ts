@@ -1,4 +1,7 @@
-/** Finds releases that are too large to wait for their dependencies, since a pending release is stored in one row (rule C27). */
+/**
+ * Finds releases that are too large to wait for their dependencies, since a pending release is stored in one
+ * row (rule C27).
+ */
 
 import { DEPENDS_ON_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';

@@ -1,7 +1,8 @@
 /**
- * Finds a project that is deployed under a new name while the old stack still writes its files (rule D16). A built image
- * is named after its stack, so the check before each start cannot tell that both run one program. That check stays as
- * it is, since stacks that share a folder on purpose would block each other after a reboot.
+ * Finds a project that is deployed under a new name while the old stack still writes its files (rule D16). A
+ * built image is named after its stack, so the check before each start cannot tell that both run one program.
+ * That check stays as it is, since stacks that share a folder on purpose would block each other after a
+ * reboot.
  */
 
 import { hasLiveTasks } from '../../auction/slots/task-hosts.ts';

@@ -1,4 +1,7 @@
-/** Finds an `x-shoal.site` that no host is at. A mistyped name would otherwise put the stack's data anywhere (rule C62). */
+/**
+ * Finds an `x-shoal.site` that no host is at. A mistyped name would otherwise put the stack's data anywhere
+ * (rule C62).
+ */
 
 import { siteNames } from '../../auction/placement/stack-site.ts';
 import { failure } from '../../base/failures/errors.ts';

@@ -1,4 +1,7 @@
-/** Finds volumes whose data is on no host or on several, by the hosts' answers just before the command (rules D3, D20). */
+/**
+ * Finds volumes whose data is on no host or on several, by the hosts' answers just before the command
+ * (rules D3, D20).
+ */
 
 import type { Failure } from '../../base/contract/errors.ts';
 import { failure } from '../../base/failures/errors.ts';
@@ -15,7 +18,10 @@ export function volumeLocationGuard(state: State, { facts }: Change): GuardFault
   return fault ? [fault] : [];
 }
 
-/** Finds an `external` volume that no host has, which Compose refuses too. A misspelt name would start a database empty. */
+/**
+ * Finds an `external` volume that no host has, which Compose refuses too. A misspelt name would start a
+ * database empty.
+ */
 function absentFault(state: State, { absent = [], silent }: VolumeFindings): Failure | null {
   const [name] = absent;
   if (name === undefined) return null;
@@ -29,7 +35,8 @@ function absentFault(state: State, { absent = [], silent }: VolumeFindings): Fai
 
 /**
  * Finds a volume that several hosts have: only the operator can tell which data counts.
- * For a bind mount, the folder on the host that gets the command counts, unless it is empty and another one is not.
+ * For a bind mount, the folder on the host that gets the command counts, unless it is empty and another one
+ * is not.
  */
 function severalFault(state: State, facts: VolumeFindings): Failure | null {
   const isOwnFolder = (name: string, hosts: HostId[]): boolean => {

@@ -1,4 +1,7 @@
-/** Finds a port or domain that an update would take from another service if it failed and rolled back by itself (rule C52). */
+/**
+ * Finds a port or domain that an update would take from another service if it failed and rolled back by
+ * itself (rule C52).
+ */
 
 import type { State } from '../../base/state.ts';
 import type { Change, GuardFault } from './change.ts';

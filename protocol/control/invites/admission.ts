@@ -1,4 +1,7 @@
-/** An admission is a member's signed statement that it has let a host in: the member's public key, then its signature (rule T10). */
+/**
+ * An admission is a member's signed statement that it has let a host in: the member's public key, then its
+ * signature (rule T10).
+ */
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { encode } from '../../base/wire/codec.ts';

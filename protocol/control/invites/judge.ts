@@ -42,7 +42,8 @@ export function whyNotAdmitted(
   if (first.kind !== ownFirst.kind || !sameBytes(first.subject, ownFirst.subject))
     return 'its certificate does not chain to the first host of this mesh: join with an invite';
   if (!canJudgeJoins(state)) return null;
-  // An admission replaces the invite. Otherwise a host that was away would refuse all hosts that have joined meanwhile.
+  // An admission replaces the invite. Otherwise a host that was away would refuse all hosts that have joined
+  // meanwhile.
   const hasAdmission = admissions.some((admission) => isAdmissionFor(state, host, admission));
   return faultOfChain(
     state,
@@ -53,7 +54,10 @@ export function whyNotAdmitted(
   );
 }
 
-/** The whole chain counts, since the holder of an old invite could make up a host and let that host sign a new invite. */
+/**
+ * The whole chain counts, since the holder of an old invite could make up a host and let that host sign a new
+ * invite.
+ */
 function faultOfChain(
   state: State,
   own: InviteUse[],
@@ -63,7 +67,8 @@ function faultOfChain(
 ): string | null {
   for (const [place, { host, invite }] of own.entries()) {
     if (spent.some((use) => use.host === host)) return null;
-    // A host can get an admission and leave without a trace, so the removal of an invite must end its admissions too.
+    // A host can get an admission and leave without a trace, so the removal of an invite must end its
+    // admissions too.
     if (hasAdmission && !isInviteRevoked(state, invite)) continue;
     const used = spent.filter((use) => use.invite.id === invite.id).length;
     const fault = faultOf(state, invite, wall, used);
@@ -84,8 +89,8 @@ function faultOf(state: State, invite: InviteRecord, wall: Millis, used: number)
 }
 
 /**
- * False while this host's store is new or lost, and lacks the members. Most members' invites have expired, so this host would
- * refuse them all.
+ * False while this host's store is new or lost, and lacks the members. Most members' invites have expired, so
+ * this host would refuse them all.
  */
 export function canJudgeJoins({ gossip, identity, crypto, table }: State): boolean {
   const inviters = decodeChain(identity.chain).filter(({ kind }, place) => kind === 'host' && place > 0);

@@ -61,8 +61,8 @@ export const ownInviteUseLimit = (state: State): number | undefined =>
   inviteUsesOfMember(state, state.self)[0]?.invite.uses;
 
 /**
- * Returns one line if this joining host must give way, since other members have let in other hosts by the same invite at the same
- * time. Hosts that work already come first, then the earlier certificates.
+ * Returns one line if this joining host must give way, since other members have let in other hosts by the
+ * same invite at the same time. Hosts that work already come first, then the earlier certificates.
  */
 export function inviteUsedUpMessage(state: State): string | null {
   const invite = inviteUsesOfMember(state, state.self)[0]?.invite;

@@ -1,4 +1,7 @@
-/** Stores which invites were created and which were revoked, and deletes both records once the invites have expired. */
+/**
+ * Stores which invites were created and which were revoked, and deletes both records once the invites have
+ * expired.
+ */
 import type { Failure } from '../../base/contract/errors.ts';
 import { failure } from '../../base/failures/errors.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -47,7 +50,10 @@ export function revokeInvite(state: State, { id, expiresAt }: InviteRecord): voi
   saveObject(state, removedInviteType, id, { expiresAt });
 }
 
-/** Removes the objects of invites that expired long ago. A member removes its own list, since it may be adding to it. */
+/**
+ * Removes the objects of invites that expired long ago. A member removes its own list, since it may be adding
+ * to it.
+ */
 export function pruneExpiredInvites(state: State): void {
   if (state.identity.role !== 'operator' || state.commands.readOnly !== null) return;
   if (!state.gossip.synced && !isOnlyMember(state)) return;

@@ -19,7 +19,11 @@ export function refuseKeepingInvite(state: State, hosts: HostId[]): Failure | nu
   );
 }
 
-/** Revokes the invites that admitted these hosts, which they could use again, and returns a note for each invite that ends or is kept. Call this before their keys are revoked, which ends the invites that they have created. */
+/**
+ * Revokes the invites that admitted these hosts, which they could use again, and returns a note for each
+ * invite that ends or is kept. Call this before their keys are revoked, which ends the invites that they have
+ * created.
+ */
 export function revokeInvitesOfHosts(state: State, removed: HostId[], keepInvite: boolean): string[] {
   const notes: string[] = [];
   for (const { invite, by, hosts } of knownInvites(state)) {

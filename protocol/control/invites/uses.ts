@@ -26,7 +26,10 @@ export interface InviteUse {
   by: HostId;
 }
 
-/** Returns the use by the chain's own host, then that by its inviter, and so on. The first host of a mesh has used no invite. */
+/**
+ * Returns the use by the chain's own host, then that by its inviter, and so on. The first host of a mesh has
+ * used no invite.
+ */
 export const inviteUsesIn = (chain: readonly MeshCertificate[], hash: Crypto['hash']): InviteUse[] =>
   chain.flatMap(({ subject, notBefore }, place) => {
     const invite = chain[place + 1];
@@ -48,8 +51,8 @@ export function inviteUsesOfMember({ table, crypto }: State, host: HostId): Invi
 }
 
 /**
- * Returns one use for each host, and for each of `others`. An inviter that never connected counts too: otherwise one use
- * could be spent on any number of made-up inviters. A join that failed gives its use back.
+ * Returns one use for each host, and for each of `others`. An inviter that never connected counts too:
+ * otherwise one use could be spent on any number of made-up inviters. A join that failed gives its use back.
  */
 export function allInviteUses(state: State, others: readonly InviteUse[] = []): InviteUse[] {
   const held = [...state.gossip.members.keys()].flatMap((host) => inviteUsesOfMember(state, host));

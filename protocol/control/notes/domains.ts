@@ -25,7 +25,10 @@ export function defaultPortNotes(_state: State, spec: ServiceSpec): string[] {
   ];
 }
 
-/** Warns when a deploy moves a domain to another port. Versions that ignored `expose` used port 80, which may have been right. */
+/**
+ * Warns when a deploy moves a domain to another port. Versions that ignored `expose` used port 80, which may
+ * have been right.
+ */
 export function changedPortNotes(_state: State, { held, spec }: ChangeStep): string[] {
   if (!held) return [];
   const [before, port] = [defaultRoutePort(held.spec), defaultRoutePort(spec)];

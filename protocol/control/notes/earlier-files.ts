@@ -27,7 +27,10 @@ export function failedUpdateNotes(state: State, { held }: ChangeStep): string[] 
   ];
 }
 
-/** A shared secret cannot have two values, so old tasks lose access as soon as another service has the new one. */
+/**
+ * A shared secret cannot have two values, so old tasks lose access as soon as another service has the new
+ * one.
+ */
 export function splitSecretNotes(before: State, after: State, id: string): string[] {
   const secretsOf = (state: State, service: string): FileUse[] => {
     const spec = state.services.get(service)?.spec;

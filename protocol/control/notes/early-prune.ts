@@ -7,7 +7,10 @@ import type { Service } from '../../model/services/read.ts';
 import { isHealthy } from '../../rows/records/claim.ts';
 import type { Change } from '../guards/change.ts';
 
-/** Call this before the change is written. The returned function takes the services that it has removed at once. */
+/**
+ * Call this before the change is written. The returned function takes the services that it has removed at
+ * once.
+ */
 export function prepareEarlyPruneNotes(
   state: State,
   { services, removed = [] }: Change,

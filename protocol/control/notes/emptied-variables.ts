@@ -1,4 +1,7 @@
-/** Tells when a deploy takes the value from a variable, as it does when the shell that deploys lacks that value. */
+/**
+ * Tells when a deploy takes the value from a variable, as it does when the shell that deploys lacks that
+ * value.
+ */
 
 import type { State } from '../../base/state.ts';
 import type { Change, ChangeStep } from '../guards/change.ts';

@@ -1,4 +1,7 @@
-/** Keeps a deploy from starting a task on an empty volume unnoticed, while its data may exist under another name or on another host (rule D20). */
+/**
+ * Keeps a deploy from starting a task on an empty volume unnoticed, while its data may exist under another
+ * name or on another host (rule D20).
+ */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { cleanPath, isBindPath } from '../../base/formats/folder.ts';
@@ -52,7 +55,10 @@ export function lostMountNotes(state: State, { held, spec }: ChangeStep): string
     );
 }
 
-/** Tells of each path at which a service gets another volume in place of one with data. `emptyStartNotes` has the new volumes. */
+/**
+ * Tells of each path at which a service gets another volume in place of one with data. `emptyStartNotes` has
+ * the new volumes.
+ */
 export function swappedVolumeNotes(state: State, { held, spec }: ChangeStep, { facts }: Change): string[] {
   if (!held) return [];
   const before = sourcesByTarget(held.spec);
@@ -102,7 +108,10 @@ function otherOwner(state: State, volume: string, own: string | null): string | 
   return longest === own ? undefined : longest;
 }
 
-/** Finds volumes with data that a new one may have been renamed from, the likeliest first. `specs`: all services of the file. */
+/**
+ * Finds volumes with data that a new one may have been renamed from, the likeliest first. `specs`: all
+ * services of the file.
+ */
 function formerNames(
   state: State,
   mount: NewMount,
@@ -134,7 +143,10 @@ function formerNames(
   );
 }
 
-/** True for the service itself, and for one of the same image that has left the file or has the same name in another stack. */
+/**
+ * True for the service itself, and for one of the same image that has left the file or has the same name in
+ * another stack.
+ */
 function mayBeFormerSelf(other: Service, { spec, stack }: NewMount, specs: readonly ServiceSpec[]): boolean {
   if (other.ownName === spec.Name) return true;
   if (stack === null || isOneOff(other) || isGlobal(other.spec)) return false;

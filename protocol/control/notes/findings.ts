@@ -42,7 +42,9 @@ export function addFindings(result: DeployResult, findings: readonly Finding[]):
 export const findingSubject = (service: string, stack?: string | null): Subject =>
   stack ? { type: 'stack', name: stack } : { type: 'service', name: service };
 
-/** Adds notes to a result. `isOld`: they were true before the change. `stack`: they concern this whole stack. */
+/**
+ * Adds notes to a result. `isOld`: they were true before the change. `stack`: they concern this whole stack.
+ */
 export function addNotes(
   result: DeployResult | undefined,
   kind: NoteKind,

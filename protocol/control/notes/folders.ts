@@ -1,4 +1,7 @@
-/** Says which folders of bind mounts were replaced, which of them hosts share, and which are no data (rules D6, D25, D26). */
+/**
+ * Says which folders of bind mounts were replaced, which of them hosts share, and which are no data
+ * (rules D6, D25, D26).
+ */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { StaleBindMount } from '../../base/engine.ts';

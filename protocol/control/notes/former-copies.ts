@@ -1,4 +1,7 @@
-/** Finds the mounts for which a service got a copy of the client's files so far, and now gets the folder of its host (rule D6). */
+/**
+ * Finds the mounts for which a service got a copy of the client's files so far, and now gets the folder of
+ * its host (rule D6).
+ */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { cleanPath } from '../../base/formats/folder.ts';

@@ -44,9 +44,14 @@ import { otherWriterNotes, replicaVolumeNotes, silentHostNotes, volumeDriverNote
 
 /** The level of a note that needs no action, so only `--verbose` prints it. */
 const INFO = 'info';
-/** The level of a note on a setting that its author may have meant. If the services had this note before the change, it is only information. */
+/**
+ * The level of a note on a setting that its author may have meant. If the services had this note before the
+ * change, it is only information.
+ */
 export const NOTE_IF_NEW = 'once';
-/** The level of a note on what this very change does, or on something that does not work until the user acts. */
+/**
+ * The level of a note on what this very change does, or on something that does not work until the user acts.
+ */
 const NOTE = 'note';
 /** The level of a note for which the command line asks for confirmation first. */
 const ASK = 'ask';
@@ -58,7 +63,11 @@ const SCALING: ChangeOrigin[] = [...AUTHORED, 'update', 'scale'];
 const SEARCHING: ChangeOrigin[] = [...SCALING, 'restore'];
 const MOUNTING: ChangeOrigin[] = [...AUTHORED, 'rollback'];
 
-/** Notes are printed in this order, after the warnings of the guards. `applyChange` runs a line's function for the origins that the line names. A line without a function is a note that a command or the agent adds itself, with `addNotes`. */
+/**
+ * Notes are printed in this order, after the warnings of the guards. `applyChange` runs a line's function for
+ * the origins that the line names. A line without a function is a note that a command or the agent adds
+ * itself, with `addNotes`.
+ */
 // biome-ignore format: the columns stay aligned
 export const NOTE_TABLE: Record<NoteKind, [Level] | [Level, ChangeOrigin[], NotePhase, NoteFinder]> = {
   'second-copy':         [NOTE, ['file'],  'before',  perChange(duplicateStackNotes)],

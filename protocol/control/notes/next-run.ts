@@ -7,7 +7,10 @@ import { whyJobCannotRun } from '../../views/queries/job-room.ts';
 import { jobInfo } from '../../views/queries/jobs.ts';
 import { addNotes } from './findings.ts';
 
-/** Adds when a deployed job runs next. A deploy waits for no run, so the note also says if no host could take one. */
+/**
+ * Adds when a deployed job runs next. A deploy waits for no run, so the note also says if no host could take
+ * one.
+ */
 export function addNextRunNote(state: State, result: DeployResult): void {
   const service = state.services.get(result.id);
   if (!service?.schedule) return;

@@ -6,7 +6,10 @@ import type { State } from '../../base/state.ts';
 import { readService, type Service } from '../../model/services/read.ts';
 import type { Change, ChangeStep } from '../guards/change.ts';
 
-/** When a note is computed: before the change, once its rows are written, or once a deploy has also chosen the homes of its volumes. */
+/**
+ * When a note is computed: before the change, once its rows are written, or once a deploy has also chosen the
+ * homes of its volumes.
+ */
 export type NotePhase = 'before' | 'written' | 'placed';
 
 /** A step has its result once it is written. */

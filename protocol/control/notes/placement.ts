@@ -1,6 +1,6 @@
 /**
- * Returns warnings for a deploy: no host meets a service's constraints, a worker gets no secret, its update cannot be
- * `start-first`, or its ports answer no IPv6 clients.
+ * Returns warnings for a deploy: no host meets a service's constraints, a worker gets no secret, its update
+ * cannot be `start-first`, or its ports answer no IPv6 clients.
  */
 
 import { emptyCandidate } from '../../auction/candidates/candidates.ts';
@@ -32,7 +32,10 @@ export function constraintNotes(state: State, { Name, TaskTemplate }: ServiceSpe
 /** A deploy names at most this many workers for each service. `shoal why` names all. */
 const MAX_WORKERS = 3;
 
-/** Names the workers that meet the constraints only by what they report themselves, and so get no secret (rule S3). */
+/**
+ * Names the workers that meet the constraints only by what they report themselves, and so get no secret
+ * (rule S3).
+ */
 export function workerSecretNotes(state: State, spec: ServiceSpec): string[] {
   const constraints = spec.TaskTemplate.Placement?.Constraints ?? [];
   const secrets = fileUses(spec).filter(({ kind }) => kind === 'secret');
@@ -40,7 +43,8 @@ export function workerSecretNotes(state: State, spec: ServiceSpec): string[] {
   const hosts = liveHosts(state).filter(
     (host) => unmetConstraint(emptyCandidate(state, host), constraints) === null,
   );
-  // Until roles are labelled, every worker meets `node.role==manager`. Such a service is meant for the operator hosts.
+  // Until roles are labelled, every worker meets `node.role==manager`. Such a service is meant for the
+  // operator hosts.
   const hasManager = !isGlobal(spec) && hosts.some((host) => isOperator(state, host));
   const notes = hosts.flatMap((host) => {
     const secret = !isOperator(state, host) && secrets.find(({ id }) => !hasObjectKey(state, id, host));
@@ -59,7 +63,9 @@ export const updateOrderNotes = (_state: State, spec: ServiceSpec): string[] =>
     ? [`${spec.Name}: old tasks stop before new ones start, since both need the same volume or host port`]
     : [];
 
-/** Says that ports on every host answer no IPv6 clients, if a host has IPv6. Docker's `-p` would answer them. */
+/**
+ * Says that ports on every host answer no IPv6 clients, if a host has IPv6. Docker's `-p` would answer them.
+ */
 export function ipv6Notes(state: State, spec: ServiceSpec): string[] {
   const ports = ingressPortsOf(spec).map(
     ({ PublishedPort, Protocol = 'tcp' }) => `${PublishedPort}/${Protocol}`,

@@ -4,7 +4,10 @@ import type { State } from '../../base/state.ts';
 import { stackServices } from '../../views/queries/stacks.ts';
 import type { Change } from '../guards/change.ts';
 
-/** A stray word after `shoal deploy` names a new stack. The deploy goes on, since previews are made in the same way. */
+/**
+ * A stray word after `shoal deploy` names a new stack. The deploy goes on, since previews are made in the
+ * same way.
+ */
 export function duplicateStackNotes(state: State, { stack, facts }: Change): string[] {
   const own = facts?.project?.ownStack;
   const isDeployed = (name: string): boolean => stackServices(state, name).length > 0;

@@ -1,4 +1,6 @@
-/** Says that later deploys can run a job again (rule C67). Only its author knows whether that destroys data. */
+/**
+ * Says that later deploys can run a job again (rule C67). Only its author knows whether that destroys data.
+ */
 
 import { isAwaitedJob } from '../../auction/jobs/former-runs.ts';
 import { RUN_ONCE_LABEL, RUN_POLICY_LABEL } from '../../base/formats/labels.ts';

@@ -1,4 +1,7 @@
-/** Names the labels `shoal.*` that shoal does not know. They are stored like any other label, and have no effect. */
+/**
+ * Names the labels `shoal.*` that shoal does not know. They are stored like any other label, and have no
+ * effect.
+ */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { allLabelKeys } from '../../base/formats/access.ts';

@@ -23,7 +23,10 @@ export const silentHostNotes = (state: State, { spec }: ChangeStep, { facts }: C
 export const volumeDriverNotes = (state: State, { held, spec, result }: StepWithResult): string[] =>
   result?.result === 'unchanged' ? [] : driverNotesForSpec(state, held?.spec, spec);
 
-/** Call this once the succession of services is stored, since a renamed service shares no volume with its successor. */
+/**
+ * Call this once the succession of services is stored, since a renamed service shares no volume with its
+ * successor.
+ */
 export function replicaVolumeNotes(state: State, { held, spec }: ChangeStep, { services }: Change): string[] {
   const specs = services.map((step) => step.spec);
   return replicaSharingNotes(state, held?.spec, spec, specs);

@@ -35,7 +35,10 @@ function knownBuilds(state: State, user: User, stack: string) {
   return [...present, ...former].map(buildIn);
 }
 
-/** Returns the built image of a specification unless it is the stack's own. Name and id count together, since a host tags that id with that name. */
+/**
+ * Returns the built image of a specification unless it is the stack's own. Name and id count together, since
+ * a host tags that id with that name.
+ */
 export function foreignBuildOf(state: State, user: User, stack: string, spec: ServiceSpec) {
   const build = buildIn(spec.TaskTemplate);
   const { image, id } = build;
@@ -48,7 +51,10 @@ export function foreignBuildOf(state: State, user: User, stack: string, spec: Se
 
 const NO_ID = `sha256:${'0'.repeat(64)}`;
 
-/** A dry run comes before the build, so its image has the id `none`. That image is judged as the upload that the build will become. */
+/**
+ * A dry run comes before the build, so its image has the id `none`. That image is judged as the upload that
+ * the build will become.
+ */
 export function withPlannedUploads(state: State, command: Deploy): Deploy {
   const { stack } = command;
   if (stack === null || specsChangedBy(state, command).length < command.services.length) return command;

@@ -1,6 +1,7 @@
 /**
- * Judges a deployer's command by the rows that it has written on a copy of the state (rule A7). So one check covers each way to a
- * service: a deploy, a rollback, `--prune`, a new secret, and the restart of a dependant.
+ * Judges a deployer's command by the rows that it has written on a copy of the state (rule A7). So one check
+ * covers each way to a service: a deploy, a rollback, `--prune`, a new secret, and the restart of a
+ * dependant.
  */
 
 import type { Failure } from '../../base/contract/errors.ts';
@@ -61,7 +62,10 @@ const NOTES = [
   FORMER_WRITERS_GROUP,
 ];
 
-/** Adds the version that a failed update would go back to. A forced update makes no version, so that may be one of an admin. */
+/**
+ * Adds the version that a failed update would go back to. A forced update makes no version, so that may be
+ * one of an admin.
+ */
 function specsToJudge({ table }: State, service: Service, rows: readonly Row[]): ServiceSpec[] {
   const updates = rows.some(
     ({ id, group }) =>
@@ -115,7 +119,9 @@ function refuseFound(state: State, user: User, stacks: string[], findings?: Volu
   return found ? userRefusal(user, `use the volume ${found}, which already exists on a host`) : null;
 }
 
-/** Judges the deploy that would create these services again. `state` is a copy from which they were removed. */
+/**
+ * Judges the deploy that would create these services again. `state` is a copy from which they were removed.
+ */
 export function refuseRedeploy(
   state: State,
   user: User,

@@ -1,4 +1,7 @@
-/** Replaces the paths and file modes of a deployer's checkout by the stored ones, in services that it may not change (rule A11). */
+/**
+ * Replaces the paths and file modes of a deployer's checkout by the stored ones, in services that it may not
+ * change (rule A11).
+ */
 import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { tryOr } from '../../base/failures/try-or.ts';
@@ -65,7 +68,10 @@ function withStoredPaths(checkout: Checkout, given: ServiceSpec, stored: Service
   return withSpecLabels(withContainer(given, { Mounts }), labels);
 }
 
-/** True if two uses of a file differ only by the umask. A file that others cannot read is sent as a secret, with its owner, so the umask changes the kind and the owner too. */
+/**
+ * True if two uses of a file differ only by the umask. A file that others cannot read is sent as a secret,
+ * with its owner, so the umask changes the kind and the owner too.
+ */
 function isSameUse(given: FileUse, stored: FileUse): boolean {
   if (given.name !== stored.name || given.place.Name !== stored.place.Name) return false;
   const { Mode: mode = DEFAULT_FILE_MODE, ...place } = given.place;
@@ -85,7 +91,10 @@ function withoutUmask({ bytes, isFolder }: Bytes): unknown {
 const isFile = (one: Pick<FileUse, 'kind' | 'name'>, other: Pick<FileUse, 'kind' | 'name'>): boolean =>
   one.kind === other.kind && one.name === other.name;
 
-/** Pairs each file of a service with the stored one. Returns none if they differ by more than a umask explains. */
+/**
+ * Pairs each file of a service with the stored one. Returns none if they differ by more than a umask
+ * explains.
+ */
 function pairUses(given: ServiceSpec, stored: ServiceSpec): [FileUse, FileUse][] {
   const pairs = fileUses(stored).flatMap((held): [FileUse, FileUse][] => {
     const use = fileUses(given).find((one) => isSameUse(one, held));

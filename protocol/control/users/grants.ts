@@ -18,14 +18,18 @@ import { grantsToRedeploy, type UserScope } from './shared-resources.ts';
 
 export const latestSpec = ({ spec, next }: Service): ServiceSpec => next?.spec ?? spec;
 
-/** Returns the scope of all the stack's deployers together. What they may not change there, only an admin may. */
+/**
+ * Returns the scope of all the stack's deployers together. What they may not change there, only an admin may.
+ */
 export function deployerScopeOf(state: State, stack: string): UserScope {
   const mounts = knownUsers(state).flatMap((one) => (isStackOfUser(one, stack) ? one.mounts : []));
   const user: User = { name: '', role: 'deploy', stacks: [stack], domains: [], access: null, mounts };
   return { state, user, stack };
 }
 
-/** Lists the grants that follow from the present services of a stack, or from those of them that are `named`. */
+/**
+ * Lists the grants that follow from the present services of a stack, or from those of them that are `named`.
+ */
 export function grantsInUse(state: State, stack: string, named?: readonly string[]): StoredGrant[] {
   const place = deployerScopeOf(state, stack);
   const members = stackServices(state, stack);
@@ -40,7 +44,10 @@ export function grantsInUse(state: State, stack: string, named?: readonly string
 export const ownStackGrants = (state: State, stack: string): StoredGrant[] =>
   loadObject(state, stackGrantsType, stack)?.grants ?? grantsInUse(state, stack);
 
-/** Gives each open domain the access rule that it has in the stack now, so that it cannot be dropped and come back open. */
+/**
+ * Gives each open domain the access rule that it has in the stack now, so that it cannot be dropped and come
+ * back open.
+ */
 export function withCurrentAccessRules(state: State, stack: string, grants: StoredGrant[]): StoredGrant[] {
   const inForce = stackServices(state, stack)
     .flatMap((one) => exclusiveGrants(latestSpec(one)))
@@ -58,7 +65,10 @@ export const effectiveGrants = (state: State, stack: string): StoredGrant[] => [
   ...storedGrants(state).filter((one) => one.stack !== stack && matchesStack(one.stack, stack)),
 ];
 
-/** Returns a service that the user may not change, if only such services of the stack use what this grant names. */
+/**
+ * Returns a service that the user may not change, if only such services of the stack use what this grant
+ * names.
+ */
 export function adminOnlyHolder({ state, user, stack }: UserScope, grant: Grant): Service | undefined {
   const holders = grantUsers(state, grant).filter((one) => one.stack === stack);
   return holders.every((one) => whyAdminOnly(state, user, one) !== null) ? holders[0] : undefined;

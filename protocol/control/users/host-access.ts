@@ -35,7 +35,10 @@ export const specsOf = ({ spec, next }: Service): ServiceSpec[] => (next?.spec ?
 
 const allSpecs = ({ services }: State): ServiceSpec[] => [...services.values()].flatMap(specsOf);
 
-/** Finds a mount above or below a folder. The container of the upper one could put a symbolic link in place of the lower one. */
+/**
+ * Finds a mount above or below a folder. The container of the upper one could put a symbolic link in place of
+ * the lower one.
+ */
 export function overlappingMount(state: State, path: string): string | undefined {
   const mounted = allSpecs(state).flatMap(({ TaskTemplate }) =>
     checkedMountsOf(TaskTemplate).map((one) => ({
@@ -113,7 +116,10 @@ function accessOf(state: State, user: User, service: Service): string | undefine
   );
 }
 
-/** True if the containers of `one` share more with `other` than a container network: its processes, IPC, volumes or host network. */
+/**
+ * True if the containers of `one` share more with `other` than a container network: its processes, IPC,
+ * volumes or host network.
+ */
 const joins = (one: Service, other: Service): boolean =>
   specsOf(one)
     .flatMap(containerJoins)
@@ -122,7 +128,10 @@ const joins = (one: Service, other: Service): boolean =>
         service === other.name && (part !== 'network' || specsOf(other).some(isOnHostNetwork)),
     );
 
-/** Returns why the user may neither change the service nor enter its containers, as the rest of a sentence about it. */
+/**
+ * Returns why the user may neither change the service nor enter its containers, as the rest of a sentence
+ * about it.
+ */
 export const whyAdminOnly = (state: State, user: User, service: Service): string | null =>
   whyTied(state, user, service, (one) => accessOf(state, user, one));
 

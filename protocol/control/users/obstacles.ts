@@ -1,4 +1,7 @@
-/** Lists everything that a deployer may not give a service, and writes one refusal for all services (rules A7, A8, A10). */
+/**
+ * Lists everything that a deployer may not give a service, and writes one refusal for all services (rules A7,
+ * A8, A10).
+ */
 
 import type { Failure } from '../../base/contract/errors.ts';
 import type { User } from '../../base/contract/rights.ts';
@@ -27,7 +30,11 @@ export interface DeployObstacle {
   grant?: Grant;
 }
 
-/** Lists the shared resources that the service may keep. A one-off command may have those of its service, except ports, and the one-off label on its containers removes all domains. If that service is only in a file, the command may have no more than a new service, plus that label. */
+/**
+ * Lists the shared resources that the service may keep. A one-off command may have those of its service,
+ * except ports, and the one-off label on its containers removes all domains. If that service is only in a
+ * file, the command may have no more than a new service, plus that label.
+ */
 function thingsHeld(
   place: UserScope,
   held: Service | undefined,
@@ -62,7 +69,10 @@ function explain(
   return { what: isFound ? `${what}, which already exists on a host` : what, grant };
 }
 
-/** Lists the shared resources that a specification newly uses, and that are neither the stack's own nor granted. */
+/**
+ * Lists the shared resources that a specification newly uses, and that are neither the stack's own nor
+ * granted.
+ */
 export function grantObstacles(
   place: UserScope,
   held: Service | undefined,

@@ -1,4 +1,7 @@
-/** Finds the settings of a specification that reach beyond its stack, as far as the specification alone tells (rule A7). */
+/**
+ * Finds the settings of a specification that reach beyond its stack, as far as the specification alone tells
+ * (rule A7).
+ */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { AUTO_UPDATE_OFF } from '../../base/formats/auto-update.ts';
@@ -113,7 +116,11 @@ export function settingsWithReach(spec: ServiceSpec): Setting[] {
   ];
 }
 
-/** Lists the settings for backups, standby copies and drills of a stack's services: one entry with `volume` null for the setting itself, and one for each volume that it covers. They cover no one-off or global service. */
+/**
+ * Lists the settings for backups, standby copies and drills of a stack's services: one entry with `volume`
+ * null for the setting itself, and one for each volume that it covers. They cover no one-off or global
+ * service.
+ */
 export const dataProtectionOf = (specs: readonly ServiceSpec[]) =>
   specs
     .filter(({ Labels }) => Labels?.[label.ONE_OFF_LABEL] === undefined)

@@ -30,7 +30,9 @@ import {
 import { grantObstacles } from './obstacles.ts';
 import { isUserDomain } from './shared-resources.ts';
 
-/** An empty record stays while the stack has services, since what they have would otherwise count as granted. */
+/**
+ * An empty record stays while the stack has services, since what they have would otherwise count as granted.
+ */
 export function storeGrants(state: State, stack: string, all: StoredGrant[], { services } = state): void {
   if (all.length === 0 && [...services.values()].every((one) => one.stack !== stack)) {
     deleteObject(state, stackGrantsType, stack);
@@ -51,7 +53,10 @@ function missingIn(others: readonly StoredGrant[], all: readonly StoredGrant[]):
   return all.filter((one) => !keys.has(keyOf(one)));
 }
 
-/** Lists what a restore brings back. What the stack has through a pattern or a user does not become its own grant. */
+/**
+ * Lists what a restore brings back. What the stack has through a pattern or a user does not become its own
+ * grant.
+ */
 function restoredGrants(before: State, after: State, stack: string): StoredGrant[] {
   const held = effectiveGrants(before, stack);
   const users = knownUsers(before).filter((user) => isStackOfUser(user, stack));
@@ -86,7 +91,8 @@ function afterAdmin(before: State, after: State, stack: string, command: Command
   const stillUsed = usedBy(after, stack);
   const dropped = [...usedBy(before, stack)].filter((subject) => !stillUsed.has(subject));
   const changed = new Set([...dropped, ...missingIn(has, had).map(grantSubject)]);
-  // An admin's file grants everything that it names. Other commands, such as `scale`, must not bring a revoked grant back.
+  // An admin's file grants everything that it names. Other commands, such as `scale`, must not bring a
+  // revoked grant back.
   const inFile =
     command.command === 'deploy' && !command.edit ? command.services.map(({ Name }) => Name) : [];
   return [

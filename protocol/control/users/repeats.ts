@@ -1,4 +1,7 @@
-/** A deployer may run an awaited job again that it may not change, but only with the stored definition (rule C67). */
+/**
+ * A deployer may run an awaited job again that it may not change, but only with the stored definition
+ * (rule C67).
+ */
 
 import { specForNextRun } from '../../auction/jobs/job-files.ts';
 import type { User } from '../../base/contract/rights.ts';

@@ -1,4 +1,7 @@
-/** Lists what a specification uses that is not its stack's own: ports, domains, and the volumes, networks and files of others (rule A8). */
+/**
+ * Lists what a specification uses that is not its stack's own: ports, domains, and the volumes, networks and
+ * files of others (rule A8).
+ */
 
 import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
@@ -46,7 +49,10 @@ export interface UserScope {
   created?: readonly string[];
 }
 
-/** Something outside its stack that a specification uses. `what` is for messages. Two resources are the same if `what` and `value` are. */
+/**
+ * Something outside its stack that a specification uses. `what` is for messages. Two resources are the same
+ * if `what` and `value` are.
+ */
 export interface SharedResource {
   what: string;
   value?: unknown;
@@ -74,7 +80,10 @@ const mayName = ({ stack }: UserScope, name: string): boolean => name.startsWith
 
 const externalIn = ({ Labels }: ServiceSpec): string[] => Labels?.[EXTERNAL_VOLUMES_LABEL]?.split(',') ?? [];
 
-/** True if a volume has the stack's prefix, no service has it as external, and the user may change all that mount it. */
+/**
+ * True if a volume has the stack's prefix, no service has it as external, and the user may change all that
+ * mount it.
+ */
 function isPlainVolume(place: UserScope, source: string): boolean {
   const overlaps = (other: string): boolean =>
     isOfSource(source, replicaVolumeName(other, 1)) || isOfSource(other, replicaVolumeName(source, 1));
@@ -93,7 +102,10 @@ function ownsVolume(place: UserScope, source: string): boolean {
   return users.length > 0 || isRecorded(place, source) || isNewVolume(place.state, place.findings, source);
 }
 
-/** A volume with the stack's prefix becomes its own once it is mounted as such, so that needs a grant without limits. */
+/**
+ * A volume with the stack's prefix becomes its own once it is mounted as such, so that needs a grant without
+ * limits.
+ */
 function volumeGrant(
   place: UserScope,
   spec: ServiceSpec,
@@ -184,7 +196,10 @@ const foreignFiles = (place: UserScope, spec: ServiceSpec): Grant[] =>
 const networkGrants = ({ stack }: UserScope, spec: ServiceSpec): Grant[] =>
   networksOf({ spec, stack }).map((name) => ({ kind: 'network', name }));
 
-/** Lists the grants that a deployer would need to deploy a present service again, after removing all the services that it may remove. */
+/**
+ * Lists the grants that a deployer would need to deploy a present service again, after removing all the
+ * services that it may remove.
+ */
 export function grantsToRedeploy(place: UserScope, spec: ServiceSpec): Grant[] {
   const isPrivate = ({ name }: Grant): boolean => {
     const users = servicesWith(place, (one, { stack }) => networksOf({ spec: one, stack }).includes(name));

@@ -1,4 +1,7 @@
-/** Answers what the loss or the drain of hosts would do. Each case is simulated on a copy of the state (a `trial`), and is compared with the present. */
+/**
+ * Answers what the loss or the drain of hosts would do. Each case is simulated on a copy of the state (a
+ * `trial`), and is compared with the present.
+ */
 
 import { taskRequest } from '../../auction/candidates/candidates.ts';
 import { hasReservations } from '../../auction/placement/score.ts';
@@ -51,7 +54,10 @@ interface Today extends Tried {
   dark: Outage[];
 }
 
-/** Resolves the names of hosts into one scenario. Without any names, there is one scenario for the loss of each host that has not failed. */
+/**
+ * Resolves the names of hosts into one scenario. Without any names, there is one scenario for the loss of
+ * each host that has not failed.
+ */
 export function whatIfScenarios(
   state: State,
   lose: readonly string[],
@@ -135,7 +141,10 @@ function* attempt(
 
 const unplacedIn = ({ fates }: Tried): number => fates.filter(({ outcome }) => outcome === 'no-host').length;
 
-/** The slots of one host open together, so they are placed in the usual order. With several hosts any order may happen, so the worst result counts. */
+/**
+ * The slots of one host open together, so they are placed in the usual order. With several hosts any order
+ * may happen, so the worst result counts.
+ */
 function* tryCase(mesh: Mesh, question: WhatIfScenario, now: Today): Pausable<WhatIfCase> {
   const hosts = [...question.lose, ...question.drain];
   const usual = yield* attempt(mesh, question);
@@ -237,10 +246,16 @@ function dependantNotes(trial: State, dark: readonly Outage[]): string[] {
 
 /** For up to this many hosts, one order is tried in which that host's tasks come first. */
 const MAX_FIRSTS = 4;
-/** With more vacancies than this, only one other order is tried, since each takes as long as the usual one. */
+/**
+ * With more vacancies than this, only one other order is tried, since each takes as long as the usual one.
+ */
 const MAX_VACANCIES = 200;
 
-/** Lists other orders in which tasks may take the free capacity. The verdicts on several hosts come one after the other, and a busy host may bid late. Returns no order unless tasks compete for reservations or host ports. */
+/**
+ * Lists other orders in which tasks may take the free capacity. The verdicts on several hosts come one after
+ * the other, and a busy host may bid late. Returns no order unless tasks compete for reservations or host
+ * ports.
+ */
 function otherPlacementOrders(
   { table }: State,
   hosts: readonly HostId[],

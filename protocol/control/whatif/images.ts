@@ -30,7 +30,10 @@ export function possiblyLocalImages(state: State): string[] {
   return [...new Set(images)];
 }
 
-/** Returns why the host could not get the image of the service, or null. An image without an entry in `copies` counts as available. */
+/**
+ * Returns why the host could not get the image of the service, or null. An image without an entry in `copies`
+ * counts as available.
+ */
 export function whyImageUnavailable(
   state: State,
   copies: ImageCopies,

@@ -1,4 +1,7 @@
-/** Runs the auctions of all open slots of a simulation, with the filters, the scores and the order of real auctions. */
+/**
+ * Runs the auctions of all open slots of a simulation, with the filters, the scores and the order of real
+ * auctions.
+ */
 
 import { candidatesOf, placementRequest } from '../../auction/candidates/candidates.ts';
 import type { Candidate } from '../../auction/filters/filter.ts';
@@ -53,7 +56,9 @@ export function* listVacantSlots(trial: State): Pausable<VacantSlot[]> {
   return vacancies;
 }
 
-/** Sets the nomination of each open vacancy. Tasks that follow another task or a volume get further rounds. */
+/**
+ * Sets the nomination of each open vacancy. Tasks that follow another task or a volume get further rounds.
+ */
 export function* simulateAuctions(
   trial: State,
   copies: ImageCopies,
@@ -87,14 +92,20 @@ const isPlaced = ({ nomination }: VacantSlot): boolean => nomination?.expected !
 const isTied = ({ groups, table }: State, { service, view }: VacantSlot): boolean =>
   groups.has(view.slot) || hasVolumes(service) || table.unnamedBySlot.has(view.slot) || view.older.length > 0;
 
-/** Repeats the refusals of the previous replica. Otherwise a thousand replicas that do not fit would cost a thousand auctions. */
+/**
+ * Repeats the refusals of the previous replica. Otherwise a thousand replicas that do not fit would cost a
+ * thousand auctions.
+ */
 function sameRefusal(trial: State, previous: VacantSlot | undefined, vacancy: VacantSlot): Nomination | null {
   if (previous?.service !== vacancy.service || isPlaced(previous) || isGlobal(vacancy.service.spec))
     return null;
   return isTied(trial, previous) || isTied(trial, vacancy) ? null : previous.nomination;
 }
 
-/** A host that cannot get the image may win a real auction, but then fails and leaves the task to the other hosts. */
+/**
+ * A host that cannot get the image may win a real auction, but then fails and leaves the task to the other
+ * hosts.
+ */
 function auction(
   { trial, copies, candidates }: Auctions,
   { service, view: { slot } }: VacantSlot,

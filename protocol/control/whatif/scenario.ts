@@ -1,4 +1,7 @@
-/** Makes copies of the state in which hosts have failed or are drained. Placement then reads such a copy as it reads the real state. */
+/**
+ * Makes copies of the state in which hosts have failed or are drained. Placement then reads such a copy as it
+ * reads the real state.
+ */
 
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
@@ -25,7 +28,10 @@ export interface WhatIfScenario {
 /** The `self` of a simulated state. It must be no real host, since a host always considers itself alive. */
 export const NO_HOST_ID: HostId = '';
 
-/** Copies the state, so that the real one may change while simulations run. Hosts that are not heard yet count as failed. */
+/**
+ * Copies the state, so that the real one may change while simulations run. Hosts that are not heard yet count
+ * as failed.
+ */
 export function whatIfSnapshot(state: State): State {
   membershipView(state);
   const { membership, self } = state;
@@ -91,7 +97,10 @@ export function stateForScenario(snapshot: State, { lose, drain }: WhatIfScenari
 
 const ownTables = new WeakSet<Table>();
 
-/** Returns the table of a simulated state for writing, and copies it on first use. Most simulations write nothing, and share the table of their snapshot. */
+/**
+ * Returns the table of a simulated state for writing, and copies it on first use. Most simulations write
+ * nothing, and share the table of their snapshot.
+ */
 export function writableTable(trial: State): Table {
   if (!ownTables.has(trial.table)) trial.table = copyTable(trial.table);
   ownTables.add(trial.table);

@@ -62,7 +62,10 @@ export function describeStandbyFailover(
     : { text: `${copy}, and \`${failoverCommand(trial, volume)}\` would fail over to it` };
 }
 
-/** Says which volumes of the lost hosts would be restored to a different point in time than the rest of their stack, and which tasks would be frozen. */
+/**
+ * Says which volumes of the lost hosts would be restored to a different point in time than the rest of their
+ * stack, and which tasks would be frozen.
+ */
 export function whatIfStandbyNotes(trial: State, lose: readonly HostId[]): string[] {
   const isLost = (volume: string): boolean => lose.includes(volumeHome(trial, volume) ?? '');
   const moments = [...new Set([...trial.services.values()].map(({ stack }) => stack))]

@@ -151,7 +151,10 @@ function moveOf(
   };
 }
 
-/** Lists the tasks of global services on these hosts. The last task of such a service counts as one without a host. */
+/**
+ * Lists the tasks of global services on these hosts. The last task of such a service counts as one without a
+ * host.
+ */
 export const globalTaskFates = (snapshot: State, trial: State, hosts: readonly HostId[]): TaskFate[] =>
   hosts
     .flatMap((host) => claimsOfHost(snapshot, host))

@@ -136,7 +136,8 @@ function updateLink(link: HeartbeatLink, peer: HeartbeatPeer, { now, live }: Hea
     link.port = peer.port;
   }
   if (peer.watch !== before.watch) {
-    // Restart the measurement: the peer may not know yet that it has to send here, and unwatched time does not count as silence.
+    // Restart the measurement: the peer may not know yet that it has to send here, and unwatched time does
+    // not count as silence.
     link.watchedLive = peer.watch ? live : undefined;
     link.silentNextAt = undefined;
     link.arrivals.lastAt = undefined;

@@ -1,8 +1,9 @@
 /**
- * The heartbeat machine (rule V7) is pure, and names the time of its next tick in `tickAt`. It sends heartbeats to the
- * peers in the feed, learns how long each watched one may be silent, and accepts authentic datagrams from any
- * address. What it has accepted is kept in memory only: after a restart of this host, a recorded datagram of
- * a peer may be accepted once, until the peer sends its next one. The core's TCP probes cover that.
+ * The heartbeat machine (rule V7) is pure, and names the time of its next tick in `tickAt`. It sends
+ * heartbeats to the peers in the feed, learns how long each watched one may be silent, and accepts authentic
+ * datagrams from any address. What it has accepted is kept in memory only: after a restart of this host, a
+ * recorded datagram of a peer may be accepted once, until the peer sends its next one. The core's TCP probes
+ * cover that.
  */
 import { type Millis, msUntilAlignedTick } from '../../base/time.ts';
 import { type HeartbeatLink, type HeartbeatTime, syncLinksWithPeers } from './link.ts';
@@ -55,7 +56,9 @@ export function stepHeartbeat(state: HeartbeatState, input: HeartbeatInput): Hea
   return effects;
 }
 
-/** Plans the next tick: once a period while all peers are heard, and up to every TICK_MS while one is late. */
+/**
+ * Plans the next tick: once a period while all peers are heard, and up to every TICK_MS while one is late.
+ */
 function nextTickAt(state: HeartbeatState, now: Millis): Millis {
   const { heartbeatMs } = state.tunables;
   if (state.lastTickAt === undefined) return now;

@@ -5,24 +5,29 @@
  *   offset size
  *        0    1  version, 1
  *        1    1  type: 1 beat (periodic), 2 feeler (asks for an answer at once), 3 answer
- *        2    8  first 8 characters of the sender's id, one byte each. 41 bits only have to find the few members
- *                whose key is worth trying; the tag, made with the key of one certified pair, proves the whole id
+ *        2 8 first 8 characters of the sender's id, one byte each. 41 bits only have to find the few members
+ *                whose key is worth trying; the tag, made with the key of one certified pair, proves the
+ *                whole id
  *       10    4  sender's epoch          \
  *       14    4  sender's agent starts    > must grow together, compared in this order: no replay
- *       18    4  counter of this start   /  (one counter for all receivers; 2^32 lasts 10 years at 13 a second)
+ *       18 4 counter of this start / (one counter for all receivers; 2^32 lasts 10 years at 13 a second)
  *       22    4  sender's incarnation
  *       26    8  digest of the sender's state
  *       34    2  age of the sender's main loop's last turn, 10 ms units, 65535 = that or more
  *       36    6  sender's wall clock, Unix ms
  *       42    4  echo: the last counter accepted from the receiver, 0 = none
- *       46    2  echo delay: time between accepting that one and sending this, 0.1 ms units, 65535 = too long to be of use
+ *       46 2 echo delay: time between accepting that one and sending this, 0.1 ms units, 65535 = too long to
+ *       be of use
  *       48    5  sender's load: 10 bits CPU, 10 bits memory (thousandths), 20 bits containers
  *       53    1  n, number of relayed loads
- *       54 10*n  each: 4 bytes hash32 of the host's id (two of one hash are both left out), 5 load, 1 age in 250 ms
- *     54+10n 1+n  disks, of the sender and of each relayed host; absent when none is known, as in the first versions:
+ *       54 10*n each: 4 bytes hash32 of the host's id (two of one hash are both left out), 5 load, 1 age in
+ *       250 ms
+ *     54+10n 1+n disks, of the sender and of each relayed host; absent when none is known, as in the first
+ *     versions:
  *                0 unknown, else per cent used + 1, and 128 when the host takes nothing new
  *     55+11n  x  reserved: authenticated, ignored by this version, 0 bytes sent
- *      end-8  8  tag: PairMac over everything before it followed by the receiver's id in full (not sent), so that a
+ *      end-8 8 tag: PairMac over everything before it followed by the receiver's id in full (not sent), so
+ *      that a
  *                datagram for one host cannot be replayed to another nor reflected to its sender
  */
 import type { HostId } from '../../base/identity.ts';

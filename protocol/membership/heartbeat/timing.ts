@@ -1,4 +1,7 @@
-/** The adaptive failure detector, which learns after what silence to report each link, and the times of the heartbeat machine. */
+/**
+ * The adaptive failure detector, which learns after what silence to report each link, and the times of the
+ * heartbeat machine.
+ */
 import type { Tunables } from '../../base/config.ts';
 import type { Millis } from '../../base/time.ts';
 

@@ -56,7 +56,10 @@ export function onSilent(state: State, host: HostId, forMs: Millis): void {
   startHostProbe(state, host, peer);
 }
 
-/** Probes a host whose connection ended. Its kernel may already refuse connects, long before heartbeats are missed. */
+/**
+ * Probes a host whose connection ended. Its kernel may already refuse connects, long before heartbeats are
+ * missed.
+ */
 export function onLinkLost(state: State, host: HostId): void {
   const peer = touchDirectPeer(state, host);
   log(state, 'info', `link to ${hostName(state, host)} closed`, { peer: host });
@@ -66,8 +69,8 @@ export function onLinkLost(state: State, host: HostId): void {
 }
 
 /**
- * True if more than half of the observed hosts are silent. Then this host is probably cut off itself, and accuses
- * nobody before `loneVerdictMs` (rule V1).
+ * True if more than half of the observed hosts are silent. Then this host is probably cut off itself, and
+ * accuses nobody before `loneVerdictMs` (rule V1).
  */
 function isIsolated(state: State): boolean {
   const { observed } = neighboursOf(state);
@@ -91,7 +94,10 @@ function startHostProbe(state: State, host: HostId, peer: PeerState): void {
   sendHostProbe(state, host, peer.hostProbe);
 }
 
-/** Repeats the TCP connects to silent hosts, with growing pauses, and forgets former neighbours. Called on every tick. */
+/**
+ * Repeats the TCP connects to silent hosts, with growing pauses, and forgets former neighbours. Called on
+ * every tick.
+ */
 export function continueHostProbes(state: State): void {
   let isInDoubt = false;
   for (const [host, peer] of directPeers(state)) {
@@ -125,8 +131,8 @@ function pingLinkedHosts(state: State): void {
 }
 
 /**
- * Pings hosts that are still `unknown` after the start window: all their observers may be stalled, so nobody else could
- * report on them. Called about once a second.
+ * Pings hosts that are still `unknown` after the start window: all their observers may be stalled, so nobody
+ * else could report on them. Called about once a second.
  */
 export function pingUnknownHosts(state: State): void {
   if (!isStartWindowOver(state)) return;
@@ -140,9 +146,9 @@ export function pingUnknownHosts(state: State): void {
 }
 
 /**
- * Pings a failed host that is connected again. Failed hosts get no heartbeats from here, so both sides would wait for
- * the next feeler. Called only once the host's rows have arrived: with its old record, an answer would bring back
- * claims from before its restart.
+ * Pings a failed host that is connected again. Failed hosts get no heartbeats from here, so both sides would
+ * wait for the next feeler. Called only once the host's rows have arrived: with its old record, an answer
+ * would bring back claims from before its restart.
  */
 export function pingIfFailed(state: State, host: HostId): void {
   if (hostState(state, host) === 'failed') ping(state, host);
@@ -162,8 +168,8 @@ function endHostProbe(peer: PeerState): void {
 }
 
 /**
- * Sends a ping with the present time as its token. The answer returns the token, which proves that the host lived at
- * that time, however late the answer is read.
+ * Sends a ping with the present time as its token. The answer returns the token, which proves that the host
+ * lived at that time, however late the answer is read.
  */
 export const ping = (state: State, host: HostId): void =>
   emit(state, { kind: 'send', to: host, message: { type: 'ping', token: Math.floor(state.now) } });
@@ -186,8 +192,8 @@ function probeTimeoutMs(state: State, host: HostId, { isAnswered }: HostProbe): 
 }
 
 /**
- * Handles the outcome of a TCP connect to a silent host. If the outcome may be chance, it probes once more; otherwise
- * it accuses the host accordingly (rule V10).
+ * Handles the outcome of a TCP connect to a silent host. If the outcome may be chance, it probes once more;
+ * otherwise it accuses the host accordingly (rule V10).
  */
 export function onHostProbed(state: State, host: HostId, outcome: ProbeOutcome): void {
   const peer = peerOf(state, host);
@@ -262,8 +268,8 @@ const isAccusedAsUnreachable = (state: State, host: HostId): boolean =>
   [...votesAbout(state, host)].some(([by, alert]) => by !== state.self && alert.says === 'unreachable');
 
 /**
- * Writes an accusation or objection, unless the same one is held already. A host that has left and only waits for its
- * containers to stop writes none, since it could not take it back.
+ * Writes an accusation or objection, unless the same one is held already. A host that has left and only waits
+ * for its containers to stop writes none, since it could not take it back.
  */
 function writeAlert(state: State, host: HostId, says: AlertBody['says']): void {
   if (hostBody(state, state.self)?.left) return;

@@ -1,4 +1,7 @@
-/** Finds the hosts without a public address. They must all be at one site, since no host relays for others (rule T14). */
+/**
+ * Finds the hosts without a public address. They must all be at one site, since no host relays for others
+ * (rule T14).
+ */
 
 import { PUBLIC_ADDRESS_LABEL, SITE_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -11,7 +14,10 @@ import { hostArgument, hostBody, labelsOf, presentHosts, sortedNames } from './v
 
 export const ONE_NAT_SITE_MESSAGE = 'only one site can be behind NAT';
 
-/** Lists the hosts whose site label is confirmed, or absent. A site that a worker has given itself must not make other hosts' commands fail (rule S3). */
+/**
+ * Lists the hosts whose site label is confirmed, or absent. A site that a worker has given itself must not
+ * make other hosts' commands fail (rule S3).
+ */
 export const hostsWithConfirmedSite = (state: State): HostId[] =>
   presentHosts(state).filter((host) => siteOf(state, host) === confirmedSiteOf(state, host));
 

@@ -1,6 +1,6 @@
 /**
- * The time that this host and its neighbours agree on. Otherwise one wrong clock would decide alone which rows
- * are from the future (rule R13).
+ * The time that this host and its neighbours agree on. Otherwise one wrong clock would decide alone which
+ * rows are from the future (rule R13).
  */
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';

@@ -1,4 +1,6 @@
-/** Each host is well, strained or stalled. It judges its own strain, and records only the names (rule V37). */
+/**
+ * Each host is well, strained or stalled. It judges its own strain, and records only the names (rule V37).
+ */
 
 import type { HostCondition, HostStrain } from '../../base/contract/hosts.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -91,8 +93,8 @@ function followSign({ now, local }: State, name: string, sign: Sign, wasStrained
 }
 
 /**
- * Returns true if a lack of memory has lasted, or has cost a process. Kills count only during a shortage, since the
- * kernel also counts those at a container's own limit. The peaks of a build do not add up.
+ * Returns true if a lack of memory has lasted, or has cost a process. Kills count only during a shortage,
+ * since the kernel also counts those at a container's own limit. The peaks of a build do not add up.
  */
 function followShortage({ now, local: { strain } }: State, reading: LoadReading, memory: Sign): boolean {
   const hasKilled = strain.shortSince !== null && reading.oomKills !== strain.oomKills;

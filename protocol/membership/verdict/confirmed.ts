@@ -1,4 +1,7 @@
-/** The attributes of a worker that operators have set or confirmed, as opposed to those of its own record (rule S3). */
+/**
+ * The attributes of a worker that operators have set or confirmed, as opposed to those of its own record
+ * (rule S3).
+ */
 
 import { CONFIRMED_ATTR_PREFIX } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';

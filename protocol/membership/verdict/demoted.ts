@@ -1,4 +1,7 @@
-/** `docker node demote` sets a label, while rights come from a host's certificate. A demoted host stays an operator until it is removed. */
+/**
+ * `docker node demote` sets a label, while rights come from a host's certificate. A demoted host stays an
+ * operator until it is removed.
+ */
 
 import { ROLE_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';

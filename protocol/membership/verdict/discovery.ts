@@ -73,8 +73,8 @@ function missingSince(state: State): Millis | null {
 }
 
 /**
- * True if the host may have a new address. That includes an agent that is down without having announced its end:
- * another machine may have its address now.
+ * True if the host may have a new address. That includes an agent that is down without having announced its
+ * end: another machine may have its address now.
  */
 function isMissing(state: State, host: HostId): boolean {
   const seen = hostState(state, host);
@@ -82,7 +82,8 @@ function isMissing(state: State, host: HostId): boolean {
 }
 
 /**
- * True if another host admitted this one to the mesh. Then other hosts exist, even if a lost store has none of them.
+ * True if another host admitted this one to the mesh. Then other hosts exist, even if a lost store has none
+ * of them.
  */
 const wasAdmitted = ({ identity }: State): boolean => decodeChain(identity.chain).length > 1;
 
@@ -114,8 +115,8 @@ export function hearAnnouncement(state: State, announcement: Uint8Array, address
   state.membership.discovery.heardAny = true;
   state.membership.discovery.heardSinceTurn.add(found.host);
   const { host, port } = found;
-  // A connection to a missing host is left over from its old address. A known host that has left but still announces
-  // itself has lost its own record of leaving.
+  // A connection to a missing host is left over from its old address. A known host that has left but still
+  // announces itself has lost its own record of leaving.
   const isWanted = isKnownHost(state, host)
     ? isMissing(state, host) || hostState(state, host) === 'left'
     : !state.gossip.peers.has(host);
@@ -144,7 +145,10 @@ function readAnnouncement(state: State, announcement: Uint8Array): { host: HostI
   }
 }
 
-/** Notes the address at which a missing host was reached, whatever its record says. Its heartbeats then go there. */
+/**
+ * Notes the address at which a missing host was reached, whatever its record says. Its heartbeats then go
+ * there.
+ */
 export function noteFoundAddress(state: State, host: HostId, at: SocketAddress): void {
   const peer = state.membership.peers.get(host);
   if (!peer || !isMissing(state, host)) return;

@@ -11,7 +11,10 @@ import { GRACE_OVER } from './state.ts';
 import { isAccused, isObserverSilenceTrusted, isStillFailed, reportsStalled, votesAbout } from './verdict.ts';
 import { directPeers, hostBody, hostState, isKnownHost, membershipView } from './view.ts';
 
-/** A host counts as lately started for this long after its time to resume tasks, so that two more reviews see it. */
+/**
+ * A host counts as lately started for this long after its time to resume tasks, so that two more reviews see
+ * it.
+ */
 const AFTER_START_MS = 2_000;
 
 /**
@@ -32,8 +35,8 @@ export function hostsToRejudge(state: State): readonly HostId[] {
   table.unjudged = new Set();
   membership.doubted = hosts.filter((host) => !isCertain(state, host));
   if (isNews) return hosts;
-  // Without doubtful, unknown or failed hosts, only new rows can change a verdict. A failed host can come into
-  // doubt as soon as it is heard.
+  // Without doubtful, unknown or failed hosts, only new rows can change a verdict. A failed host can come
+  // into doubt as soon as it is heard.
   membership.isCertain =
     membership.doubted.length === 0 && notAlive.every((host) => hostState(state, host) === 'left');
   return membership.doubted;

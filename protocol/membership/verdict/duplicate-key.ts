@@ -16,7 +16,10 @@ import type { Row } from '../../rows/records/row.ts';
 import { rowFingerprint } from '../../rows/records/table.ts';
 
 export interface DuplicateKeyState {
-  /** nonce in a newer host record with this host's key; it may also come from an earlier start of this host itself */
+  /**
+   * nonce in a newer host record with this host's key; it may also come from an earlier start of this host
+   * itself
+   */
   heard: string | undefined;
   /** the highest incarnation heard in any record with this host's key */
   incarnation: number;
@@ -49,8 +52,8 @@ export const createDuplicateKeyState = (): DuplicateKeyState => ({
 });
 
 /**
- * Returns the nonce of an agent's start. It begins with the time, so the host that started earlier keeps the key:
- * usually the original, not its copy.
+ * Returns the nonce of an agent's start. It begins with the time, so the host that started earlier keeps the
+ * key: usually the original, not its copy.
  */
 export const createStartNonce = (wall: Millis, chance: number): string =>
   `${Math.max(0, Math.floor(wall)).toString(36).padStart(WALL_DIGITS, '0')}-${chance.toString(36)}`;
@@ -92,8 +95,8 @@ export function onRecordWithOwnKey(state: State, row: Row, isNews: boolean): voi
 }
 
 /**
- * Notes the other nonce and raises the own count of starts above the other host's. Receivers drop datagrams with a
- * lower count, and the other host may never announce that it leaves.
+ * Notes the other nonce and raises the own count of starts above the other host's. Receivers drop datagrams
+ * with a lower count, and the other host may never announce that it leaves.
  */
 function noteOther({ membership: { twin }, wall }: State, nonce: string): void {
   if (twin.heard === nonce) return;

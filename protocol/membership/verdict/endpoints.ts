@@ -2,8 +2,8 @@
  * Probes the endpoints of hosts whose agent is down or stalled, or has lost its engine (rules V3, V11).
  *
  * The containers there may still serve, so names and claims stay while their endpoints answer. Observers
- * connect to each published TCP port once a second. When two of them find it dead, names leave it out, and its
- * slot opens a few seconds later. A container without such a port is tried at its own address (rule V21).
+ * connect to each published TCP port once a second. When two of them find it dead, names leave it out, and
+ * its slot opens a few seconds later. A container without such a port is tried at its own address (rule V21).
  */
 
 import { ipBlockOf } from '../../base/addresses/range.ts';
@@ -30,7 +30,10 @@ function isAgentDownOrStalled(state: State, host: HostId): boolean {
   return standing === 'agent-down' || standing === 'stalled';
 }
 
-/** True if the host's agent runs but has lost its engine. Its claims then describe containers as they were before. */
+/**
+ * True if the host's agent runs but has lost its engine. Its claims then describe containers as they were
+ * before.
+ */
 export function isEngineGone(state: State, host: HostId): boolean {
   const body = hostBody(state, host);
   return body?.engineKind === 'none' && body.engineStart !== '' && body.engineStart !== 'none';
@@ -48,14 +51,20 @@ export const tcpPort = (body: ClaimBody): number | undefined => {
 /** The discard port. The kernel of a running container refuses the connection, and that is the answer. */
 export const DISCARD_PORT = 9;
 
-/** True if the container is probed at its own address. That needs an overlay address: any other may belong to another machine here. */
+/**
+ * True if the container is probed at its own address. That needs an overlay address: any other may belong to
+ * another machine here.
+ */
 const isTriedByAddress = (
   { up, leases }: State['network'],
   body: ClaimBody,
 ): body is ClaimBody & { address: string } =>
   up !== null && isHealthy(body) && !body.finished && leases.holders.has(ipBlockOf(body.address ?? '') ?? -1);
 
-/** Returns where to probe a container. A port that is open on every host says nothing about this container, so its own address is used. */
+/**
+ * Returns where to probe a container. A port that is open on every host says nothing about this container, so
+ * its own address is used.
+ */
 function endpointAt({ network }: State, body: ClaimBody, host: SocketAddress): SocketAddress | undefined {
   const port = tcpPort(body);
   if (port === undefined)
@@ -76,8 +85,8 @@ function endpointAtOtherSite({ network }: State, body: ClaimBody): SocketAddress
 }
 
 /**
- * Connects to every published TCP port of the unattended hosts that this host observes, once a second. A host without
- * its engine probes itself too, since the last host of a mesh has no observers.
+ * Connects to every published TCP port of the unattended hosts that this host observes, once a second. A host
+ * without its engine probes itself too, since the last host of a mesh has no observers.
  */
 export function probeEndpoints(state: State): void {
   if (state.now < state.membership.nextEndpointRoundAt) return;
@@ -166,8 +175,8 @@ export function noteDeadEndpoints(state: State, host: HostId): void {
 }
 
 /**
- * True if enough observers find the endpoint dead. An observer that accuses the whole host as `unreachable` counts too:
- * it reaches none of its endpoints, and stops probing them once the host has failed.
+ * True if enough observers find the endpoint dead. An observer that accuses the whole host as `unreachable`
+ * counts too: it reaches none of its endpoints, and stops probing them once the host has failed.
  */
 function isAgreedDead(state: State, host: HostId, claim: string, hasPort: boolean): boolean {
   const voters = votersOn(state, host);
@@ -196,8 +205,8 @@ function noteEngineGone(state: State, host: HostId): void {
 }
 
 /**
- * Takes back this host's reports of endpoints. An agent that survived the outage keeps its incarnation, so they
- * would count in the next outage as well.
+ * Takes back this host's reports of endpoints. An agent that survived the outage keeps its incarnation, so
+ * they would count in the next outage as well.
  */
 function withdrawProbes(state: State, host: HostId): void {
   for (const { row, body } of entriesOf(state.table, 'probe', host))
@@ -212,10 +221,15 @@ export function unattendedSince(state: State, host: HostId): Millis {
   return peer && isAgentDownOrStalled(state, host) ? Math.min(peer.stateSince, engineMs) : engineMs;
 }
 
-/** Returns since when the observers agree that the claim's port is dead; null if it answers or the claim has none. */
+/**
+ * Returns since when the observers agree that the claim's port is dead; null if it answers or the claim has
+ * none.
+ */
 export const endpointDeadSince = (state: State, entry: RowEntry<ClaimBody>): Millis | null =>
   endpointsOf(state, entry.row.origin).get(claimName(entry))?.deadSince ?? null;
 
-/** True if an observer of the claim's host reports that the container answers at its own address (rule V21). */
+/**
+ * True if an observer of the claim's host reports that the container answers at its own address (rule V21).
+ */
 export const answersAtOwnAddress = (state: State, entry: RowEntry<ClaimBody>): boolean =>
   endpointsOf(state, entry.row.origin).get(claimName(entry))?.isReached === true;

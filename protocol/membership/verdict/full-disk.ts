@@ -1,4 +1,7 @@
-/** Heartbeats carry the state of a disk only to nearby hosts. So a host records a disk that is nearly full (rule R11). */
+/**
+ * Heartbeats carry the state of a disk only to nearby hosts. So a host records a disk that is nearly full
+ * (rule R11).
+ */
 
 import type { HostId } from '../../base/identity.ts';
 import { type DiskFullness, fullestDisk, type HostLoad } from '../../base/load.ts';
@@ -14,7 +17,10 @@ const NEARLY_FULL_MILLE = 900;
 const fullDiskIn = (load: HostLoad | undefined): DiskFullness | undefined =>
   load?.disk && (load.disk.isFull || load.disk.usedMille >= NEARLY_FULL_MILLE) ? load.disk : undefined;
 
-/** Returns the host's disk if it is nearly full. Heartbeats count before the record: a full disk may prevent writing it, and 0.5 hosts in a small mesh write none. */
+/**
+ * Returns the host's disk if it is nearly full. Heartbeats count before the record: a full disk may prevent
+ * writing it, and 0.5 hosts in a small mesh write none.
+ */
 export function fullDiskOf(state: State, host: HostId): DiskFullness | undefined {
   const isNear = host === state.self || isHeard(state, state.membership.peers.get(host));
   const load = isNear ? loadOf(state, host) : undefined;
@@ -24,7 +30,10 @@ export function fullDiskOf(state: State, host: HostId): DiskFullness | undefined
 export const fullDiskForRecord = (state: State): DiskFullness | undefined =>
   fullDiskIn(state.membership.load);
 
-/** Returns the nearly full data disks for the host record; heartbeats do not carry them. Keeps those in `held` until the first measurement after a start. */
+/**
+ * Returns the nearly full data disks for the host record; heartbeats do not carry them. Keeps those in `held`
+ * until the first measurement after a start.
+ */
 export function fullDataDisksForRecord(
   { local, config }: State,
   held: HostBody | undefined,

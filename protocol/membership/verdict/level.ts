@@ -1,4 +1,7 @@
-/** Compares the releases of the members. Each release adds one level, and mixes only with the release before it (rule K6). */
+/**
+ * Compares the releases of the members. Each release adds one level, and mixes only with the release before
+ * it (rule K6).
+ */
 
 import type { Failure } from '../../base/contract/errors.ts';
 import { failure } from '../../base/failures/errors.ts';
@@ -8,7 +11,10 @@ import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
 import { hostArgument, hostBody, hostState, presentHosts, sortedNames } from './view.ts';
 
-/** The level that this host writes into its record. Feature gates never compare with it, since the next release would close them again. */
+/**
+ * The level that this host writes into its record. Feature gates never compare with it, since the next
+ * release would close them again.
+ */
 export const RELEASE_LEVEL = 13;
 
 /** The release that has brought a feature. */
@@ -50,7 +56,9 @@ export const hasTooOldHost = (state: State): boolean => tooOldHosts(state).lengt
 export const hostSeesTooOldMember = (state: State, host: HostId): boolean =>
   meshLevel(state) < releaseLevelOf(state, host) - 1;
 
-/** Returns null unless a member is too old. `what` begins the sentence, such as `services cannot be changed`. */
+/**
+ * Returns null unless a member is too old. `what` begins the sentence, such as `services cannot be changed`.
+ */
 export function refuseWhileTooOld(state: State, what: string): Failure | null {
   const hosts = tooOldHosts(state);
   if (hosts.length === 0) return null;
@@ -63,7 +71,10 @@ export function tooOldHostWarnings(state: State, hosts = tooOldHosts(state)): st
   return [`${tooOldText(state, hosts)}, and ${TOO_OLD_RISK_MESSAGE}: ${upgradeAdvice(state, hosts)}`];
 }
 
-/** Refuses a feature that every host must obey, until all members have its release. `feature` begins the sentence. */
+/**
+ * Refuses a feature that every host must obey, until all members have its release. `feature` begins the
+ * sentence.
+ */
 export function refuseUntilUpgraded(state: State, since: Since, feature: string): Failure | null {
   const hosts = presentHosts(state).filter((host) => releaseLevelOf(state, host) < since.level);
   if (hosts.length === 0) return null;

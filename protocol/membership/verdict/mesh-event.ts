@@ -1,6 +1,6 @@
 /**
- * Makes events. No decision reads an event, and gossip carries none: each host keeps its own (agent/loop/events.ts), and a reader gathers
- * them from all live hosts.
+ * Makes events. No decision reads an event, and gossip carries none: each host keeps its own
+ * (agent/loop/events.ts), and a reader gathers them from all live hosts.
  */
 
 import { EVENT_KINDS, type EventKind, type EventSubject } from '../../base/event-kinds.ts';
@@ -78,7 +78,8 @@ export function emitEvent(state: State, happening: EventDraft): void {
   const who = by === null ? null : hostName(state, by);
   const words = EVENT_KINDS[kind].words({ ...subject, detail: happening.change ?? subject.detail });
   const why = words.endsWith('.') ? ` (${cause})` : `: ${cause}`;
-  // Readers keep the longer text when two hosts report one event, so the caller's name is appended to the text.
+  // Readers keep the longer text when two hosts report one event, so the caller's name is appended to the
+  // text.
   const operator = `an operator on ${who}${caller === null ? '' : ` (${caller})`}`;
   const asked = who === null ? '' : `, by ${user === null ? operator : `the user ${user} through ${who}`}`;
   const text = `${words}${cause ? why : ''}${asked}`;

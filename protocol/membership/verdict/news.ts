@@ -17,8 +17,8 @@ import { directPeers, hostBody, hostState, noteHostChanged, peerOf } from './vie
 const STALL_MS = 1_000;
 const STALL_AT_REST_MS = 1_200;
 /**
- * Limit for the time that is added to `heardAt`. If the main loop stalls again and again, it has still read its inbox
- * in between, so a host that stays silent has died.
+ * Limit for the time that is added to `heardAt`. If the main loop stalls again and again, it has still read
+ * its inbox in between, so a host that stays silent has died.
  */
 const MAX_OWN_STALL_MS = 10_000;
 
@@ -103,8 +103,8 @@ export function answerPing(state: State, from: HostId, token: number): void {
 }
 
 /**
- * Handles the answer to a ping. It carries the incarnation, because a host that has restarted may answer before its new
- * record arrives, and its claims from before the restart must not count again.
+ * Handles the answer to a ping. It carries the incarnation, because a host that has restarted may answer
+ * before its new record arrives, and its claims from before the restart must not count again.
  */
 export function onPong(state: State, from: HostId, { token, incarnation }: Pong): void {
   const peer = peerOf(state, from);

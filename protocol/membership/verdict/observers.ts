@@ -10,8 +10,9 @@ import type { MembershipView } from './state.ts';
 import { membershipView } from './view.ts';
 
 /**
- * Returns the observers of a host. Hosts that are stalled or down for a while stay observers, or each restart of an
- * agent would change the rings. If at most one observer still has a vote, other hosts observe as well (rule V13).
+ * Returns the observers of a host. Hosts that are stalled or down for a while stay observers, or each restart
+ * of an agent would change the rings. If at most one observer still has a vote, other hosts observe as well
+ * (rule V13).
  */
 export function currentObservers(state: State, host: HostId): readonly HostId[] {
   const view = membershipView(state);

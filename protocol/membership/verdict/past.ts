@@ -1,4 +1,6 @@
-/** Reads timestamps of past events, which appear to lie in the future once the clocks are set back (rule R19). */
+/**
+ * Reads timestamps of past events, which appear to lie in the future once the clocks are set back (rule R19).
+ */
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { agreedWall, EARLIEST_VALID_WALL_MS } from './clocks.ts';
@@ -7,7 +9,10 @@ import { agreedWall, EARLIEST_VALID_WALL_MS } from './clocks.ts';
 export const isBeyondClockSkew = (state: State, at: Millis, now = state.wall): boolean =>
   now >= EARLIEST_VALID_WALL_MS && Number.isFinite(at) && at > now + state.config.tunables.maxClockSkewMs;
 
-/** Returns when an event recorded for `at` happened. A future time counts as the moment at which this agent first saw it. */
+/**
+ * Returns when an event recorded for `at` happened. A future time counts as the moment at which this agent
+ * first saw it.
+ */
 export function clampToPast(state: State, at: Millis, now = state.wall): Millis {
   if (at <= now) return at;
   const { futureTimes } = state;

@@ -3,7 +3,10 @@ import type { HostId, SocketAddress } from '../../base/identity.ts';
 import { emit, type State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 
-/** The subject of a probe: a host, a missing link to it, the endpoint of a claim there, or a rival that runs the same slot. */
+/**
+ * The subject of a probe: a host, a missing link to it, the endpoint of a claim there, or a rival that runs
+ * the same slot.
+ */
 export type ProbeTarget =
   { about: 'host' | 'link'; host: HostId } | { about: 'endpoint' | 'rival'; host: HostId; claim: string };
 

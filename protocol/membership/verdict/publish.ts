@@ -81,7 +81,10 @@ function deriveLinks(state: State, view: MembershipView): void {
   Object.assign(published, { view, hostChanges: state.table.hostChanges, ring, known, peers, active });
 }
 
-/** Returns the hosts whose reachability may have changed: all of them if this host's own site or public address may have changed. */
+/**
+ * Returns the hosts whose reachability may have changed: all of them if this host's own site or public
+ * address may have changed.
+ */
 function changedWays({ self }: State, view: MembershipView, earlier: MembershipView): readonly HostId[] {
   const changed = hostsChangedSince(view, earlier);
   const hasSites = view.sites.size > 0 || earlier.sites.size > 0;

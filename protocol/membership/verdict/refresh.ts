@@ -1,4 +1,6 @@
-/** Judges hosts, acts on changed verdicts, and opens the slots of failed hosts after their grace (rule C8). */
+/**
+ * Judges hosts, acts on changed verdicts, and opens the slots of failed hosts after their grace (rule C8).
+ */
 import type { HostState } from '../../base/contract/api.ts';
 import type { EventKind } from '../../base/event-kinds.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -87,8 +89,8 @@ function judgeAll(state: State, judged: Judged[]): ReadonlySet<Judged> {
 }
 
 /**
- * True if the verdict has changed too often without new rows, and would now be `failed`. Verdicts change who observes
- * whom, which may change them back at the next judgement.
+ * True if the verdict has changed too often without new rows, and would now be `failed`. Verdicts change who
+ * observes whom, which may change them back at the next judgement.
  */
 function isUndecided({ peer, before }: Judged, hostChanges: number): boolean {
   if (peer.state === before) return false;
@@ -172,8 +174,8 @@ function dropOwnStall(peer: PeerState): void {
 }
 
 /**
- * Opens the slots of failed hosts after their grace. When more than half of the mesh fails within seconds, a partition
- * is likelier, so the grace is longer; it is judged again when it ends.
+ * Opens the slots of failed hosts after their grace. When more than half of the mesh fails within seconds, a
+ * partition is likelier, so the grace is longer; it is judged again when it ends.
  */
 function openFailed(state: State): void {
   const { graceMs, massGraceMs, massWindowMs } = state.config.tunables;
@@ -203,8 +205,8 @@ function openFailed(state: State): void {
 }
 
 /**
- * Counts the hosts that are silent or accused but have not failed yet. Verdicts on hosts that died at the same
- * moment can be seconds apart.
+ * Counts the hosts that are silent or accused but have not failed yet. Verdicts on hosts that died at the
+ * same moment can be seconds apart.
  */
 function countFailing(state: State): number {
   const suspects = membershipView(state).notAlive.filter((host) => hostState(state, host) === 'suspect');
@@ -222,7 +224,10 @@ const KINDS: Partial<Record<HostState, EventKind>> = {
   left: 'host.left',
 };
 
-/** Writes the event for a new verdict, and returns its cause in words, or null. Every observer writes its own event, and the reader merges events with the same topic. */
+/**
+ * Writes the event for a new verdict, and returns its cause in words, or null. Every observer writes its own
+ * event, and the reader merges events with the same topic.
+ */
 function reportHostState(state: State, host: HostId, from: HostState, to: HostState): string | null {
   // A host that is heard for the first time since this agent's start is no news. Its
   // certificate reports that it joined.

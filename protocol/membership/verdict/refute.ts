@@ -1,4 +1,7 @@
-/** Refutes accusations against this host as SWIM does: a higher incarnation number voids all older ones (rule V15). */
+/**
+ * Refutes accusations against this host as SWIM does: a higher incarnation number voids all older ones
+ * (rule V15).
+ */
 import type { HostId } from '../../base/identity.ts';
 import { logNotice } from '../../base/notices.ts';
 import type { State } from '../../base/state.ts';

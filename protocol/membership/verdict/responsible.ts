@@ -13,8 +13,8 @@ interface Choice {
 }
 
 /**
- * Returns the host of `able` with the highest rendezvous hash for `key` (Thaler, Ravishankar 1998), or undefined if no host is able.
- * Without a key, and between equal hashes, the order of `able` decides.
+ * Returns the host of `able` with the highest rendezvous hash for `key` (Thaler, Ravishankar 1998), or
+ * undefined if no host is able. Without a key, and between equal hashes, the order of `able` decides.
  *
  * Hosts of other versions compute the same, so neither this formula nor the key of a duty may ever change.
  */

@@ -13,7 +13,10 @@ import { entriesOf } from '../../rows/records/table.ts';
 import { decodeChain, type MeshCertificate } from '../../rows/trust/certificate.ts';
 import { keyId } from '../../rows/trust/crypto.ts';
 
-/** The union of the keep lists in all revocations of one key. `isComplete`: all pieces of at least one list are here. */
+/**
+ * The union of the keep lists in all revocations of one key. `isComplete`: all pieces of at least one list
+ * are here.
+ */
 interface Kept {
   hashes: ReadonlySet<string>;
   isComplete: boolean;
@@ -21,7 +24,9 @@ interface Kept {
 
 const unions = new WeakMap<readonly RowEntry[], Kept>();
 
-/** Returns the hashes of the key's rows and certificates that stay valid; undefined if the key is not revoked. */
+/**
+ * Returns the hashes of the key's rows and certificates that stay valid; undefined if the key is not revoked.
+ */
 export function revocationKeepList({ table }: State, host: HostId): Kept | undefined {
   const entries = entriesOf(table, 'revocation', host);
   if (entries.length === 0) return undefined;
@@ -45,7 +50,10 @@ function unite(entries: readonly RowEntry<KeyRevocationBody>[]): Kept {
 const hashOf = ({ crypto }: State, value: unknown): Uint8Array =>
   crypto.hash(encode(value)).subarray(0, REVOCATION_HASH_BYTES);
 
-/** Identifies one version of a row in a keep list. A part of the signature would not do, since the key's holder can choose it. */
+/**
+ * Identifies one version of a row in a keep list. A part of the signature would not do, since the key's
+ * holder can choose it.
+ */
 export const rowHash = (state: State, row: Row): Uint8Array =>
   hashOf(state, ['row', rowKey(row), row.hlc, row.epoch, row.seq, row.body, row.sig]);
 
@@ -91,7 +99,10 @@ function isUnlisted(state: State, { by, hash }: ChainStep): boolean {
 export const revokedInviter = (state: State): HostId | undefined =>
   admissionStepsOf(state, state.identity.chain).find((step) => isUnlisted(state, step))?.by;
 
-/** True if the step is not in its signer's keep list. Hosts that the same list leaves out still accept each other, like one side of a partition. */
+/**
+ * True if the step is not in its signer's keep list. Hosts that the same list leaves out still accept each
+ * other, like one side of a partition.
+ */
 const isVoidStep = (state: State, step: ChainStep): boolean =>
   isUnlisted(state, step) && step.by !== revokedInviter(state);
 
@@ -110,8 +121,8 @@ export const isRevoked = (state: State, host: HostId): boolean =>
   isChainRevoked(state, certificateChain(state.table, host));
 
 /**
- * True if the verified chain of a host or invite proves nothing any more. While the list of a removed inviter is missing, only
- * the hosts that are members here stay.
+ * True if the verified chain of a host or invite proves nothing any more. While the list of a removed inviter
+ * is missing, only the hosts that are members here stay.
  */
 export function restsOnRevoked(state: State, chain: readonly MeshCertificate[]): boolean {
   const first = chain.find(({ kind }) => kind === 'host');

@@ -42,7 +42,10 @@ function placesOf(hosts: readonly HostId[], ring: number): Place[] {
 
 const byHash = (a: Place, b: Place): number => a.hash - b.hash || (a.host > b.host ? -1 : 1);
 
-/** Returns min(k, other members) different observers of `subject`. The subject itself need not be in the rings. */
+/**
+ * Returns min(k, other members) different observers of `subject`. The subject itself need not be in the
+ * rings.
+ */
 export function ringObservers(rings: Rings, subject: HostId, k: number, isMember: IsMember): HostId[] {
   const observers: HostId[] = [];
   const isFree = (host: HostId): boolean => isMember(host) && !observers.includes(host);
@@ -51,8 +54,9 @@ export function ringObservers(rings: Rings, subject: HostId, k: number, isMember
 }
 
 /**
- * Returns the members that `observer` may observe. In ring r at most r hosts observe a subject already and are skipped, so the
- * observer is at most r + 1 places before it. One more place covers two hosts with the same hash.
+ * Returns the members that `observer` may observe. In ring r at most r hosts observe a subject already and
+ * are skipped, so the observer is at most r + 1 places before it. One more place covers two hosts with the
+ * same hash.
  */
 export function possibleSubjects(rings: Rings, observer: HostId, k: number, isMember: IsMember): HostId[] {
   const found = new Set<HostId>();

@@ -128,8 +128,8 @@ function lacksOf({ local }: State): HostBody['lacks'] {
 }
 
 /**
- * True if released claims are at least half of this host's claims and more than `releasesKept`. Then a new epoch is
- * worth its rows (see gossip/collect.ts).
+ * True if released claims are at least half of this host's claims and more than `releasesKept`. Then a new
+ * epoch is worth its rows (see gossip/collect.ts).
  */
 export function hasManyReleasedClaims({ table, self, config, services }: State): boolean {
   // The next run of a scheduled job would write its claims again, so they are worth no epoch.

@@ -1,6 +1,7 @@
 /**
- * Lets the mesh go on after its clocks were set back. Stamps cannot follow the clocks, or older changes would win over newer
- * ones. So each host records how far its stamps have come, and others accept stamps up to there (rule R18).
+ * Lets the mesh go on after its clocks were set back. Stamps cannot follow the clocks, or older changes would
+ * win over newer ones. So each host records how far its stamps have come, and others accept stamps up to
+ * there (rule R18).
  */
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
@@ -15,14 +16,19 @@ type SetBack = HostBody['setBack'];
 const operators = (state: State): HostId[] =>
   presentHosts(state).filter((host) => state.gossip.members.get(host)?.role === 'operator');
 
-/** Returns the time up to which a host accepts stamps whatever the clocks show; 0 if no clock was set back. */
+/**
+ * Returns the time up to which a host accepts stamps whatever the clocks show; 0 if no clock was set back.
+ */
 export function stampsAcceptedUpTo(state: State, host: HostId): Millis {
   const records = operators(state).flatMap((one) => hostBody(state, one)?.setBack ?? []);
   const agreed = records.filter(({ isAgreed }) => isAgreed).map(({ upTo }) => upTo);
   return Math.max(hostBody(state, host)?.setBack?.upTo ?? 0, ...agreed);
 }
 
-/** Returns the `setBack` field for this host's record. A value that the clock has passed has no effect, so it is not worth a write to remove it. */
+/**
+ * Returns the `setBack` field for this host's record. A value that the clock has passed has no effect, so it
+ * is not worth a write to remove it.
+ */
 export function clockSetBackForRecord(state: State, held: SetBack): SetBack {
   const { maxClockSkewMs } = state.config.tunables;
   const reached = hlcWall(state.meta.hlc);

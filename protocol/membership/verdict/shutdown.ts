@@ -1,4 +1,7 @@
-/** Reads from a host's record whether it shuts down in good order, and for how long its absence is expected (rules V24, V27). */
+/**
+ * Reads from a host's record whether it shuts down in good order, and for how long its absence is expected
+ * (rules V24, V27).
+ */
 
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
@@ -46,7 +49,10 @@ export const markShutdownEnded = (
   shutdown: HostShutdown | undefined,
 ): HostShutdown | undefined => shutdown && { ...shutdown, backAt: shutdown.backAt ?? integerWallMs(state) };
 
-/** Returns the host's shutdown while its absence is expected. A host that was powered off without a drain is not expected back. */
+/**
+ * Returns the host's shutdown while its absence is expected. A host that was powered off without a drain is
+ * not expected back.
+ */
 export function expectedShutdown(state: State, host: HostId): HostShutdown | undefined {
   const shutdown = shutdownOf(state, host);
   if (!shutdown || msSince(state, shutdown.since) >= REBOOT_ALLOWANCE_MS || isOverdue(state, host))
@@ -55,7 +61,10 @@ export function expectedShutdown(state: State, host: HostId): HostShutdown | und
   return isOffForGood ? undefined : shutdown;
 }
 
-/** Returns for how long the host has been back from a shutdown. Its own clock may still have been wrong at the boot. */
+/**
+ * Returns for how long the host has been back from a shutdown. Its own clock may still have been wrong at the
+ * boot.
+ */
 export function msSinceReboot(state: State, host: HostId): Millis {
   if (hostBody(state, host)?.shutdown?.backAt === undefined || isOverdue(state, host))
     return Number.POSITIVE_INFINITY;

@@ -1,4 +1,7 @@
-/** Tells which site each host is at. A site is the label `shoal.site`, and all hosts without it form one more site. */
+/**
+ * Tells which site each host is at. A site is the label `shoal.site`, and all hosts without it form one more
+ * site.
+ */
 
 import { SITE_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -9,7 +12,10 @@ import { membershipView } from './view.ts';
 /** Returns the name of the host's site, which is empty for a host without the label. */
 export const siteOf = (state: State, host: HostId): string => membershipView(state).sites.get(host) ?? '';
 
-/** Returns the site that counts for data and for refusals. A worker's unconfirmed label decides only how it is reached (rule S3). */
+/**
+ * Returns the site that counts for data and for refusals. A worker's unconfirmed label decides only how it is
+ * reached (rule S3).
+ */
 export function confirmedSiteOf(state: State, host: HostId): string {
   const site = siteOf(state, host);
   return site !== '' && confirmedLabels(state, host)[SITE_LABEL] === site ? site : '';

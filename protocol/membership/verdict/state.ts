@@ -1,6 +1,6 @@
 /**
- * The own knowledge of this host about each other host. Verdicts follow from this and from the accusations of all
- * observers.
+ * The own knowledge of this host about each other host. Verdicts follow from this and from the accusations of
+ * all observers.
  */
 
 import type { HostState } from '../../base/contract/api.ts';
@@ -21,7 +21,10 @@ export const GRACE_OVER = Number.NEGATIVE_INFINITY;
 export interface PeerState {
   state: HostState;
   stateSince: Millis;
-  /** when the last authentic datagram or pong was sent, by this host's clock; null: none since this agent's start */
+  /**
+   * when the last authentic datagram or pong was sent, by this host's clock; null: none since this agent's
+   * start
+   */
   heardAt: Millis | null;
   /** time added to `heardAt` because this host's own main loop stood still */
   ownStallMs: Millis;
@@ -33,8 +36,8 @@ export interface PeerState {
   silentMs: Millis;
   mainAgeMs: Millis;
   /**
-   * what the host's wall clock showed when this host's monotonic clock began, Unix ms; null: not heard. The own wall
-   * clock would not do: it may be set at any time.
+   * what the host's wall clock showed when this host's monotonic clock began, Unix ms; null: not heard. The
+   * own wall clock would not do: it may be set at any time.
    */
   clockOriginMs: Millis | null;
   rttMs: number | null;
@@ -46,18 +49,23 @@ export interface PeerState {
   accusedSince: Millis | null;
   /** when this host first saw the present accusation */
   accusedAt: Millis | null;
-  /** incarnation in the host's own heartbeats and pongs; above that of its record while a new record is on its way */
+  /**
+   * incarnation in the host's own heartbeats and pongs; above that of its record while a new record is on its
+   * way
+   */
   heardIncarnation: number;
   /** incarnation at which the host was judged failed; kept until it refutes or is heard */
   failedIncarnation: number | null;
   /** when other hosts may take the slots of this failed host; infinite for all others */
   opensAt: Millis;
-  /** the table's `hostChanges` when the verdict last changed, and the number of changes since without new rows */
+  /**
+   * the table's `hostChanges` when the verdict last changed, and the number of changes since without new rows
+   */
   changedAtHostChanges: number;
   verdictChanges: number;
   /**
-   * boot and engine start in the host's last record, and when this host first saw them: claims of an older boot get
-   * time to be resumed (rule C4)
+   * boot and engine start in the host's last record, and when this host first saw them: claims of an older
+   * boot get time to be resumed (rule C4)
    */
   lastStart: Pick<HostBody, 'name' | 'boot' | 'engineStart'> | null;
   lastStartAt: Millis;
@@ -156,11 +164,17 @@ export interface MembershipState {
   twin: DuplicateKeyState;
   /** what only this host can see, for its record (rule V36) */
   reports: Pick<HostBody, 'faults' | 'disputes' | 'unreached' | 'changedPaths'>;
-  /** since when the heartbeats of live hosts have been missing, and since when the overlay network has not reached them */
+  /**
+   * since when the heartbeats of live hosts have been missing, and since when the overlay network has not
+   * reached them
+   */
   silentSince: Map<HostId, Millis>;
   lostSince: Map<HostId, Millis>;
   discovery: DiscoveryState;
-  /** lists that follow from the hosts and their verdicts, and whether they must be computed again (see view.ts) */
+  /**
+   * lists that follow from the hosts and their verdicts, and whether they must be computed again (see
+   * view.ts)
+   */
   view: MembershipView;
   isViewOld: boolean;
   /** hosts whose records, verdicts, addresses or keys have changed since that view */
@@ -194,7 +208,8 @@ export interface MembershipState {
   /** this host's own endpoints, while its engine is gone */
   ownEndpoints: Map<string, EndpointProbe>;
   /**
-   * when the next grace ends. A timer fires then, so that all hosts act at the same moment and not at their next ticks.
+   * when the next grace ends. A timer fires then, so that all hosts act at the same moment and not at their
+   * next ticks.
    */
   nextOpenAt: Millis;
   /** what was last handed to the shell, so that only changes are sent */

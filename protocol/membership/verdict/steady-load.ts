@@ -1,6 +1,6 @@
 /**
- * The coarse load in a host's record. Scores use it instead of the load in heartbeats, which hosts hear at different
- * times or not at all. It follows only lasting changes, so it is seldom written (rule C66).
+ * The coarse load in a host's record. Scores use it instead of the load in heartbeats, which hosts hear at
+ * different times or not at all. It follows only lasting changes, so it is seldom written (rule C66).
  */
 
 import type { LoadReading } from '../../base/load.ts';

@@ -1,4 +1,7 @@
-/** Warns when hosts are connected by TCP but their heartbeats do not arrive, usually because a firewall blocks UDP. */
+/**
+ * Warns when hosts are connected by TCP but their heartbeats do not arrive, usually because a firewall blocks
+ * UDP.
+ */
 import type { State } from '../../base/state.ts';
 import { observesHost } from './accuse.ts';
 import { hostName, hostState, knownHosts } from './view.ts';

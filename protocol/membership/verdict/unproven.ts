@@ -43,7 +43,10 @@ export function unreachedMembers(state: State): UnreachedMember[] {
   });
 }
 
-/** True if the host has never had an engine. A joining host starts its engine only after checking its connections. */
+/**
+ * True if the host has never had an engine. A joining host starts its engine only after checking its
+ * connections.
+ */
 export const isHostJoining = (state: State, host: HostId): boolean =>
   hostBody(state, host)?.engineStart === '';
 

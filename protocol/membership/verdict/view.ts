@@ -1,4 +1,6 @@
-/** The membership as the rest of the core reads it: which hosts exist, their verdicts, labels and addresses. */
+/**
+ * The membership as the rest of the core reads it: which hosts exist, their verdicts, labels and addresses.
+ */
 
 import type { HostState } from '../../base/contract/api.ts';
 import { CONFIRMED_ATTR_PREFIX, SITE_LABEL } from '../../base/formats/labels.ts';
@@ -16,8 +18,8 @@ import { createRings } from './rings.ts';
 import { createPeer, type MembershipView, type PeerState } from './state.ts';
 
 /**
- * Returns all hosts that have a host record and were not removed by an operator, this host included. Sorted, so
- * that all hosts compute the same.
+ * Returns all hosts that have a host record and were not removed by an operator, this host included. Sorted,
+ * so that all hosts compute the same.
  */
 export function knownHosts({ table, membership }: State): readonly HostId[] {
   if (table.unlisted.size === 0) return table.knownHosts;
@@ -76,8 +78,8 @@ export const hostState = (state: State, host: HostId): HostState =>
   host === state.self ? 'alive' : (state.membership.peers.get(host)?.state ?? 'unknown');
 
 /**
- * True if no other member is left. Checks the origins of all rows: a repaired store may have lost the host records but
- * still hold other rows of these hosts.
+ * True if no other member is left. Checks the origins of all rows: a repaired store may have lost the host
+ * records but still hold other rows of these hosts.
  */
 export const isOnlyMember = (state: State): boolean =>
   [...state.table.byOrigin.keys()].every(
@@ -223,7 +225,10 @@ export function operatorLabels({ table }: State, host: HostId): Record<string, s
   return Object.fromEntries(labels);
 }
 
-/** Returns the host as the argument of a command: its name, or its id if the name could mean another host or a flag. */
+/**
+ * Returns the host as the argument of a command: its name, or its id if the name could mean another host or a
+ * flag.
+ */
 export function hostArgument(state: State, host: HostId): string {
   const name = hostName(state, host);
   const isAmbiguous =
@@ -248,8 +253,8 @@ function removedName({ table }: State, host: HostId): string | undefined {
 }
 
 /**
- * Returns the address at which the host was last heard, or else the one in its record. A host of another site may be heard
- * at its router, so only its record counts. To connect to a host, use `dialAddressOf`.
+ * Returns the address at which the host was last heard, or else the one in its record. A host of another site
+ * may be heard at its router, so only its record counts. To connect to a host, use `dialAddressOf`.
  */
 export function hostAddressOf(state: State, host: HostId): { address: string; port: number } | undefined {
   const heardFrom = state.membership.peers.get(host)?.heardFrom;

@@ -1,4 +1,7 @@
-/** What the mesh knows of an image tag from its checks of the registry. One duty for each tag stores this, for all stacks. */
+/**
+ * What the mesh knows of an image tag from its checks of the registry. One duty for each tag stores this, for
+ * all stacks.
+ */
 import { hash32 } from '../../base/random.ts';
 import type { State } from '../../base/state.ts';
 import { MAX_DATE_MS } from '../../base/time.ts';
@@ -19,7 +22,10 @@ const shape = object({
   since: integer(0, MAX_DATE_MS),
   /** empty: the platforms are not known */
   platforms: list(text(40), MAX_PLATFORMS),
-  /** ids of the services that have switched away from this digest; their history forgets that after ten versions */
+  /**
+   * ids of the services that have switched away from this digest; their history forgets that after ten
+   * versions
+   */
   left: list(text(30), MAX_SERVICES_OFF_DIGEST),
   /** services whose hosts cannot run this digest */
   unfit: list(object({ id: text(30), why: text(MAX_CHECK_ERROR_LENGTH) }), MAX_UNFIT_FOR_DIGEST),
@@ -32,7 +38,10 @@ export type LastImageCheck = ReturnType<typeof shape>;
 
 export const IMAGE_CHECK_DUTY = { type: 'image-check', shape };
 
-/** Returns the duty subject for a tag. The name is cut and hashed, since that of an image may be too long for a row. */
+/**
+ * Returns the duty subject for a tag. The name is cut and hashed, since that of an image may be too long for
+ * a row.
+ */
 export const imageCheckSubject = (tag: string): { name: string; id: string } => ({
   name: `${tag.slice(-100)}#${hash32(tag).toString(36)}`,
   id: 'tag',

@@ -39,7 +39,10 @@ export function whyDigestRefused(
   return isLeft ? { why: `${name} was switched away from this image`, hasFailed: false } : null;
 }
 
-/** Lists the digests that automatic updates refuse for a service. A backup stores them, or its restore would undo a rollback. */
+/**
+ * Lists the digests that automatic updates refuse for a service. A backup stores them, or its restore would
+ * undo a rollback.
+ */
 export function refusedDigests(state: State, { tag }: AutoUpdateSet, service: Service): string[] {
   const last = readImageCheck(state, tag)?.memory;
   const known = new Set([

@@ -16,7 +16,10 @@ interface Specified {
   spec: ServiceSpec;
 }
 
-/** All services of a stack with one tag, of which at least one has the label. A service without a stack is a set of its own. */
+/**
+ * All services of a stack with one tag, of which at least one has the label. A service without a stack is a
+ * set of its own.
+ */
 export interface AutoUpdateSet<T extends Specified = Service>
   extends Omit<AutoUpdateSettings, 'withVolumes'> {
   tag: string;
@@ -54,8 +57,8 @@ export const autoUpdateSets = ({ services }: State): AutoUpdateSet[] =>
   groupUpdateSets([...services.values()]);
 
 /**
- * True for the job modes, and for a service that another member waits for to complete, such as a migration. It ignores `runs`:
- * a run that failed under 0.7 would otherwise roll its whole set back after the upgrade.
+ * True for the job modes, and for a service that another member waits for to complete, such as a migration.
+ * It ignores `runs`: a run that failed under 0.7 would otherwise roll its whole set back after the upgrade.
  */
 export const hasJobModeOrIsAwaited = ({ spec }: Specified, members: readonly Specified[]): boolean =>
   hasJobMode(spec) || members.some((other) => awaitsCompletion(other.spec, spec.Name));
@@ -65,7 +68,10 @@ function hasHealthCheck({ spec }: Specified): boolean {
   return kind !== 'NONE' || httpCheckOf(spec) !== undefined;
 }
 
-/** Returns one line on a member that must not be updated automatically, and on how to fix that; null if there is none. */
+/**
+ * Returns one line on a member that must not be updated automatically, and on how to fix that; null if there
+ * is none.
+ */
 export function updateSetFault({ members }: AutoUpdateSet<Specified>): string | null {
   const isChecked = members.some(hasHealthCheck);
   for (const member of members) {

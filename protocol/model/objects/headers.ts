@@ -9,7 +9,10 @@ const GROUPS = [FILE_GROUPS.about, OBJECT_GROUP, NETWORK_GROUP];
 
 export const isObjectHeaderGroup = (group: string): boolean => GROUPS.includes(group);
 
-/** Returns the type name in a header row. Members may write anything, so the result may name no type, or not even be a string. */
+/**
+ * Returns the type name in a header row. Members may write anything, so the result may name no type, or not
+ * even be a string.
+ */
 export const objectTypeInRow = (group: string, value: unknown): unknown =>
   group === NETWORK_GROUP ? 'network' : Object(value)[group === OBJECT_GROUP ? 'type' : 'kind'];
 

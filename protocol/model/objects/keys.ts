@@ -1,6 +1,6 @@
 /**
- * The key of sealed content, encrypted for each host that may read it (rule S1). Only operator hosts write such
- * keys, and each may pass them on.
+ * The key of sealed content, encrypted for each host that may read it (rule S1). Only operator hosts write
+ * such keys, and each may pass them on.
  */
 
 import { tryOr } from '../../base/failures/try-or.ts';

@@ -22,7 +22,10 @@ export function isMeshBackupPassword(state: State, password: string): boolean {
   return key !== null && isSameResticPassword(key.password, password);
 }
 
-/** False if the host is a worker and the repository is the mesh's. That is also recognized by the password, since an address can be written in several ways. */
+/**
+ * False if the host is a worker and the repository is the mesh's. That is also recognized by the password,
+ * since an address can be written in several ways.
+ */
 export function mayOpenRepository(state: State, { to, password }: ResticRepo, host: HostId): boolean {
   const own = meshBackupOf(state);
   const isOwnAddress = own !== null && normalizeRepository(own.to) === normalizeRepository(to);

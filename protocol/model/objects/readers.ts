@@ -35,7 +35,10 @@ const sealedObjects = ({ table }: State): (ObjectHeader & { type: ObjectType })[
     objectHeadersOf(table, OBJECT_GROUP, type.type).map((held) => ({ ...held, type })),
   );
 
-/** Names of the secrets, logins and other sealed objects that `host` could read. Anybody with that host's disk can read them too. */
+/**
+ * Names of the secrets, logins and other sealed objects that `host` could read. Anybody with that host's disk
+ * can read them too.
+ */
 export function secretsReadableBy(state: State, host: HostId): string[] {
   const all = [
     ...allFileVersions(state.table).map((version) => ({ id: version.id, title: storedFileTitle(version) })),
@@ -76,7 +79,8 @@ export function shareObjectKeys(state: State): void {
     const isAble = (host: HostId): boolean => hasObjectKey(state, id, host);
     if (type.sealedFor && maintainerOf(state, isAble) === state.self) shareKey(state, type, id);
   }
-  // Hosts do not say which types they know. So they take turns, and a host that lacks the type only wastes its turn.
+  // Hosts do not say which types they know. So they take turns, and a host that lacks the type only wastes
+  // its turn.
   const turn = Math.floor(state.wall / TURN_MS);
   for (const { id, type } of sealedObjects(state))
     if (maintainerOf(state, (host) => hasObjectKey(state, id, host), `${turn} keys`) === state.self)

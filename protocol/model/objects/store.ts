@@ -1,4 +1,7 @@
-/** Lists, reads, writes and removes the objects of any type. Writes belong into a command, after `beginCommandWrites`. */
+/**
+ * Lists, reads, writes and removes the objects of any type. Writes belong into a command, after
+ * `beginCommandWrites`.
+ */
 import type { Failure } from '../../base/contract/errors.ts';
 import { failure } from '../../base/failures/errors.ts';
 import type { State } from '../../base/state.ts';

@@ -1,4 +1,7 @@
-/** The declaration of a type of object. `index.ts` lists all types, and `store.ts` reads and writes their objects. */
+/**
+ * The declaration of a type of object. `index.ts` lists all types, and `store.ts` reads and writes their
+ * objects.
+ */
 
 import { FILE_NAME_PATTERN } from '../../base/formats/files.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -13,7 +16,10 @@ export interface ObjectType<T = unknown> {
   names: Names;
   /** which object is in force if both sides of a partition have created one with the same name */
   equalNames: 'older' | 'newer';
-  /** the hosts that can read the content besides operator hosts (rule S1); null: it is not encrypted. Never change a type from sealed to unsealed, or back. */
+  /**
+   * the hosts that can read the content besides operator hosts (rule S1); null: it is not encrypted. Never
+   * change a type from sealed to unsealed, or back.
+   */
   sealedFor: Readers | null;
   /** the work that a change causes on every host: evaluating all services, or also judging all hosts again */
   wakes: 'nothing' | 'services' | 'hosts';

@@ -1,4 +1,7 @@
-/** Lists the users that have not been removed. A removal also ends the older objects of that name which the removing host did not know (rule A6). */
+/**
+ * Lists the users that have not been removed. A removal also ends the older objects of that name which the
+ * removing host did not know (rule A6).
+ */
 import type { State } from '../../base/state.ts';
 import type { Hlc } from '../../base/time.ts';
 import { loadObjects, objectsNamed } from './store.ts';

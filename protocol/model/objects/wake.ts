@@ -1,4 +1,7 @@
-/** Marks what must be computed again after objects were added, changed or removed. The field `wakes` of their type says what that is. */
+/**
+ * Marks what must be computed again after objects were added, changed or removed. The field `wakes` of their
+ * type says what that is.
+ */
 
 import type { State } from '../../base/state.ts';
 import { decode } from '../../base/wire/codec.ts';

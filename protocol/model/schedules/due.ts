@@ -1,6 +1,6 @@
 /**
- * Computes which tasks of a scheduled job are wanted now, from its runs and the clock. So no host has to start a run, and
- * between runs the job is like a service that is scaled to 0 (rules J1 to J3).
+ * Computes which tasks of a scheduled job are wanted now, from its runs and the clock. So no host has to
+ * start a run, and between runs the job is like a service that is scaled to 0 (rules J1 to J3).
  */
 
 import { type Slot, slotIndex } from '../../base/slot.ts';
@@ -103,10 +103,16 @@ function requestedAt(state: State, { service, schedule, now, since }: Job): Mill
   return (at >= since || isStampedLater) && at <= now + state.config.tunables.maxClockSkewMs ? at : 0;
 }
 
-/** A tick remains due for this long across an update that keeps the schedule, since its task may still be pulling its image. */
+/**
+ * A tick remains due for this long across an update that keeps the schedule, since its task may still be
+ * pulling its image.
+ */
 const HANDOVER_MS = 60_000;
 
-/** Returns the time from which ticks count: that of the deploy, of a start, or of the scaling that may have ended a pause (rule J2). */
+/**
+ * Returns the time from which ticks count: that of the deploy, of a start, or of the scaling that may have
+ * ended a pause (rule J2).
+ */
 function scheduledSince(
   { table }: State,
   service: Service,

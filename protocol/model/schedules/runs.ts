@@ -1,4 +1,7 @@
-/** Reads the runs of a scheduled job from the rows of all hosts, and judges those whose end no host has written. */
+/**
+ * Reads the runs of a scheduled job from the rows of all hosts, and judges those whose end no host has
+ * written.
+ */
 
 import type { JobRun } from '../../base/contract/jobs.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -21,14 +24,18 @@ export interface ScheduledRun extends Omit<RunRecord, 'result'> {
   result: JobRun['result'];
 }
 
-/** Lists the tasks of the known runs, the newest run first. Runs from the future are left out until their time, unless they still run (rules J4, J11). */
+/**
+ * Lists the tasks of the known runs, the newest run first. Runs from the future are left out until their
+ * time, unless they still run (rules J4, J11).
+ */
 export function scheduledRuns(state: State, service: Service, now: Millis): ScheduledRun[] {
   const horizon = now + state.config.tunables.maxClockSkewMs;
   const overdueAt = now - (service.schedule?.timeoutMs ?? 0) - STOP_MS;
   const judge = (host: HostId, run: RunRecord): ScheduledRun['result'] => {
     if (run.endedAt !== undefined) return run.result ?? 'lost';
     if (isGone(state, host)) return run.result ?? 'lost';
-    // A clock that jumps ahead must leave this host the time to stop its task, or the next run would adopt it.
+    // A clock that jumps ahead must leave this host the time to stop its task, or the next run would adopt
+    // it.
     if (host === state.self && state.local.engine) return 'running';
     return run.startedAt < overdueAt ? (run.result ?? 'timed-out') : 'running';
   };
@@ -46,7 +53,10 @@ export function scheduledRuns(state: State, service: Service, now: Millis): Sche
     .sort((a, b) => b.at - a.at || a.startedAt - b.startedAt || (a.host < b.host ? -1 : 1));
 }
 
-/** True once a host has been gone for so long that other hosts would also replace the tasks of its services (rules C8, V3). */
+/**
+ * True once a host has been gone for so long that other hosts would also replace the tasks of its services
+ * (rules C8, V3).
+ */
 function isGone(state: State, host: HostId): boolean {
   const verdict = hostState(state, host);
   if (verdict === 'left' || !hostBody(state, host) || isRemovedHost(state.table, host)) return true;

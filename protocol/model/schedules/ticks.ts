@@ -5,7 +5,10 @@ import type { Millis } from '../../base/time.ts';
 import { agreedWall, clockOffsets } from '../../membership/verdict/clocks.ts';
 import type { CronCalendar, Schedule } from '../services/schedule.ts';
 
-/** Returns the agreed time. A host whose clock is far ahead of all its neighbours' takes the latest of theirs (rule J4). */
+/**
+ * Returns the agreed time. A host whose clock is far ahead of all its neighbours' takes the latest of theirs
+ * (rule J4).
+ */
 export function scheduleNow(state: State): Millis {
   const offsets = clockOffsets(state);
   const latest = Math.max(...offsets);
@@ -20,7 +23,10 @@ interface Ticks {
   next: Millis;
 }
 
-/** The last answer for each schedule, which holds until its next tick. Asking the calendar may take a millisecond. */
+/**
+ * The last answer for each schedule, which holds until its next tick. Asking the calendar may take a
+ * millisecond.
+ */
 const answers = new WeakMap<CronCalendar, Map<string, Ticks>>();
 const MAX_ANSWERS = 10_000;
 

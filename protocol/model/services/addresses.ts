@@ -1,4 +1,7 @@
-/** Tells which services have addresses that outlive their containers, and reads the row that gives them (rule L3). */
+/**
+ * Tells which services have addresses that outlive their containers, and reads the row that gives them
+ * (rule L3).
+ */
 import type { IpBlock } from '../../base/addresses/range.ts';
 import { isServiceBlock } from '../../base/addresses/service-block.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
@@ -6,7 +9,10 @@ import { latestEntry, type Table } from '../../rows/records/table.ts';
 import { hasNetworkMode } from './options/network-mode.ts';
 import { isJobModeOrOneOff } from './parts.ts';
 
-/** The field group with the block of a service. The block is no part of the specification, so a new one replaces no container. */
+/**
+ * The field group with the block of a service. The block is no part of the specification, so a new one
+ * replaces no container.
+ */
 export const VIP_BLOCK_GROUP = 'Addresses';
 
 /** Null: an older version has created the service, and no deploy has asked for addresses since (rule L4). */

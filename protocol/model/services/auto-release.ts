@@ -1,6 +1,6 @@
 /**
- * The note that an automatic update leaves at each of its services. The update's rows have a stamp just above that of the version
- * which they replace (rule I2), so only this note has their time.
+ * The note that an automatic update leaves at each of its services. The update's rows have a stamp just above
+ * that of the version which they replace (rule I2), so only this note has their time.
  */
 
 import { type Hlc, hlcWall, MAX_DATE_MS, type Millis } from '../../base/time.ts';
@@ -47,7 +47,10 @@ export function serviceChangedAt(table: Table, id: string, stamp: Hlc): Millis {
   return auto?.stamp === stamp ? auto.at : hlcWall(stamp);
 }
 
-/** Returns the generation that an operator wanted to keep, if the last automatic update did not know of that (rule I2). */
+/**
+ * Returns the generation that an operator wanted to keep, if the last automatic update did not know of that
+ * (rule I2).
+ */
 export function operatorKeptGeneration(
   table: Table,
   id: string,

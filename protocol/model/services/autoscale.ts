@@ -1,4 +1,7 @@
-/** Reads how many replicas a service with `autoscale` has now. That count is no part of its specification (rule U23). */
+/**
+ * Reads how many replicas a service with `autoscale` has now. That count is no part of its specification
+ * (rule U23).
+ */
 
 import type { AutoscaleInfo } from '../../base/contract/services.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';

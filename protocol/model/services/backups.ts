@@ -42,7 +42,10 @@ export const parseBackupLabel = (label: string): BackupSettings[] => shape(JSON.
 const NONE: readonly BackupSettings[] = [];
 const known = new WeakMap<object, readonly BackupSettings[]>();
 
-/** A command of `shoal run` has the labels of its original, but no backups. A label that cannot be read counts as absent. */
+/**
+ * A command of `shoal run` has the labels of its original, but no backups. A label that cannot be read counts
+ * as absent.
+ */
 export function backupSettingsOf({ Labels }: ServiceSpec): readonly BackupSettings[] {
   const label = Labels?.[BACKUP_LABEL];
   if (!Labels || label === undefined || Labels[ONE_OFF_LABEL] !== undefined) return NONE;
@@ -55,7 +58,10 @@ export function backupSettingsOf({ Labels }: ServiceSpec): readonly BackupSettin
   }
 }
 
-/** Names the secrets that the backups of a service need. No container mounts them, and their newest version counts. */
+/**
+ * Names the secrets that the backups of a service need. No container mounts them, and their newest version
+ * counts.
+ */
 export const backupSecretsOf = (spec: ServiceSpec): string[] =>
   backupSettingsOf(spec).flatMap(({ password, credentials }) =>
     credentials === undefined ? password : [password, credentials],

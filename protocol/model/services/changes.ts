@@ -1,4 +1,7 @@
-/** Describes the differences of two specifications in brief. Values of variables, commands and labels may be secret, so they are left out. */
+/**
+ * Describes the differences of two specifications in brief. Values of variables, commands and labels may be
+ * secret, so they are left out.
+ */
 
 import type { ChangeKind, ListedChange } from '../../base/contract/results.ts';
 import type { PortConfig, ServiceSpec, TaskTemplate } from '../../base/contract/spec.ts';
@@ -51,7 +54,10 @@ import { hasJobMode, isGlobal, portsOf, replicasOf } from './parts.ts';
 export interface ContainerSetup {
   task: TaskTemplate;
   hostPorts: PortConfig[];
-  /** the ports that are open on every host; they are no part of containers, but a rollback returns to them if there are none now */
+  /**
+   * the ports that are open on every host; they are no part of containers, but a rollback returns to them if
+   * there are none now
+   */
   shared?: PortConfig[] | undefined;
 }
 

@@ -81,7 +81,8 @@ const shape = object({
           list(object({ Spread: optional(object({ SpreadDescriptor: text(200) })) }), 20),
         ),
         MaxReplicas: optional(integer()),
-        // Docker's clients list the platforms of the image here; `control/commands/deploy/platforms.ts` reads them.
+        // Docker's clients list the platforms of the image here; `control/commands/deploy/platforms.ts` reads
+        // them.
         Platforms: anything,
       }),
     ),
@@ -121,8 +122,8 @@ const shape = object({
 });
 
 /**
- * Checks how the service is to be updated. Stored specifications may contain other values, which older versions
- * accepted.
+ * Checks how the service is to be updated. Stored specifications may contain other values, which older
+ * versions accepted.
  */
 function readUpdatePolicy(value: unknown, known: Record<string, unknown>): void {
   const { UpdateConfig, RollbackConfig } = plainObject(value, '');
@@ -161,8 +162,8 @@ export const checkSpec = (value: unknown): Verdict =>
   });
 
 /**
- * Checks a specification that was stored before, in this mesh or in a backup. Older versions accepted keys that nothing applies,
- * so such keys are no fault here.
+ * Checks a specification that was stored before, in this mesh or in a backup. Older versions accepted keys
+ * that nothing applies, so such keys are no fault here.
  */
 export const checkStoredSpec = (value: unknown): Verdict => judge(value, () => null);
 
@@ -204,7 +205,8 @@ export function specImageFault({ Name, TaskTemplate }: ServiceSpec): string | nu
 }
 
 /**
- * True if this version can work with a specification from stored rows. Later versions may store more than `checkSpec` accepts.
+ * True if this version can work with a specification from stored rows. Later versions may store more than
+ * `checkSpec` accepts.
  */
 export function isReadableSpec(value: unknown): value is ServiceSpec {
   try {

@@ -1,4 +1,6 @@
-/** Tells which port numbers the mesh has chosen. Docker's clients find these in `Endpoint`, and not in `Spec`. */
+/**
+ * Tells which port numbers the mesh has chosen. Docker's clients find these in `Endpoint`, and not in `Spec`.
+ */
 
 import type { PortConfig, ServiceSpec } from '../../base/contract/spec.ts';
 import { CHOSEN_PORTS_LABEL } from '../../base/formats/labels.ts';

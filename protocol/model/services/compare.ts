@@ -1,4 +1,7 @@
-/** Compares two specifications. `changes.ts` describes the result in brief, and `differences.ts` with its values. */
+/**
+ * Compares two specifications. `changes.ts` describes the result in brief, and `differences.ts` with its
+ * values.
+ */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { BUILD_SOURCES_LABEL } from '../../base/formats/labels.ts';

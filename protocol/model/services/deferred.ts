@@ -27,14 +27,19 @@ const shape = object({
   aliases: names,
   /** networks and aliases that a release gets at once, although it waits for a migration */
   early: names,
-  /** networks and aliases that pass from one service to another, and so must never be in two releases at once */
+  /**
+   * networks and aliases that pass from one service to another, and so must never be in two releases at once
+   */
   handedOver: names,
   /** the addresses that another service gets, such as `8080/tcp` and `a.example.com/api` */
   moved: names,
   /** the ports, domains and proxy options of the `moved` addresses, and which of `networks` are encrypted */
   settings: plainObject,
   accessRule: optional(text(100_000)),
-  /** `stopped`: the deploy has worked, but an operator host that has left meanwhile may have taken a later file */
+  /**
+   * `stopped`: the deploy has worked, but an operator host that has left meanwhile may have taken a later
+   * file
+   */
   pruned: optional(oneOf('running', 'stopped')),
 });
 
@@ -85,7 +90,10 @@ export const activeNetworksOf = (service: Service): string[] =>
 export const activeAliasesOf = (service: Service): string[] =>
   servedNames(service, aliasesOf, service.deferred?.aliases ?? []);
 
-/** Adds the networks and aliases that a service has only during a deploy. If all its own networks are internal, the added ones count as internal too. */
+/**
+ * Adds the networks and aliases that a service has only during a deploy. If all its own networks are
+ * internal, the added ones count as internal too.
+ */
 export function withDeferredNetworks(service: Service, spec: ServiceSpec): ServiceSpec {
   if (!service.deferred) return spec;
   const own = attachmentsOrDefault(spec);
@@ -96,7 +104,10 @@ export function withDeferredNetworks(service: Service, spec: ServiceSpec): Servi
   return withAttachments(spec, [...own, { ...own[0]!, aliases }, ...added]);
 }
 
-/** Returns a specification that has only the addresses whose removal is deferred, and all present networks. If nothing is deferred, it returns the wanted specification. */
+/**
+ * Returns a specification that has only the addresses whose removal is deferred, and all present networks. If
+ * nothing is deferred, it returns the wanted specification.
+ */
 export function deferredAddressSpec(service: Service): ServiceSpec {
   const { spec, deferred } = service;
   if (!deferred) return spec;

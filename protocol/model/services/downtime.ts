@@ -1,4 +1,7 @@
-/** `--allow-downtime` lets one change go ahead without the disruption budget. It is stored in a row, since stewards change (rule C84). */
+/**
+ * `--allow-downtime` lets one change go ahead without the disruption budget. It is stored in a row, since
+ * stewards change (rule C84).
+ */
 
 import type { State } from '../../base/state.ts';
 import { hlcOfStamp, hlcWall } from '../../base/time.ts';
@@ -7,9 +10,9 @@ import { SERVICE_GROUPS, type Service } from './read.ts';
 import { fieldGroupRow } from './rows.ts';
 
 /**
- * True if the service's latest update or scaling may stop tasks whatever is left serving, and without taking turns with the other
- * members of a cluster. That includes its automatic rollback, and ends with the next change of the containers or the replicas.
- * It says nothing about other planned stops, such as rebalancing.
+ * True if the service's latest update or scaling may stop tasks whatever is left serving, and without taking
+ * turns with the other members of a cluster. That includes its automatic rollback, and ends with the next
+ * change of the containers or the replicas. It says nothing about other planned stops, such as rebalancing.
  */
 export function allowsDowntime({ table }: Pick<State, 'table'>, { id, generation, auto }: Service): boolean {
   const allowedAt = fieldGroupRow(table, id, SERVICE_GROUPS.downtime)?.row.hlc;

@@ -21,7 +21,10 @@ export function findStack(state: State, name: string): Service[] | Failure {
   );
 }
 
-/** Finds a service by its full name, its id, its name within the stack if no other stack has it, or the beginning of its id. */
+/**
+ * Finds a service by its full name, its id, its name within the stack if no other stack has it, or the
+ * beginning of its id.
+ */
 export function findService(state: State, name: string): Service | Failure {
   const all = [...state.services.values()];
   const exact = all.find((service) => service.name === name || service.id === name);
@@ -46,7 +49,10 @@ export function findService(state: State, name: string): Service | Failure {
   );
 }
 
-/** Finds one service, or all of a stack. A stack wins over the short name of a service, which may be of another stack. */
+/**
+ * Finds one service, or all of a stack. A stack wins over the short name of a service, which may be of
+ * another stack.
+ */
 export function findServiceOrStack(state: State, name: string): Service[] | Failure {
   if (name.startsWith('stack:')) return findStack(state, name.slice('stack:'.length));
   const [service, stack] = [findService(state, name), findStack(state, name)];
@@ -57,8 +63,8 @@ export function findServiceOrStack(state: State, name: string): Service[] | Fail
 }
 
 /**
- * Finds a host by its name, its id or the beginning of the id. If two hosts have one name, the caller must give an id (rule T4).
- * A host that has left does not count while another one has its name.
+ * Finds a host by its name, its id or the beginning of the id. If two hosts have one name, the caller must
+ * give an id (rule T4). A host that has left does not count while another one has its name.
  */
 export function findHost(state: State, name: string): string | Failure {
   const hosts = knownHosts(state);

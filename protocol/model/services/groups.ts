@@ -17,7 +17,8 @@ export type ColocationGroups = ReadonlyMap<Slot, readonly Slot[]>;
 export const NO_COLOCATION_GROUPS: ColocationGroups = new Map();
 
 /**
- * The slot of another replicated service that this slot joins: the one with the same number, or an earlier one if there are fewer.
+ * The slot of another replicated service that this slot joins: the one with the same number, or an earlier
+ * one if there are fewer.
  */
 export function slotToColocateWith(slot: Slot, other: Service): Slot | undefined {
   const index = Number(slotIndex(slot));

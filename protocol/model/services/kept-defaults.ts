@@ -1,4 +1,8 @@
-/** A service that release 0.5 has stored keeps the defaults of 0.5 for the runs of jobs, the restart policy and the update order, until its file says otherwise (rule C68). Such a service has no `LegacyDefaults` row until a deploy stores these defaults there. */
+/**
+ * A service that release 0.5 has stored keeps the defaults of 0.5 for the runs of jobs, the restart policy
+ * and the update order, until its file says otherwise (rule C68). Such a service has no `LegacyDefaults` row
+ * until a deploy stores these defaults there.
+ */
 
 import type { LegacyDefaults } from '../../base/contract/backup.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';

@@ -26,7 +26,10 @@ export function fallbackVersionOf(table: Table, id: string): ServiceVersion | un
   return isWanted ? undefined : version;
 }
 
-/** Goes back from this version, skipping versions whose own update has failed, but never further than the last one that worked. */
+/**
+ * Goes back from this version, skipping versions whose own update has failed, but never further than the last
+ * one that worked.
+ */
 export function skipFailedVersions(table: Table, id: string, from: ServiceVersion): ServiceVersion {
   if (from.updateFailure === undefined) return from;
   const versions = formerVersions(table, id).filter(({ number }) => number <= from.number);
@@ -42,7 +45,10 @@ const withoutSecrets = ({ task, hostPorts }: ContainerSetup): ContainerSetup => 
 const isSameButForSecrets = (a: ContainerSetup, b: ContainerSetup): boolean =>
   isSameSetup(withoutSecrets(a), withoutSecrets(b));
 
-/** Returns the version that a plain rollback leads to. A second rollback undoes the first, even if the first has left a failed version. */
+/**
+ * Returns the version that a plain rollback leads to. A second rollback undoes the first, even if the first
+ * has left a failed version.
+ */
 export function rollbackTarget(
   state: State,
   { id, back }: { id: string; back: unknown },
@@ -51,7 +57,8 @@ export function rollbackTarget(
   if (!before) return undefined;
   const alike = equivalentGenerations(state.table, id);
   const wanted = containerSetup(state.table, id);
-  // A rollback keeps the present value of an external secret, so it may differ in that from the version that it returned to.
+  // A rollback keeps the present value of an external secret, so it may differ in that from the version that
+  // it returned to.
   const isAgain = (version: ServiceVersion): boolean =>
     version.generations.some((one) => alike.includes(one)) ||
     (wanted !== null && isSameButForSecrets(version, wanted) && !isSameButForSecrets(before, wanted));

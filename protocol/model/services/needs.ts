@@ -1,4 +1,10 @@
-/** A need is a feature of shoal that a service requires of its host. A service is stored with a constraint for each of its needs, and a host lists the needs that it meets (rule D10). Clients never see these constraints. Only the needs of the overlay network differ between hosts. The others belong to the stored form of a service: hosts compare that form at each deploy, and would take a service without them for a changed one. */
+/**
+ * A need is a feature of shoal that a service requires of its host. A service is stored with a constraint for
+ * each of its needs, and a host lists the needs that it meets (rule D10). Clients never see these
+ * constraints. Only the needs of the overlay network differ between hosts. The others belong to the stored
+ * form of a service: hosts compare that form at each deploy, and would take a service without them for a
+ * changed one.
+ */
 
 import type { Config } from '../../base/config.ts';
 import type { ServiceSpec, TaskTemplate } from '../../base/contract/spec.ts';
@@ -21,7 +27,10 @@ const PLACEMENT = 'placement';
 const ANONYMOUS = 'anonymous_volumes';
 const INTERNAL = 'internal';
 
-/** A host lists this if it gives and takes tasks when other hosts join or return (rule C41). No service needs it. */
+/**
+ * A host lists this if it gives and takes tasks when other hosts join or return (rule C41). No service needs
+ * it.
+ */
 export const REBALANCING_FEATURE = 'rebalancing';
 
 /** Need of ports that are open on every host. Hosts without the overlay network do not meet it. */
@@ -41,10 +50,16 @@ const NEEDS = [
   SCHEDULES,
 ];
 
-/** No service needs these features. A member of a release that is too old gives standbys and duties only to hosts that list them. */
+/**
+ * No service needs these features. A member of a release that is too old gives standbys and duties only to
+ * hosts that list them.
+ */
 const ABILITIES = ['trusted-proxies', 'duties', 'backups', 'standbys', 'drills'];
 
-/** Returns the needs that this host meets. Without the overlay network others could not reach its containers for their ports. */
+/**
+ * Returns the needs that this host meets. Without the overlay network others could not reach its containers
+ * for their ports.
+ */
 export const hostFeaturesOf = ({ network, rebalances }: Config): string[] => [
   ...NEEDS.filter((need) => network !== null || (need !== INGRESS_PORTS_FEATURE && need !== CLONES_FEATURE)),
   ...ABILITIES,
@@ -81,8 +96,8 @@ export function withFeatureNeeds(
 }
 
 /**
- * The task template as clients see it. Constraints that only a later version knows stay, because this version could not add them
- * again.
+ * The task template as clients see it. Constraints that only a later version knows stay, because this version
+ * could not add them again.
  */
 export function withoutFeatureNeeds(task: TaskTemplate): TaskTemplate {
   // Other hosts' rows may contain null, which counts as absent.

@@ -1,6 +1,7 @@
 /**
- * The release that a deploy has asked for, and that waits for the new releases of the services that it depends
- * on (rule C27). It stands in a field group of its own, so the service keeps its present specification meanwhile.
+ * The release that a deploy has asked for, and that waits for the new releases of the services that it
+ * depends on (rule C27). It stands in a field group of its own, so the service keeps its present
+ * specification meanwhile.
  */
 
 import { MAX_CALLER_CHARACTERS } from '../../base/contract/rights.ts';
@@ -56,7 +57,9 @@ const shape = object({
   found: optional(dictionary(list(text(40)), 10_000)),
 });
 
-/** Undefined if nothing waits: the release is in place by now, or a later command has changed the containers. */
+/**
+ * Undefined if nothing waits: the release is in place by now, or a later command has changed the containers.
+ */
 export function nextReleaseOf(table: Table, id: string): NextRelease | undefined {
   const entry = latestEntry(table, 'service', id, NEXT_RELEASE_GROUP);
   const value = entry && readValue(entry.body.value);

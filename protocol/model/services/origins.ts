@@ -1,4 +1,8 @@
-/** The file origins of a service: the paths on a host that its last deploy has copied into configs or secrets. They have a row of their own, so recording them replaces no container, and a rollback leaves them as they are (rule D6). */
+/**
+ * The file origins of a service: the paths on a host that its last deploy has copied into configs or secrets.
+ * They have a row of their own, so recording them replaces no container, and a rollback leaves them as they
+ * are (rule D6).
+ */
 
 import { flag, list, object, readIfValid, text } from '../../base/wire/shape.ts';
 import { latestEntry, type Table } from '../../rows/records/table.ts';

@@ -8,13 +8,19 @@ import type { Service } from './read.ts';
 /** A service with one of its addresses. */
 export interface AddressOwner {
   service: Pick<Service, 'id' | 'stack'>;
-  /** no file asks for this address any more: the service has it from an earlier release, or until a deploy has worked */
+  /**
+   * no file asks for this address any more: the service has it from an earlier release, or until a deploy has
+   * worked
+   */
   isOld: boolean;
   /** a serving task is behind the address */
   isServed: boolean;
 }
 
-/** Returns the specification with only the addresses that the service's latest file asks for. Of its other addresses the service is only the old owner. */
+/**
+ * Returns the specification with only the addresses that the service's latest file asks for. Of its other
+ * addresses the service is only the old owner.
+ */
 export function wantedAddressSpec({ spec, failedSpec = spec, deferred, next }: Service): ServiceSpec {
   if (deferred?.pruned) return withoutAddresses(spec, publishedAddresses(spec));
   if (!deferred || !next?.spec) return failedSpec;
@@ -24,7 +30,10 @@ export function wantedAddressSpec({ spec, failedSpec = spec, deferred, next }: S
   return withoutAddresses(failedSpec, givenAway);
 }
 
-/** Sorts owners so that, of two whose addresses clash, the first one answers. If their ranks are equal, the older service comes first. */
+/**
+ * Sorts owners so that, of two whose addresses clash, the first one answers. If their ranks are equal, the
+ * older service comes first.
+ */
 export function sortAddressOwners<T extends AddressOwner>(
   all: readonly T[],
   clash: (one: T, other: T) => boolean,
@@ -43,7 +52,10 @@ export function sortAddressOwners<T extends AddressOwner>(
 const isStranger = ({ service: one }: AddressOwner, { service: other }: AddressOwner): boolean =>
   one.id !== other.id && (one.stack === null || one.stack !== other.stack);
 
-/** Removes the addresses that other services have asked for since. A command that writes a rolled-back release must not take them back. */
+/**
+ * Removes the addresses that other services have asked for since. A command that writes a rolled-back release
+ * must not take them back.
+ */
 export function withoutYieldedAddresses(state: State, held: Service, spec: ServiceSpec): ServiceSpec {
   const own = publishedAddresses(wantedAddressSpec(held));
   const asked = [...state.services.values()].map(wantedAddressSpec).flatMap(publishedAddresses);

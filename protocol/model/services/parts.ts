@@ -31,7 +31,10 @@ type Moded = Pick<ServiceSpec, 'Mode'>;
 
 /** Clients may send null for the modes that a service does not have. */
 export const isGlobal = ({ Mode }: Moded): boolean => (Mode?.Global ?? Mode?.GlobalJob ?? null) !== null;
-/** True for the modes `replicated-job` and `global-job`, which every scheduled job has. Services of other modes may be jobs too. */
+/**
+ * True for the modes `replicated-job` and `global-job`, which every scheduled job has. Services of other
+ * modes may be jobs too.
+ */
 export const hasJobMode = ({ Mode }: Moded): boolean =>
   (Mode?.ReplicatedJob ?? Mode?.GlobalJob ?? null) !== null;
 
@@ -43,7 +46,10 @@ export const isDeclaredJob = (spec: ServiceSpec): boolean =>
 export const isOneOff = ({ spec }: { spec: ServiceSpec }): boolean =>
   spec.Labels?.[ONE_OFF_LABEL] !== undefined;
 
-/** Ignores `runs`, because the answer decides the addresses and anonymous volumes that stored services already have. */
+/**
+ * Ignores `runs`, because the answer decides the addresses and anonymous volumes that stored services already
+ * have.
+ */
 export const isJobModeOrOneOff = (service: { spec: ServiceSpec }): boolean =>
   hasJobMode(service.spec) || isOneOff(service);
 

@@ -1,6 +1,6 @@
 /**
- * The platforms of a service's images (rule N23). They have a field group of their own, so storing them replaces no container.
- * The group lists the images of former versions too, for rollbacks.
+ * The platforms of a service's images (rule N23). They have a field group of their own, so storing them
+ * replaces no container. The group lists the images of former versions too, for rollbacks.
  */
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { list, object, readIfValid, text } from '../../base/wire/shape.ts';
@@ -30,7 +30,10 @@ export function storedPlatforms(table: Table, id: string): ImagePlatforms[] {
   return (value ? readIfValid(shape, value, PLATFORMS_GROUP) : undefined) ?? [];
 }
 
-/** Returns the constraint that keeps the tasks on hosts which can run their image. With the option `platform` there is none: a host may emulate that platform, and checks this itself. */
+/**
+ * Returns the constraint that keeps the tasks on hosts which can run their image. With the option `platform`
+ * there is none: a host may emulate that platform, and checks this itself.
+ */
 export function platformConstraints(table: Table, id: string, spec: ServiceSpec): string[] {
   const { Image } = spec.TaskTemplate.ContainerSpec;
   const platforms = storedPlatforms(table, id).find(({ image }) => image === Image)?.platforms ?? [];

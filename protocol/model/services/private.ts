@@ -1,4 +1,7 @@
-/** A service with an access rule has its routes in field groups that releases before 0.4 do not read, so that a host of those releases serves none of them (rule E17). */
+/**
+ * A service with an access rule has its routes in field groups that releases before 0.4 do not read, so that
+ * a host of those releases serves none of them (rule E17).
+ */
 
 import { ACCESS_RULE_LABEL, ADDED_ROUTES_LABEL, DOMAINS_LABEL } from '../../base/formats/labels.ts';
 import { labelGroup } from '../../rows/records/label.ts';
@@ -26,7 +29,10 @@ export const accessRuleStamp = (table: Table, id: string): number =>
 
 export const isProtectedRouteGroup = (group: string): boolean => Object.values(GROUPS).includes(group);
 
-/** Returns the labels of the access rule and its routes. The routes count only together with their rule, whichever row arrives first. */
+/**
+ * Returns the labels of the access rule and its routes. The routes count only together with their rule,
+ * whichever row arrives first.
+ */
 export function protectedRouteLabels(table: Table, id: string): Labels {
   if (textIn(table, id, GROUPS[ACCESS_RULE_LABEL]) === undefined) return {};
   const all = Object.entries(GROUPS).map(([label, group]) => [label, textIn(table, id, group)]);
@@ -42,6 +48,9 @@ export function labelFieldGroups(labels: Labels): [group: string, value: string 
   ] as [string, string | undefined][];
 }
 
-/** True if an ordinary label of the service has a route, which a host before 0.4 would serve without an access rule. */
+/**
+ * True if an ordinary label of the service has a route, which a host before 0.4 would serve without an access
+ * rule.
+ */
 export const hasOrdinaryRouteLabel = (table: Table, id: string): boolean =>
   [DOMAINS_LABEL, ADDED_ROUTES_LABEL].some((label) => textIn(table, id, labelGroup(label)));

@@ -1,4 +1,7 @@
-/** Reads and removes the addresses of a release: its ports on every host, such as `8080/tcp`, and its domains with their paths. */
+/**
+ * Reads and removes the addresses of a release: its ports on every host, such as `8080/tcp`, and its domains
+ * with their paths.
+ */
 
 import type { PortConfig, ServiceSpec } from '../../base/contract/spec.ts';
 import { ADDED_ROUTES_LABEL, DEFAULT_PORT_LABEL, DOMAINS_LABEL } from '../../base/formats/labels.ts';
@@ -16,7 +19,10 @@ export const containerPortsByAddress = (spec: ServiceSpec): Map<string, number> 
     ...routesOf(spec).map((route) => [routeKey(route), route.port] as const),
   ]);
 
-/** Like `containerPortsByAddress`, but without UDP and redirects, and with the ports that open only on the task's own host. */
+/**
+ * Like `containerPortsByAddress`, but without UDP and redirects, and with the ports that open only on the
+ * task's own host.
+ */
 export function tcpPortsByAddress(spec: ServiceSpec): Map<string, number> {
   const ports = portsOf(spec).filter(({ Protocol }) => Protocol !== 'udp');
   const routes = routesOf(spec).filter(({ redirect }) => redirect === null);
@@ -78,7 +84,10 @@ export function withPortsAndRoutes(
   return { ...spec, Labels, EndpointSpec: { ...spec.EndpointSpec, Ports } };
 }
 
-/** Removes these ports from those that are open on every host. A route that names no port keeps the container port that it had. */
+/**
+ * Removes these ports from those that are open on every host. A route that names no port keeps the container
+ * port that it had.
+ */
 export function withoutPorts(spec: ServiceSpec, closed: readonly PortConfig[]): ServiceSpec {
   if (closed.length === 0) return spec;
   const rest = withoutAddresses(spec, closed.map(portKey));

@@ -1,6 +1,6 @@
 /**
- * The settings of a release besides its containers, which a rollback returns too (rule C51). `RollbackConfig` is not among them,
- * since it says how that very rollback is done.
+ * The settings of a release besides its containers, which a rollback returns too (rule C51). `RollbackConfig`
+ * is not among them, since it says how that very rollback is done.
  */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';

@@ -1,4 +1,7 @@
-/** Derives the release of a service that has rolled back automatically. Its rows still hold the failed release (rule C90). */
+/**
+ * Derives the release of a service that has rolled back automatically. Its rows still hold the failed release
+ * (rule C90).
+ */
 
 import type { PortConfig, ServiceSpec } from '../../base/contract/spec.ts';
 import { accessRuleText } from '../../base/formats/access.ts';
@@ -35,7 +38,10 @@ const GROUPS_OF_SETTING: Record<string, string[]> = {
   [DOMAINS]: [DOMAINS, PROTECTED_DOMAINS_GROUP],
 };
 
-/** `from` is the generation that has failed. Settings that were written after it are meant for the version that runs. */
+/**
+ * `from` is the generation that has failed. Settings that were written after it are meant for the version
+ * that runs.
+ */
 export function rolledBackSpec(
   table: Table,
   id: string,
@@ -60,7 +66,10 @@ export function rolledBackSpec(
   );
 }
 
-/** A dropped port does not return if it would bypass an access rule, or if the proxy has it now. The failed file's domains stay in its place. */
+/**
+ * A dropped port does not return if it would bypass an access rule, or if the proxy has it now. The failed
+ * file's domains stay in its place.
+ */
 function withDomainsForPorts(failed: ServiceSpec, earlier: ServiceSpec): ServiceSpec {
   const routes = routesOf(failed);
   const locked = accessRuleText(earlier) === undefined ? [] : [failed, earlier].flatMap(routedPorts);
@@ -77,7 +86,10 @@ function withDomainsForPorts(failed: ServiceSpec, earlier: ServiceSpec): Service
   return withPortsAndRoutes(withoutPorts(earlier, closed), [], ledBack);
 }
 
-/** Adds the networks of the failed release, since the database may have moved there. If all networks of the earlier release are internal, the added ones count as internal too. */
+/**
+ * Adds the networks of the failed release, since the database may have moved there. If all networks of the
+ * earlier release are internal, the added ones count as internal too.
+ */
 function withNetworksOf(
   failed: ServiceSpec,
   earlier: ServiceSpec,

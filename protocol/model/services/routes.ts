@@ -34,7 +34,10 @@ export const routesFromFile = (spec: ServiceSpec): DomainRoute[] =>
 export const routesFromCommand = (spec: ServiceSpec): DomainRoute[] =>
   routesInLabel(spec.Labels?.[ADDED_ROUTES_LABEL]);
 
-/** A route in the file wins over one of `shoal domain add`. A command of `shoal run` has the labels of its service, but no routes. */
+/**
+ * A route in the file wins over one of `shoal domain add`. A command of `shoal run` has the labels of its
+ * service, but no routes.
+ */
 export function declaredRoutes(spec: ServiceSpec): DomainRoute[] {
   if (spec.TaskTemplate.ContainerSpec.Labels?.[ONE_OFF_LABEL] !== undefined) return [];
   const all = new Map(

@@ -1,4 +1,7 @@
-/** Gives other folders the rows of a service, so that they need not name the stored kind `service`, which objects have too (rule O1). */
+/**
+ * Gives other folders the rows of a service, so that they need not name the stored kind `service`, which
+ * objects have too (rule O1).
+ */
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import type { RowEntry } from '../../rows/records/kind.ts';

@@ -1,4 +1,7 @@
-/** The schedule of a job. Its labels are part of the task template, so they arrive in one row with the constraint that requires this feature (rule J5). */
+/**
+ * The schedule of a job. Its labels are part of the task template, so they arrive in one row with the
+ * constraint that requires this feature (rule J5).
+ */
 
 import type { ServiceSpec, TaskTemplate } from '../../base/contract/spec.ts';
 import {
@@ -12,13 +15,19 @@ import type { Millis } from '../../base/time.ts';
 import { MAX_RUN_TASKS } from '../../rows/records/run.ts';
 import { hasJobMode, portsOf, replicasOf } from './parts.ts';
 
-/** Reads cron expressions. The core gets it from outside, as it gets cryptography; equal arguments give equal answers. */
+/**
+ * Reads cron expressions. The core gets it from outside, as it gets cryptography; equal arguments give equal
+ * answers.
+ */
 export interface CronCalendar {
   /** returns the first tick after that time; null: there is none, or the expression or zone is wrong */
   next(expression: string, zone: string, after: Millis): Millis | null;
   /** returns what is wrong with the expression or zone in one line, or null */
   fault(expression: string, zone: string): string | null;
-  /** writes a time as the clocks of a valid zone show it: `2026-03-29 02:30`, with seconds only if there are any */
+  /**
+   * writes a time as the clocks of a valid zone show it: `2026-03-29 02:30`, with seconds only if there are
+   * any
+   */
   localTime(at: Millis | string, zone: string): string;
 }
 

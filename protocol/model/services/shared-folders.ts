@@ -1,4 +1,7 @@
-/** The folders that all hosts share. They stand in labels of the service, so that the declaration replaces no container (rule D26). */
+/**
+ * The folders that all hosts share. They stand in labels of the service, so that the declaration replaces no
+ * container (rule D26).
+ */
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { HostRequirement } from '../../base/engine.ts';
 import { tryOr } from '../../base/failures/try-or.ts';

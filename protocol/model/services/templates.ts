@@ -1,4 +1,6 @@
-/** The texts of a service that may have templates: variables, the host name, labels of containers, and mounts. */
+/**
+ * The texts of a service that may have templates: variables, the host name, labels of containers, and mounts.
+ */
 import type { TaskTemplate } from '../../base/contract/spec.ts';
 import { hasTemplate, mountTemplateFault, templateFault } from '../../base/formats/templates.ts';
 import { isObject } from './parts.ts';

@@ -4,7 +4,10 @@
  */
 import { isObject } from './parts.ts';
 
-/** Default values that Docker's clients send. Both endpoint modes stand here, since every version stores them as they are. */
+/**
+ * Default values that Docker's clients send. Both endpoint modes stand here, since every version stores them
+ * as they are.
+ */
 const DEFAULTS: Record<string, readonly unknown[]> = {
   'EndpointSpec.Mode': ['vip', 'dnsrr'],
   'TaskTemplate.Runtime': ['container'],
@@ -14,7 +17,8 @@ const DEFAULTS: Record<string, readonly unknown[]> = {
 };
 
 /**
- * Returns one line about the first key of `given` that is not in `known`, or null. `known` holds everything that will be applied.
+ * Returns one line about the first key of `given` that is not in `known`, or null. `known` holds everything
+ * that will be applied.
  */
 export function unsupportedKeyFault(given: unknown, known: unknown): string | null {
   const path = firstUnknown(given, known, '');
@@ -38,7 +42,9 @@ function firstUnknown(given: unknown, known: unknown, path: string): string | nu
   return known === undefined ? path : null;
 }
 
-/** True if a value asks for nothing: it is empty, or Docker's default. Docker's clients send many such values. */
+/**
+ * True if a value asks for nothing: it is empty, or Docker's default. Docker's clients send many such values.
+ */
 export function isEmptyOrDefault(value: unknown, path: string): boolean {
   if (value === undefined || value === null || value === '') return true;
   const defaults = DEFAULTS[path];

@@ -1,4 +1,6 @@
-/** Writes single rows of services and of objects. A service's specification is written by `change/apply.ts`. */
+/**
+ * Writes single rows of services and of objects. A service's specification is written by `change/apply.ts`.
+ */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';

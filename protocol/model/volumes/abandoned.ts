@@ -1,4 +1,7 @@
-/** Records the copies that operators give up on hosts that do not answer, and finds the copies that were written afterwards (rule D5). */
+/**
+ * Records the copies that operators give up on hosts that do not answer, and finds the copies that were
+ * written afterwards (rule D5).
+ */
 
 import type { HostId } from '../../base/identity.ts';
 import { hashText } from '../../base/random.ts';
@@ -26,7 +29,10 @@ const ownNameOf = (volume: string, host: HostId): string => `own-${nameOf(volume
 const copyOn = (state: State, volume: string, host: HostId) =>
   copiesOf(state, volume).find(({ row }) => row.group === host)?.body;
 
-/** Of two records about one copy, the later time counts, since a person has chosen to lose the writes before it. */
+/**
+ * Of two records about one copy, the later time counts, since a person has chosen to lose the writes before
+ * it.
+ */
 function allAbandoned(state: State): AbandonedCopy[] {
   const all = loadObjects(state, abandonedCopyType).flatMap(({ value }) => value ?? []);
   const byCopy = all.sort((a, b) => a.at - b.at).map((one) => [`${one.host} ${one.volume}`, one] as const);
@@ -36,7 +42,10 @@ function allAbandoned(state: State): AbandonedCopy[] {
 const isStillThere = (state: State, { volume, host, since }: AbandonedCopy): boolean =>
   copyOn(state, volume, host)?.since === since && mayHaveOwnWrites(state, volume, host);
 
-/** Lists the volumes that went on without the latest writes on this host, by an operator's choice or a failover. */
+/**
+ * Lists the volumes that went on without the latest writes on this host, by an operator's choice or a
+ * failover.
+ */
 export function volumesAbandonedOn(state: State, host: HostId): string[] {
   const abandoned = allAbandoned(state).filter((one) => one.host === host && isStillThere(state, one));
   const failedOver = recordedFailovers(state).filter(({ volume }) => awaitsSetAside(state, volume, host));
@@ -58,8 +67,8 @@ export function recordAbandonedCopy(state: State, volume: string): void {
 }
 
 /**
- * Call this when a task ends that has written the volume here. If both sides of a partition have chosen a home, the
- * winning side may not know that this host had the data, so this host records its own copy.
+ * Call this when a task ends that has written the volume here. If both sides of a partition have chosen a
+ * home, the winning side may not know that this host had the data, so this host records its own copy.
  */
 export function recordOverruledCopy(state: State, volume: string): void {
   const { self, identity, membership, table } = state;
@@ -93,7 +102,10 @@ export function dateAbandonedCopy(state: State, volume: string, writtenAt: Milli
   writeRow(state, 'copy', volumeRowId(volume), state.self, { ...copy, wroteUntil });
 }
 
-/** Returns when an abandoned copy was last written, and which volume has those writes. After a later failover the host has set its copy aside, and the set-aside volume has the time. */
+/**
+ * Returns when an abandoned copy was last written, and which volume has those writes. After a later failover
+ * the host has set its copy aside, and the set-aside volume has the time.
+ */
 function writesOn(state: State, abandoned: AbandonedCopy): Omit<AbandonedWrites, keyof AbandonedCopy> {
   const { volume, host, at } = abandoned;
   if (isStillThere(state, abandoned))
@@ -112,7 +124,10 @@ export const allAbandonedWrites = (state: State): AbandonedWrites[] =>
 export const abandonedWritesOf = (state: State, volume: string): AbandonedWrites[] =>
   allAbandonedWrites(state).filter((one) => one.volume === volume);
 
-/** Removes the records of the lost writes that shoal has reported, since a person has dealt with them. Also removes that of the copy on `chosen`, which is in use again. */
+/**
+ * Removes the records of the lost writes that shoal has reported, since a person has dealt with them. Also
+ * removes that of the copy on `chosen`, which is in use again.
+ */
 export function closeAbandonedWrites(state: State, volume: string, chosen?: HostId): void {
   const hosts = abandonedWritesOf(state, volume).map(({ host }) => host);
   for (const host of chosen === undefined ? hosts : [...hosts, chosen])

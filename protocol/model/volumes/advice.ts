@@ -1,4 +1,7 @@
-/** Describes the ways to recover when the copy in use is lost. Each says whether it leads to older data or to none (rule D20). */
+/**
+ * Describes the ways to recover when the copy in use is lost. Each says whether it leads to older data or to
+ * none (rule D20).
+ */
 
 import type { Fix } from '../../base/contract/problems.ts';
 import type { RecoveryOption } from '../../base/contract/volume-info.ts';
@@ -36,7 +39,10 @@ import { bestStandby, failoverAdvice, isFailoverDue, volumeToFailOver } from './
 export const isHostGone = (state: State, host: HostId): boolean =>
   isRemovedHost(state.table, host) || hostState(state, host) === 'left';
 
-/** Returns the time since which a copy lacks writes, as text. The copy may be older still if the home has since changed by other means than a move. */
+/**
+ * Returns the time since which a copy lacks writes, as text. The copy may be older still if the home has
+ * since changed by other means than a move.
+ */
 export const unusedSinceText = (state: State, volume: string, host: HostId): string =>
   formatUtc(copyCurrentUntil(state, volume, host));
 
@@ -61,7 +67,11 @@ export function blockedRecoveryText(state: State, recovery: RecoveryOption): str
     : `there is ${nameOf(state, recovery)}, but ${obstacle}`;
 }
 
-/** Offers the newest data that a command can bring back, and the second newest. Newer data that is out of reach is named after these. Data that a person has deliberately replaced by older data is offered only if there is nothing else. Null: shoal knows of no other data. */
+/**
+ * Offers the newest data that a command can bring back, and the second newest. Newer data that is out of
+ * reach is named after these. Data that a person has deliberately replaced by older data is offered only if
+ * there is nothing else. Null: shoal knows of no other data.
+ */
 function recoveryAdvice(state: State, volume: string): string | null {
   const all = recoveriesOf(state, volume).filter(({ until }) => until !== null);
   const offers = all.filter(isRecoveryOffered).slice(0, 2);
@@ -89,13 +99,18 @@ export const newerDataWarnings = (state: State, volume: string, since: Millis): 
       return `${volume} has newer data than this backup: ${way}`;
     });
 
-/** Names the other copies with their age and the command that chooses each. Null: `lost` has the only copy. */
+/**
+ * Names the other copies with their age and the command that chooses each. Null: `lost` has the only copy.
+ */
 export function olderCopiesAdvice(state: State, volume: string, lost: HostId): string | null {
   const copies = recoveriesOf(state, volume).filter(({ kind, host }) => kind === 'copy' && host !== lost);
   return copies.map((one) => offerText(state, volume, one)).join('; ') || null;
 }
 
-/** Adds the advice to restore a backup that shoal does not know of, such as a tar, to the `other` advice. It is left out if there is a known backup or a standby. */
+/**
+ * Adds the advice to restore a backup that shoal does not know of, such as a tar, to the `other` advice. It
+ * is left out if there is a known backup or a standby.
+ */
 function withUnknownBackup(state: State, volume: string, other: string | null, hostFlag: string): string {
   const backup = recoveriesOf(state, volume).find(({ kind }) => kind === 'backup');
   if (other !== null && (backup?.until || bestStandby(state, volume))) return other;
@@ -110,7 +125,10 @@ const MISSING = /(?<=start failed[^:]*: )(?:volume|bind mount) (\S.*?) is missin
 
 export const missingVolumeIn = (error: string): string | undefined => MISSING.exec(error)?.[1];
 
-/** Completes the error about a missing volume, since the engine does not know the copies of other hosts. Other texts stay as they are. */
+/**
+ * Completes the error about a missing volume, since the engine does not know the copies of other hosts. Other
+ * texts stay as they are.
+ */
 export function withMissingVolumeAdvice(state: State, text: string, host: HostId | undefined): string {
   return text.replace(MISSING, (_, volume: string) => {
     const what = `${isBindPath(volume) ? 'bind mount' : 'volume'} ${volume} is missing: is its disk mounted?`;
@@ -130,7 +148,10 @@ export function lostHomeAdvice(state: State, volume: string, lost: HostId): stri
   return again ? `${fixText(again)}; if that is a new machine, ${rest}` : rest;
 }
 
-/** Returns the volume whose failover would bring a waiting task back. Undefined: there is none, or other data is newer and no failover is due. */
+/**
+ * Returns the volume whose failover would bring a waiting task back. Undefined: there is none, or other data
+ * is newer and no failover is due.
+ */
 export function volumeBestFailedOver(state: State, slot: Slot): string | undefined {
   const lost = firstVolumeToRecover(state, slot);
   const first = lost && recoveriesOf(state, lost).find((one) => isRecoveryOffered(one) && one.until !== null);
@@ -146,14 +167,20 @@ export function rejoinedAs(state: State, lost: HostId): HostId | undefined {
   return presentHosts(state).find((one) => one !== lost && hostName(state, one) === hostName(state, lost));
 }
 
-/** Lists the volumes whose data in use this host had before it joined again. It looks whether it still has them. */
+/**
+ * Lists the volumes whose data in use this host had before it joined again. It looks whether it still has
+ * them.
+ */
 export const formerVolumesHere = (state: State): string[] =>
   knownVolumeNames(state).filter((volume) => {
     const home = volumeHome(state, volume);
     return home !== null && rejoinedAs(state, home) === state.self && !isRemoteVolume(state, volume);
   });
 
-/** Returns null unless the lost host has joined again and may have the volume. A command that would be refused is only described. */
+/**
+ * Returns null unless the lost host has joined again and may have the volume. A command that would be refused
+ * is only described.
+ */
 export function rejoinedHostFix(state: State, volume: string, lost: HostId): Fix | null {
   const host = rejoinedAs(state, lost);
   if (host === undefined || hostBody(state, host)?.missingVolumes?.includes(volume)) return null;
@@ -170,14 +197,20 @@ export function rejoinedHostFix(state: State, volume: string, lost: HostId): Fix
   return obstacle === null ? fix : manualFix(`${obstacle}: once you have changed that, ${fixText(fix)}`);
 }
 
-/** True if this host's files may have writes of their own. If it has joined again, they are listed under its former id. */
+/**
+ * True if this host's files may have writes of their own. If it has joined again, they are listed under its
+ * former id.
+ */
 export const mayHaveOwnWritesHere = (state: State, volume: string): boolean =>
   copiesOf(state, volume)
     .map(({ row }) => row.group)
     .filter((host) => (hasOwnCopy(state, volume) ? host === state.self : isHostGone(state, host)))
     .some((host) => mayHaveOwnWrites(state, volume, host));
 
-/** Returns the argument by which commands name the copy on this host: the host's name, or its id if the host of another copy has the same name. */
+/**
+ * Returns the argument by which commands name the copy on this host: the host's name, or its id if the host
+ * of another copy has the same name.
+ */
 export function hostArgForCopy(state: State, volume: string, host: HostId): string {
   const name = hostName(state, host);
   return copiesOf(state, volume).some(({ row }) => row.group !== host && hostName(state, row.group) === name)

@@ -1,6 +1,6 @@
 /**
- * Reads the records of anonymous volumes: those that an image declares, and mounts without a source. Only the engine knows these volumes,
- * so a host records each one as a copy that names its slot (rule D18).
+ * Reads the records of anonymous volumes: those that an image declares, and mounts without a source. Only the
+ * engine knows these volumes, so a host records each one as a copy that names its slot (rule D18).
  */
 
 import type { HostId } from '../../base/identity.ts';
@@ -24,7 +24,9 @@ export interface AnonymousRecord extends AnonymousVolumeUse {
   since: Millis;
 }
 
-/** Names the release whose containers begin with empty anonymous volumes. It is no part of the specification. */
+/**
+ * Names the release whose containers begin with empty anonymous volumes. It is no part of the specification.
+ */
 export const RENEW_ANONYMOUS_GROUP = 'RenewsAnonymous';
 
 const SCRATCH = /^\/(?:tmp|run|var\/(?:run|cache|log))(?:\/|$)/;
@@ -32,7 +34,10 @@ const SCRATCH = /^\/(?:tmp|run|var\/(?:run|cache|log))(?:\/|$)/;
 /** True for paths whose files no program needs after an update. */
 export const isScratchPath = (path: string): boolean => SCRATCH.test(path);
 
-/** A host that has joined again has a new id. Once an operator has chosen that host, the row of its former id counts for it, until it has written a row under the new id. */
+/**
+ * A host that has joined again has a new id. Once an operator has chosen that host, the row of its former id
+ * counts for it, until it has written a row under the new id.
+ */
 function read(state: State, { row, body }: RowEntry<CopyBody>): AnonymousRecord[] {
   const host = homeWithData(state, row.id) ?? row.origin;
   const isReplaced = host !== row.origin && bodyByOrigin(state.table, 'copy', row.id, host, host)?.unnamed;
@@ -52,7 +57,10 @@ export const allAnonymousVolumes = (state: State): AnonymousRecord[] =>
 export const asksAndCanStartFirst = (service: Service): boolean =>
   asksToStartFirst(service) && !cannotOverlap(service);
 
-/** Lists the volumes that a new container of this generation takes over. An update that starts first leaves them to the old container. */
+/**
+ * Lists the volumes that a new container of this generation takes over. An update that starts first leaves
+ * them to the old container.
+ */
 export function inheritedVolumes(state: State, slot: Slot, generation?: Generation): AnonymousRecord[] {
   const service = state.table.unnamedBySlot.has(slot) && state.services.get(slotService(slot));
   if (!service) return [];
@@ -62,14 +70,20 @@ export function inheritedVolumes(state: State, slot: Slot, generation?: Generati
   );
 }
 
-/** True if an update hands anonymous volumes from the slot's old container to its new one. `host`: only on that host. */
+/**
+ * True if an update hands anonymous volumes from the slot's old container to its new one. `host`: only on
+ * that host.
+ */
 export function inheritsVolumes(state: State, slot: Slot, host?: HostId): boolean {
   const service = state.table.unnamedBySlot.has(slot) && state.services.get(slotService(slot));
   if (!service || asksAndCanStartFirst(service)) return false;
   return inheritedVolumes(state, slot).some((one) => host === undefined || one.host === host);
 }
 
-/** The data folders of PostgreSQL, MySQL, MariaDB, MongoDB and RabbitMQ, in their official images and those of Bitnami. */
+/**
+ * The data folders of PostgreSQL, MySQL, MariaDB, MongoDB and RabbitMQ, in their official images and those of
+ * Bitnami.
+ */
 const DATABASE =
   /^\/(?:var\/lib\/(?:postgresql(?:\/data)?|mysql|rabbitmq(?:\/mnesia)?)|data\/db|bitnami\/(?:postgresql|mysql|mariadb|mongodb|rabbitmq(?:\/mnesia)?))$/;
 
@@ -92,13 +106,20 @@ function isNowInMemory(state: State, { slot, path }: AnonymousRecord): boolean {
   return mounts.some(({ Type, Target }) => Type === 'tmpfs' && Target === path);
 }
 
-/** Lists the anonymous volumes for which the slot waits as it does for named volumes. Most Redis snapshots belong to caches, so a volume with one counts only while its host is drained, also during the reboot for which it was drained. */
+/**
+ * Lists the anonymous volumes for which the slot waits as it does for named volumes. Most Redis snapshots
+ * belong to caches, so a volume with one counts only while its host is drained, also during the reboot for
+ * which it was drained.
+ */
 export const anonymousDatabases = (state: State, slot: Slot): AnonymousRecord[] =>
   anonymousBlockingDrain(state, slot).filter(
     (one) => isDatabase(one) || (isDrained(state, one.host) && !isRemovedHost(state.table, one.host)),
   );
 
-/** Lists the anonymous volumes from which no drain or move may separate the slot. A volume that the slot has left already, as under an older version, does not count. */
+/**
+ * Lists the anonymous volumes from which no drain or move may separate the slot. A volume that the slot has
+ * left already, as under an older version, does not count.
+ */
 export function anonymousBlockingDrain(state: State, slot: Slot): AnonymousRecord[] {
   const all = inheritedVolumes(state, slot);
   return all.filter(

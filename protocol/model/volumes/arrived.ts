@@ -4,8 +4,8 @@ import { mayHaveOwnWritesHere } from './advice.ts';
 import { copiesOf, copyHostsOf, dataLineageSince, lastFailover, writeCopy } from './home.ts';
 
 /**
- * Lists the copy before any task uses it, so that `volume rm` finds it if the command breaks off (rule D21). The copy
- * is dated after all others, since the oldest one may count as the data (rule D4).
+ * Lists the copy before any task uses it, so that `volume rm` finds it if the command breaks off (rule D21).
+ * The copy is dated after all others, since the oldest one may count as the data (rule D4).
  */
 export function recordArrivedCopy(state: State, volume: string): null {
   if (copyHostsOf(state, volume).includes(state.self)) return null;

@@ -1,4 +1,7 @@
-/** Names and records set-aside volumes, and pairs those of former primaries with their failovers (rules F5, F10). */
+/**
+ * Names and records set-aside volumes, and pairs those of former primaries with their failovers (rules F5,
+ * F10).
+ */
 
 import { isSetAsideName } from '../../base/formats/standby.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -19,7 +22,10 @@ import { copyVolumeHostnames } from './hostnames.ts';
 /** Leaves room for the end of a set-aside name. */
 const MAX_STEM = 98;
 
-/** Returns a name such as `NAME-aside-20260301-140500`. Its time is the first second from `at` on for which `isFree` holds and which no other host has used. */
+/**
+ * Returns a name such as `NAME-aside-20260301-140500`. Its time is the first second from `at` on for which
+ * `isFree` holds and which no other host has used.
+ */
 export function setAsideName(
   state: State,
   volume: string,
@@ -33,7 +39,10 @@ export function setAsideName(
   return isTaken ? setAsideName(state, volume, at + 1_000, isFree) : name;
 }
 
-/** Advises how to get set-aside data back into the volume of a global service, which has no home to fail over from. */
+/**
+ * Advises how to get set-aside data back into the volume of a global service, which has no home to fail over
+ * from.
+ */
 export const copyBackAdvice = (aside: string, volume: string, host: string): string =>
   `\`shoal volume backup ${aside} | shoal volume restore ${volume} --host ${host}\` goes back to the previous files`;
 
@@ -53,7 +62,10 @@ export interface SetAsideVolume extends SetAsideInfo {
   isGone: boolean;
 }
 
-/** Null for other volumes, and for those that an older version has set aside. A move takes the description along. */
+/**
+ * Null for other volumes, and for those that an older version has set aside. A move takes the description
+ * along.
+ */
 export function setAsideVolumeNamed(state: State, name: string): SetAsideVolume | null {
   const rows = isSetAsideName(name) ? entriesOf(state.table, 'copy', volumeRowId(name)) : [];
   const first = rows.find(({ body }) => body.aside);
@@ -103,7 +115,10 @@ export function allVolumeFailovers(state: State): FailoverWithAside[] {
   return [...all.values()];
 }
 
-/** True until a person has accepted the loss, and again if the former primary returns with later writes than were reported (rule D28). */
+/**
+ * True until a person has accepted the loss, and again if the former primary returns with later writes than
+ * were reported (rule D28).
+ */
 export function isOpenFailover({ aside, until, isLossAccepted, isDataAccepted }: FailoverWithAside): boolean {
   if (!aside) return !isLossAccepted;
   if (aside.isGone || isDataAccepted) return false;
@@ -119,7 +134,10 @@ export function closeFailovers(state: State, open: readonly FailoverWithAside[])
     recordFailover(state, { ...one, isLossAccepted: true, isDataAccepted: aside !== undefined });
 }
 
-/** Closes the earlier failovers of these volumes, since a person who chooses their data has dealt with them (rule D28). */
+/**
+ * Closes the earlier failovers of these volumes, since a person who chooses their data has dealt with them
+ * (rule D28).
+ */
 export function closeFailoversOf(state: State, volumes: readonly string[]): void {
   const open = openVolumeFailovers(state).filter(({ volume }) => volumes.includes(volume));
   closeFailovers(state, open);

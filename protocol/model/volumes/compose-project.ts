@@ -37,7 +37,10 @@ export interface AdoptedAnonymousVolume {
 /** Docker names a volume by 64 hex digits if nobody else has named it. */
 export const isAnonymousVolumeName = (source: string): boolean => /^[0-9a-f]{64}$/.test(source);
 
-/** Groups containers so that each group depends only on earlier ones. Containers in a dependency cycle make up the last group. */
+/**
+ * Groups containers so that each group depends only on earlier ones. Containers in a dependency cycle make up
+ * the last group.
+ */
 function startOrder(containers: readonly ComposeContainer[]): ComposeContainer[][] {
   if (containers.length === 0) return [];
   const free = containers.filter(({ needs }) => !containers.some(({ service }) => needs.includes(service)));
@@ -45,7 +48,10 @@ function startOrder(containers: readonly ComposeContainer[]): ComposeContainer[]
   return [free, ...startOrder(containers.filter((container) => !free.includes(container)))];
 }
 
-/** Returns the running containers in the order of their start. Ended containers still count for the order: an app may depend on a finished migration, which depends on a database. */
+/**
+ * Returns the running containers in the order of their start. Ended containers still count for the order: an
+ * app may depend on a finished migration, which depends on a database.
+ */
 export const runningInStartOrder = (containers: readonly ComposeContainer[]): ComposeContainer[][] =>
   startOrder(containers)
     .map((group) => group.filter(({ isRunning }) => isRunning))

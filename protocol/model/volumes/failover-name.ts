@@ -8,7 +8,10 @@ import { volumeUsers } from './of-slot.ts';
 /** Returns the service's stack, or its own name if it has no stack. */
 export const failoverArgOfService = ({ stack, name }: Service): string => stack ?? name;
 
-/** Returns the stack that asks for the volume's standbys, or else one that mounts it. For a volume without a service it returns the volume's name. */
+/**
+ * Returns the stack that asks for the volume's standbys, or else one that mounts it. For a volume without a
+ * service it returns the volume's name.
+ */
 export function failoverArgOfVolume(state: State, volume: string): string {
   const users = volumeUsers(state, volume);
   const asking = users.filter(({ spec }) => spec.Labels?.[STANDBY_LABEL] !== undefined);

@@ -28,7 +28,10 @@ export function openStackFailovers(state: State): StackFailover[] {
   return [...all.values()];
 }
 
-/** Only the last failover of a volume can be undone, and an undo cannot: a repeated command must not swap the data again. */
+/**
+ * Only the last failover of a volume can be undone, and an undo cannot: a repeated command must not swap the
+ * data again.
+ */
 export const isFailoverUndoable = (state: State, { volume, stamp, isUndo }: FailoverWithAside): boolean =>
   !isUndo && stamp === lastFailover(state, volume);
 
@@ -38,7 +41,10 @@ export function oldestFailoverDataAt(volumeFailovers: readonly FailoverWithAside
   return known.length === volumeFailovers.length ? Math.min(...known) : null;
 }
 
-/** Warns if a standby taken at `since` may have the data that a restore between `since` and `until` has replaced. */
+/**
+ * Warns if a standby taken at `since` may have the data that a restore between `since` and `until` has
+ * replaced.
+ */
 export function undoneRestoreWarnings(
   state: State,
   copies: readonly { volume: string; since: number; until: number }[],
@@ -55,7 +61,10 @@ export function undoneRestoreWarnings(
   ];
 }
 
-/** Describes the lost writes of these failovers: one span for each gap, the oldest first, rounded outwards to whole seconds. */
+/**
+ * Describes the lost writes of these failovers: one span for each gap, the oldest first, rounded outwards to
+ * whole seconds.
+ */
 export function describeLostWrites(volumeFailovers: readonly FailoverWithAside[]): string {
   const gaps: { since: number | null; end: number }[] = [];
   for (const { since, until, aside } of volumeFailovers.toSorted(

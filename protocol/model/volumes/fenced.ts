@@ -11,7 +11,10 @@ import { volumeRowId } from '../../rows/records/volume.ts';
 import { volumeHome } from './home.ts';
 import { volumeUsers } from './of-slot.ts';
 
-/** Returns the successors of the volume's primary: the hosts in whose favour it has promised to pause its tasks. */
+/**
+ * Returns the successors of the volume's primary: the hosts in whose favour it has promised to pause its
+ * tasks.
+ */
 export function fenceSuccessors(state: State, volume: string): HostId[] {
   const primary = volumeHome(state, volume) ?? '';
   const heirs =
@@ -22,7 +25,10 @@ export function fenceSuccessors(state: State, volume: string): HostId[] {
 export const seesLiveMajority = (state: State): boolean =>
   2 * liveHosts(state).length > presentHosts(state).length;
 
-/** True if the volume has a fence against this host, or is to get one: a new primary names its successors only after a while. */
+/**
+ * True if the volume has a fence against this host, or is to get one: a new primary names its successors only
+ * after a while.
+ */
 export function isFencedAgainst(state: State, volume: string, host: HostId): boolean {
   if ((volumeHome(state, volume) ?? host) === host) return false;
   if (fenceSuccessors(state, volume).length > 0) return true;

@@ -16,7 +16,10 @@ import { sharedFoldersOf, sharedMountPointOf } from '../services/shared-folders.
 import { volumeHome } from './home.ts';
 import { multiHostVolumes, slotVolumes } from './of-slot.ts';
 
-/** Returns the sources of bind mounts, and the folders that volumes bind. Each host has its own system paths, so those hold no data. */
+/**
+ * Returns the sources of bind mounts, and the folders that volumes bind. Each host has its own system paths,
+ * so those hold no data.
+ */
 export function folderPlansOf(spec: ServiceSpec): BindMountPlan[] {
   const shared = sharedFoldersOf(spec);
   const byPath = Map.groupBy(checkedMountsOf(spec.TaskTemplate), hostPathOf);
@@ -28,7 +31,9 @@ export function folderPlansOf(spec: ServiceSpec): BindMountPlan[] {
   });
 }
 
-/** Lists the writable system paths that may hold data of the service, whether or not it lists them as data. */
+/**
+ * Lists the writable system paths that may hold data of the service, whether or not it lists them as data.
+ */
 export function dataLikeSystemPaths(spec: ServiceSpec): string[] {
   const written = checkedMountsOf(spec.TaskTemplate).flatMap((mount) =>
     mount.Type === 'bind' && !mount.ReadOnly ? mount.Source : [],
@@ -36,15 +41,24 @@ export function dataLikeSystemPaths(spec: ServiceSpec): string[] {
   return written.filter((path) => isSystemDataPath(path) && !sharedFoldersOf(spec).includes(path));
 }
 
-/** Lists the writable system paths that may hold data and that the service does not list as data, so that nothing protects them. A global service has none, since it is meant to use each host's own files. */
+/**
+ * Lists the writable system paths that may hold data and that the service does not list as data, so that
+ * nothing protects them. A global service has none, since it is meant to use each host's own files.
+ */
 export const unlistedDataPaths = (spec: ServiceSpec): string[] =>
   isGlobal(spec) ? [] : dataLikeSystemPaths(spec).filter((path) => isSystemPathOf(spec, path));
 
-/** True if the service mounts a path of the host. A system path does not count even if it holds data, or listing it as data would run a finished job again. */
+/**
+ * True if the service mounts a path of the host. A system path does not count even if it holds data, or
+ * listing it as data would run a finished job again.
+ */
 export const hasNonSystemBind = (spec: ServiceSpec): boolean =>
   folderPlansOf(spec).some(({ path }) => !isSystemPath(path));
 
-/** Names the volumes of this host's tasks, each by its folder if it binds one. A task that a full disk keeps from running counts too. */
+/**
+ * Names the volumes of this host's tasks, each by its folder if it binds one. A task that a full disk keeps
+ * from running counts too.
+ */
 export function dataNamesOnThisHost(state: State): string[] {
   const working = new Set([...state.local.work.values()].map(({ slot }) => slot));
   const slots = new Set([...working, ...[...state.services.values()].flatMap((service) => service.slots)]);

@@ -10,7 +10,9 @@ import { knownVolumeNames } from './known.ts';
 import { isOfSource, replicaVolumeName, volumeDrivers } from './of-slot.ts';
 import type { VolumeFindings } from './search.ts';
 
-/** Lists the volumes of all replicas that the records know with data, or with a host that is to create them. */
+/**
+ * Lists the volumes of all replicas that the records know with data, or with a host that is to create them.
+ */
 export const recordedVolumes = (state: State, source: string): string[] =>
   knownVolumeNames(state).filter(
     (name) =>
@@ -21,12 +23,17 @@ export const recordedVolumes = (state: State, source: string): string[] =>
 export const foundVolumes = (findings: VolumeFindings | undefined): string[] =>
   Object.entries(findings?.found ?? {}).flatMap(([name, hosts]) => (hosts.length > 0 ? name : []));
 
-/** True if a live host has not answered the search. A failed host gets no task, so its silence does no harm. */
+/**
+ * True if a live host has not answered the search. A failed host gets no task, so its silence does no harm.
+ */
 export const isSearchIncomplete = (state: State, findings: VolumeFindings | undefined): boolean =>
   Object.keys(findings?.found ?? {}).length > 0 &&
   findings?.silent.some((host) => hostState(state, host) === 'alive') === true;
 
-/** True if no host and no record has the volume. False if no search has looked for it, as for a global service. */
+/**
+ * True if no host and no record has the volume. False if no search has looked for it, as for a global
+ * service.
+ */
 export const isNewVolume = (state: State, findings: VolumeFindings | undefined, source: string): boolean =>
   Object.hasOwn(findings?.found ?? {}, replicaVolumeName(source, 1)) &&
   !isSearchIncomplete(state, findings) &&

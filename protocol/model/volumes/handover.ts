@@ -1,4 +1,7 @@
-/** The guard before every command that ends a primary's role: can that primary still write afterwards? (rules D29, D30) */
+/**
+ * The guard before every command that ends a primary's role: can that primary still write afterwards?
+ * (rules D29, D30)
+ */
 
 import type { Failure } from '../../base/contract/errors.ts';
 import { failure } from '../../base/failures/errors.ts';
@@ -30,8 +33,8 @@ interface PrimaryHandover {
 }
 
 /**
- * Returns a service whose container has the volume on its primary. The claim need not count any more: a container that is
- * unhealthy, or has been without its agent for long, may still take writes.
+ * Returns a service whose container has the volume on its primary. The claim need not count any more: a
+ * container that is unhealthy, or has been without its agent for long, may still take writes.
  */
 export function writingServiceOf(state: State, volume: string): Service | undefined {
   const primary = volumeHome(state, volume) ?? '';
@@ -48,7 +51,10 @@ export function writingServiceOf(state: State, volume: string): Service | undefi
 const lacksAgent = (state: State, host: HostId): boolean =>
   ['stalled', 'agent-down'].includes(hostState(state, host)) && !isRemovedHost(state.table, host);
 
-/** True if a container has the volume, and no agent is sure to stop it. A stalled agent may hang, or be too old to do so. */
+/**
+ * True if a container has the volume, and no agent is sure to stop it. A stalled agent may hang, or be too
+ * old to do so.
+ */
 export const hasUnattendedWriter = (state: State, volume: string): boolean =>
   lacksAgent(state, volumeHome(state, volume) ?? state.self) &&
   !isOnEachHost(state, volume) &&
@@ -113,7 +119,10 @@ export function refuseStalled(state: State, volume: string, host: HostId): Failu
   );
 }
 
-/** Guards a restore, and the choice of an older copy. These may go to any host, since a failed primary gets no lease from a majority that knows its successor. `isForced` does not replace that majority. */
+/**
+ * Guards a restore, and the choice of an older copy. These may go to any host, since a failed primary gets no
+ * lease from a majority that knows its successor. `isForced` does not replace that majority.
+ */
 export function refuseHandover(state: State, volume: string, next: HostId, isForced = false): Failure | null {
   const primary = volumeHome(state, volume) ?? next;
   if (liveHosts(state).includes(primary) || !presentHosts(state).includes(primary)) return null;

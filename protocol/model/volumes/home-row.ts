@@ -5,7 +5,10 @@ import type { RowEntry } from '../../rows/records/kind.ts';
 import { entriesOf, latestEntry, type Table } from '../../rows/records/table.ts';
 import { type VolumeBody, volumeRowId } from '../../rows/records/volume.ts';
 
-/** The entry of `forgotten` that has the stamp of the last failover. Older hosts pass that list on, but would drop a field. */
+/**
+ * The entry of `forgotten` that has the stamp of the last failover. Older hosts pass that list on, but would
+ * drop a field.
+ */
 export const FAILOVER_STAMP_KEY = 'takeover:';
 
 /** 0: the volume has never failed over. */
@@ -30,6 +33,9 @@ export function homeRows(table: Table, volume: string): readonly RowEntry<Volume
 export const latestHomeRow = (table: Table, volume: string): VolumeBody | undefined =>
   homeRows(table, volume)[0]?.body;
 
-/** Returns whether all tasks share the volume, according to the row that was written last, even if that row's choice of a home is outdated. */
+/**
+ * Returns whether all tasks share the volume, according to the row that was written last, even if that row's
+ * choice of a home is outdated.
+ */
 export const latestSharedFlag = (table: Table, volume: string): boolean | null =>
   latestEntry(table, 'volume', volumeRowId(volume), 'home')?.body.isShared ?? null;

@@ -25,7 +25,10 @@ import { failoverStampIn, homeChoiceStamp, homeRows, latestHomeRow, latestShared
 import { foldersReadBy, hasVolumes, slotVolumes, writtenVolumesOf } from './of-slot.ts';
 import { lastRewindAt } from './rewinds.ts';
 
-/** The latest choice counts, but a home without data, as a cut-off host may choose it, never replaces a home that has the data (rule D23). */
+/**
+ * The latest choice counts, but a home without data, as a cut-off host may choose it, never replaces a home
+ * that has the data (rule D23).
+ */
 function homeEntry(state: State, volume: string): RowEntry<VolumeBody> | undefined {
   const rows = homeRows(state.table, volume);
   const [last] = rows;
@@ -42,7 +45,10 @@ function homeEntry(state: State, volume: string): RowEntry<VolumeBody> | undefin
 
 const homeRow = (state: State, volume: string): VolumeBody | undefined => homeEntry(state, volume)?.body;
 
-/** Returns `chosen` for a row that keeps the present home. Hosts of 0.7 ignore that field, and would disagree about the home. */
+/**
+ * Returns `chosen` for a row that keeps the present home. Hosts of 0.7 ignore that field, and would disagree
+ * about the home.
+ */
 function repeatedChoice(state: State, volume: string): Hlc | undefined {
   if (meshLevel(state) < SINCE_0_8.level) return undefined;
   const home = homeEntry(state, volume);
@@ -93,7 +99,10 @@ export const volumeExists = (state: State, volume: string): boolean =>
 /** Returns the time at which the home was chosen, in Unix ms. */
 export const homeChosenAt = (state: State, volume: string): Millis => homeRow(state, volume)?.since ?? 0;
 
-/** Returns the time since which the copy on this host lacks the writes. The row of the move that left the copy behind has that time, also after the volume has moved on. */
+/**
+ * Returns the time since which the copy on this host lacks the writes. The row of the move that left the copy
+ * behind has that time, also after the volume has moved on.
+ */
 export const copyLeftBehindAt = (state: State, volume: string, host: HostId): Millis =>
   recordedLeftAt(state, volume, host) ?? homeChosenAt(state, volume);
 
@@ -106,7 +115,10 @@ function recordedLeftAt(state: State, volume: string, host: HostId): Millis | un
   return last?.body.movedFrom === host ? last.body.since : undefined;
 }
 
-/** Returns the start of the volume's lineage: the time since which only tasks and moves have changed the data in use. A move by 0.6 does not pass that time on. */
+/**
+ * Returns the start of the volume's lineage: the time since which only tasks and moves have changed the data
+ * in use. A move by 0.6 does not pass that time on.
+ */
 export function dataLineageSince(state: State, volume: string): Millis {
   const bodies = homeRows(state.table, volume).map(({ body }) => body);
   const {
@@ -119,7 +131,10 @@ export function dataLineageSince(state: State, volume: string): Millis {
   return Math.max(chosenAt, lastRewindAt(state, volume));
 }
 
-/** True for an unused copy, unless the data in use descends from it, that is, unless a move has brought or left the copy since the lineage began (rule D20). */
+/**
+ * True for an unused copy, unless the data in use descends from it, that is, unless a move has brought or
+ * left the copy since the lineage began (rule D20).
+ */
 export function mayHaveOwnWrites(state: State, volume: string, host: HostId): boolean {
   const copy = copiesOf(state, volume).find(({ row }) => row.group === host);
   if (!copy || host === volumeHome(state, volume)) return false;
@@ -131,7 +146,9 @@ export function mayHaveOwnWrites(state: State, volume: string, host: HostId): bo
   return copy.body.lineage !== lineage && (recordedLeftAt(state, volume, host) ?? 0) <= lineage;
 }
 
-/** Returns when the volume's data began. A move, a failover or a restore makes a new copy of the same data. */
+/**
+ * Returns when the volume's data began. A move, a failover or a restore makes a new copy of the same data.
+ */
 export function dataSince(state: State, volume: string): Millis | undefined {
   const home = homeRow(state, volume);
   return home?.dataSince ?? copiesOf(state, volume).find((copy) => !isForgotten(home, copy))?.body.since;
@@ -278,7 +295,10 @@ export function isCopySuperseded(state: State, volume: string, host: HostId): bo
   return volumeHome(state, volume) !== host;
 }
 
-/** True if the task writes to a volume on this host, although an operator has chosen another host's copy (rule F5). */
+/**
+ * True if the task writes to a volume on this host, although an operator has chosen another host's copy
+ * (rule F5).
+ */
 export const writesAbandonedCopy = (state: State, service: Service, slot: Slot): boolean =>
   !isGlobal(service.spec) &&
   writtenVolumesOf(state, service, slot).some((name) => {
@@ -286,7 +306,10 @@ export const writesAbandonedCopy = (state: State, service: Service, slot: Slot):
     return home?.isByOperator === true && home.host !== state.self;
   });
 
-/** Records a new copy on this host. Its time differs from that of the copy before, whatever the clock does (rule F6). */
+/**
+ * Records a new copy on this host. Its time differs from that of the copy before, whatever the clock does
+ * (rule F6).
+ */
 export function writeCopy(
   state: State,
   volume: string,
@@ -315,7 +338,8 @@ function writeGone(state: State, volume: string): void {
 
 /**
  * Records this host's copies of the volumes of a running container. A copy that was given up counts again
- * when a task runs on it, unless a standby has taken its place. A volume on a file server has no copy on any host.
+ * when a task runs on it, unless a standby has taken its place. A volume on a file server has no copy on any
+ * host.
  */
 export function recordCopiesInUse(state: State, service: Service, slot: Slot): void {
   for (const { name, how } of slotVolumes(state, service, slot)) {

@@ -1,4 +1,7 @@
-/** Records that a person has chosen data from before a job's end, so that the volume lacks that job's work (rule J10). */
+/**
+ * Records that a person has chosen data from before a job's end, so that the volume lacks that job's work
+ * (rule J10).
+ */
 
 import type { State } from '../../base/state.ts';
 import { integer, list, object, readIfValid, text } from '../../base/wire/shape.ts';
@@ -8,7 +11,10 @@ import { fieldGroupRow } from '../services/rows.ts';
 import { writeGroup } from '../services/write.ts';
 import { claimEndedAt, hasClaimSucceeded } from './repeat.ts';
 
-/** A group that begins with `Former.` is no part of the specification, so it causes neither a release nor an event. */
+/**
+ * A group that begins with `Former.` is no part of the specification, so it causes neither a release nor an
+ * event.
+ */
 const GROUP = 'Former.lost-work';
 
 /** `at`: Unix ms since which the volume lacks the job's work */

@@ -1,4 +1,7 @@
-/** A volume is lost if a restored backup names it and no host has its files (rule D22). Its home is then a name that no host has. */
+/**
+ * A volume is lost if a restored backup names it and no host has its files (rule D22). Its home is then a
+ * name that no host has.
+ */
 
 import type { HostId } from '../../base/identity.ts';
 import type { Slot } from '../../base/slot.ts';
@@ -19,7 +22,10 @@ export const lostHomeMarker = (hostName: string): HostId => `${PREFIX}${hostName
 
 export const isLostHomeMarker = (host: HostId): boolean => host.startsWith(PREFIX);
 
-/** Returns the name of the host that had a lost volume, or '' for a global service. Null: the volume is not lost. */
+/**
+ * Returns the name of the host that had a lost volume, or '' for a global service. Null: the volume is not
+ * lost.
+ */
 export function lostHostName(state: State, volume: string): string | null {
   const host = latestHomeRow(state.table, volume)?.host;
   return host && isLostHomeMarker(host) ? host.slice(PREFIX.length) : null;
@@ -37,7 +43,10 @@ export function whyDataLost(state: State, service: Service, slot: Slot): string 
   return lost === undefined ? null : `waiting for its data: ${lost} is lost`;
 }
 
-/** Ends the wait for a lost volume. The row keeps the time, so that the same backup does not begin the wait again. */
+/**
+ * Ends the wait for a lost volume. The row keeps the time, so that the same backup does not begin the wait
+ * again.
+ */
 export function giveUpLostVolume(state: State, volume: string): null {
   const { forgotten = [] } = latestHomeRow(state.table, volume) ?? {};
   const given: [HostId, Millis] = [PREFIX, state.wall];

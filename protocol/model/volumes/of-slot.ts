@@ -45,7 +45,8 @@ const mountsOf = (spec: ServiceSpec): readonly DataMount[] =>
   allMountsOf(spec).filter((mount) => !isFree(spec, mount));
 
 /**
- * Returns true if several hosts may write the volume at once, so that it ties no task to a host (rules D7, D26).
+ * Returns true if several hosts may write the volume at once, so that it ties no task to a host (rules D7,
+ * D26).
  */
 const isFree = (spec: ServiceSpec, mount: DataMount): boolean =>
   sharedFoldersOf(spec).includes(hostPathOf(mount) ?? '') ||
@@ -94,7 +95,10 @@ export const sourcesByTarget = (spec: ServiceSpec): Map<string, string> =>
 
 export const hasVolumes = ({ spec }: Pick<Service, 'spec'>): boolean => mountsOf(spec).length > 0;
 
-/** True if the service writes any volume, including volumes on a file server and anonymous volumes, which tie no task to a host. */
+/**
+ * True if the service writes any volume, including volumes on a file server and anonymous volumes, which tie
+ * no task to a host.
+ */
 export const writesData = (service: Pick<Service, 'spec'>): boolean =>
   writesVolumes(service) ||
   hasAnonymousVolumes(service.spec.TaskTemplate) ||
@@ -185,8 +189,8 @@ export const isShared = (state: State, source: string): boolean =>
 
 /**
  * Returns true if the volume must be shared: several services name it, it is external, or it has driver
- * options. Volumes with the same options may contain the same data, as on a file server. One-off commands do not
- * count, since they use the volume of the first replica.
+ * options. Volumes with the same options may contain the same data, as on a file server. One-off commands do
+ * not count, since they use the volume of the first replica.
  */
 function mustShare(specs: readonly ServiceSpec[], source: string): boolean {
   const users = specs.filter((spec) => !isOneOff({ spec }) && volumeSources(spec).includes(source));
@@ -201,9 +205,9 @@ function mustShare(specs: readonly ServiceSpec[], source: string): boolean {
 }
 
 /**
- * Decides whether all tasks of these services share the volume. Existing replicas keep their volumes, unless a
- * service asks for one. Otherwise a new service could make three databases write one volume, and removing a service could leave
- * another service's replicas with empty volumes.
+ * Decides whether all tasks of these services share the volume. Existing replicas keep their volumes, unless
+ * a service asks for one. Otherwise a new service could make three databases write one volume, and removing a
+ * service could leave another service's replicas with empty volumes.
  */
 export function decideSharing(state: State, source: string, specs = specsIn(state)): boolean {
   if (hasTemplate(source)) return false;
@@ -235,7 +239,10 @@ export function volumeUsers(state: State, volume: string): Service[] {
 const recordedUse = ({ table }: State, volume: string): AnonymousVolumeUse | undefined =>
   entriesOf(table, 'copy', volume).find(({ body }) => body.unnamed)?.body.unnamed;
 
-/** Tells which task has or had an anonymous volume. Undefined for other volumes, and once a service names this one (rule D18). */
+/**
+ * Tells which task has or had an anonymous volume. Undefined for other volumes, and once a service names this
+ * one (rule D18).
+ */
 export function anonymousUseOf(state: State, volume: string): AnonymousVolumeUse | undefined {
   const use = recordedUse(state, volume);
   return use && !specsIn(state).some((spec) => volumeSources(spec).includes(volume)) ? use : undefined;

@@ -1,4 +1,6 @@
-/** Recognizes a Redis or Valkey server that is told to save its data, with no volume to keep it (rule D18). */
+/**
+ * Recognizes a Redis or Valkey server that is told to save its data, with no volume to keep it (rule D18).
+ */
 
 import type { TaskTemplate } from '../../base/contract/spec.ts';
 import { checkedMountsOf } from '../services/options/mounts.ts';
@@ -9,7 +11,10 @@ export const REDIS_BARE_ARGS_PATTERN = /^-|\.conf$/;
 export const REDIS_DIR_PATTERN = /--dir\s+['"]?([^\s'"]+)/;
 const ASKS_TO_SAVE = /--appendonly\s+yes\b|--save\s+\d+\s+\d/i;
 
-/** `declared`: the paths at which the image declares volumes. A tmpfs counts as a mount, since that is how an operator declares a cache. */
+/**
+ * `declared`: the paths at which the image declares volumes. A tmpfs counts as a mount, since that is how an
+ * operator declares a cache.
+ */
 export function redisSavesWithoutMount(template: TaskTemplate, declared: readonly string[]): boolean {
   const { Command, Args } = template.ContainerSpec;
   const command = [Command ?? [], Args ?? []].flat().join(' ').replace(/['"]/g, '');
@@ -20,6 +25,7 @@ export function redisSavesWithoutMount(template: TaskTemplate, declared: readonl
   const paths = [...declared, ...writable.map(({ Target }) => Target)];
   const dir = REDIS_DIR_PATTERN.exec(command)?.[1];
   if (dir?.startsWith('/')) return !paths.some((path) => `${dir}/`.startsWith(path.replace(/\/*$/, '/')));
-  // The image or a config file chooses the folder, so it may be any mount but the files that the command names.
+  // The image or a config file chooses the folder, so it may be any mount but the files that the command
+  // names.
   return paths.every((path) => words.includes(path));
 }

@@ -1,4 +1,7 @@
-/** Lists the data that can take the place of a volume's lost copy, with the command that brings it back (rule D20). */
+/**
+ * Lists the data that can take the place of a volume's lost copy, with the command that brings it back
+ * (rule D20).
+ */
 
 import type { RecoveryOption } from '../../base/contract/volume-info.ts';
 import { isBindPath } from '../../base/formats/folder.ts';
@@ -31,7 +34,10 @@ import { type LatestVolumeBackup, latestBackupOf } from './saved.ts';
 import { bestStandby, isLostHost, isUndoneStandby, standbysOf } from './standbys.ts';
 import { dataPointOf, setAsideWith } from './way-back.ts';
 
-/** Data on a host. `along`: the volumes that its command brings back together, or null if each has a command of its own. */
+/**
+ * Data on a host. `along`: the volumes that its command brings back together, or null if each has a command
+ * of its own.
+ */
 type Kept = RecoveryOption & { host: HostId; until: Millis; along: string[] | null };
 
 const isLive = (state: State, host: HostId): boolean => liveHosts(state).includes(host);
@@ -68,7 +74,10 @@ export function copyCurrentUntil(state: State, volume: string, host: HostId): Mi
   return Math.max(made, copyLeftBehindAt(state, volume, host));
 }
 
-/** True if a rewind has discarded the data of this time. That includes data that was in use up to the very moment of the rewind. */
+/**
+ * True if a rewind has discarded the data of this time. That includes data that was in use up to the very
+ * moment of the rewind.
+ */
 const wasLeft = (state: State, volume: string, until: Millis): boolean =>
   isDiscardedByRewind(dataRewindsOf(state, volume), until - 1);
 
@@ -140,7 +149,10 @@ const keptOf = (state: State, volume: string): Kept[] =>
     .filter(({ host }) => presentHosts(state).includes(host))
     .sort((a, b) => b.until - a.until);
 
-/** Returns why the volume's tasks could not run on this host, or null. A volume that is lost too may follow by a command of its own. */
+/**
+ * Returns why the volume's tasks could not run on this host, or null. A volume that is lost too may follow by
+ * a command of its own.
+ */
 export function whyVolumeUnusableOn(
   state: State,
   volume: string,
@@ -173,7 +185,10 @@ function betterThanBackup(state: State, volume: string): Kept[] {
 const hasCopy = (state: State, volume: string, host: HostId): boolean =>
   host !== volumeHome(state, volume) && copiesOf(state, volume).some(({ row }) => row.group === host);
 
-/** Returns the hosts that could get a backup: first those with better data of the task's other volumes, then those without a copy. */
+/**
+ * Returns the hosts that could get a backup: first those with better data of the task's other volumes, then
+ * those without a copy.
+ */
 function targetsFor(state: State, volume: string, { isOfMesh }: LatestVolumeBackup): HostId[] {
   const tied = tiedTo(state, volume);
   const lost = lostCompanionVolumes(state, volume);
@@ -188,7 +203,10 @@ function targetsFor(state: State, volume: string, { isOfMesh }: LatestVolumeBack
     .sort((a, b) => rankOf(a) - rankOf(b) || (hostName(state, a) < hostName(state, b) ? -1 : 1));
 }
 
-/** True if a restore of the whole stack is the right advice. That restore fills all lost volumes of the stack, gives way to a standby, and replaces no older copy. */
+/**
+ * True if a restore of the whole stack is the right advice. That restore fills all lost volumes of the stack,
+ * gives way to a standby, and replaces no older copy.
+ */
 function suitsStackRestore(state: State, volume: string, stack: string): boolean {
   if (!isBindPath(volume) && !volume.startsWith(`${stack}_`)) return false;
   const lost = knownVolumeNames(state)
@@ -229,7 +247,10 @@ function backupIn(state: State, volume: string): RecoveryOption[] {
   return [{ ...found, command: `shoal volume restore ${shellQuote(volume)} --at latest${flags}`, request }];
 }
 
-/** Lists all data of the volume besides the copy in use, the newest first, and last a backup whose time is not known. */
+/**
+ * Lists all data of the volume besides the copy in use, the newest first, and last a backup whose time is not
+ * known.
+ */
 export function recoveriesOf(state: State, volume: string): RecoveryOption[] {
   if (isOnEachHost(state, volume)) return [];
   const kept = keptOf(state, volume).map(({ along, ...one }): RecoveryOption => {
@@ -241,7 +262,10 @@ export function recoveriesOf(state: State, volume: string): RecoveryOption[] {
   return [...kept, ...backupIn(state, volume)].sort((a, b) => (b.until ?? -1) - (a.until ?? -1));
 }
 
-/** Returns the lost volume of a task that is to be recovered first. Volumes with data on a host come first, since that host decides where the others go. */
+/**
+ * Returns the lost volume of a task that is to be recovered first. Volumes with data on a host come first,
+ * since that host decides where the others go.
+ */
 export function firstVolumeToRecover(state: State, slot: Slot): string | undefined {
   const rankOf = (volume: string): number => {
     const [best] = recoveriesOf(state, volume).filter(isRecoveryOffered);

@@ -8,7 +8,10 @@ import type { Service } from '../services/read.ts';
 import { fieldGroupRow } from '../services/rows.ts';
 import { setAsideVolumes } from './aside.ts';
 
-/** A group that begins with `Former.` is no part of the specification, so it causes neither a release nor an event. */
+/**
+ * A group that begins with `Former.` is no part of the specification, so it causes neither a release nor an
+ * event.
+ */
 export const JOB_RERUN_GROUP = 'Former.repeat';
 
 /** A database may keep its last writes in memory, and clocks differ. */
@@ -25,7 +28,10 @@ const shape = object({
 });
 export type JobRerunOrder = ReturnType<typeof shape>;
 
-/** Returns the order that is in force for the job. A new version ends it, and so does a restore, since the job may have caused the damage that the restore repairs. */
+/**
+ * Returns the order that is in force for the job. A new version ends it, and so does a restore, since the job
+ * may have caused the damage that the restore repairs.
+ */
 export function rerunOrderOf(state: State, job: Service): JobRerunOrder | undefined {
   const stored = fieldGroupRow(state.table, job.id, JOB_RERUN_GROUP)?.body.value;
   const repeat = stored ? readIfValid(shape, stored, JOB_RERUN_GROUP) : undefined;

@@ -8,19 +8,28 @@ import { updateConfigKeyOf, updatePolicyOf } from '../services/update-policy.ts'
 import { writesVolumes } from './of-slot.ts';
 
 export interface TaskReplacement {
-  /** the old container ends before the new one starts, for one of the reasons below or since the service asks for it */
+  /**
+   * the old container ends before the new one starts, for one of the reasons below or since the service asks
+   * for it
+   */
   isStopFirst: boolean;
-  /** both containers would write the same volumes, so the old version may start again if the new one fails (rule D8) */
+  /**
+   * both containers would write the same volumes, so the old version may start again if the new one fails
+   * (rule D8)
+   */
   needsData: boolean;
-  /** the old task ends first on whatever host it runs, since the service asks for that, holds a part of its host or takes no requests */
+  /**
+   * the old task ends first on whatever host it runs, since the service asks for that, holds a part of its
+   * host or takes no requests
+   */
   awaitsEnd: boolean;
   /** the old task ends first only if no host has room for a second one (rule C58) */
   makesRoom: boolean;
 }
 
 /**
- * No specification shows the two flags, which `replacementInSlot` finds out. `handsOver`: the new container takes over anonymous
- * volumes (rule D18). `takesNoRequests`: the old one listens on no port (rule C58).
+ * No specification shows the two flags, which `replacementInSlot` finds out. `handsOver`: the new container
+ * takes over anonymous volumes (rule D18). `takesNoRequests`: the old one listens on no port (rule C58).
  */
 export function replacementOf(service: Service, handsOver = false, takesNoRequests = false): TaskReplacement {
   const isAsked = updatePolicyOf(service).asksToStopFirst || usesHostNetOrDevice(service) || takesNoRequests;
@@ -37,7 +46,10 @@ export function replacementOf(service: Service, handsOver = false, takesNoReques
 export const asksToStartFirst = (service: Service): boolean =>
   service.spec[updateConfigKeyOf(service)]?.Order === 'start-first';
 
-/** True if its tasks use the host's network or a device. Two of them can rarely share that, unless the service says so (rule C58). */
+/**
+ * True if its tasks use the host's network or a device. Two of them can rarely share that, unless the service
+ * says so (rule C58).
+ */
 export function usesHostNetOrDevice(service: Service): boolean {
   if (asksToStartFirst(service)) return false;
   if (isOnHostNetwork(service.spec)) return true;
@@ -47,7 +59,10 @@ export function usesHostNetOrDevice(service: Service): boolean {
   return Devices?.length > 0 || DeviceRequests?.length > 0;
 }
 
-/** True if two containers of one slot cannot run side by side, since both would write one volume or need one port of the host. */
+/**
+ * True if two containers of one slot cannot run side by side, since both would write one volume or need one
+ * port of the host.
+ */
 export const cannotOverlap = (service: Pick<Service, 'spec'>): boolean =>
   writesVolumes(service) || needsHostPort(service);
 

@@ -1,4 +1,7 @@
-/** Records the rewinds of a volume: each restore, undo and revert. They tell which periods of its past a person has discarded (rule G12). */
+/**
+ * Records the rewinds of a volume: each restore, undo and revert. They tell which periods of its past a
+ * person has discarded (rule G12).
+ */
 
 import { hashText } from '../../base/random.ts';
 import type { State } from '../../base/state.ts';

@@ -23,12 +23,18 @@ export interface LatestVolumeBackup {
   /** the stack whose backup it is; null: it is one of the volume alone, or of a service without a stack */
   stack: string | null;
   isOfMesh: boolean;
-  /** the time of its data; null: this mesh has made no backup with the volume, but the repository may have backups of an earlier mesh */
+  /**
+   * the time of its data; null: this mesh has made no backup with the volume, but the repository may have
+   * backups of an earlier mesh
+   */
   until: Millis | null;
   isRejected: boolean;
 }
 
-/** Scheduled backups leave out a volume with a driver or options, and the mesh's repository leaves out those of workers. */
+/**
+ * Scheduled backups leave out a volume with a driver or options, and the mesh's repository leaves out those
+ * of workers.
+ */
 function plansWith(state: State, volume: string) {
   const hasIt = ({ volume: only, exclude = [] }: Pick<BackupSettings, 'volume' | 'exclude'>): boolean =>
     only === undefined ? !exclude.some((source) => isOfSource(source, volume)) : isOfSource(only, volume);
@@ -47,7 +53,10 @@ function plansWith(state: State, volume: string) {
   });
 }
 
-/** Returns the newest backup whose data no rewind has discarded, as `--at latest` chooses it (rule G12). Null: no backup can exist. */
+/**
+ * Returns the newest backup whose data no rewind has discarded, as `--at latest` chooses it (rule G12). Null:
+ * no backup can exist.
+ */
 export function latestBackupOf(state: State, volume: string): LatestVolumeBackup | null {
   if (isOnEachHost(state, volume)) return null;
   const returns = dataRewindsOf(state, volume);
@@ -64,7 +73,8 @@ export function latestBackupOf(state: State, volume: string): LatestVolumeBackup
   const [latest] = made
     .filter(({ until }) => until >= begunAt)
     .sort((a, b) => Number(a.isRejected) - Number(b.isRejected) || b.until - a.until);
-  // A stack's own repository may be older than the mesh. The mesh's repository has only what this mesh has saved or restored.
+  // A stack's own repository may be older than the mesh. The mesh's repository has only what this mesh has
+  // saved or restored.
   const possible = plans.find(({ isOfMesh }) => !isOfMesh || made.length > 0 || returns.length > 0);
   return latest ?? (possible ? { ...possible, until: null, isRejected: false } : null);
 }

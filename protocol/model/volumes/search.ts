@@ -59,7 +59,10 @@ export function volumesToFind(state: State, command: Command): string[] {
 export const hostsWithData = ({ found, empty }: VolumeFindings, name: string): HostId[] =>
   (found[name] ?? []).filter((host) => !empty?.[name]?.includes(host));
 
-/** Returns the `external` volumes of a deploy that have no record, so that a search must find them on some host. A restore needs none, since it brings its own data. */
+/**
+ * Returns the `external` volumes of a deploy that have no record, so that a search must find them on some
+ * host. A restore needs none, since it brings its own data.
+ */
 export function externalVolumesToFind(state: State, command: Command): string[] {
   if (command.command !== 'deploy' || command.exact) return [];
   const sources = specsChangedBy(state, command).flatMap(

@@ -1,4 +1,8 @@
-/** Distinguishes the services of one compose file from services that merely have the same stack name (rule D16). Two sides of a partition may each deploy a file of their own, with one volume under two service names. */
+/**
+ * Distinguishes the services of one compose file from services that merely have the same stack name
+ * (rule D16). Two sides of a partition may each deploy a file of their own, with one volume under two service
+ * names.
+ */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
@@ -7,7 +11,10 @@ import { fieldGroupRow } from '../services/rows.ts';
 import { writeGroup } from '../services/write.ts';
 import { volumeSources } from './of-slot.ts';
 
-/** The field group with the volumes that a service was created with, and the ids of the services that shared them in its files. */
+/**
+ * The field group with the volumes that a service was created with, and the ids of the services that shared
+ * them in its files.
+ */
 export const SHARERS_GROUP = 'Shares';
 
 const MAX_LENGTH = 10_000;

@@ -51,7 +51,10 @@ export interface KnownStandby extends StandbyRecord {
   isFinal: boolean;
 }
 
-/** Returns the primary's final mark if that is still valid. A primary that has started again may be writing, although none of its rows arrive. A drained one starts no task (rule D41). */
+/**
+ * Returns the primary's final mark if that is still valid. A primary that has started again may be writing,
+ * although none of its rows arrive. A drained one starts no task (rule D41).
+ */
 function validMark(state: State, volume: string, primary: HostId): number | undefined {
   const mark = standbyRow(state, volume, primary)?.finalMark;
   if (mark === undefined || isDrained(state, primary)) return mark;
@@ -63,7 +66,8 @@ function validMark(state: State, volume: string, primary: HostId): number | unde
 /** Lists the whole standbys on members of the mesh, the youngest first. */
 export function standbysOf(state: State, volume: string): KnownStandby[] {
   const home = volumeHome(state, volume);
-  // A standby's row may be from before a removal. No volume fails over by itself from a removed host, or among two hosts.
+  // A standby's row may be from before a removal. No volume fails over by itself from a removed host, or
+  // among two hosts.
   const isManual = presentHosts(state).length < 3 || isRemovedHost(state.table, home ?? '');
   const known = entriesOf(state.table, 'standby', volumeRowId(volume)).flatMap(({ row, body: { held } }) => {
     const host = row.origin;
@@ -85,7 +89,10 @@ export function standbysOf(state: State, volume: string): KnownStandby[] {
   return known.sort((a, b) => a.lostMs - b.lostMs || (a.host < b.host ? -1 : 1));
 }
 
-/** True for a standby with writes that the volume's last undo or revert has given up: it was not made from the copy that came back (rule F7). */
+/**
+ * True for a standby with writes that the volume's last undo or revert has given up: it was not made from the
+ * copy that came back (rule F7).
+ */
 export function isUndoneStandby(
   state: State,
   volume: string,
@@ -98,7 +105,10 @@ export function isUndoneStandby(
   return from !== home.host || source?.takeover !== lastFailover(state, volume) || line < source.since;
 }
 
-/** Returns the standby that a failover should use: the youngest one on a live host, and if possible on one that can start the tasks under the fence. */
+/**
+ * Returns the standby that a failover should use: the youngest one on a live host, and if possible on one
+ * that can start the tasks under the fence.
+ */
 export function bestStandby(state: State, volume: string): KnownStandby | null {
   const home = volumeHome(state, volume);
   const live = standbysOf(state, volume).filter(
@@ -108,7 +118,10 @@ export function bestStandby(state: State, volume: string): KnownStandby | null {
   return fit.find(({ host }) => whyTwoWriters(state, [volume], host) === null) ?? fit[0] ?? live[0] ?? null;
 }
 
-/** Returns a volume with a standby among those that a task, or a co-located one, has on a host that is to be replaced. */
+/**
+ * Returns a volume with a standby among those that a task, or a co-located one, has on a host that is to be
+ * replaced.
+ */
 export const volumeToFailOver = (state: State, slot: Slot): string | undefined =>
   colocatedSlots(state, slot)
     .flatMap((one) => {
@@ -117,7 +130,10 @@ export const volumeToFailOver = (state: State, slot: Slot): string | undefined =
     })
     .find(({ name }) => bestStandby(state, name) !== null)?.name;
 
-/** Says which writes a failover gives up. A failed primary may only be cut off, so nobody knows its later writes. */
+/**
+ * Says which writes a failover gives up. A failed primary may only be cut off, so nobody knows its later
+ * writes.
+ */
 export function lostWritesText(state: State, volume: string, lostMs: Millis): string {
   if (lostMs === 0) return 'no writes';
   const home = volumeHome(state, volume);
@@ -130,7 +146,10 @@ export function lostWritesText(state: State, volume: string, lostMs: Millis): st
 export const isFailoverDue = ({ waits, isDue }: KnownStandby): boolean =>
   isDue ?? isStandbyWaiting(waits ?? '');
 
-/** Names the command that fails over, and what it gives up, unless that could give two writers (rule D30). Null: no live host has a standby. */
+/**
+ * Names the command that fails over, and what it gives up, unless that could give two writers (rule D30).
+ * Null: no live host has a standby.
+ */
 export function failoverAdvice(state: State, volume: string): string | null {
   const best = bestStandby(state, volume);
   if (!best) return null;

@@ -1,4 +1,7 @@
-/** Records that a standby takes the place of a volume, and tells each host what that means for its own copy (rules F4, F5). */
+/**
+ * Records that a standby takes the place of a volume, and tells each host what that means for its own copy
+ * (rules F4, F5).
+ */
 import type { HostId } from '../../base/identity.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
@@ -12,7 +15,10 @@ import { FAILOVER_STAMP_KEY, latestHomeRow, latestSharedFlag } from './home-row.
 import { slotVolumes } from './of-slot.ts';
 import { standbyRow } from './standbys.ts';
 
-/** Gives up all copies of the volume for the standby on `host`. Older hosts obey too, since they read `forgotten`. */
+/**
+ * Gives up all copies of the volume for the standby on `host`. Older hosts obey too, since they read
+ * `forgotten`.
+ */
 export function writeFailover(
   state: State,
   volume: string,

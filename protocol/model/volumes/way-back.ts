@@ -5,7 +5,10 @@ import { hlcWall, type Millis } from '../../base/time.ts';
 import { type SetAsideVolume, setAsideVolumes } from './aside.ts';
 import { volumeUsers, writtenVolumesOf } from './of-slot.ts';
 
-/** Returns the volumes that the same failover or restore has set aside. Their data is of one moment, so they are reverted together. */
+/**
+ * Returns the volumes that the same failover or restore has set aside. Their data is of one moment, so they
+ * are reverted together.
+ */
 export function setAsideWith(state: State, first: SetAsideVolume): SetAsideVolume[] {
   const { batch, takeover, host } = first;
   if (batch === undefined && takeover === undefined) return [first];
@@ -29,7 +32,10 @@ export function partialRevertWarnings(state: State, asides: readonly SetAsideVol
   ];
 }
 
-/** Returns the original volume of a set-aside one. `since`: the time from which the original has writes that the set-aside volume lacks. */
+/**
+ * Returns the original volume of a set-aside one. `since`: the time from which the original has writes that
+ * the set-aside volume lacks.
+ */
 export const dataPointOf = ({ of, at, takeover }: SetAsideVolume): { volume: string; since: Millis } => ({
   volume: of,
   since: takeover === undefined ? at : Math.min(at, hlcWall(takeover)),

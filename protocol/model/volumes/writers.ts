@@ -1,4 +1,7 @@
-/** Decides whether a running container that writes a task's volume keeps the task from starting (rule D16). The engine lists such containers right before each start, since most of them are not tasks of this host. */
+/**
+ * Decides whether a running container that writes a task's volume keeps the task from starting (rule D16).
+ * The engine lists such containers right before each start, since most of them are not tasks of this host.
+ */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { SoleWriterPlan, VolumeWriter } from '../../base/engine.ts';
@@ -17,7 +20,10 @@ import { fieldGroupRow } from '../services/rows.ts';
 import { writtenVolumesOf } from './of-slot.ts';
 import { areFromDifferentFiles } from './sharers.ts';
 
-/** The field group with the ids of services that had left the compose file when this one came, and that write its volumes. */
+/**
+ * The field group with the ids of services that had left the compose file when this one came, and that write
+ * its volumes.
+ */
 export const FORMER_WRITERS_GROUP = 'Succeeds';
 
 export function formerWriterIdsOf({ table }: State, id: string): string[] {
@@ -28,12 +34,16 @@ export function formerWriterIdsOf({ table }: State, id: string): string[] {
 export const allowsOtherWriters = ({ Labels }: ServiceSpec): boolean =>
   Labels?.[OTHER_WRITERS_LABEL] === 'true';
 
-/** True if other writers never keep the service's tasks from starting. A one-off command is checked when it is given. */
+/**
+ * True if other writers never keep the service's tasks from starting. A one-off command is checked when it is
+ * given.
+ */
 const allowsOthers = (spec: ServiceSpec): boolean => allowsOtherWriters(spec) || isOneOff({ spec });
 
 /**
- * Undefined: the task waits for no other writer. `inherited`: volumes of a container that was stopped for this task. Their other writers ran
- * beside that container, and waiting for them now would turn an update into an outage. `anonymous`: the task's anonymous volumes.
+ * Undefined: the task waits for no other writer. `inherited`: volumes of a container that was stopped for
+ * this task. Their other writers ran beside that container, and waiting for them now would turn an update
+ * into an outage. `anonymous`: the task's anonymous volumes.
  */
 export function soleWriterPlanOf(
   state: State,
@@ -87,7 +97,10 @@ export const volumeWriterFromLabels = (
 export const volumeWrittenByBoth = (task: SoleWriterPlan, writer: VolumeWriter): string | undefined =>
   task.volumes.find((volume) => writer.volumes.includes(volume));
 
-/** True for the containers that share volumes with the task by design: other replicas, services of its file, commands of `shoal run`. */
+/**
+ * True for the containers that share volumes with the task by design: other replicas, services of its file,
+ * commands of `shoal run`.
+ */
 export function mayWriteBeside(task: SoleWriterPlan, { claim, isOneOff }: VolumeWriter): boolean {
   if (claim === null) return false;
   const { slot } = splitClaimId(claim);

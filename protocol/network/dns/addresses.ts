@@ -20,7 +20,10 @@ import type { VipTranslation } from '../overlay/translations.ts';
 import { preferLocalSite, routableTasks, tasksBySlot } from './vips.ts';
 import type { ServiceVips, ZoneService, ZoneSlot, ZoneTask } from './zone-view.ts';
 
-/** Returns the virtual IPs of a service. `tasks`: those in DNS answers. A global service wants no task on a host whose agent is down, but keeps the one there. */
+/**
+ * Returns the virtual IPs of a service. `tasks`: those in DNS answers. A global service wants no task on a
+ * host whose agent is down, but keeps the one there.
+ */
 export function serviceVipsOf(
   state: State,
   service: Service,
@@ -38,7 +41,8 @@ export function serviceVipsOf(
       : ['1'];
   const isLarge = wanted.length > MAX_SLOT_ADDRESSES;
   const isSharded = !isLarge && hasVolumePerReplica(state, service);
-  // No other address leads to a replica with its own volume, so a surplus one keeps its address while it serves (rule C85).
+  // No other address leads to a replica with its own volume, so a surplus one keeps its address while it
+  // serves (rule C85).
   const serving = isSharded && !isGlobal(spec) ? tasks.map(({ slot }) => slot) : [];
   const indexes = new Set([...wanted, ...serving.filter((slot) => Number(slot) <= MAX_SLOT_ADDRESSES)]);
   const slots = [...indexes].slice(0, MAX_SLOT_ADDRESSES).flatMap((index): ZoneSlot[] => {
@@ -52,7 +56,10 @@ export function serviceVipsOf(
   return { block, gives: isDnsrrMode(spec) ? 'containers' : isWhole ? 'service' : 'slots', slots, isSharded };
 }
 
-/** True if each replica has its own volume, as shown by the second replica's volume having another name than in the specification. */
+/**
+ * True if each replica has its own volume, as shown by the second replica's volume having another name than
+ * in the specification.
+ */
 export const hasVolumePerReplica = (state: State, service: Service): boolean =>
   writesVolumes(service) &&
   (isGlobal(service.spec) ||
@@ -65,7 +72,10 @@ function isOnLostHost(state: State, slot: Slot): boolean {
 
 const numbered = new WeakMap<BlockLeases, Map<HostId, number>>();
 
-/** Numbers the hosts for the addresses of global services. If two hashes are equal, the host with the older lease keeps its number. */
+/**
+ * Numbers the hosts for the addresses of global services. If two hashes are equal, the host with the older
+ * lease keeps its number.
+ */
 function hostNumbers(leases: BlockLeases): ReadonlyMap<HostId, number> {
   const known = numbered.get(leases);
   if (known) return known;
@@ -80,7 +90,10 @@ function hostNumbers(leases: BlockLeases): ReadonlyMap<HostId, number> {
   return numbers;
 }
 
-/** Returns the kernel's rules for all addresses of the block, since a program may still use one that DNS gave earlier. */
+/**
+ * Returns the kernel's rules for all addresses of the block, since a program may still use one that DNS gave
+ * earlier.
+ */
 export function vipTranslationOf(service: ZoneService): VipTranslation | null {
   if (!service.addresses) return null;
   const { block, slots, isSharded } = service.addresses;

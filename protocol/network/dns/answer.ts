@@ -1,6 +1,6 @@
 /**
- * Answers one DNS query with one reply. It has no side effects and a bounded cost, and answers every input; the
- * verdict says whether to send `out`, forward the query or send nothing.
+ * Answers one DNS query with one reply. It has no side effects and a bounded cost, and answers every input;
+ * the verdict says whether to send `out`, forward the query or send nothing.
  */
 import { type DnsClient, dnsClientAt } from './client.ts';
 import { composeDnsReply, type DnsResolution } from './compose.ts';
@@ -30,7 +30,8 @@ export type Transport = 'udp' | 'tcp';
 
 interface Answer {
   /**
-   * reply: send `out`. drop: send nothing. forward: ask an upstream; `out` holds a refusal for when that fails.
+   * reply: send `out`. drop: send nothing. forward: ask an upstream; `out` holds a refusal for when that
+   * fails.
    * forwardToSite: ask only resolvers of the site; without any, `out` says that the name does not exist.
    */
   verdict: 'reply' | 'drop' | 'forward' | 'forwardToSite';
@@ -44,7 +45,10 @@ interface Answer {
   resolvers?: readonly string[] | undefined;
 }
 
-/** A stranger's answer over UDP has at most this many times the bytes of its query, since its address may be forged (BCP 140). */
+/**
+ * A stranger's answer over UDP has at most this many times the bytes of its query, since its address may be
+ * forged (BCP 140).
+ */
 const MAX_AMPLIFICATION = 4;
 
 const VERDICTS = { world: 'forward', site: 'forwardToSite', nobody: 'reply' } as const;
@@ -57,8 +61,8 @@ const MINIMAL_ANY: RecordSet = {
 };
 
 /**
- * Answers the query `packet` from `address`. `rotation` is any number from 0 on; a random one spreads clients over the
- * records. `out` needs 512 bytes, less gives `drop`.
+ * Answers the query `packet` from `address`. `rotation` is any number from 0 on; a random one spreads clients
+ * over the records. `out` needs 512 bytes, less gives `drop`.
  */
 export function answerDnsQuery(
   packet: Uint8Array,
@@ -123,9 +127,9 @@ function resolve(query: DnsQuery, zone: MeshZone, client: DnsClient, recursive: 
 }
 
 /**
- * True for questions that only the root's servers can answer: the keys of a top-level domain, and whether it is
- * signed. Resolvers that check signatures ask this of `com` and `internal` alike, and take a missing proof for a
- * forgery.
+ * True for questions that only the root's servers can answer: the keys of a top-level domain, and whether it
+ * is signed. Resolvers that check signatures ask this of `com` and `internal` alike, and take a missing proof
+ * for a forgery.
  */
 const isOfRoot = ({ name, type }: DnsQuery): boolean =>
   (type === QTYPE.DS || type === QTYPE.DNSKEY) && !name.includes('.');

@@ -1,6 +1,6 @@
 /**
- * Describes a client by all that an answer may depend on. Replies are kept with a `DnsClient`, so no client can get a
- * reply that was made for one in another place.
+ * Describes a client by all that an answer may depend on. Replies are kept with a `DnsClient`, so no client
+ * can get a reply that was made for one in another place.
  */
 
 import { contains, isSingleAddress, parseIpv4, unmapIpv4 } from '../../base/addresses/subnet.ts';
@@ -9,23 +9,36 @@ import type { MeshZone, TaskAtAddress } from './zone.ts';
 
 /** First byte of `127.x.y.z`. */
 const LOOPBACK = 127;
-/** Most addresses that are remembered. Strangers may come from any address, so all are forgotten above this number. */
+/**
+ * Most addresses that are remembered. Strangers may come from any address, so all are forgotten above this
+ * number.
+ */
 const MAX_ADDRESSES = 4_096;
 
-/** The location of a client, which decides how it reaches a task (rule N2). `outside`: not on this host or the overlay network. `bridge`: in a container on Docker's own networks. `flat`: in one on the overlay network. `host`: this host itself, which reaches both. `apart`: like `flat`, but it shares no network with the service. */
+/**
+ * The location of a client, which decides how it reaches a task (rule N2). `outside`: not on this host or the
+ * overlay network. `bridge`: in a container on Docker's own networks. `flat`: in one on the overlay network.
+ * `host`: this host itself, which reaches both. `apart`: like `flat`, but it shares no network with the
+ * service.
+ */
 export const CLIENT_LOCATION = { outside: 0, bridge: 1, flat: 2, host: 3, apart: 4 } as const;
 export type ClientLocation = (typeof CLIENT_LOCATION)[keyof typeof CLIENT_LOCATION];
 
 /**
- * The relation of a client to a service. `none`: the client is no task on the service's networks. `neighbour`: it is such a task.
- * `translated`: a neighbour whose host translates the service's addresses (rule L6). `member`: a task of the service itself.
+ * The relation of a client to a service. `none`: the client is no task on the service's networks.
+ * `neighbour`: it is such a task.
+ * `translated`: a neighbour whose host translates the service's addresses (rule L6). `member`: a task of the
+ * service itself.
  */
 export const CLIENT_RELATION = { none: 0, neighbour: 1, translated: 2, member: 3 } as const;
 export type ClientRelation = (typeof CLIENT_RELATION)[keyof typeof CLIENT_RELATION];
 
 export interface DnsClient {
   readonly from: ClientLocation;
-  /** true: questions for other names are forwarded; hosts of the mesh forward for each other's containers (rule N3) */
+  /**
+   * true: questions for other names are forwarded; hosts of the mesh forward for each other's containers
+   * (rule N3)
+   */
   readonly isOfMesh: boolean;
   /** stack of the asking task, if it is a container known here */
   readonly stack: string | undefined;
@@ -34,7 +47,10 @@ export interface DnsClient {
   readonly tasks: readonly TaskAtAddress[];
   /** resolvers that its service names for all names outside the mesh */
   readonly resolvers: readonly string[] | undefined;
-  /** replies for all clients like this one: the hash of the question, and where the reply is in `kept` (`replies.ts`) */
+  /**
+   * replies for all clients like this one: the hash of the question, and where the reply is in `kept`
+   * (`replies.ts`)
+   */
   readonly replies: Map<number, number>;
 }
 
@@ -118,6 +134,9 @@ export function relationTo(client: DnsClient, subject: NameSubject): ClientRelat
   return isTranslated ? CLIENT_RELATION.translated : CLIENT_RELATION.neighbour;
 }
 
-/** True if the client and the service share a network. Clients that are not tasks, such as hosts, are on all networks. */
+/**
+ * True if the client and the service share a network. Clients that are not tasks, such as hosts, are on all
+ * networks.
+ */
 export const sharesNetwork = ({ networks }: DnsClient, { service }: ZoneServiceEntry): boolean =>
   !networks || !service.networks || service.networks.some((network) => networks.includes(network));

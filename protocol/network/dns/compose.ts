@@ -1,4 +1,7 @@
-/** Writes an outcome as a DNS message: as many records as the client accepts, with names compressed where that is allowed. */
+/**
+ * Writes an outcome as a DNS message: as many records as the client accepts, with names compressed where that
+ * is allowed.
+ */
 import { CLIENT_LOCATION, CLIENT_RELATION } from './client.ts';
 import { MAX_ANSWER_RECORDS, type RecordSet, TTL_SECONDS } from './record.ts';
 import { recordSet } from './sets.ts';
@@ -81,7 +84,10 @@ export function composeDnsReply(
   return { length, orders: isWhole && needsSoa === authority > 0 ? ordersOf(outcome.set) : 0 };
 }
 
-/** Returns the position of the i-th record to write. Records at the same distance are rotated among themselves. */
+/**
+ * Returns the position of the i-th record to write. Records at the same distance are rotated among
+ * themselves.
+ */
 function positionOf(rings: RecordSet['rings'], i: number, rotation: number): number {
   let start = 0;
   for (const size of rings) {
@@ -105,8 +111,8 @@ function writeAnswers(writer: DnsWriter, { set, type }: DnsResolution, rotation:
     written.answers++;
     if (glue !== undefined) glueOwners.push({ ownerAt: dataAt + glue.at, addresses: glue.addresses });
   }
-  // Addresses of the targets are optional: if they do not fit, they are left out without the truncation flag (RFC
-  // 2181).
+  // Addresses of the targets are optional: if they do not fit, they are left out without the truncation flag
+  // (RFC 2181).
   for (const { ownerAt, addresses } of glueOwners)
     for (const address of addresses) {
       const record = { ownerAt, type: aRecordType.code, ttlSeconds: TTL_SECONDS, parts: [address] };

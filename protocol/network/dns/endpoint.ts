@@ -1,6 +1,6 @@
 /**
- * Finds the address at which a client reaches a task (rule N2): its container's if the client can reach that, else its
- * host's address and port.
+ * Finds the address at which a client reaches a task (rule N2): its container's if the client can reach that,
+ * else its host's address and port.
  */
 import { CLIENT_LOCATION, type ClientLocation } from './client.ts';
 import { DNS_DISTANCE, type DnsDistance } from './record.ts';
@@ -15,7 +15,10 @@ export interface TaskEndpoint {
   portOf: (port: Pick<ZonePort, 'target' | 'published'>) => number;
 }
 
-/** Docker separates its networks: containers on the overlay network do not reach those on other networks of their host. */
+/**
+ * Docker separates its networks: containers on the overlay network do not reach those on other networks of
+ * their host.
+ */
 function endpointOf(
   zone: MeshZone,
   service: ZoneService,
@@ -63,8 +66,8 @@ function isBlocked(zone: MeshZone, task: ZoneTask, from: ClientLocation): boolea
 }
 
 /**
- * Collects what `pick` returns for every task that may be in an answer. Suspect tasks are left out while others
- * remain (rule V4); a task for which `pick` returns nothing does not count as one.
+ * Collects what `pick` returns for every task that may be in an answer. Suspect tasks are left out while
+ * others remain (rule V4); a task for which `pick` returns nothing does not count as one.
  */
 export function mapServingTasks<T>(
   zone: MeshZone,
@@ -82,7 +85,10 @@ export function mapServingTasks<T>(
   return usable.length > 0 ? usable : suspect;
 }
 
-/** Lists the virtual IPs that a service's name resolves to for this host's tasks. There are none while a task serves only at a published port, since the kernel translates virtual IPs only to overlay addresses. */
+/**
+ * Lists the virtual IPs that a service's name resolves to for this host's tasks. There are none while a task
+ * serves only at a published port, since the kernel translates virtual IPs only to overlay addresses.
+ */
 export function answeredVips(zone: MeshZone, service: ZoneService): VipTarget[] {
   const serving = mapServingTasks(zone, service, service.tasks, CLIENT_LOCATION.flat, (_, task) => [task]);
   return zone.flat.size > 0 && serving.every(isReachableOnOverlay) ? currentVips(service) : [];

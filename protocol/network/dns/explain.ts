@@ -13,8 +13,8 @@ import type { MeshZone } from './zone.ts';
 import type { ZoneService } from './zone-view.ts';
 
 /**
- * A name without the domain, a final dot or `.arpa` is taken as relative to the domain, and an IP address as its reverse name. `type` is
- * `A`, `SRV` and so on, or `ANY` for all types.
+ * A name without the domain, a final dot or `.arpa` is taken as relative to the domain, and an IP address as
+ * its reverse name. `type` is `A`, `SRV` and so on, or `ANY` for all types.
  */
 export function explainDns(zone: MeshZone, name: string, type: string, address: string): DnsAnswer {
   if (parseIpv4(name) !== undefined) return explainAddress(zone, name, address);

@@ -1,4 +1,7 @@
-/** Gives plain containers on attachable networks their names, and lists the names that they may ask for (rule A4). */
+/**
+ * Gives plain containers on attachable networks their names, and lists the names that they may ask for
+ * (rule A4).
+ */
 
 import type { State } from '../../base/state.ts';
 import { hostName } from '../../membership/verdict/view.ts';
@@ -30,7 +33,10 @@ export function guestZoneService(state: State, id: string): ZoneService | null {
   };
 }
 
-/** Lists the names of services, tasks and guests on the networks of a guest, with and without the mesh's domain. */
+/**
+ * Lists the names of services, tasks and guests on the networks of a guest, with and without the mesh's
+ * domain.
+ */
 export function namesVisibleToGuest({ zone, config }: State, { networks }: GuestContainer): string[] {
   const names = [...zone.services].flatMap(([id, service]) => {
     if (!service?.networks?.some((name) => networks.includes(name))) return [];

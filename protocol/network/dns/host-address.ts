@@ -4,7 +4,10 @@ import { publicIpOf } from '../../membership/verdict/reachability.ts';
 import { isSameSite } from '../../membership/verdict/sites.ts';
 import { displayedAddress } from '../../membership/verdict/view.ts';
 
-/** Returns the address that DNS gives for a host. Empty for a private address of another site, which may belong to another machine here (rule N25). */
+/**
+ * Returns the address that DNS gives for a host. Empty for a private address of another site, which may
+ * belong to another machine here (rule N25).
+ */
 export function hostDnsAddress(state: State, host: HostId): string {
   const isNear = isSameSite(state, state.self, host);
   return (isNear ? displayedAddress(state, host)?.address : publicIpOf(state, host)) ?? '';

@@ -44,7 +44,8 @@ export function lookUpName(zone: MeshZone, name: string, client: DnsClient): Nam
   if (short !== undefined) return short;
   if (!isPrivateDnsName(name)) return { kind: 'outside' };
   if (address !== undefined && !zone.loaded) return { kind: 'unloaded' };
-  // A parent of our domain must exist: otherwise a resolver would take all names below it for missing (RFC 8020).
+  // A parent of our domain must exist: otherwise a resolver would take all names below it for missing (RFC
+  // 8020).
   if (relativeName(name, zone.domain) !== undefined) return { kind: 'empty', ours: false };
   const isOurs = address === undefined ? zone.nodes.has(name) : isOwnAddress(zone, address);
   return isOurs || !isIntranetName(name) ? { kind: 'missing', ours: false } : { kind: 'site' };
@@ -57,9 +58,9 @@ const PART = /^(?:\d+|_[^.]+\._(?:tcp|udp))\./;
 const MAY_BE_SERVICE = /^[^.]+(?:\.[^.]+)?$/;
 
 /**
- * Finds a name of the mesh without its domain, such as `web`, `db.shop` or `_http._tcp.web`: nginx and other programs
- * use no search domains, and neither does musl on Docker's networks. It must not go to other resolvers, since `.shop`
- * is a real domain (rule N8).
+ * Finds a name of the mesh without its domain, such as `web`, `db.shop` or `_http._tcp.web`: nginx and other
+ * programs use no search domains, and neither does musl on Docker's networks. It must not go to other
+ * resolvers, since `.shop` is a real domain (rule N8).
  */
 function findShort(zone: MeshZone, name: string, client: DnsClient): NameLookup | undefined {
   if (client.from !== CLIENT_LOCATION.bridge && client.from !== CLIENT_LOCATION.flat) return undefined;
@@ -75,7 +76,9 @@ function findShort(zone: MeshZone, name: string, client: DnsClient): NameLookup 
   return isKnown ? { ...findOurs(zone, name, client), ours: false } : undefined;
 }
 
-/** Lists the owners of a name that Docker would give a task, unless a service or an alias has it (rule N28). */
+/**
+ * Lists the owners of a name that Docker would give a task, unless a service or an alias has it (rule N28).
+ */
 function taskOwners(zone: MeshZone, name: string, client: DnsClient): NameOwner[] {
   const subjects = subjectsOfTaskName(zone, name, client).filter((subject) => !isHidden(subject, client));
   if (subjects.length === 0) return [];
@@ -108,7 +111,10 @@ function findOurs(
   return owner === undefined ? { kind: 'empty', ours: true } : { kind: 'owner', ours: true, owner };
 }
 
-/** Splits a name such as `_80._tcp.web` or `_tcp.web`, and finds the service that its last labels mean to this client. */
+/**
+ * Splits a name such as `_80._tcp.web` or `_tcp.web`, and finds the service that its last labels mean to this
+ * client.
+ */
 function readPortName(zone: MeshZone, relative: string, client: DnsClient) {
   const [, port, protocol, name] = /^(?:_([^.]+)\.)?_(tcp|udp)\.(.+)$/.exec(relative) ?? [];
   if (protocol === undefined || name === undefined) return undefined;
@@ -117,7 +123,10 @@ function readPortName(zone: MeshZone, relative: string, client: DnsClient) {
   return { entry: subject.entry, scope: subject.scope, port, protocol };
 }
 
-/** A service has a name for every port number, though the zone stores only those of its published ports (rule N31). */
+/**
+ * A service has a name for every port number, though the zone stores only those of its published ports
+ * (rule N31).
+ */
 function numberedPortOwner(zone: MeshZone, relative: string, client: DnsClient): NameOwner | undefined {
   const named = readPortName(zone, relative, client);
   if (named?.port === undefined || !isPortNumber(named.port)) return undefined;
@@ -125,8 +134,8 @@ function numberedPortOwner(zone: MeshZone, relative: string, client: DnsClient):
 }
 
 /**
- * True for `_tcp.SERVICE`, which has names below it, and for a port's name of a service without tasks. Such a service
- * shows no ports, so any of them may exist.
+ * True for `_tcp.SERVICE`, which has names below it, and for a port's name of a service without tasks. Such a
+ * service shows no ports, so any of them may exist.
  */
 function isEmptyPortName(zone: MeshZone, relative: string, client: DnsClient): boolean {
   const named = readPortName(zone, relative, client);
@@ -134,9 +143,9 @@ function isEmptyPortName(zone: MeshZone, relative: string, client: DnsClient): b
 }
 
 /**
- * Chooses the owner of a name that several services claim: the best rank, then the older id (rule R3). A bare name
- * that only other stacks hold, and several of them, has no owner (rule N6); stacks on a network of the client come
- * first.
+ * Chooses the owner of a name that several services claim: the best rank, then the older id (rule R3). A bare
+ * name that only other stacks hold, and several of them, has no owner (rule N6); stacks on a network of the
+ * client come first.
  */
 function chooseOwner(all: readonly NameOwner[], client: DnsClient): NameOwner | undefined {
   const owners = all.filter(({ subject }) => !isHidden(subject, client));
@@ -152,7 +161,10 @@ function chooseOwner(all: readonly NameOwner[], client: DnsClient): NameOwner | 
   return rivals.reduce((one, other) => (idOf(other.subject) < idOf(one.subject) ? other : one));
 }
 
-/** True for a clone's bare name when asked from another stack. Otherwise the clone would make the original's short names ambiguous, or answer for them once the original is gone (rule Q1). */
+/**
+ * True for a clone's bare name when asked from another stack. Otherwise the clone would make the original's
+ * short names ambiguous, or answer for them once the original is gone (rule Q1).
+ */
 const isHidden = (subject: NameSubject, { stack }: DnsClient): boolean =>
   'entry' in subject &&
   subject.scope === 'bare' &&
@@ -165,7 +177,10 @@ const stackOf = (subject: NameSubject) => ('entry' in subject ? subject.entry.se
 const RANK = { qualified: 0, ownBare: 1, full: 2, foreignBare: 3, ofTask: 4, apart: 8, ofZone: 16 } as const;
 const isForeignBare = (rank: number): boolean => rank % RANK.ofTask === RANK.foreignBare;
 
-/** Ranks an owner; lower is better. A service comes before a task of the same name, and the client's own stack before others. */
+/**
+ * Ranks an owner; lower is better. A service comes before a task of the same name, and the client's own stack
+ * before others.
+ */
 function rankOf(subject: NameSubject, clientStack: string | undefined): number {
   if (!('entry' in subject)) return RANK.ofZone;
   const ofTask = subject.kind === 'service' ? 0 : RANK.ofTask;
@@ -174,7 +189,9 @@ function rankOf(subject: NameSubject, clientStack: string | undefined): number {
   return ofTask + (own ? RANK.ownBare : RANK.foreignBare);
 }
 
-/** Finds the name of an address: a host's for every client, a container's only for clients that can reach it. */
+/**
+ * Finds the name of an address: a host's for every client, a container's only for clients that can reach it.
+ */
 function nameOfAddress(zone: MeshZone, address: string, client: DnsClient): string | undefined {
   const host = [...zone.hosts.values()].find((known) => known.alive && known.address === address);
   if (host !== undefined) return `${lowerCase(host.name)}.hosts`;

@@ -1,6 +1,6 @@
 /**
- * Domain names as text and as bytes. Text is lower case (ASCII only, RFC 4343), with dots between labels and none at
- * the end; the root is ''. Each character is one byte.
+ * Domain names as text and as bytes. Text is lower case (ASCII only, RFC 4343), with dots between labels and
+ * none at the end; the root is ''. Each character is one byte.
  */
 
 const DOT = 0x2e;
@@ -35,7 +35,10 @@ export function isDnsName(text: string): boolean {
   return text === '' || (label > 0 && label <= MAX_LABEL_BYTES);
 }
 
-/** Encodes a name with its final zero. Undefined: the text is not a name (empty or long label, over 255 bytes). */
+/**
+ * Encodes a name with its final zero. Undefined: the text is not a name (empty or long label, over 255
+ * bytes).
+ */
 export function encodeName(text: string): Uint8Array | undefined {
   if (!isDnsName(text)) return undefined;
   const wire = new Uint8Array(text === '' ? 1 : text.length + 2);
@@ -52,8 +55,8 @@ export function encodeName(text: string): Uint8Array | undefined {
 }
 
 /**
- * Reads the name of a question, which has no compression pointers, since nothing comes before it. Undefined: it does
- * not end within the packet, or has over 255 bytes.
+ * Reads the name of a question, which has no compression pointers, since nothing comes before it. Undefined:
+ * it does not end within the packet, or has over 255 bytes.
  */
 export function readName(packet: Uint8Array, start: number): { name: string; end: number } | undefined {
   let name = '';
@@ -67,7 +70,10 @@ export function readName(packet: Uint8Array, start: number): { name: string; end
   return undefined;
 }
 
-/** Returns the position after a name that may be compressed, or undefined. Pointers are skipped, never followed. */
+/**
+ * Returns the position after a name that may be compressed, or undefined. Pointers are skipped, never
+ * followed.
+ */
 export function skipName(packet: Uint8Array, start: number): number | undefined {
   for (let at = start; at < packet.length && at - start < MAX_NAME_BYTES; ) {
     const length = packet[at]!;
@@ -79,7 +85,10 @@ export function skipName(packet: Uint8Array, start: number): number | undefined 
   return undefined;
 }
 
-/** Removes the domain: `web.shop` under `shop` is `web`, and `shop` itself is ''. Undefined: the name is not in the domain. */
+/**
+ * Removes the domain: `web.shop` under `shop` is `web`, and `shop` itself is ''. Undefined: the name is not
+ * in the domain.
+ */
 export function relativeName(domain: string, name: string): string | undefined {
   if (name === domain) return '';
   const cut = name.length - domain.length - 1;

@@ -121,7 +121,10 @@ function addTaskNames(
     }
 }
 
-/** Returns the tasks that a subject stands for. Tasks on the service's networks also find those that are starting (rules N11, N12). */
+/**
+ * Returns the tasks that a subject stands for. Tasks on the service's networks also find those that are
+ * starting (rules N11, N12).
+ */
 export function subjectTasks(subject: ServiceNameSubject, relation: ClientRelation): readonly ZoneTask[] {
   const { tasks, starting = [] } = subject.entry.service;
   const known = relation === CLIENT_RELATION.none ? tasks : [...tasks, ...starting];

@@ -1,7 +1,7 @@
 /**
- * The fast path of an answer: reuses whole messages that the complete path (`answer.ts`) wrote since the last change
- * of the zone. Id, flags, letter case and EDNS are the client's own. Unusual queries take the complete path, so both
- * give the same bytes.
+ * The fast path of an answer: reuses whole messages that the complete path (`answer.ts`) wrote since the last
+ * change of the zone. Id, flags, letter case and EDNS are the client's own. Unusual queries take the complete
+ * path, so both give the same bytes.
  */
 import { clearDnsClients, type DnsClient, type KnownDnsClients } from './client.ts';
 import type { ComposedReply, ReplyBuffer } from './compose.ts';
@@ -23,7 +23,10 @@ import {
 const MAX_KEPT_BYTES = 16 * 1024 * 1024;
 /** Bytes before the messages of a question: their number and their common length. */
 const COUNTS_BYTES = 3;
-/** Most orders of records that are kept for a question. Near and far records rotate apart, so there may be many more. */
+/**
+ * Most orders of records that are kept for a question. Near and far records rotate apart, so there may be
+ * many more.
+ */
 const MAX_ORDERS = 64;
 
 /** Positions in the header: the low byte of the last count, and the flags. */
@@ -39,12 +42,17 @@ interface PlainQuery {
   edns: Edns | undefined;
 }
 
-/** Maps bytes to lower case. It leaves the lengths of labels as they are, since those are below all letters. */
+/**
+ * Maps bytes to lower case. It leaves the lengths of labels as they are, since those are below all letters.
+ */
 const LOWER = Uint8Array.from({ length: 256 }, (_, byte) =>
   byte >= 0x41 && byte <= 0x5a ? byte + 0x20 : byte,
 );
 
-/** Reads a plain query. Undefined: any other query. The name is not checked here; it is compared with that of a kept message. */
+/**
+ * Reads a plain query. Undefined: any other query. The name is not checked here; it is compared with that of
+ * a kept message.
+ */
 export function readCacheableQuery(packet: Uint8Array): PlainQuery | undefined {
   if (packet.length < HEADER_BYTES || readUint16(packet, 2) & (DNS_FLAG.response | OPCODE_MASK))
     return undefined;
@@ -67,8 +75,8 @@ export function readCacheableQuery(packet: Uint8Array): PlainQuery | undefined {
 }
 
 /**
- * Writes the reply if it is known and fits, and returns its length. Otherwise returns 0, and the content of `out` is
- * undefined.
+ * Writes the reply if it is known and fits, and returns its length. Otherwise returns 0, and the content of
+ * `out` is undefined.
  */
 export function writeCachedReply(
   { kept }: KnownDnsClients,
@@ -129,8 +137,8 @@ export function cacheReply(
 }
 
 /**
- * Finds the place for the messages of a question. They lie side by side, since reading scattered memory takes longer
- * than writing the message again. Undefined: there is no room left.
+ * Finds the place for the messages of a question. They lie side by side, since reading scattered memory takes
+ * longer than writing the message again. Undefined: there is no room left.
  */
 function placeFor(clients: KnownDnsClients, known: number | undefined, orders: number, length: number) {
   const { kept, keptBytes: at } = clients;

@@ -1,6 +1,6 @@
 /**
- * Completes a container's short name by the search domains of its host (rule N10). The agent does this itself: the search list of a
- * running container cannot change, and musl ignores it on Docker's networks.
+ * Completes a container's short name by the search domains of its host (rule N10). The agent does this
+ * itself: the search list of a running container cannot change, and musl ignores it on Docker's networks.
  */
 import { CLIENT_LOCATION, dnsClientAt } from './client.ts';
 import { lookUpName } from './lookup.ts';
@@ -22,7 +22,10 @@ import {
 import type { MeshZone } from './zone.ts';
 
 const CNAME = 5;
-/** Longer names count as complete. Otherwise a wildcard in a search domain would answer a mail server's queries to block lists. */
+/**
+ * Longer names count as complete. Otherwise a wildcard in a search domain would answer a mail server's
+ * queries to block lists.
+ */
 const MAX_LABELS = 3;
 
 interface Completed {
@@ -34,12 +37,16 @@ interface Completed {
 }
 
 export interface DomainSearch {
-  /** A single label is tried with the domains first, and any other name as it stands first, as on the host. */
+  /**
+   * A single label is tried with the domains first, and any other name as it stands first, as on the host.
+   */
   isSingleLabel: boolean;
   names: Completed[];
 }
 
-/** Plans the search for a query that `answer` wants forwarded. Undefined: the name is only asked as it stands. */
+/**
+ * Plans the search for a query that `answer` wants forwarded. Undefined: the name is only asked as it stands.
+ */
 export function planSearch(
   zone: MeshZone,
   packet: Uint8Array,
@@ -63,7 +70,10 @@ export function planSearch(
   return { isSingleLabel: !query.name.includes('.'), names };
 }
 
-/** A name below a stack or a private domain is complete, and must not reach a public resolver as part of another name. */
+/**
+ * A name below a stack or a private domain is complete, and must not reach a public resolver as part of
+ * another name.
+ */
 function mayBeShort(zone: MeshZone, { name, type }: DnsQuery): boolean {
   if (!zone.loaded || name === '' || (type !== aRecordType.code && type !== aaaaRecordType.code))
     return false;
@@ -72,7 +82,11 @@ function mayBeShort(zone: MeshZone, { name, type }: DnsQuery): boolean {
   return labels.length <= MAX_LABELS && !isPrivateDnsName(name) && !zone.nodes.has(labels.at(-1)!);
 }
 
-/** Builds the reply to the short name from the `reply` for a completed one: a CNAME, and the addresses behind it. Undefined: that reply has no address. The records are written again, since their names point into the other message. */
+/**
+ * Builds the reply to the short name from the `reply` for a completed one: a CNAME, and the addresses behind
+ * it. Undefined: that reply has no address. The records are written again, since their names point into the
+ * other message.
+ */
 export function cnameReply(
   completed: Completed,
   reply: Uint8Array,

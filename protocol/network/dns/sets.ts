@@ -15,7 +15,10 @@ import { addressRecords, aRecordType } from './types/a.ts';
 import type { RecordType } from './types/record-type.ts';
 import type { MeshZone } from './zone.ts';
 
-/** Returns the records for one client. A task gets its own address first for its own names, from its first moment (rule N11). */
+/**
+ * Returns the records for one client. A task gets its own address first for its own names, from its first
+ * moment (rule N11).
+ */
 export function recordSetFor(
   zone: MeshZone,
   owner: NameOwner,
@@ -37,7 +40,10 @@ export function recordSetFor(
 const STANDPOINTS = Object.keys(CLIENT_LOCATION).length;
 const RELATIONS = Object.keys(CLIENT_RELATION).length;
 
-/** Returns the records of one type at an owner, near ones first and without repetitions. They are kept until the zone changes. */
+/**
+ * Returns the records of one type at an owner, near ones first and without repetitions. They are kept until
+ * the zone changes.
+ */
 export function recordSet(
   zone: MeshZone,
   owner: NameOwner,

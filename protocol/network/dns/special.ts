@@ -3,7 +3,10 @@
 import { contains, parseIpv4, parseSubnet } from '../../base/addresses/subnet.ts';
 import { relativeName } from './name.ts';
 
-/** Domains that are private or special by RFC 6761, 6762, 7686 and 8375, and `.internal` by ICANN's resolution of 2024. */
+/**
+ * Domains that are private or special by RFC 6761, 6762, 7686 and 8375, and `.internal` by ICANN's resolution
+ * of 2024.
+ */
 const PRIVATE_DOMAINS = ['localhost', 'internal', 'invalid', 'test', 'onion', 'local', 'home.arpa'];
 /** Browsers ask for this name. If it has an address, they use DNS over HTTPS and no longer ask us. */
 const CANARY = 'use-application-dns.net';
@@ -39,15 +42,15 @@ export const isLocalhost = (name: string): boolean => relativeName('localhost', 
 const NOWHERE = ['localhost', 'invalid', 'onion', CANARY];
 
 /**
- * True for private names that a site may use for its own machines, as clouds do below `.internal` and companies below
- * `.local`.
+ * True for private names that a site may use for its own machines, as clouds do below `.internal` and
+ * companies below `.local`.
  */
 export const isIntranetName = (name: string): boolean =>
   isPrivateDnsName(name) && !NOWHERE.some((domain) => relativeName(domain, name) !== undefined);
 
 /**
- * True if public resolvers do not know the name. Single labels count as private, since they are short names of
- * private machines.
+ * True if public resolvers do not know the name. Single labels count as private, since they are short names
+ * of private machines.
  */
 export function isPrivateDnsName(name: string): boolean {
   if (name !== '' && !name.includes('.')) return true;
@@ -58,15 +61,17 @@ export function isPrivateDnsName(name: string): boolean {
   return PRIVATE_REVERSE_IPV6.some((domain) => relativeName(domain, name) !== undefined);
 }
 
-/** Reads the address from `1.0.17.172.in-addr.arpa`, here 172.17.0.1. Undefined: it is not a whole address. */
+/**
+ * Reads the address from `1.0.17.172.in-addr.arpa`, here 172.17.0.1. Undefined: it is not a whole address.
+ */
 export function reversedAddress(name: string): string | undefined {
   const address = relativeName(REVERSE_IPV4, name)?.split('.').reverse().join('.');
   return address !== undefined && parseIpv4(address) !== undefined ? address : undefined;
 }
 
 /**
- * Checks the address of a reverse name. Part of an address, such as `17.172`, stands for a subnet and is judged by
- * its first address.
+ * Checks the address of a reverse name. Part of an address, such as `17.172`, stands for a subnet and is
+ * judged by its first address.
  */
 function isPrivateReverse(reverse: string): boolean {
   const octets = reverse.split('.').reverse().slice(0, 4);

@@ -1,6 +1,6 @@
 /**
- * The names that Docker gives a container: `shop-web-1`, its short id and its hostname (rule N28). They are kept apart from the zone's
- * tree, since they exist only for clients on a shared network.
+ * The names that Docker gives a container: `shop-web-1`, its short id and its hostname (rule N28). They are
+ * kept apart from the zone's tree, since they exist only for clients on a shared network.
  */
 import { CLIENT_LOCATION, type DnsClient, sharesNetwork } from './client.ts';
 import { lowerCase } from './name.ts';
@@ -13,7 +13,10 @@ const SHORT_ID_LENGTH = 12;
 /** Names with a dot are left out, since a hostname such as `git.example.com` must still lead to the proxy. */
 const isLabel = (name: string): boolean => /^[\w-]{1,63}$/.test(name);
 
-/** Returns the hostname to record in the claim, for other hosts' DNS. Undefined: it gives the container no further name. */
+/**
+ * Returns the hostname to record in the claim, for other hosts' DNS. Undefined: it gives the container no
+ * further name.
+ */
 export function claimedHostname(id: string, hostname = ''): string | undefined {
   const isId = hostname === id || hostname === id.slice(0, SHORT_ID_LENGTH);
   return isLabel(hostname) && !isId ? hostname : undefined;
@@ -48,7 +51,10 @@ export function forgetTaskNames({ taskNames }: MeshZone, entry: ZoneServiceEntry
   }
 }
 
-/** Lists what the name may stand for, with one subject for each service on the client's networks that has such a task. */
+/**
+ * Lists what the name may stand for, with one subject for each service on the client's networks that has such
+ * a task.
+ */
 export function subjectsOfTaskName(zone: MeshZone, name: string, client: DnsClient): ServiceNameSubject[] {
   // A task knows its own name before any claim has it (rule N11).
   const own = client.tasks.find(
@@ -64,8 +70,9 @@ export function subjectsOfTaskName(zone: MeshZone, name: string, client: DnsClie
 }
 
 /**
- * True if the subject keeps its name although a task has it too. The short name of a service on none of the client's networks does not:
- * otherwise any stack with a service `db` would take the connections that are meant for `hostname: db`.
+ * True if the subject keeps its name although a task has it too. The short name of a service on none of the
+ * client's networks does not: otherwise any stack with a service `db` would take the connections that are
+ * meant for `hostname: db`.
  */
 export const outranksTaskNames = (subject: NameSubject, client: DnsClient): boolean =>
   'entry' in subject && (subject.scope !== 'bare' || sharesNetwork(client, subject.entry));

@@ -1,6 +1,6 @@
 /**
- * An upstream's reply, without the parts that belong to its client, so that it can be kept and sent to others. Nothing
- * here throws; a reply that cannot be read gives undefined.
+ * An upstream's reply, without the parts that belong to its client, so that it can be kept and sent to
+ * others. Nothing here throws; a reply that cannot be read gives undefined.
  */
 import { skipName } from './name.ts';
 import {
@@ -18,7 +18,9 @@ import {
 const SOA = 6;
 /** Bytes from a record's time to live to its data. The last two are the length of the data. */
 export const TTL_TO_RDATA = 6;
-/** Longest time to cache an upstream answer, since names move. "No such name" is cached for less (RFC 2308). */
+/**
+ * Longest time to cache an upstream answer, since names move. "No such name" is cached for less (RFC 2308).
+ */
 const MAX_KEPT_SECONDS = 3_600;
 const MAX_NONE_KEPT_SECONDS = 300;
 
@@ -34,7 +36,9 @@ export interface UpstreamAnswer {
   keepSeconds: number;
 }
 
-/** Reads a complete reply with the right id and question. `questionEnd` is the position after that question. */
+/**
+ * Reads a complete reply with the right id and question. `questionEnd` is the position after that question.
+ */
 export function readUpstreamAnswer(reply: Uint8Array, questionEnd: number): UpstreamAnswer | undefined {
   const rcode = reply[3]! & 0x0f;
   // Some errors come without their question and without records.
@@ -80,7 +84,10 @@ function readTtl(packet: Uint8Array, at: number): number {
   return seconds >= 2 ** 31 ? 0 : seconds;
 }
 
-/** True for result codes above 15: their upper bits are in the OPT record, so the reply only looks like a success. */
+/**
+ * True for result codes above 15: their upper bits are in the OPT record, so the reply only looks like a
+ * success.
+ */
 function hasExtendedError(packet: Uint8Array, start: number): boolean {
   for (let i = 0, at = start; i < readUint16(packet, 10); i++) {
     const fixed = skipName(packet, at);
@@ -91,13 +98,20 @@ function hasExtendedError(packet: Uint8Array, start: number): boolean {
   return false;
 }
 
-/** Returns the position after the question of a refusal that `answer` has prepared. Only an OPT record can follow it. */
+/**
+ * Returns the position after the question of a refusal that `answer` has prepared. Only an OPT record can
+ * follow it.
+ */
 export const questionEndOffset = (refusal: Uint8Array): number =>
   refusal.length - (hasOpt(refusal) ? OPT_BYTES : 0);
 
 const hasOpt = (refusal: Uint8Array): boolean => readUint16(refusal, 10) === 1;
 
-/** Builds the reply for a client from an upstream answer and the `refusal` that `answerDnsQuery` prepared. `ageSeconds` reduces the times to live, to one second at least. A reply over `limit` bytes keeps the whole records that fit, and is marked as truncated (rule N29). */
+/**
+ * Builds the reply for a client from an upstream answer and the `refusal` that `answerDnsQuery` prepared.
+ * `ageSeconds` reduces the times to live, to one second at least. A reply over `limit` bytes keeps the whole
+ * records that fit, and is marked as truncated (rule N29).
+ */
 export function upstreamReply(
   finding: UpstreamAnswer,
   refusal: Uint8Array,
@@ -128,7 +142,10 @@ export function upstreamReply(
   return reply;
 }
 
-/** Keeps the first records that fit into `room` bytes. They stay readable, since compressed names only point backwards. */
+/**
+ * Keeps the first records that fit into `room` bytes. They stay readable, since compressed names only point
+ * backwards.
+ */
 function cutTo(finding: UpstreamAnswer, room: number): UpstreamAnswer {
   const endOf = (ttlAt: number): number => ttlAt + TTL_TO_RDATA + readUint16(finding.records, ttlAt + 4);
   const ttlsAt = finding.ttlsAt.filter((at) => endOf(at) <= room);

@@ -1,4 +1,6 @@
-/** Decides which virtual IPs a service's name resolves to, and which tasks are behind each of them (rule L5). */
+/**
+ * Decides which virtual IPs a service's name resolves to, and which tasks are behind each of them (rule L5).
+ */
 import { addressIn } from '../../base/addresses/range.ts';
 import { serviceAddressIn } from '../../base/addresses/service-block.ts';
 import type { ZoneService, ZoneSlot, ZoneTask } from './zone-view.ts';
@@ -6,7 +8,10 @@ import type { ZoneService, ZoneSlot, ZoneTask } from './zone-view.ts';
 /** True if this host's containers reach the task at its own address. */
 export const isReachableOnOverlay = (task: ZoneTask): boolean => task.flat === true && !task.lost;
 
-/** Returns the tasks that take connections: the healthy ones, else those that may be down, else those that are starting (rule N12). */
+/**
+ * Returns the tasks that take connections: the healthy ones, else those that may be down, else those that are
+ * starting (rule N12).
+ */
 export function routableTasks({ tasks, starting = [] }: ZoneService): ZoneTask[] {
   const reached = tasks.filter(isReachableOnOverlay);
   const sure = reached.filter(({ suspect }) => !suspect);
@@ -34,7 +39,9 @@ export function tasksBySlot(service: ZoneService, taking: readonly ZoneTask[]): 
   return new Map([...doubted, ...taking].map((task) => [task.slot, task]));
 }
 
-/** Lists the virtual IPs that the service's name resolves to now. Empty if it resolves to container addresses. */
+/**
+ * Lists the virtual IPs that the service's name resolves to now. Empty if it resolves to container addresses.
+ */
 export function currentVips(service: ZoneService): VipTarget[] {
   if (!service.addresses || service.addresses.gives === 'containers') return [];
   const { block, gives, slots, isSharded } = service.addresses;

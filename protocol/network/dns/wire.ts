@@ -1,12 +1,15 @@
 /**
- * Reads and writes DNS messages. `parseQuery` reads one untrusted query, and the writer fills the caller's buffer up
- * to a limit. Positions and lengths are in bytes. Nothing here throws.
+ * Reads and writes DNS messages. `parseQuery` reads one untrusted query, and the writer fills the caller's
+ * buffer up to a limit. Positions and lengths are in bytes. Nothing here throws.
  */
 import { readName, skipName } from './name.ts';
 
 export const HEADER_BYTES = 12;
 export const OPT_BYTES = 11;
-/** Sizes over UDP: what every resolver accepts without EDNS, and what passes every path in one piece (RFC 9715). */
+/**
+ * Sizes over UDP: what every resolver accepts without EDNS, and what passes every path in one piece (RFC
+ * 9715).
+ */
 export const MIN_UDP_BYTES = 512;
 export const MAX_UDP_BYTES = 1232;
 export const MAX_TCP_BYTES = 65_535;
@@ -47,7 +50,9 @@ export interface DnsQuery {
   /** false: the packet is cut, has trailing bytes or a broken record; the fields below are then not set */
   wellFormed: boolean;
   questions: number;
-  /** the first question: its name as text, the position after the name, and the position after the question */
+  /**
+   * the first question: its name as text, the position after the name, and the position after the question
+   */
   name: string;
   nameEnd: number;
   questionEnd: number;
@@ -71,7 +76,9 @@ export function writeUint32(bytes: Uint8Array, at: number, value: number): void 
   writeUint16(bytes, at + 2, value);
 }
 
-/** Reads a query. Undefined: it must not be answered, since it is shorter than 12 bytes or itself a response. */
+/**
+ * Reads a query. Undefined: it must not be answered, since it is shorter than 12 bytes or itself a response.
+ */
 export function parseQuery(packet: Uint8Array): DnsQuery | undefined {
   if (packet.length < HEADER_BYTES) return undefined;
   const flags = readUint16(packet, 2);
@@ -130,7 +137,10 @@ function readRecords(packet: Uint8Array, start: number, query: DnsQuery): number
   return at;
 }
 
-/** Reads an OPT record; `fixed` is the position after its name. Undefined: its options do not fill it, as they must. */
+/**
+ * Reads an OPT record; `fixed` is the position after its name. Undefined: its options do not fill it, as they
+ * must.
+ */
 export function readEdns(packet: Uint8Array, fixed: number): Edns | undefined {
   const end = fixed + 10 + readUint16(packet, fixed + 8);
   if (end > packet.length) return undefined;
@@ -158,7 +168,9 @@ export function truncatedReply(reply: Uint8Array): Uint8Array {
   return empty;
 }
 
-/** A name of our zone within record data, as its labels before the domain. The writer compresses the domain. */
+/**
+ * A name of our zone within record data, as its labels before the domain. The writer compresses the domain.
+ */
 interface ZoneName {
   prefix: Uint8Array;
 }
@@ -224,8 +236,8 @@ function writeBytes(writer: DnsWriter, bytes: Uint8Array): boolean {
 }
 
 /**
- * Writes an OPT record of version 0 without options, with the upper bits of the result code. The caller has kept
- * OPT_BYTES free.
+ * Writes an OPT record of version 0 without options, with the upper bits of the result code. The caller has
+ * kept OPT_BYTES free.
  */
 export function writeOpt(bytes: Uint8Array, at: number, rcode: Rcode, dnssecOk: boolean): void {
   bytes.fill(0, at, at + OPT_BYTES);

@@ -1,4 +1,6 @@
-/** The mesh in the view of the naming module and the DNS worker. It is derived from live claims, never edited. */
+/**
+ * The mesh in the view of the naming module and the DNS worker. It is derived from live claims, never edited.
+ */
 
 import type { IpBlock } from '../../base/addresses/range.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -19,8 +21,9 @@ export interface ZoneTask {
   /** this host cannot reach the address, so it counts as if it were not flat */
   lost?: true;
   /**
-   * The task runs on another host of an encrypted mesh, so clients on this host never get that host's address (rule X3). `ingress`: this
-   * host's own published ports lead to the service. `direct`: only the container's address does.
+   * The task runs on another host of an encrypted mesh, so clients on this host never get that host's address
+   * (rule X3). `ingress`: this host's own published ports lead to the service. `direct`: only the container's
+   * address does.
    */
   overlayOnly?: 'ingress' | 'direct';
   /** the names that Docker would give its container, in lower case (rule N28) */
@@ -66,7 +69,10 @@ export interface ZoneService {
   tasks: ZoneTask[];
   /** the other tasks that run, in slots that have no healthy one (rule N11) */
   starting?: ZoneTask[];
-  /** this host's containers that are in neither list, since they start or will end soon; they ask for names too */
+  /**
+   * this host's containers that are in neither list, since they start or will end soon; they ask for names
+   * too
+   */
   clients?: [address: string, slot: string][];
   /** absent: the service has no addresses of its own */
   addresses?: ServiceVips;
@@ -75,7 +81,10 @@ export interface ZoneService {
 /** The addresses of a service that outlive its containers (rule L3). */
 export interface ServiceVips {
   block: IpBlock;
-  /** what the name gives to tasks of other services: one address, one for each replica, or those of the containers */
+  /**
+   * what the name gives to tasks of other services: one address, one for each replica, or those of the
+   * containers
+   */
   gives: 'service' | 'slots' | 'containers';
   slots: ZoneSlot[];
   /** each replica has volumes of its own, so no other replica may answer for it */
@@ -103,7 +112,9 @@ export interface ZoneHost {
   agentAddress?: string;
 }
 
-/** A change for the DNS worker: whole services by id (null: gone), and the whole host list if it has changed. */
+/**
+ * A change for the DNS worker: whole services by id (null: gone), and the whole host list if it has changed.
+ */
 export interface ZoneDelta {
   serial: number;
   services: [id: string, service: ZoneService | null][];

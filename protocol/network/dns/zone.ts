@@ -1,6 +1,6 @@
 /**
- * The mesh's zone as a tree of names. A delta replaces whole services and touches only their names. Record sets are
- * built at the first question (`lookup.ts`).
+ * The mesh's zone as a tree of names. A delta replaces whole services and touches only their names. Record
+ * sets are built at the first question (`lookup.ts`).
  */
 
 import type { IpBlock } from '../../base/addresses/range.ts';
@@ -20,10 +20,15 @@ import {
 import { forgetTaskNames, indexTaskNames } from './task-names.ts';
 import type { ZoneDelta, ZoneHost, ZoneService } from './zone-view.ts';
 
-/** A name exists while it has an owner or a name below it. In the second case it is an empty non-terminal (RFC 8020). */
+/**
+ * A name exists while it has an owner or a name below it. In the second case it is an empty non-terminal (RFC
+ * 8020).
+ */
 interface ZoneNode {
   owners: NameOwner[];
-  /** number of nodes directly below; the zone's own branches count one more, so that they are never deleted */
+  /**
+   * number of nodes directly below; the zone's own branches count one more, so that they are never deleted
+   */
   below: number;
 }
 
@@ -68,8 +73,8 @@ export interface MeshZone {
 }
 
 /**
- * Makes an empty zone for the mesh's domain, such as `shoal.internal`. `localSubnets` are this host's addresses as
- * CIDR or plain IPv4: loopback and the container bridges.
+ * Makes an empty zone for the mesh's domain, such as `shoal.internal`. `localSubnets` are this host's
+ * addresses as CIDR or plain IPv4: loopback and the container bridges.
  */
 export function createMeshZone(domain: string, self: HostId, localSubnets: readonly string[] = []): MeshZone {
   const text = lowerCase(domain.replace(/\.$/, ''));
@@ -105,7 +110,9 @@ export function createMeshZone(domain: string, self: HostId, localSubnets: reado
   return zone;
 }
 
-/** Sets the local subnets. IPv6 subnets are ignored, since hosts and containers are known by IPv4 addresses. */
+/**
+ * Sets the local subnets. IPv6 subnets are ignored, since hosts and containers are known by IPv4 addresses.
+ */
 export function setLocalSubnets(zone: MeshZone, subnets: readonly string[]): void {
   zone.localSubnets = subnets.map(parseSubnet).filter((subnet) => subnet !== undefined);
   clearDnsClients(zone.clients);
@@ -131,8 +138,8 @@ export function zoneAsDelta(zone: MeshZone): ZoneDelta {
 }
 
 /**
- * True if the host is known as not alive: its endpoints are never answered (rule V4). A host that is not listed yet
- * counts as alive.
+ * True if the host is known as not alive: its endpoints are never answered (rule V4). A host that is not
+ * listed yet counts as alive.
  */
 export const isZoneHostDown = (zone: MeshZone, id: HostId): boolean => zone.hosts.get(id)?.alive === false;
 
@@ -222,7 +229,10 @@ function setHosts(zone: MeshZone, hosts: readonly ZoneHost[]): void {
     .filter(([name, owner]) => link(zone, name, owner));
 }
 
-/** Adds an owner to a name. False: the text cannot be a name in this domain, and the service is reached by its other names. */
+/**
+ * Adds an owner to a name. False: the text cannot be a name in this domain, and the service is reached by its
+ * other names.
+ */
 function link(zone: MeshZone, name: string, owner: NameOwner): boolean {
   if (!isDnsName(`${name}.${zone.domain}`)) return false;
   const node = zone.nodes.get(name);

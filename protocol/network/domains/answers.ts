@@ -1,6 +1,12 @@
-/** The table in which a proxy counts HTTP responses. Under load it counts a fair sample, and never an estimate (rule E11). */
+/**
+ * The table in which a proxy counts HTTP responses. Under load it counts a fair sample, and never an estimate
+ * (rule E11).
+ */
 
-/** Counts the responses of one class by their form: whether they have a body, or where they redirect to. These counts never leave their host. */
+/**
+ * Counts the responses of one class by their form: whether they have a body, or where they redirect to. These
+ * counts never leave their host.
+ */
 export type ResponseForms = Record<string, number>;
 export const WITH_BODY_FORM = 'body';
 export const EMPTY_BODY_FORM = 'empty';
@@ -94,7 +100,10 @@ export const failedProportion = (answers: StatusCounts): Proportion => [
 /** If a share has not changed, `gTestOfRise` reaches this value less than once in 100,000 tries. */
 export const SIGNIFICANT_G_VALUE = 20;
 
-/** The G-test: how much better two shares explain the counts than a single one. It is 0 unless the share has risen. */
+/**
+ * The G-test: how much better two shares explain the counts than a single one. It is 0 unless the share has
+ * risen.
+ */
 export function gTestOfRise([partBefore, allBefore]: Proportion, [part, all]: Proportion): number {
   if (part * allBefore <= partBefore * all) return 0;
   const apart = logLikelihood(partBefore, allBefore) + logLikelihood(part, all);

@@ -11,7 +11,10 @@ import { acmeOrderOf } from './orders.ts';
 /** After this time the CA is asked anyway, since a late host may not be in DNS. */
 const MAX_WAIT_MINUTES = 10;
 
-/** What a host says of its Caddy. Hosts of 0.5 answer every token, and report neither `tokens` nor `cannotStart`. */
+/**
+ * What a host says of its Caddy. Hosts of 0.5 answer every token, and report neither `tokens` nor
+ * `cannotStart`.
+ */
 export interface ProxyReport {
   /** why the proxy does not run as planned, in one line */
   fault: string | null;
@@ -25,7 +28,10 @@ export interface ProxyReport {
 
 type Reports = readonly { host: HostId; answer?: ProxyReport }[];
 
-/** Tokens and thumbprints must pass this check, since Caddy would expand placeholders and patterns in any other text. */
+/**
+ * Tokens and thumbprints must pass this check, since Caddy would expand placeholders and patterns in any
+ * other text.
+ */
 export const isBase64Url = (text: string): boolean => /^[\w-]+$/.test(text);
 
 export function openChallenge(state: State, name: string): AcmeOrder['challenge'] {

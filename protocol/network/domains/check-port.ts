@@ -16,8 +16,8 @@ export const visitableRoutes = (spec: ServiceSpec) =>
   routesOf(spec).filter(({ redirect, name }) => redirect === null && !isWildcard(name));
 
 /**
- * A container keeps the port and the names of its check. Otherwise a release with others would make all old tasks unhealthy.
- * A clone keeps them too, since it has no domain.
+ * A container keeps the port and the names of its check. Otherwise a release with others would make all old
+ * tasks unhealthy. A clone keeps them too, since it has no domain.
  */
 export function httpCheckLabels(spec: ServiceSpec): Record<string, string> {
   const check = readHttpCheck(httpCheckOf(spec) ?? '');

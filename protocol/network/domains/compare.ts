@@ -22,7 +22,10 @@ export interface ResponseDifference {
 
 type Comparison = (before: StatusCounts, now: StatusCounts) => ResponseDifference | undefined;
 
-/** The G value for a warning; chance reaches it about once in 4,000 tries. A warning stops nothing, so it needs less proof than an alarm. */
+/**
+ * The G value for a warning; chance reaches it about once in 4,000 tries. A warning stops nothing, so it
+ * needs less proof than an alarm.
+ */
 const NOTABLE = 12;
 const MIN_ANSWERS = 3;
 const SLOW_MS = 1_000;
@@ -44,7 +47,10 @@ export const compareStatusClasses: Comparison = (before, now) => {
   return { kind: 'changed-answers', change, size: now[is] };
 };
 
-/** The share that one form must have had before. A mix of forms depends on the visitors, and says nothing about a release. */
+/**
+ * The share that one form must have had before. A mix of forms depends on the visitors, and says nothing
+ * about a release.
+ */
 const STEADY_SHARE = 0.9;
 
 function formAbove(share: number, forms: ResponseForms) {
@@ -65,7 +71,10 @@ function newForm(before: ResponseForms, now: ResponseForms, change: string): Res
   return { kind: 'changed-answers', change, size: is.count };
 }
 
-/** Reports a page that has lost its body or redirects elsewhere. The message names no redirect target, which may be meant for one visitor alone. */
+/**
+ * Reports a page that has lost its body or redirects elsewhere. The message names no redirect target, which
+ * may be meant for one visitor alone.
+ */
 export const compareResponseForms: Comparison = (before, now) =>
   newForm(before.bodies, now.bodies, 'answered with content, and now answers 200 with an empty body') ??
   newForm(before.targets, now.targets, 'now redirects to a different address');
@@ -80,7 +89,10 @@ export const compareFailureRates: Comparison = (before, now) => {
   return { kind: 'more-failures', change, size: failed };
 };
 
-/** The time is a geometric mean, which a few slow answers hardly move. `doubt` is the variance of its logarithm. */
+/**
+ * The time is a geometric mean, which a few slow answers hardly move. `doubt` is the variance of its
+ * logarithm.
+ */
 function timeOf(answers: StatusCounts): { ms: number; doubt: number } {
   const count = goodResponses(answers);
   const mean = answers.logMs / count;

@@ -16,7 +16,10 @@ export type TlsCertificate = Document<'certificate'>;
 /** Name of the documents that exist only once in a mesh. */
 export const DOMAIN_SINGLETON_NAME = 'domains';
 
-/** Returns the newest version that this host can read, so that a certificate keeps serving while the rows of its successor arrive. */
+/**
+ * Returns the newest version that this host can read, so that a certificate keeps serving while the rows of
+ * its successor arrive.
+ */
 export const readDocument = <K extends AcmeFileKind>(
   state: State,
   kind: K,

@@ -15,7 +15,10 @@ export function isPublicEntrance(state: State, host: HostId): boolean {
   return !isHidden && hasProxy(state, host);
 }
 
-/** Returns a line if all hosts that take visitors have failed. The proxies behind NAT still work then, so they report nothing. */
+/**
+ * Returns a line if all hosts that take visitors have failed. The proxies behind NAT still work then, so they
+ * report nothing.
+ */
 export function entrancesDownFault(state: State): string | null {
   if (!hasSites(state) || isPublicEntrance(state, state.self)) return null;
   const entrances = presentHosts(state).filter((host) => isPublicEntrance(state, host));

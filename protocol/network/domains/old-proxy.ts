@@ -7,10 +7,15 @@ import { allRuleBindings } from './access/guards.ts';
 import { domainSettings, isProxyImageStored } from './documents.ts';
 import { proxyHosts } from './zones/hosts.ts';
 
-/** Docker's official image, with a version. A tag such as `2.11` follows that line, and counts as its newest release. */
+/**
+ * Docker's official image, with a version. A tag such as `2.11` follows that line, and counts as its newest
+ * release.
+ */
 const OFFICIAL = /^(?:docker\.io\/)?(?:library\/)?caddy:(\d+)\.(\d+)(?:\.(\d+))?/;
 
-/** Before this version, the check of `--ask` could go to the application, whose 200 then admitted the visitor. */
+/**
+ * Before this version, the check of `--ask` could go to the application, whose 200 then admitted the visitor.
+ */
 const SAFE_FOR_ASK = '2.11.5';
 const ASK_FAULT = 'can let a visitor past an access rule with --ask (GHSA-6365-7ppr-5r92)';
 

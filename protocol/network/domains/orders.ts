@@ -33,7 +33,9 @@ const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 /** Pauses after the first refusals. Let's Encrypt allows five failed challenges an hour for a name. */
 const REFUSAL_PAUSES = [2 * MINUTE, 10 * MINUTE, 30 * MINUTE, HOUR, 2 * HOUR, 4 * HOUR];
-/** Let's Encrypt blocks a name after 1,152 failures in a row. At three tries a day, that takes over a year. */
+/**
+ * Let's Encrypt blocks a name after 1,152 failures in a row. At three tries a day, that takes over a year.
+ */
 const MAX_PAUSE = 8 * HOUR;
 /** First pause after an interrupted try. It doubles with each further try. */
 const BREAK_PAUSE = 2_000;
@@ -78,7 +80,10 @@ export const usesAcme = (state: State, { name, isPlain }: Domain): boolean =>
   (!isWildcard(name) || publicZoneOf(state, name) !== undefined) &&
   certificateOf(state, name)?.authority !== null;
 
-/** Returns the name of the certificate that is ordered for a domain. A wildcard of the mesh serves all names that it covers (rule E15). */
+/**
+ * Returns the name of the certificate that is ordered for a domain. A wildcard of the mesh serves all names
+ * that it covers (rule E15).
+ */
 export function certificateName(state: State, name: string): string {
   const wildcard = wildcardOver(name);
   if (!publicZoneOf(state, wildcard)) return name;
@@ -89,7 +94,9 @@ export function certificateName(state: State, name: string): string {
   return isOfMesh ? wildcard : name;
 }
 
-/** True if a removed host has the key (rule S2). The staging CA replaces no certificate that browsers accept. */
+/**
+ * True if a removed host has the key (rule S2). The staging CA replaces no certificate that browsers accept.
+ */
 const isToBeReplaced = (state: State, name: string, { authority }: TlsCertificate): boolean =>
   authority === domainSettings(state).authority && isExposedToRemoved(state, 'certificate', name);
 
@@ -110,8 +117,8 @@ export function nextAcmeRequestAt(state: State, name: string): Millis {
 }
 
 /**
- * Returns since when a domain has been waiting for a new certificate, once that has lasted a day. A short-lived certificate
- * counts sooner: when half of the time for its renewal has passed.
+ * Returns since when a domain has been waiting for a new certificate, once that has lasted a day. A
+ * short-lived certificate counts sooner: when half of the time for its renewal has passed.
  */
 export function certificateOverdueSince(state: State, name: string): Millis | null {
   const certificate = certificateOf(state, name);
@@ -150,7 +157,9 @@ function pauseAfter({ fault, tries, refusals, challenge }: AcmeOrder, areHostsMi
   return tries === 0 || challenge?.isPostponed ? 0 : BREAK_PAUSE * 2 ** (tries - refusals - 1);
 }
 
-/** A short-lived certificate gets about ten tries in the last third of its lifetime, but at most one an hour. */
+/**
+ * A short-lived certificate gets about ten tries in the last third of its lifetime, but at most one an hour.
+ */
 const longestPause = (certificate: TlsCertificate | null): Millis =>
   certificate
     ? Math.min(MAX_PAUSE, Math.max(HOUR, (certificate.notAfter - certificate.notBefore) / 30))

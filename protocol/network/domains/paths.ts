@@ -19,7 +19,10 @@ export const withoutIds = (path: string): string =>
     .map((segment) => (/\d/.test(segment) ? '#' : segment))
     .join('/');
 
-/** Returns the keys under which a request is counted, such as `GET /orders` and `GET /orders/#` for `/orders/17`. */
+/**
+ * Returns the keys under which a request is counted, such as `GET /orders` and `GET /orders/#` for
+ * `/orders/17`.
+ */
 export function pathPrefixKeys(method: string, path: string): string[] {
   const segments = withoutIds(path).split('/').filter(Boolean).slice(0, MAX_SEGMENTS);
   const starts = segments.map((_, last) => segments.slice(0, last + 1).join('/'));
@@ -43,7 +46,10 @@ export const MIN_PATH_FAILURES = 5;
 /** The fewest requests of which five failures are the majority. */
 export const MIN_RECENT_REQUESTS = 2 * MIN_PATH_FAILURES - 1;
 
-/** At most one request in five fails. A path that fails more often would fail most of them now and then by chance. */
+/**
+ * At most one request in five fails. A path that fails more often would fail most of them now and then by
+ * chance.
+ */
 export const isWorking = ({ good, failed }: PathCount): boolean => good > 0 && good >= 4 * failed;
 
 export const isPathFailing = ({ good, failed }: PathCount): boolean =>

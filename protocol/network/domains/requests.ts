@@ -1,4 +1,7 @@
-/** The tests that tell whether the requests for a domain fail at one proxy. Each count is of one second (rules C29, E11). */
+/**
+ * The tests that tell whether the requests for a domain fail at one proxy. Each count is of one second
+ * (rules C29, E11).
+ */
 
 import {
   failedProportion,
@@ -53,7 +56,10 @@ export function areLatestFailing(counts: readonly StatusCounts[], wasFailing: bo
   );
 }
 
-/** True if the domain's requests are failing. Only the last `own` counts are judged; the earlier ones show what is usual for the domain. */
+/**
+ * True if the domain's requests are failing. Only the last `own` counts are judged; the earlier ones show
+ * what is usual for the domain.
+ */
 export function isDomainFailing(counts: readonly StatusCounts[], own: number, wasFailing: boolean): boolean {
   if (own === 0 || !areLatestFailing(counts.slice(-own), wasFailing)) return false;
   if (newest(counts, answersOfTasks, RECOVERED_RUN).every((count) => failedResponses(count) === 0))

@@ -1,4 +1,6 @@
-/** Tells whether the DNS records of a domain depend on hosts that are about to go, or have gone (rule E27). */
+/**
+ * Tells whether the DNS records of a domain depend on hosts that are about to go, or have gone (rule E27).
+ */
 
 import { readPublicAddresses } from '../../base/formats/public-address.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -32,7 +34,9 @@ export function possibleDnsAddresses(state: State, host: HostId): string[] {
   return [...new Set([...publicAddressesOf(state, host), ...valid])];
 }
 
-/** Returns the addresses of hosts that have left or were removed, except those that have passed to a member. */
+/**
+ * Returns the addresses of hosts that have left or were removed, except those that have passed to a member.
+ */
 export function formerAddresses(state: State): FormerAddress[] {
   const named = (host: HostId, addresses: string[] = []): FormerAddress[] =>
     addresses.map((address) => ({ address, host: hostName(state, host) }));
@@ -46,7 +50,10 @@ export function formerAddresses(state: State): FormerAddress[] {
   return [...ofLeft, ...ofRemoved].filter(({ address }) => !taken.has(address));
 }
 
-/** The A records decide if there are any: many visitors have no IPv6, and the mesh rarely knows a host's IPv6 address. */
+/**
+ * The A records decide if there are any: many visitors have no IPv6, and the mesh rarely knows a host's IPv6
+ * address.
+ */
 function decidingRecords(records: readonly string[]): readonly string[] {
   const four = records.filter((address) => !address.includes(':'));
   return four.length > 0 ? four : records;
@@ -70,7 +77,10 @@ export const remainingEntranceHosts = (state: State, going: readonly HostId[]): 
     (host) => !going.includes(host) && hostState(state, host) !== 'failed' && isPublicEntrance(state, host),
   );
 
-/** Returns a line if no record of a domain works without `going`. An address of no host may be a CDN's, so it counts as working. */
+/**
+ * Returns a line if no record of a domain works without `going`. An address of no host may be a CDN's, so it
+ * counts as working.
+ */
 export function domainOfflineWarning(
   state: State,
   going: readonly HostId[],

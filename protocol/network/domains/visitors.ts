@@ -1,4 +1,7 @@
-/** Tells whether visitors may still come to a host that shuts down, although another host could serve them (rule V25). */
+/**
+ * Tells whether visitors may still come to a host that shuts down, although another host could serve them
+ * (rule V25).
+ */
 
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';

@@ -45,7 +45,10 @@ const faultsOf = (state: State, subject: Visited, name: string): Fault[] =>
 export const testVisitFault = (state: State, subject: Visited, name: string): string | null =>
   faultsOf(state, subject, name)[0]?.fault ?? null;
 
-/** Returns the hosts at which requests for a domain time out, if all of them are alive and nothing else went wrong. */
+/**
+ * Returns the hosts at which requests for a domain time out, if all of them are alive and nothing else went
+ * wrong.
+ */
 export function hostsTimingOutFor(state: State, name: string): HostId[] {
   const hosts = faultsOf(state, 'domains', name)[0]?.lateHosts ?? [];
   return hosts.every((host) => hostState(state, host) === 'alive') ? hosts : [];
@@ -67,7 +70,10 @@ export function domainVisitFault(state: State, name: string): string | null {
   return testVisitFault(state, 'domains', name);
 }
 
-/** True if the sign-in service admits strangers at every name. One that admits them only at some names may do so on purpose, and still protects the others. */
+/**
+ * True if the sign-in service admits strangers at every name. One that admits them only at some names may do
+ * so on purpose, and still protects the others.
+ */
 export const authAdmitsEverybody = (state: State, ask: AuthService): boolean =>
   ask.mustRefuse === true && faultsOf(state, 'sign-in', authServiceText(ask)).some((one) => one.isForAnyName);
 

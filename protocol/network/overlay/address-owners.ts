@@ -1,4 +1,8 @@
-/** Allocates the addresses of this host's block, and remembers across reboots who had each one. A host with old rules may send to an address long after its container has ended, so the address goes to another service as late as possible (rule L8). */
+/**
+ * Allocates the addresses of this host's block, and remembers across reboots who had each one. A host with
+ * old rules may send to an address long after its container has ended, so the address goes to another service
+ * as late as possible (rule L8).
+ */
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { addressIn, type IpBlock, ipBlockOf } from '../../base/addresses/range.ts';
 import { hash32 } from '../../base/random.ts';
@@ -10,7 +14,9 @@ import type { GuestContainerRecord } from '../../rows/records/lease.ts';
 import { claimsOfOrigin } from '../../rows/records/table.ts';
 import { ownGuests } from './guests.ts';
 
-/** .1 is the host's own address, and Docker gives those from .240 on to containers that are attached by hand. */
+/**
+ * .1 is the host's own address, and Docker gives those from .240 on to containers that are attached by hand.
+ */
 const NUMBERS = Array.from({ length: 238 }, (_, at) => 2 + at);
 const NOBODY = 0;
 /** The engine may still start a container for this long after its claim was released. */
@@ -25,7 +31,11 @@ export function taskAddressOwner(state: State, slot: Slot): number {
 export const guestAddressOwner = ({ names }: Pick<GuestContainerRecord, 'names'>): number =>
   hash32(`guest ${names[0]}`);
 
-/** Takes the wanted address, else a former one of the owner, else one never used, else the one unused for longest. Those of stopped containers, and of tasks between two containers, come last (rules C70, L14). Null: all are in use. */
+/**
+ * Takes the wanted address, else a former one of the owner, else one never used, else the one unused for
+ * longest. Those of stopped containers, and of tasks between two containers, come last (rules C70, L14).
+ * Null: all are in use.
+ */
 export function takeAddress(
   state: State,
   block: IpBlock,
@@ -48,7 +58,9 @@ export function takeAddress(
   return address ?? null;
 }
 
-/** Returns the address of the slot's latest container, unless it was given up or has gone to another owner. */
+/**
+ * Returns the address of the slot's latest container, unless it was given up or has gone to another owner.
+ */
 export function lastAddress(state: State, slot: Slot): string | undefined {
   const { lastSlots = {}, addresses = {} } = state.meta;
   return Object.keys(lastSlots).find(
@@ -81,7 +93,10 @@ function mayStart(state: State, body: ClaimBody): boolean {
   return !isReleased(body) || state.wall - body.since < LATE_START_MS;
 }
 
-/** Remembers each slot's latest address. This forces no write to disk, since the claim of a new container is stored anyway. */
+/**
+ * Remembers each slot's latest address. This forces no write to disk, since the claim of a new container is
+ * stored anyway.
+ */
 function noteLastSlots({ meta, local }: State, block: IpBlock): void {
   const bySlot = new Map<Slot, string>();
   for (const { claim, address } of local.containers.values()) {
@@ -94,7 +109,10 @@ function noteLastSlots({ meta, local }: State, block: IpBlock): void {
   meta.lastSlots = Object.fromEntries([...ended, ...running]);
 }
 
-/** Makes the owner take another address next time. Docker keeps that of a container which it has failed to clean up. */
+/**
+ * Makes the owner take another address next time. Docker keeps that of a container which it has failed to
+ * clean up.
+ */
 export const giveUpAddress = (state: State, address: string): void => setOwner(state, address, NOBODY);
 
 function setOwner({ meta, out }: State, address: string, owner: number): void {
@@ -103,7 +121,10 @@ function setOwner({ meta, out }: State, address: string, owner: number): void {
   if (former !== owner) out.mustPersist = true;
 }
 
-/** Moves the addresses in use to the end of the order, and learns the owners of those that an older version gave out. */
+/**
+ * Moves the addresses in use to the end of the order, and learns the owners of those that an older version
+ * gave out.
+ */
 export function refreshAddressOwners(state: State, block: IpBlock) {
   noteLastSlots(state, block);
   const known = state.meta.addresses ?? {};

@@ -1,4 +1,6 @@
-/** Chooses the addresses of this host's containers, so that every firewall knows them before they are used. */
+/**
+ * Chooses the addresses of this host's containers, so that every firewall knows them before they are used.
+ */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { type IpBlock, ipBlockOf } from '../../base/addresses/range.ts';
@@ -10,7 +12,10 @@ import { isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
 import type { Service } from '../../model/services/read.ts';
 import { lastAddress, reusableAddress, takeAddress, taskAddressOwner } from './address-owners.ts';
 
-/** The hardware addresses of a clone's containers begin with these bytes, by which the firewall knows them (rule Q2). */
+/**
+ * The hardware addresses of a clone's containers begin with these bytes, by which the firewall knows them
+ * (rule Q2).
+ */
 export const CLONE_MAC_PREFIX = '02:5c:10:4e:a1';
 
 const cloneMacOf = (address: string | null): string =>
@@ -18,7 +23,10 @@ const cloneMacOf = (address: string | null): string =>
     .toString(16)
     .padStart(2, '0')}`;
 
-/** Returns the network and address for the container of an own claim. Undefined: it is not on the network of the mesh. */
+/**
+ * Returns the network and address for the container of an own claim. Undefined: it is not on the network of
+ * the mesh.
+ */
 export function overlayAttachmentOf(
   state: State,
   { spec }: Service,
@@ -51,7 +59,9 @@ function addressAtStart(
   return takeAddress(state, block, taskAddressOwner(state, row.id), wanted);
 }
 
-/** Returns an address for a claim that has just been won. Null: none is free, or there is no overlay network. */
+/**
+ * Returns an address for a claim that has just been won. Null: none is free, or there is no overlay network.
+ */
 export const reserveClaimAddress = (
   state: State,
   { spec }: Service,

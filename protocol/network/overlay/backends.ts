@@ -1,6 +1,7 @@
 /**
- * Keeps the tasks behind domains. The proxy sends the requests for one port of a service to fixed local addresses, and the kernel
- * leads them to tasks. So tasks come and go without a change of the proxy (rule E5).
+ * Keeps the tasks behind domains. The proxy sends the requests for one port of a service to fixed local
+ * addresses, and the kernel leads them to tasks. So tasks come and go without a change of the proxy
+ * (rule E5).
  */
 import { hash32 } from '../../base/random.ts';
 import type { State } from '../../base/state.ts';
@@ -12,7 +13,10 @@ export interface Backend {
   port: number;
   /** `address:port` of each task that takes requests */
   to: string[];
-  /** the kernel leads to the tasks; false: the proxy needs the list itself, since some are not on the overlay network */
+  /**
+   * the kernel leads to the tasks; false: the proxy needs the list itself, since some are not on the overlay
+   * network
+   */
   isFlat: boolean;
   /** the task of each slot, or while it has none that of the next, for sticky sessions (rule E20) */
   slots?: Record<string, string[]>;
@@ -27,18 +31,30 @@ export interface LocalBackend extends Pick<IngressPort, 'targets'> {
   /** port of the containers, and their addresses */
   target: number;
   to: string[];
-  /** true for the addresses that a service had before it got its access rule. Connections to them are ended (rule E18). */
+  /**
+   * true for the addresses that a service had before it got its access rule. Connections to them are ended
+   * (rule E18).
+   */
   isShut?: true;
-  /** containers that are out of service for their health. The proxy's gRPC connections to them are ended (rule E26). */
+  /**
+   * containers that are out of service for their health. The proxy's gRPC connections to them are ended
+   * (rule E26).
+   */
   unhealthy?: string[];
 }
 
 /** All local addresses of backends are in this range. */
 export const BACKEND_RANGE = '127.128.0.0/9';
 const portsFrom = (first: number, length: number): number[] => Array.from({ length }, (_, at) => first + at);
-/** Ports of the local addresses. IANA has assigned none of them, so a request reaches nothing while the kernel lacks its rules. */
+/**
+ * Ports of the local addresses. IANA has assigned none of them, so a request reaches nothing while the kernel
+ * lacks its rules.
+ */
 export const BACKEND_PORTS = [4, 6, 8, 10, ...portsFrom(288, 20), ...portsFrom(325, 8)];
-/** gRPC has ports of its own, so that the kernel can tell its connections from the others. These are unassigned too. */
+/**
+ * gRPC has ports of its own, so that the kernel can tell its connections from the others. These are
+ * unassigned too.
+ */
 export const GRPC_PORTS = portsFrom(955, 32);
 
 export function noteBackends({ network }: State, id: string, backends: Backend[]): void {
@@ -54,7 +70,10 @@ export const backendOf = ({ network }: State, id: string, port: number): Backend
 export const backendKey = (id: string, port: number, slot = ''): string =>
   `${id}:${port}${slot && `:${slot}`}`;
 
-/** The backends that the kernel leads to, by their keys. Addresses come from a hash, so they stay when the agent restarts. */
+/**
+ * The backends that the kernel leads to, by their keys. Addresses come from a hash, so they stay when the
+ * agent restarts.
+ */
 export function localBackends({ network }: State): Map<string, LocalBackend> {
   const local = new Map<string, LocalBackend>();
   const taken = new Set<string>();

@@ -16,7 +16,9 @@ interface Changeover {
   members: HostId[];
   /** members that cannot encrypt, whatever the setting is */
   unable: HostId[];
-  /** for each host, the hosts with which it does not yet follow the setting; hosts without one are left out */
+  /**
+   * for each host, the hosts with which it does not yet follow the setting; hosts without one are left out
+   */
   open: ReadonlyMap<HostId, HostId[]>;
 }
 
@@ -29,7 +31,8 @@ export function encryptionProgress(state: State): Changeover {
   if (cached?.leaseChanges === leaseChanges && cached.changeover.isOn === isOn) return cached.changeover;
   const members = presentHosts(state);
   const canEncrypt = (host: HostId) => wireGuardOf(state, host) !== undefined;
-  // A failed host may still run behind a partition, so it counts for "encrypted". Nobody needs to wait for it to stop encrypting.
+  // A failed host may still run behind a partition, so it counts for "encrypted". Nobody needs to wait for it
+  // to stop encrypting.
   const hosts = members.filter((host) => (isOn ? canEncrypt(host) : hostState(state, host) !== 'failed'));
   const isAtRest = !isOn && hosts.every((host) => pairEncryption(state, host, host) === 'plain');
   const open = new Map<HostId, HostId[]>();

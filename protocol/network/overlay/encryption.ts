@@ -1,6 +1,6 @@
 /**
- * Decides for each pair of hosts whether its packets go through WireGuard (rule X2). The leases alone tell it, so a pair that has changed over
- * stays so after restarts, and every host knows the state of every pair.
+ * Decides for each pair of hosts whether its packets go through WireGuard (rule X2). The leases alone tell
+ * it, so a pair that has changed over stays so after restarts, and every host knows the state of every pair.
  */
 
 import type { HostId } from '../../base/identity.ts';
@@ -19,7 +19,9 @@ export interface PeerEncryption {
   takesPlain: boolean;
 }
 
-/** `changing`: one of the two hosts may still send plain packets, or one has not yet turned encryption off. */
+/**
+ * `changing`: one of the two hosts may still send plain packets, or one has not yet turned encryption off.
+ */
 type PairEncryption = 'plain' | 'changing' | 'encrypted';
 
 const encrypts = (lease: LeaseBody): boolean => lease.plainWith !== undefined;

@@ -1,6 +1,6 @@
 /**
- * Guests are plain containers on attachable networks. Each has an address in its host's block, and stands in that host's lease. For
- * names and firewalls it counts as a service with one task (rule A4).
+ * Guests are plain containers on attachable networks. Each has an address in its host's block, and stands in
+ * that host's lease. For names and firewalls it counts as a service with one task (rule A4).
  */
 
 import { addressIn } from '../../base/addresses/range.ts';

@@ -1,4 +1,7 @@
-/** Keeps the targets of the ingress ports, which are open on every host. `dns/` notes them for each service together with its names, so that a task leaves both at the same time (rule E3). */
+/**
+ * Keeps the targets of the ingress ports, which are open on every host. `dns/` notes them for each service
+ * together with its names, so that a task leaves both at the same time (rule E3).
+ */
 
 import type { State } from '../../base/state.ts';
 import { sortAddressOwners } from '../../model/services/owners.ts';
@@ -71,7 +74,10 @@ export const isProxyPortTaken = ({ network }: State): boolean =>
     entries.some((entry) => !entry.isOld && isProxyPort(entry.port, entry.protocol)),
   );
 
-/** Lists the ports that this host is to open. Undefined: names are not known yet, and the kernel keeps what it has. */
+/**
+ * Lists the ports that this host is to open. Undefined: names are not known yet, and the kernel keeps what it
+ * has.
+ */
 export function ingressPortsToOpen(state: State): IngressPort[] | undefined {
   if (!state.network.entries) return undefined;
   // The proxy counts as a new owner of its ports.

@@ -1,7 +1,7 @@
 /**
- * Decides which block a host has. A host writes its claim on a block, gives the others time to object, and only then
- * makes its network. If two hosts claim a block, the rows alone decide: settled before unsettled, then the older one
- * (rule L1); the other host takes another block.
+ * Decides which block a host has. A host writes its claim on a block, gives the others time to object, and
+ * only then makes its network. If two hosts claim a block, the rows alone decide: settled before unsettled,
+ * then the older one (rule L1); the other host takes another block.
  */
 
 import {
@@ -27,14 +27,14 @@ import { leaseEncryptionFields } from './plain-with.ts';
 import { type BlockLease, FULL_AT_UNSET, type OverlayConfig } from './state.ts';
 
 /**
- * Blocks that are tried by hash before the first free one is taken, so that hosts on both sides of a partition hardly
- * ever choose the same.
+ * Blocks that are tried by hash before the first free one is taken, so that hosts on both sides of a
+ * partition hardly ever choose the same.
  */
 const DRAWS = 64;
 
 /**
- * Takes a lease, settles it, or takes another when it was lost; runs after each step. Without an overlay network it gives
- * the lease up.
+ * Takes a lease, settles it, or takes another when it was lost; runs after each step. Without an overlay
+ * network it gives the lease up.
  */
 export function maintainBlockLease(state: State): void {
   const { config, local, network } = state;
@@ -57,7 +57,10 @@ export function maintainBlockLease(state: State): void {
   log(state, 'info', `containers of this host get addresses from ${blockCidr(own.block)}`);
 }
 
-/** True while a new host lacks the rows of the others. A block or range chosen now could be, or have been, in use by them. */
+/**
+ * True while a new host lacks the rows of the others. A block or range chosen now could be, or have been, in
+ * use by them.
+ */
 function isAskingItsWay({ gossip, membership, now, config }: State): boolean {
   const { resumeAloneMs, loneVerdictMs } = config.tunables;
   return (
@@ -65,7 +68,10 @@ function isAskingItsWay({ gossip, membership, now, config }: State): boolean {
   );
 }
 
-/** Updates the lease if the agent was started with another path, or the MTU of its network or its encryption has changed. */
+/**
+ * Updates the lease if the agent was started with another path, or the MTU of its network or its encryption
+ * has changed.
+ */
 function keepPath(state: State, own: BlockLease, config: OverlayConfig): void {
   const [path, mtu] = [config.path, state.network.up?.mtu ?? config.mtu];
   const { wireGuard, plainWith } = leaseEncryptionFields(state, blockLeasesOf(state), own);
@@ -130,7 +136,10 @@ function freeBlock(state: State, config: OverlayConfig, range: AddressRange): Ip
   return free.find((block) => !former.has(block)) ?? free[0];
 }
 
-/** Lists the blocks of hosts that have left or were removed. A host with old rules may still send there (rule L9). */
+/**
+ * Lists the blocks of hosts that have left or were removed. A host with old rules may still send there
+ * (rule L9).
+ */
 function formerBlocks({ table }: State): Set<IpBlock | undefined> {
   const kinds = ['lease', 'revocation'] as const;
   const rows = kinds.flatMap((kind) => rowIds(table, kind).flatMap((host) => entriesOf(table, kind, host)));
@@ -145,7 +154,10 @@ function noteFull(state: State, range: AddressRange): void {
   publishHost(state);
 }
 
-/** True while a container that starts now would get no address on the overlay network, or one that will be given up. */
+/**
+ * True while a container that starts now would get no address on the overlay network, or one that will be
+ * given up.
+ */
 export function isNetworkAwaited(state: State): boolean {
   const { up, failure } = state.network;
   if (!state.config.network || failure !== null) return false;

@@ -1,6 +1,6 @@
 /**
- * Decides who may reach whom: services on a common network. Each stack has its own network for services that name no
- * other, and services without a stack share one.
+ * Decides who may reach whom: services on a common network. Each stack has its own network for services that
+ * name no other, and services without a stack share one.
  */
 
 import { hasTurnedUnhealthy } from '../../auction/claims/unhealthy.ts';
@@ -22,7 +22,10 @@ import { startingAddresses } from './address.ts';
 /** The addresses of all containers on one network, in the whole mesh. */
 export interface NetworkMembers {
   members: string[];
-  /** ports of members that published ports lead to, so that a host may have changed the addresses of their packets */
+  /**
+   * ports of members that published ports lead to, so that a host may have changed the addresses of their
+   * packets
+   */
   targets: number[];
 }
 
@@ -61,8 +64,9 @@ export interface LeavingEndpoints extends OverlayEndpoints {
 const readsMetrics = ({ spec }: Pick<Service, 'spec'>): boolean => spec.Labels?.[METRICS_LABEL] === 'true';
 
 /**
- * Lists the addresses of a service's tasks on the overlay network, including tasks that will start soon and all
- * containers that run here. A new container may need others before it is healthy, and its claim names it only then.
+ * Lists the addresses of a service's tasks on the overlay network, including tasks that will start soon and
+ * all containers that run here. A new container may need others before it is healthy, and its claim names it
+ * only then.
  */
 export function serviceOverlayEndpoints(state: State, service: Service): OverlayEndpoints {
   const slots = new Set(entriesOfService(state.table, service.id).map(({ row }) => row.id));

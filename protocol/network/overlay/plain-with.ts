@@ -1,4 +1,7 @@
-/** Derives what this host's lease says of encryption: its public key, and the hosts that it may still send plain packets to (rules X1, X2). */
+/**
+ * Derives what this host's lease says of encryption: its public key, and the hosts that it may still send
+ * plain packets to (rules X1, X2).
+ */
 import type { IpBlock } from '../../base/addresses/range.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';

@@ -1,4 +1,7 @@
-/** Derives from leases and verdicts what this host's kernel must know of the overlay network, and sends it when it changes. */
+/**
+ * Derives from leases and verdicts what this host's kernel must know of the overlay network, and sends it
+ * when it changes.
+ */
 
 import { type IpBlock, ipBlockOf, rangeCidr } from '../../base/addresses/range.ts';
 import { ipv4Bytes, parseIpv4 } from '../../base/addresses/subnet.ts';
@@ -29,7 +32,10 @@ import {
 import { lackingSecondaryResolver } from './spare-resolver.ts';
 import { type VipTranslation, vipTranslationsFor } from './translations.ts';
 
-/** The plan for the kernel. It becomes part of commands, so its text is made from numbers and checked keys, and never copied from another host. */
+/**
+ * The plan for the kernel. It becomes part of commands, so its text is made from numbers and checked keys,
+ * and never copied from another host.
+ */
 export interface NetworkPlan {
   range: string;
   /** the mesh's blocks, which contain no other addresses */
@@ -55,7 +61,10 @@ export interface NetworkPlan {
   entries?: IngressPort[];
   /** ports of services that the proxy of this host sends requests to */
   backends?: LocalBackend[];
-  /** containers that may still answer connections to these ports, including those that are finishing their work */
+  /**
+   * containers that may still answer connections to these ports, including those that are finishing their
+   * work
+   */
   living?: string[];
   /** where the addresses of services lead; absent until names are known, as `entries` */
   translations?: VipTranslation[];
@@ -175,7 +184,10 @@ function networkPlan(state: State): NetworkPlan | null {
   };
 }
 
-/** Returns the ports of every host and of the proxy, and the containers behind them on hosts that have not failed. */
+/**
+ * Returns the ports of every host and of the proxy, and the containers behind them on hosts that have not
+ * failed.
+ */
 function portsPlan(
   state: State,
   present: readonly IpBlock[],
@@ -198,8 +210,8 @@ function portsPlan(
 }
 
 /**
- * Returns the entry of another host. A failed host loses it with the verdict; one that is only silent or not heard
- * yet keeps it.
+ * Returns the entry of another host. A failed host loses it with the verdict; one that is only silent or not
+ * heard yet keeps it.
  */
 function peerPlan(state: State, host: HostId, own: LeaseBody): NetworkPeer[] {
   const block = blockOfHost(state, host);
@@ -224,8 +236,8 @@ function peerPlan(state: State, host: HostId, own: LeaseBody): NetworkPeer[] {
 }
 
 /**
- * Makes a hardware address that is the same after every boot, so that the neighbours' entries stay right. It is
- * locally administered and unicast.
+ * Makes a hardware address that is the same after every boot, so that the neighbours' entries stay right. It
+ * is locally administered and unicast.
  */
 function macOf(host: HostId): string {
   const high = hash32(`${host} mac`);

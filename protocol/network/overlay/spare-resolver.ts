@@ -1,6 +1,6 @@
 /**
- * Chooses the second resolver of this host's containers (rule N3): another host's agent answers them while this one
- * restarts. Docker's own resolver stands before both and tries one after the other.
+ * Chooses the second resolver of this host's containers (rule N3): another host's agent answers them while
+ * this one restarts. Docker's own resolver stands before both and tries one after the other.
  */
 
 import { addressIn, type IpBlock } from '../../base/addresses/range.ts';
@@ -9,8 +9,9 @@ import { liveHosts } from '../../membership/verdict/view.ts';
 import { blockOfHost } from '../../model/leases.ts';
 
 /**
- * Returns the first address of the next host's block, where its agent answers. If no other host can be reached, it names this host's
- * resolver again, so that Docker repeats a question that got no answer (rule N13).
+ * Returns the first address of the next host's block, where its agent answers. If no other host can be
+ * reached, it names this host's resolver again, so that Docker repeats a question that got no answer
+ * (rule N13).
  */
 export function secondaryResolver(state: State): string[] {
   const lost = state.network.up?.lost ?? [];
@@ -22,7 +23,10 @@ export function secondaryResolver(state: State): string[] {
   return next ? [addressIn(next.block, 1)] : [...state.config.containerDns];
 }
 
-/** Lists the containers whose second resolver is on none of the `peers`. A container not yet observed is assumed to get such a resolver, if there is any. */
+/**
+ * Lists the containers whose second resolver is on none of the `peers`. A container not yet observed is
+ * assumed to get such a resolver, if there is any.
+ */
 export function lackingSecondaryResolver(
   { local }: State,
   residents: readonly { address: string }[],

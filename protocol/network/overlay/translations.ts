@@ -1,6 +1,6 @@
 /**
- * Keeps where the addresses of services lead. `dns/` notes it for each service together with its names, so that a task leaves both at the
- * same time (rule L5).
+ * Keeps where the addresses of services lead. `dns/` notes it for each service together with its names, so
+ * that a task leaves both at the same time (rule L5).
  */
 import { type IpBlock, ipBlockOf } from '../../base/addresses/range.ts';
 import type { State } from '../../base/state.ts';
@@ -14,11 +14,17 @@ export interface VipTranslation {
   slots: [number: number, container: string][];
   /** containers behind the address of the whole service; none: connections are refused */
   to: string[];
-  /** the address of a replica without a container is refused; otherwise it leads where that of the whole service does */
+  /**
+   * the address of a replica without a container is refused; otherwise it leads where that of the whole
+   * service does
+   */
   isSharded: boolean;
 }
 
-/** Lists the containers behind all addresses of a service. One at another site may be behind its replica's address alone. */
+/**
+ * Lists the containers behind all addresses of a service. One at another site may be behind its replica's
+ * address alone.
+ */
 export const containersBehindVips = ({ to, slots }: VipTranslation): string[] => [
   ...to,
   ...slots.map(([, container]) => container),
@@ -32,7 +38,10 @@ export function noteVipTranslation({ network }: State, id: string, translation: 
   network.planned = null;
 }
 
-/** Lists the translations that containers in this block can use. If two services have one block, the older one keeps it. */
+/**
+ * Lists the translations that containers in this block can use. If two services have one block, the older one
+ * keeps it.
+ */
 export function vipTranslationsFor({ network }: State, own: IpBlock): VipTranslation[] {
   const isHere = ({ addresses }: OverlayEndpoints): boolean =>
     addresses.some((address) => ipBlockOf(address) === own);

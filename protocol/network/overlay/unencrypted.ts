@@ -10,7 +10,10 @@ import { isEncrypted } from './encrypted.ts';
 
 const NAMED = 3;
 
-/** Null: encryption is on, no host of the overlay network has a public address, or there is no other host to talk to. */
+/**
+ * Null: encryption is on, no host of the overlay network has a public address, or there is no other host to
+ * talk to.
+ */
 export function unencryptedText(state: State): string | null {
   const hosts = liveHosts(state).filter((host) => blockOfHost(state, host) !== undefined);
   const exposed = hosts.flatMap((host) => {

@@ -59,8 +59,8 @@ export function adoptInventory(state: State, containers: ObservedContainer[]): v
 }
 
 /**
- * Compares one claim with the inventory. A running container is taken over. Without one the task has failed, unless the
- * machine or its engine has restarted, which `resumeClaim` deals with.
+ * Compares one claim with the inventory. A running container is taken over. Without one the task has failed,
+ * unless the machine or its engine has restarted, which `resumeClaim` deals with.
  */
 function matchClaim(state: State, entry: ClaimEntry): void {
   const service = state.services.get(slotService(entry.row.id));
@@ -73,7 +73,8 @@ function matchClaim(state: State, entry: ClaimEntry): void {
     const work = known ?? idleWork(entry, running.name);
     if (known && known.container !== running.name && known.phase !== 'up') return;
     work.container = running.name;
-    // A new agent does not know when the container started, so the time that it has to become healthy begins now.
+    // A new agent does not know when the container started, so the time that it has to become healthy begins
+    // now.
     work.startedAt ||= state.now;
     state.local.work.set(id, work);
     if (!known && isHealthy(entry.body)) commitNewVersion(state, work);
@@ -89,10 +90,12 @@ function matchClaim(state: State, entry: ClaimEntry): void {
   const work = known ?? idleWork(entry, name);
   state.local.work.set(id, work);
   const ended = mine.find((c) => c.name === work.container && c.state === 'exited');
-  // This host may have stopped it while it was read-only. That is no failure, and the release of the claim keeps the container.
+  // This host may have stopped it while it was read-only. That is no failure, and the release of the claim
+  // keeps the container.
   if (ended && isStopped(service) && alwaysRestarts(service.spec)) return;
   if (ended) onContainerChanged(state, ended);
-  // The host had won the slot, but the agent ended before it started a container: do that once its delay is over.
+  // The host had won the slot, but the agent ended before it started a container: do that once its delay is
+  // over.
   else if (entry.body.container === null)
     setPhase(work, 'waiting', state.now + remainingRestartDelayMs(service.spec, entry.body, state.wall));
   else handleTaskEnd(state, work, entry, { kind: 'container-lost' });
@@ -119,7 +122,8 @@ const idleWork = (entry: ClaimEntry, container: string): ClaimWork => ({
 export function resumeClaimsWhenReady(state: State): void {
   const isReadyNow = updateHostReadiness(state);
   const { hasInventory, engine } = state.local;
-  // The engine may restart soon after the agent, and then there are claims to resume after all. So look on every tick.
+  // The engine may restart soon after the agent, and then there are claims to resume after all. So look on
+  // every tick.
   if (isReadyNow && hasInventory && engine) resumeOwnClaims(state);
 }
 
@@ -138,8 +142,8 @@ export function updateHostReadiness(state: State): boolean {
 }
 
 /**
- * Returns true if the rows of this host are good enough to act on. That takes an answer of the other hosts, or some time
- * without one (rule C3).
+ * Returns true if the rows of this host are good enough to act on. That takes an answer of the other hosts,
+ * or some time without one (rule C3).
  */
 function mayResume(state: State): boolean {
   const aliveMs = state.now - state.membership.startedAt;
@@ -160,8 +164,8 @@ function mayResume(state: State): boolean {
 }
 
 /**
- * Goes through the claims of an earlier boot, or of an earlier start of the engine. Their tasks start again unless another
- * host has taken over.
+ * Goes through the claims of an earlier boot, or of an earlier start of the engine. Their tasks start again
+ * unless another host has taken over.
  */
 function resumeOwnClaims(state: State): void {
   const { changes } = state.table;
@@ -179,14 +183,16 @@ function resumeOwnClaims(state: State): void {
   state.local.resumedAt = isWaiting ? null : changes;
 }
 
-/** Handles a claim that arrived after the inventory, as when a repaired store gets it back from another host. */
+/**
+ * Handles a claim that arrived after the inventory, as when a repaired store gets it back from another host.
+ */
 function matchLateClaim(state: State, entry: ClaimEntry): void {
   if (!state.local.work.has(claimId(entry.row.id, entry.row.group))) matchClaim(state, entry);
 }
 
 /**
- * Starts the task of a claim of an earlier boot again, or releases the claim. Returns false to wait: a host that was not
- * heard yet has replaced the claim.
+ * Starts the task of a claim of an earlier boot again, or releases the claim. Returns false to wait: a host
+ * that was not heard yet has replaced the claim.
  */
 function resumeClaim(state: State, service: Service, entry: ClaimEntry): boolean {
   if (service.schedule) {
@@ -221,7 +227,8 @@ function resumeClaim(state: State, service: Service, entry: ClaimEntry): boolean
   }
   const work = idleWork(entry, containerName(state, service, entry.row.id));
   const awaited = awaitedKnownDependency(state, service);
-  // Remove the earlier container from the claim. Otherwise an agent that restarts now would report it as lost.
+  // Remove the earlier container from the claim. Otherwise an agent that restarts now would report it as
+  // lost.
   updateClaim(state, entry, {
     ...presentBoot(state),
     ...NO_CONTAINER_FIELDS,

@@ -30,7 +30,10 @@ export function deferClaimToBatch(state: State, container: ObservedContainer): b
   return true;
 }
 
-/** True if the only change is that a container of the batch has begun to listen. Its claim will record that when the batch is written. */
+/**
+ * True if the only change is that a container of the batch has begun to listen. Its claim will record that
+ * when the batch is written.
+ */
 export function staysInClaimBatch({ local }: State, container: ObservedContainer): boolean {
   const work = local.work.get(container.claim);
   const before = local.containers.get(container.name);
@@ -67,7 +70,10 @@ const isUnderWay = (work: ClaimWork): boolean => work.phase === 'starting' && !i
 const isBatched = ({ phase, dueAt }: ClaimWork): boolean =>
   phase === 'starting' && dueAt < Number.POSITIVE_INFINITY;
 
-/** Writes the claims of all gathered containers. Called before each other engine event, or `onGone` would ignore their removal. */
+/**
+ * Writes the claims of all gathered containers. Called before each other engine event, or `onGone` would
+ * ignore their removal.
+ */
 export function flushClaimBatch(state: State): void {
   for (const work of state.local.work.values()) {
     const container = isBatched(work) && state.local.containers.get(work.container);

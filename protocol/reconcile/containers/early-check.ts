@@ -20,7 +20,9 @@ import { mayRestart, restartPolicyOf } from './restart-policy.ts';
 
 /** The kernel chooses ports from here on, so they differ from one start to the next. */
 export const FIRST_EPHEMERAL_PORT = 32_768;
-/** After this many failures in a row, the check may be their cause in a way that the agent has not recognised. */
+/**
+ * After this many failures in a row, the check may be their cause in a way that the agent has not recognised.
+ */
 const MAX_FAILURES = 3;
 /** Signal 0 only asks whether a process exists. */
 const STOPPING_COMMANDS = /\b(p?kill|killall5?|reboot|halt|poweroff|shutdown)\b(?! +-0\b)/;
@@ -38,7 +40,9 @@ export interface EarlyHealthCheck {
 
 const versionKey = ({ slot, generation }: ClaimWork): string => `${slotService(slot)} ${generation}`;
 
-/** Returns null if only Docker checks this container. Call it before the container's claim names its ports. */
+/**
+ * Returns null if only Docker checks this container. Call it before the container's claim names its ports.
+ */
 export function planEarlyHealthCheck(state: State, seen: ObservedContainer): EarlyHealthCheck | null {
   const work = state.local.work.get(seen.claim);
   const service = state.services.get(slotService(seen.claim));
@@ -55,7 +59,8 @@ export function planEarlyHealthCheck(state: State, seen: ObservedContainer): Ear
   const hasData = writesData({ spec }) || seen.unnamed !== undefined;
   // Until its own ports are known, an open one may be a sidecar's.
   if (hasData && lasting.length === 0 && isNetworkJoinedByOthers(state, service)) return null;
-  // If the task finished right after the check, the check would be blamed for that, and the task would run twice.
+  // If the task finished right after the check, the check would be blamed for that, and the task would run
+  // twice.
   const mayFinish = !mayRestart(policy, 0, 0);
   if (mayFinish && expectedPorts.length === 0) return null;
   return { command, expectedPorts, isWorker: last?.length === 0, needsOpenPort: hasData || mayFinish };
@@ -68,7 +73,10 @@ function checkCommand({ healthcheck, shell = ['/bin/sh', '-c'] }: ObservedContai
   return kind === 'CMD' ? words : null;
 }
 
-/** Returns the ports of the slot's last container, unless its release named others. Ports that nobody can see count as none. */
+/**
+ * Returns the ports of the slot's last container, unless its release named others. Ports that nobody can see
+ * count as none.
+ */
 function lastPorts(state: State, service: Service, work: ClaimWork, spec: ServiceSpec): number[] | undefined {
   const claims = entriesOf(state.table, 'claim', work.slot)
     .filter(({ body }) => !body.finished)
@@ -84,8 +92,8 @@ const isOlderServing = (state: State, service: Service, { generation }: ClaimWor
   servingClaims(state, service).some(({ row }) => row.group !== generation);
 
 /**
- * A proxy that lists containers skips one until Docker calls it healthy, so an update must wait for that. On shoal's socket
- * a proxy can follow tasks instead, and then the containers need no labels for it.
+ * A proxy that lists containers skips one until Docker calls it healthy, so an update must wait for that. On
+ * shoal's socket a proxy can follow tasks instead, and then the containers need no labels for it.
  */
 function mayProxyFollowDocker({ local, services }: State, spec: ServiceSpec): boolean {
   const labelsOf = ({ TaskTemplate }: ServiceSpec) => Object.keys(TaskTemplate.ContainerSpec.Labels ?? {});

@@ -69,7 +69,10 @@ export function onEngineEvent(state: State, event: EngineEvent): void {
   }
 }
 
-/** Notes that the engine does not answer, and why. The engine reports each new reason, since the first one may say little. */
+/**
+ * Notes that the engine does not answer, and why. The engine reports each new reason, since the first one may
+ * say little.
+ */
 function onDown(state: State, reason: string): void {
   const { local } = state;
   const isNews = local.engineDown === '';
@@ -119,7 +122,11 @@ const SIGKILL_CODE = 137;
 /** The engine measures the grace period by its own timer. */
 const MIN_SHARE_OF_GRACE = 0.9;
 
-/** Notes that a container had to be killed, since it has not ended within its grace period. Kills that were asked for do not count: a grace period of 0, or `stop_signal: SIGKILL`, which ends the container early. Neither do containers that are removed at once, as with a removed service or a nearly full disk. */
+/**
+ * Notes that a container had to be killed, since it has not ended within its grace period. Kills that were
+ * asked for do not count: a grace period of 0, or `stop_signal: SIGKILL`, which ends the container early.
+ * Neither do containers that are removed at once, as with a removed service or a nearly full disk.
+ */
 function noteKillAfterGrace(state: State, { name, claim, exitCode, oomKilled }: ObservedContainer): void {
   const { containers, ending, killed } = state.local;
   const stop = ending.get(name);
@@ -132,7 +139,9 @@ function noteKillAfterGrace(state: State, { name, claim, exitCode, oomKilled }: 
   emitEvent(state, { kind: 'task.killed', ...taskFields(state, slot), cause: killedMessage(stop.graceMs) });
 }
 
-/** Limits how often a kill is noted: a server may lose a worker each second, and each note goes to all hosts. */
+/**
+ * Limits how often a kill is noted: a server may lose a worker each second, and each note goes to all hosts.
+ */
 const NOTED_EVERY_MS = 60_000;
 
 /** Notes that the kernel has killed a process for lack of memory, in a container that keeps running. */

@@ -1,6 +1,6 @@
 /**
- * Decides what follows when a task has failed or ended here: it is over, other hosts take it, or it starts again after a
- * pause.
+ * Decides what follows when a task has failed or ended here: it is over, other hosts take it, or it starts
+ * again after a pause.
  */
 
 import { candidatesOf, taskRequest } from '../../auction/candidates/candidates.ts';
@@ -37,8 +37,9 @@ import { countedRestarts, mayRestart, restartDelayMs, restartPolicyOf } from './
 import { endScheduledRun } from './runs.ts';
 
 /**
- * Handles the end or failure of a container. The restart policy may say that the task is over. Other hosts get a task that
- * could not start, or that is in a crash loop here. Any other task starts here again after a pause.
+ * Handles the end or failure of a container. The restart policy may say that the task is over. Other hosts
+ * get a task that could not start, or that is in a crash loop here. Any other task starts here again after a
+ * pause.
  */
 export function handleTaskEnd(
   state: State,
@@ -63,7 +64,8 @@ export function handleTaskEnd(
     ? !mayRestart(policy, kind === 'ended well' ? 0 : null, before)
     : isOfRun || (isOneOff(service) && !canOthersTake(state, service, work));
   if (isOver) {
-    // A host that has left stops its containers. Their jobs are cut off, so they must not count as finished (rule D11).
+    // A host that has left stops its containers. Their jobs are cut off, so they must not count as finished
+    // (rule D11).
     if (hostBody(state, state.self)?.left) return;
     if (service.schedule) return endScheduledRun(state, service, work, entry, reason);
     // Every user can read a claim, and the last line of a successful job may be a generated password.
@@ -137,8 +139,8 @@ function canOthersTake(state: State, service: Service, { slot }: ClaimWork): boo
 }
 
 /**
- * Marks the task as finished: its claim keeps the slot and serves nothing. An ended container stays for its output; one that
- * still runs, but is not healthy, is stopped.
+ * Marks the task as finished: its claim keeps the slot and serves nothing. An ended container stays for its
+ * output; one that still runs, but is not healthy, is stopped.
  */
 function finish(
   state: State,
@@ -155,7 +157,8 @@ function finish(
     endedAt: state.wall,
     exitCode: ended?.exitCode ?? -1,
     ...why,
-    // Name the container here: one that ended at once was never seen running, so the claim does not have it yet.
+    // Name the container here: one that ended at once was never seen running, so the claim does not have it
+    // yet.
     ...NO_CONTAINER_FIELDS,
     ...(ended && { container: ended.name, containerId: ended.id }),
   });
@@ -166,7 +169,10 @@ function finish(
 /** Pause before the next move to another address, since the cause of the failure may pass. */
 const PAUSE_MS = 30_000;
 
-/** Switches the task back to its old container if that still runs, and returns true in that case. A task has two containers for a moment when it gets another address, and after `shoal restart`. */
+/**
+ * Switches the task back to its old container if that still runs, and returns true in that case. A task has
+ * two containers for a moment when it gets another address, and after `shoal restart`.
+ */
 function revertToOldContainer(state: State, work: ClaimWork, reason: FailureReason): boolean {
   const { replaces } = work;
   work.replaces = undefined;

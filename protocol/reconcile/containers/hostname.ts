@@ -12,7 +12,10 @@ import { isGlobal, isOneOff, type Service, shortName } from '../../model/service
 import { volumeHostnames, writeVolumeHostnames } from '../../model/volumes/hostnames.ts';
 import { volumeUsers, writtenVolumesOf } from '../../model/volumes/of-slot.ts';
 
-/** True if shoal must not choose the hostname. That includes programs with Docker's socket, which find their own container by it. */
+/**
+ * True if shoal must not choose the hostname. That includes programs with Docker's socket, which find their
+ * own container by it.
+ */
 function hasOwnWay(service: Service): boolean {
   const { Hostname, HostConfig = {} } = containerOptions(service.spec);
   return (
@@ -40,7 +43,10 @@ function namedVolumes(
 const taskOf = (state: State, service: Service, slot: Slot): string =>
   `${shortName(service)}.${isGlobal(service.spec) ? hostName(state, state.self) : slotIndex(slot)}`;
 
-/** Returns the hostname recorded with the task's volumes. A volume's only task also gets its only recorded name, since the service may have been renamed. */
+/**
+ * Returns the hostname recorded with the task's volumes. A volume's only task also gets its only recorded
+ * name, since the service may have been renamed.
+ */
 function recorded(
   state: State,
   service: Service,
@@ -59,7 +65,10 @@ function recorded(
   return (own ?? all.find(({ volume, names }) => names.length === 1 && isAlone(volume))?.names[0])?.[1];
 }
 
-/** Returns the recorded hostname, or else a new one that looks like Docker's. A new one is derived from the volume's name, so that a tar of its files fits in a new mesh too. */
+/**
+ * Returns the recorded hostname, or else a new one that looks like Docker's. A new one is derived from the
+ * volume's name, so that a tar of its files fits in a new mesh too.
+ */
 export function hostnameFor(
   state: State,
   service: Service,
@@ -75,7 +84,10 @@ export function hostnameFor(
   return recorded(state, service, slot, volumes) ?? (digits(0) + digits(1)).slice(0, 12);
 }
 
-/** Records the name of a container with its volumes. One that Docker has chosen, as for an older agent, replaces the recorded one. */
+/**
+ * Records the name of a container with its volumes. One that Docker has chosen, as for an older agent,
+ * replaces the recorded one.
+ */
 export function noteHostname(state: State, service: Service, slot: Slot, container: ObservedContainer): void {
   const { id, hostname, unnamed = [] } = container;
   if (hostname === undefined) return;

@@ -1,6 +1,6 @@
 /**
- * Keeps the last ended containers of each slot on this host, so that their logs can be read. They are removed with their
- * service, when their version leaves its history, or when the host's disk gets tight (rule C19).
+ * Keeps the last ended containers of each slot on this host, so that their logs can be read. They are removed
+ * with their service, when their version leaves its history, or when the host's disk gets tight (rule C19).
  */
 
 import { ownClaim } from '../../auction/claims/write.ts';
@@ -26,7 +26,10 @@ export function retainedContainers(state: State): Set<string> {
   return new Set(kept.map(({ name }) => name));
 }
 
-/** True if this container is to stay for its logs once it has ended. One of a version no longer in the history does not, since it would block the removal of its image. */
+/**
+ * True if this container is to stay for its logs once it has ended. One of a version no longer in the history
+ * does not, since it would block the removal of its image.
+ */
 export function mayRetainContainer(state: State, { claim, name }: ObservedContainer): boolean {
   const { services, membership, config } = state;
   const service = services.get(slotService(claim));

@@ -1,4 +1,7 @@
-/** Records the end of a container in its claim, so that all hosts can count the crashes of a service (rule C60). */
+/**
+ * Records the end of a container in its claim, so that all hosts can count the crashes of a service
+ * (rule C60).
+ */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { reasonText } from '../../auction/claims/texts.ts';
@@ -56,7 +59,10 @@ export function lastExitRecord(
   };
 }
 
-/** Records a crash while the task was initializing a new volume. Databases do that before they listen, and skip the rest of that work after a crash (rule C59). */
+/**
+ * Records a crash while the task was initializing a new volume. Databases do that before they listen, and
+ * skip the rest of that work after a crash (rule C59).
+ */
 export function volumeInitCrashOf(
   state: State,
   service: Service,

@@ -42,7 +42,10 @@ export function clientFacingPorts(spec: ServiceSpec): number[] {
   return routed.length > 0 ? routed : shared.map(({ TargetPort }) => TargetPort);
 }
 
-/** Returns the container ports that the wanted release has behind the published ports and domains that worked before. */
+/**
+ * Returns the container ports that the wanted release has behind the published ports and domains that worked
+ * before.
+ */
 export function portsThatMustKeepWorking(
   state: State,
   service: Service,
@@ -58,7 +61,10 @@ export function portsThatMustKeepWorking(
   return working.map(([, port]) => port);
 }
 
-/** Returns the ports that the container has yet to listen on. Empty: any port will do. Undefined: nothing is missing. */
+/**
+ * Returns the ports that the container has yet to listen on. Empty: any port will do. Undefined: nothing is
+ * missing.
+ */
 export function missingPorts(
   state: State,
   service: Service,
@@ -78,7 +84,10 @@ export function missingPorts(
   return needsAnyPort && listening.length === 0 ? [] : undefined;
 }
 
-/** True if the container has passed its check, but has none of the ports that clients use. It is then the last choice (rule C32). */
+/**
+ * True if the container has passed its check, but has none of the ports that clients use. It is then the last
+ * choice (rule C32).
+ */
 export function isHealthyButNotListening(state: State, service: Service, seen: ObservedContainer): boolean {
   const { claim, health, listening } = seen;
   if (health !== 'healthy' || !listening) return false;
@@ -88,7 +97,10 @@ export function isHealthyButNotListening(state: State, service: Service, seen: O
   return isClosed && meshLevel(state) >= SINCE_0_8.level;
 }
 
-/** A rollback never fails for its ports, but the task that it replaces serves for a while until it listens (rule C32). */
+/**
+ * A rollback never fails for its ports, but the task that it replaces serves for a while until it listens
+ * (rule C32).
+ */
 export function isRollbackNotListening(
   state: State,
   service: Service,
@@ -99,7 +111,10 @@ export function isRollbackNotListening(
   return viewSlot(state, service, slot).older.some(({ body }) => body.listening !== undefined);
 }
 
-/** True if other services join this one's network. Its open ports may then be theirs, and they start after it (rule C40). */
+/**
+ * True if other services join this one's network. Its open ports may then be theirs, and they start after it
+ * (rule C40).
+ */
 export const isNetworkJoinedByOthers = ({ groups, services }: State, { name }: Service): boolean =>
   groups.size > 0 &&
   [...services.values()].some(({ spec }) =>

@@ -1,4 +1,7 @@
-/** This host's knowledge of its own engine, and of the claims that it works on. None of it is sent to other hosts. */
+/**
+ * This host's knowledge of its own engine, and of the claims that it works on. None of it is sent to other
+ * hosts.
+ */
 
 import type { ClaimWork } from '../../auction/claims/work.ts';
 import { createNewcomers, type NewcomerState } from '../../auction/placement/newcomers.ts';
@@ -128,7 +131,10 @@ export interface LocalState {
   paths: Map<string, PathStatus & { since: Millis }>;
   /** the hosts whose records show a shutdown */
   shutdowns: Map<HostId, ObservedShutdown>;
-  /** the latest requests of each domain at this host's proxy, the domains that mostly fail, and the watched updates */
+  /**
+   * the latest requests of each domain at this host's proxy, the domains that mostly fail, and the watched
+   * updates
+   */
   requests: {
     domains: Map<string, DomainWatch>;
     failing: FailingDomainAlarm[];
@@ -137,12 +143,16 @@ export interface LocalState {
     differences: PathDifference[];
     /** the latest release in the mesh at the last review */
     release?: string;
-    /** by the id of a service with a domain: the last time at which its wanted version was not the serving one */
+    /**
+     * by the id of a service with a domain: the last time at which its wanted version was not the serving one
+     */
     changedAt: Map<string, Millis>;
     watches: Map<string, UpdateRequestWatch>;
     paths: Map<string, PathWatch>;
     pathReports: PathReport[];
-    /** by the id of a service with a domain: when its requests last had another reason to fail than a release */
+    /**
+     * by the id of a service with a domain: when its requests last had another reason to fail than a release
+     */
     disturbedAt: Map<string, Millis>;
     reviewAt: Millis;
     reportedAt: Millis;

@@ -27,7 +27,8 @@ export function whyUnmovable(state: State, service: Service): string | null {
   if (changedProjectPaths(state, service).length > 0) return 'its files have changed since the last deploy';
   const setting = spec.Labels?.[REBALANCE_LABEL];
   if (setting !== undefined) return setting === 'true' ? null : 'it has `rebalance: false`';
-  // A service with one replica may break if two tasks run at once. A task that is not always restarted is probably a job.
+  // A service with one replica may break if two tasks run at once. A task that is not always restarted is
+  // probably a job.
   if (slots.length <= 1) return 'it has one replica';
   const isRestarted = (spec.TaskTemplate.RestartPolicy?.Condition ?? 'any') === 'any';
   return isRestarted ? null : 'its restart policy lets it move only with `rebalance: true`';
@@ -41,7 +42,10 @@ export const mayRebalanceForSpread = (state: State, service: Service): boolean =
 export const isBeingPlaced = ({ openSlots }: State, { slots }: Service): boolean =>
   slots.some((slot) => openSlots.get(slot)?.expected != null);
 
-/** Returns true if no update of the service is under way, all its tasks that have a host are healthy, and each may be replaced (rule C80). */
+/**
+ * Returns true if no update of the service is under way, all its tasks that have a host are healthy, and each
+ * may be replaced (rule C80).
+ */
 export function isServiceSteady(state: State, service: Service): boolean {
   // After a rollback the claims of older generations stay (rule C23).
   if (service.alike.length === 0 && hasOlderClaims(state, service)) return false;

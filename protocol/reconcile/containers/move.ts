@@ -1,7 +1,7 @@
 /**
- * Replaces containers whose address is not in the host's block, one after the other. A host may lose its block to another
- * one, or get its first one while containers run. The old container serves until the new one does; if both need the same port
- * of the host, the old one stops first.
+ * Replaces containers whose address is not in the host's block, one after the other. A host may lose its
+ * block to another one, or get its first one while containers run. The old container serves until the new one
+ * does; if both need the same port of the host, the old one stops first.
  */
 
 import type { ClaimWork } from '../../auction/claims/work.ts';

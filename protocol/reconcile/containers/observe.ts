@@ -79,7 +79,10 @@ export function onStartFailed(state: State, claim: string, reason: string, isBlo
   handleTaskEnd(state, work, found.entry, { kind: 'start-failed', text: reason }, kind);
 }
 
-/** Updates the claim that a container was started for. Containers without a claim are dealt with in `sweep.ts`. */
+/**
+ * Updates the claim that a container was started for. Containers without a claim are dealt with in
+ * `sweep.ts`.
+ */
 export function onContainerChanged(state: State, container: ObservedContainer): void {
   const work = state.local.work.get(container.claim);
   if (work) dropEndedOldContainer(state, work);
@@ -94,7 +97,10 @@ export function onContainerChanged(state: State, container: ObservedContainer): 
   else onEnded(state, found.service, work, entry, container);
 }
 
-/** Looks again at containers that fail their check or have yet to listen, since time passes and other replicas change without an event of the engine. */
+/**
+ * Looks again at containers that fail their check or have yet to listen, since time passes and other replicas
+ * change without an event of the engine.
+ */
 export function reviewHealthChecks(state: State): void {
   if (!state.local.hasInventory) return;
   for (const work of [...state.local.work.values()]) {

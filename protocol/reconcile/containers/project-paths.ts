@@ -1,4 +1,7 @@
-/** Follows the project paths on this host: reports those that have changed, and replaces containers that need the copy (rule D6). */
+/**
+ * Follows the project paths on this host: reports those that have changed, and replaces containers that need
+ * the copy (rule D6).
+ */
 
 import type { ClaimWork } from '../../auction/claims/work.ts';
 import { isDeployJob } from '../../auction/jobs/former-runs.ts';
@@ -15,7 +18,10 @@ import type { Service } from '../../model/services/read.ts';
 import { type HostBody, MAX_CHANGED_PATHS } from '../../rows/records/host.ts';
 import { replaceContainer } from './work.ts';
 
-/** A build or a checkout may delete a folder for a moment, and the agent needs time to look at that of a new container. */
+/**
+ * A build or a checkout may delete a folder for a moment, and the agent needs time to look at that of a new
+ * container.
+ */
 const GONE_MS = 5_000;
 
 /** `versions`: the copy of the last deploy, and the one in use, which differs after a rollback. */
@@ -42,7 +48,10 @@ export function onProjectPathsChecked({ local, now }: State, looks: readonly Pat
   }
 }
 
-/** Returns the part of this host's record about changed paths. The record has no checksum of a path, since that would let a worker guess a secret. */
+/**
+ * Returns the part of this host's record about changed paths. The record has no checksum of a path, since
+ * that would let a worker guess a secret.
+ */
 export function changedPathsForRecord(state: State): HostBody['changedPaths'] {
   if (state.local.paths.size === 0) return undefined;
   const reports = originsHere(state).flatMap(({ service, path, version, versions }) => {
@@ -56,7 +65,10 @@ export function changedPathsForRecord(state: State): HostBody['changedPaths'] {
   return reports.length > 0 ? reports.slice(0, MAX_CHANGED_PATHS) : undefined;
 }
 
-/** Lists the origins of a service that have changed since its last deploy. `isSeen`: by the tasks on their host. */
+/**
+ * Lists the origins of a service that have changed since its last deploy. `isSeen`: by the tasks on their
+ * host.
+ */
 export const changedProjectPaths = (state: State, service: Service) =>
   fileOriginsOf(state.table, service).flatMap((origin) => {
     const reports = hostBody(state, origin.host)?.changedPaths;
@@ -71,7 +83,10 @@ function isGone({ local, table, now }: State, { startedAt }: ClaimWork, live: Di
   return readFileVersion(table, live.version)?.isFolder ?? false;
 }
 
-/** Replaces the containers whose folder is gone or whose version is that of a rollback, one of a service at a time. Called at intervals. Otherwise a rollback would keep a bad file that is mounted from the project. */
+/**
+ * Replaces the containers whose folder is gone or whose version is that of a rollback, one of a service at a
+ * time. Called at intervals. Otherwise a rollback would keep a bad file that is mounted from the project.
+ */
 export function remountProjectPaths(state: State): void {
   if (!state.local.isReady) return;
   for (const service of state.services.values()) {

@@ -1,6 +1,7 @@
 /**
  * Rolls a task back to its old version if the new version crashes or cannot start, and both write the same
- * volumes or take no requests (rule D8). Most other tasks need no such step: their old container runs until the new one serves.
+ * volumes or take no requests (rule D8). Most other tasks need no such step: their old container runs until
+ * the new one serves.
  */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
@@ -31,7 +32,10 @@ import { CLAIM_PHASE, NO_CONTAINER_FIELDS } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 
-/** Returns true if the old version starts again. The new one is not tried again before an operator changes the service. */
+/**
+ * Returns true if the old version starts again. The new one is not tried again before an operator changes the
+ * service.
+ */
 export function rollBackTask(
   state: State,
   service: Service,
@@ -75,7 +79,10 @@ export function rollBackTask(
   return true;
 }
 
-/** Returns the version to which a task that takes no requests rolls back, if this failure counts against the new one. */
+/**
+ * Returns the version to which a task that takes no requests rolls back, if this failure counts against the
+ * new one.
+ */
 function formerWithoutData(
   state: State,
   service: Service,
@@ -106,7 +113,10 @@ const formerClaims = (state: State, { slot }: ClaimWork): ClaimEntry[] =>
     (entry) => entry.row.origin === state.self && isKeptForRollback(entry),
   );
 
-/** Ends the update of this slot, once the new container has been healthy for a while: the old version does not return. */
+/**
+ * Ends the update of this slot, once the new container has been healthy for a while: the old version does not
+ * return.
+ */
 export function commitNewVersion(state: State, work: ClaimWork): void {
   const own = ownClaim(state, work);
   if (own?.body.returnsTo) updateClaim(state, own, { returnsTo: undefined });

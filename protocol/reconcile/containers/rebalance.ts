@@ -44,7 +44,9 @@ import { pullAndStart } from './work.ts';
 
 /** Most tasks that one host offers at a time. */
 const MAX_OFFERS = 8;
-/** The other host has this long to accept an offer, and its healthy container this long to answer this host. */
+/**
+ * The other host has this long to accept an offer, and its healthy container this long to answer this host.
+ */
 const TIMEOUT_MS = 10_000;
 /** Pause after a check that found nothing to offer, or after an offer that was not accepted. */
 const PAUSE_MS = 5_000;
@@ -223,7 +225,8 @@ function offerTasks(state: State): void {
   rebalancing.searched = { at: state.now, changes: state.table.changes };
   const movable = ownMovable(state);
   while (movable.length > 0 && rebalancing.offers.size < MAX_OFFERS) {
-    // Offers of other hosts count only once they are accepted. Otherwise two offers could each be justified only by the other.
+    // Offers of other hosts count only once they are accepted. Otherwise two offers could each be justified
+    // only by the other.
     const planned = offersOf(state).filter(
       (one) => one.row.origin === state.self || offerSuccessor(state, one),
     );
@@ -246,8 +249,8 @@ function movesOf(state: State, { service, claims, evensOut }: Movable, hosts: Ca
   // The tasks of one service are equivalent, so one stands for all.
   const [claim] = claims;
   if (!claim) return [];
-  // A crash loop counts as a failed move, or the task would return to that host whenever the loop is forgotten.
-  // A missing image needs no pause, since that host reports it until a pull has worked.
+  // A crash loop counts as a failed move, or the task would return to that host whenever the loop is
+  // forgotten. A missing image needs no pause, since that host reports it until a pull has worked.
   for (const { host, quarantine } of hosts) {
     const isCrashing = quarantine.has(service.id) && !servicesWithoutImage(state, host).has(service.id);
     if (isCrashing) pauseMoves(state, service, host, 'failed');

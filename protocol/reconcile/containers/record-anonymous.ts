@@ -1,4 +1,7 @@
-/** Records the anonymous volumes that this host's containers have, and marks those that their slot has left behind (rules D18, D19). */
+/**
+ * Records the anonymous volumes that this host's containers have, and marks those that their slot has left
+ * behind (rules D18, D19).
+ */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { ownClaim } from '../../auction/claims/write.ts';
@@ -52,7 +55,10 @@ export function recordAnonymousVolumes(
     write(state, volume, { slot, task, path, generation, isFormer, holds, hasRdb });
 }
 
-/** Records the anonymous volumes of a container that was just started. Writes an event if it begins without the files of an earlier container. */
+/**
+ * Records the anonymous volumes of a container that was just started. Writes an event if it begins without
+ * the files of an earlier container.
+ */
 export function noteAnonymousAtStart(state: State, container: ObservedContainer): void {
   const { slot, generation } = splitClaimId(container.claim);
   const kept = keptOf(container);
@@ -92,7 +98,10 @@ export function isRetiredVolume(state: State, volume: string): boolean {
   return held !== undefined && (held.unnamed?.isFormer ?? true);
 }
 
-/** Brings this host's records of a service up to date, or those of one slot. Containers of an older agent get their records here. */
+/**
+ * Brings this host's records of a service up to date, or those of one slot. Containers of an older agent get
+ * their records here.
+ */
 export function syncAnonymousRecords(state: State, service: Service, only?: Slot): void {
   const { local, table } = state;
   if (!local.isReady || !local.hasInventory) return;
@@ -121,7 +130,10 @@ function isStarting({ local }: State, { claim, name }: ObservedContainer): boole
   return work?.phase === 'starting' && work.container === name;
 }
 
-/** Records each volume by the latest container that has it. Only a running container makes a former volume count again. */
+/**
+ * Records each volume by the latest container that has it. Only a running container makes a former volume
+ * count again.
+ */
 function recordAll(state: State, containers: readonly ObservedContainer[]): void {
   for (const container of containers) {
     const of = splitClaimId(container.claim);

@@ -1,6 +1,6 @@
 /**
- * Docker's restart policy: may a container start again, and after which pause? The agent decides this itself, since Docker
- * must restart nothing (rule C11).
+ * Docker's restart policy: may a container start again, and after which pause? The agent decides this itself,
+ * since Docker must restart nothing (rule C11).
  */
 
 import type { RestartPolicy, ServiceSpec } from '../../base/contract/spec.ts';
@@ -10,7 +10,10 @@ import { isDeclaredJob } from '../../model/services/parts.ts';
 import { scheduleOf } from '../../model/services/schedule.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
 
-/** A job that has ended well does not start again, even if its policy is 'any', which is the default of services. */
+/**
+ * A job that has ended well does not start again, even if its policy is 'any', which is the default of
+ * services.
+ */
 export function restartPolicyOf(spec: ServiceSpec): RestartPolicy | undefined {
   const { RestartPolicy } = spec.TaskTemplate;
   // A scheduled job tries again at its next tick, unless it asks for restarts after a failure.
@@ -37,15 +40,18 @@ export function mayRestart(
 export const alwaysRestarts = (spec: ServiceSpec): boolean =>
   mayRestart(restartPolicyOf(spec), 0, Number.POSITIVE_INFINITY);
 
-/** Returns the restarts that count towards `MaxAttempts`. The count returns to 0 once a container has run for the whole window. */
+/**
+ * Returns the restarts that count towards `MaxAttempts`. The count returns to 0 once a container has run for
+ * the whole window.
+ */
 export function countedRestarts(policy: RestartPolicy | undefined, attempts: number, ranMs: Millis): number {
   const windowMs = nanosToMs(policy?.Window ?? 0);
   return windowMs > 0 && ranMs >= windowMs ? 0 : attempts;
 }
 
 /**
- * Returns the policy's own delay, or `backOffMs` if it has none. Tasks that fail again and again wait for the longer of the
- * two.
+ * Returns the policy's own delay, or `backOffMs` if it has none. Tasks that fail again and again wait for the
+ * longer of the two.
  */
 export function restartDelayMs(
   policy: RestartPolicy | undefined,
@@ -57,7 +63,10 @@ export function restartDelayMs(
   return keepsFailing ? Math.max(delayMs, backOffMs) : delayMs;
 }
 
-/** Returns what is left of a policy's own delay when the agent starts. A pause that only grew with failures ends then. */
+/**
+ * Returns what is left of a policy's own delay when the agent starts. A pause that only grew with failures
+ * ends then.
+ */
 export function remainingRestartDelayMs(
   spec: ServiceSpec,
   { reason, since, address }: ClaimBody,

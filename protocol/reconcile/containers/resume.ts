@@ -19,14 +19,18 @@ export function containerToResume(state: State, work: ClaimWork): ObservedContai
   const kept = containers.get(ownClaim(state, work)?.body.kept?.container ?? '');
   if (!kept || kept.name === work.unfit) return undefined;
   if (kept.unnamed?.some(({ volume }) => isRetiredVolume(state, volume))) return undefined;
-  // A container that shares its network would stay in the old one, and only a new name makes it join again (rule C40).
+  // A container that shares its network would stay in the old one, and only a new name makes it join again
+  // (rule C40).
   const isJoined = [...containers.values()].some(
     (other) => other.state === 'running' && other.joined?.split(' ').includes(kept.name),
   );
   return isJoined ? undefined : kept;
 }
 
-/** Removes the container from its claim, and has the task start again at once. That does not count as a failure. */
+/**
+ * Removes the container from its claim, and has the task start again at once. That does not count as a
+ * failure.
+ */
 export function restartWithoutFailure(
   state: State,
   service: Service,

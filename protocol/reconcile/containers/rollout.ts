@@ -58,8 +58,9 @@ import { bodyByOrigin, entriesOfService } from '../../rows/records/table.ts';
 import { writeRow } from '../../rows/records/write.ts';
 
 /**
- * Returns the steward of a service. Hosts that have lost their engine come last: such a host cannot tell what has become of
- * its own task, and would wait for it for ever. The members of a cluster have the same steward (rule C81).
+ * Returns the steward of a service. Hosts that have lost their engine come last: such a host cannot tell what
+ * has become of its own task, and would wait for it for ever. The members of a cluster have the same steward
+ * (rule C81).
  */
 export function stewardOf(state: State, service: string): string {
   const isPreferred = (host: string): boolean => !state.membership.engineGone.has(host);
@@ -94,7 +95,10 @@ export function driveRollout(state: State, service: Service): void {
   if (next.length > 0) allow(state, service, next);
 }
 
-/** Returns the slots that may move now: the broken ones, and as many others as the disruption budget allows (rule C80). */
+/**
+ * Returns the slots that may move now: the broken ones, and as many others as the disruption budget allows
+ * (rule C80).
+ */
 function nextSlots(state: State, service: Service, watched: Watched, failed: UpdateFailures): Slot[] {
   const pending = slotsAwaitingUpdate(state, service, watched.views);
   if (pending.length === 0) return [];
@@ -125,8 +129,8 @@ const ASK_MS_PER_MEMBER = 100;
 const MIN_ASK_MS = 500;
 
 /**
- * The budget also depends on time and on other services, whose rows do not wake this one. Each question reads all members,
- * so those of a large cluster ask less often.
+ * The budget also depends on time and on other services, whose rows do not wake this one. Each question reads
+ * all members, so those of a large cluster ask less often.
  */
 function askAgainLater(state: State, service: Service): void {
   const waitMs = Math.max(MIN_ASK_MS, ASK_MS_PER_MEMBER * otherClusterMembers(state, service).length);
@@ -134,7 +138,10 @@ function askAgainLater(state: State, service: Service): void {
   scheduleEvaluation(state, service.id, state.now + waitMs);
 }
 
-/** One operator host rolls the service back where its steward may not (rule T12). Returns true if this host is that one. */
+/**
+ * One operator host rolls the service back where its steward may not (rule T12). Returns true if this host is
+ * that one.
+ */
 function goesBackForWorker(state: State, service: Service): boolean {
   if (state.identity.role !== 'operator' || !rollsBackOnFailure(state, service)) return false;
   const failed = updateFailures(state, service);
@@ -176,7 +183,8 @@ function isBusy(
 
 /** Records that all tasks have the wanted version, once none of them is watched for failures any more. */
 function noteComplete(state: State, service: Service, { views, watch }: Watched): void {
-  // Write no floor while an older generation is wanted again, as after a rollback. The floor would void its claims.
+  // Write no floor while an older generation is wanted again, as after a rollback. The floor would void its
+  // claims.
   const isAlike = views.some(({ holder }) => holder && service.alike.includes(holder.row.group));
   if (isAlike || isRolloutComplete(state.table, service.id, service.generation)) return;
   if (!views.every((view) => isMoved(state, view))) return;
@@ -217,8 +225,8 @@ function forgetRecovered(state: State, service: Service, watch: UpdateWatch): vo
 }
 
 /**
- * Rolls the whole service back to its former version, unless `obstacleToRollback` finds a reason to wait (rule
- * C24).
+ * Rolls the whole service back to its former version, unless `obstacleToRollback` finds a reason to wait
+ * (rule C24).
  */
 function goBack(state: State, service: Service, { why, isOfRequests }: UpdateFailures): void {
   const to = workingGeneration(state, service);
@@ -242,7 +250,10 @@ export function writeRollback(state: State, service: Service, to: Generation, ca
   writeRollout(state, service, { back });
 }
 
-/** Returns true if there are claims of an older generation: an update is under way, or its end is not recorded yet. */
+/**
+ * Returns true if there are claims of an older generation: an update is under way, or its end is not recorded
+ * yet.
+ */
 export function hasOlderClaims(state: State, service: Service): boolean {
   return entriesOfService(state.table, service.id).some(
     ({ row }) => row.kind === 'claim' && row.group < service.generation,
@@ -267,7 +278,8 @@ function isOnItsWay(state: State, service: Service, { slot, holder, blocked }: S
   // A stalled host keeps the slot until other hosts may take it.
   if (holder) return state.now < claimStatus(state, holder).opensAt;
   if (blocked) return true;
-  // Ignore pauses after failures. Otherwise a version that always fails would replace one task after the other (rule P8).
+  // Ignore pauses after failures. Otherwise a version that always fails would replace one task after the
+  // other (rule P8).
   return ableHosts(state, service, slot, 'pause').length > 0;
 }
 

@@ -1,4 +1,7 @@
-/** Offers own replicas to other hosts, once a changed label or a follower rules this host out, or their stack is at another site (rules C40, C47, C63). */
+/**
+ * Offers own replicas to other hosts, once a changed label or a follower rules this host out, or their stack
+ * is at another site (rules C40, C47, C63).
+ */
 
 import { emptyCandidate } from '../../auction/candidates/candidates.ts';
 import { updateClaim } from '../../auction/claims/write.ts';

@@ -41,7 +41,10 @@ export function beginScheduledRun(state: State, service: Service, { slot, contai
   writeRuns(state, service, [...kept, run].slice(-MAX_RUN_TASKS), isIdle);
 }
 
-/** Records how a task has ended, and gives up its slot. A container that still runs, but is not healthy, is stopped. */
+/**
+ * Records how a task has ended, and gives up its slot. A container that still runs, but is not healthy, is
+ * stopped.
+ */
 export function endScheduledRun(
   state: State,
   service: Service,
@@ -56,7 +59,8 @@ export function endScheduledRun(
   const why = ended?.isHalted ? 'was stopped so that its volume could be copied' : reasonText(state, reason);
   if (run) {
     const now = scheduleNow(state);
-    // The container may have ended long ago, while the agent was down. Ticks since then are missed, not skipped.
+    // The container may have ended long ago, while the agent was down. Ticks since then are missed, not
+    // skipped.
     const endedAt = Math.round((ended?.endedAt ?? 0) + now - state.wall);
     patchRun(state, service, run, {
       result: isWell ? 'succeeded' : 'failed',
@@ -80,7 +84,10 @@ function giveUp(state: State, { row, body }: ClaimEntry, patch: Partial<ClaimBod
 /** A tick that is this near gets a timer, so that its run begins on the second. */
 const NEAR_MS = 1_500;
 
-/** Reviews this host's scheduled jobs, once a second. A timer for a distant tick would miss it if the clock is set meanwhile. */
+/**
+ * Reviews this host's scheduled jobs, once a second. A timer for a distant tick would miss it if the clock is
+ * set meanwhile.
+ */
 export function reviewScheduledRuns(state: State): void {
   const { schedules, isReady, hasInventory } = state.local;
   for (const id of schedules.keys()) if (!state.services.get(id)?.schedule) schedules.delete(id);

@@ -1,4 +1,7 @@
-/** Takes this host through an orderly shutdown: tasks and visitors leave, the other tasks stop, and the standbys get a final sync (rules V24 to V26). */
+/**
+ * Takes this host through an orderly shutdown: tasks and visitors leave, the other tasks stop, and the
+ * standbys get a final sync (rules V24 to V26).
+ */
 
 import { ableHosts } from '../../auction/candidates/candidates.ts';
 import type { ClaimWork } from '../../auction/claims/work.ts';
@@ -31,7 +34,10 @@ import type { HostShutdown } from '../../rows/records/host.ts';
 import { writeRow } from '../../rows/records/write.ts';
 import { restartWithoutFailure } from './resume.ts';
 
-/** Tasks and visitors have this long to leave the host. This time and the next two count from the beginning of the shutdown. */
+/**
+ * Tasks and visitors have this long to leave the host. This time and the next two count from the beginning of
+ * the shutdown.
+ */
 export const MAX_SHUTDOWN_DRAIN_MS = 75_000;
 /** From now on no task waits for another, and no sync for a job, so that a minute is left for the data. */
 const MAX_ORDERED_MS = 100_000;
@@ -107,7 +113,10 @@ function stopTasks(state: State, isInOrder: boolean): void {
   }
 }
 
-/** Takes the container from its claim, so that `sweep.ts` stops it. The claim stays, and is resumed after the boot. */
+/**
+ * Takes the container from its claim, so that `sweep.ts` stops it. The claim stays, and is resumed after the
+ * boot.
+ */
 function stopInPlace(state: State, service: Service, work: ClaimWork): void {
   const claim = ownClaim(state, work);
   if (!claim?.body.container || work.phase === 'starting') return;

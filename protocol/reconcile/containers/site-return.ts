@@ -11,7 +11,10 @@ import { blockOfHost } from '../../model/leases.ts';
 import type { Service } from '../../model/services/read.ts';
 import { isServiceSteady } from './movable.ts';
 
-/** Notes when each host was last failed or out of reach; called once a second. Suspicion does not count, or no task would return over a line that loses packets. */
+/**
+ * Notes when each host was last failed or out of reach; called once a second. Suspicion does not count, or no
+ * task would return over a line that loses packets.
+ */
 export function noteHostDownTimes(state: State): void {
   if (!hasSites(state)) return;
   const { downAt } = state.local;

@@ -48,7 +48,9 @@ export function startIfGatesPass(state: State, wanted: Service, work: ClaimWork)
     updateClaim(state, claim, { reason: verdict.wait });
 }
 
-/** The task takes the name of its stopped container only now, or that container's end would count as a crash. */
+/**
+ * The task takes the name of its stopped container only now, or that container's end would count as a crash.
+ */
 function planToResume(state: State, service: Service, work: ClaimWork): ContainerPlan | undefined {
   const kept = containerToResume(state, work);
   if (!kept) return undefined;

@@ -28,7 +28,10 @@ function isStranded(state: State, slot: Slot): boolean {
   return service !== undefined && viewSlot(state, service, slot).older.length === 0;
 }
 
-/** True if this leader is to move, because a follower cannot start here and another host can take the whole group. Jobs and one-off commands among the followers cause no move. */
+/**
+ * True if this leader is to move, because a follower cannot start here and another host can take the whole
+ * group. Jobs and one-off commands among the followers cause no move.
+ */
 export function mustMoveForFollower(state: State, service: Service, claim: ClaimEntry): boolean {
   const { row, body } = claim;
   if (state.groups.get(row.id)?.[0] !== row.id || body.finished) return false;
@@ -50,7 +53,10 @@ const followersOf = (state: State, leader: Slot) =>
       return service ? { service, slot, isJob: isJobOrNeverRestarts(state, service) } : [];
     });
 
-/** True if no host can take one of the leader's followers. One that only pauses after a crash does not count: it will start again where it is. */
+/**
+ * True if no host can take one of the leader's followers. One that only pauses after a crash does not count:
+ * it will start again where it is.
+ */
 const lacksFollower = (state: State, leader: Slot): boolean =>
   followersOf(state, leader).some(
     ({ service, slot, isJob }) =>

@@ -1,6 +1,6 @@
 /**
- * Deals with this host's containers that no claim needs. A container gets its claim back if its slot is wanted and free; else
- * it is stopped.
+ * Deals with this host's containers that no claim needs. A container gets its claim back if its slot is
+ * wanted and free; else it is stopped.
  */
 
 import { ownCandidateNow, taskRequest } from '../../auction/candidates/candidates.ts';
@@ -63,9 +63,9 @@ export function sweepContainers(state: State): void {
 }
 
 /**
- * Removes ended containers on a read-only host, which frees space on its disk (rule V19). A container stays while its claim
- * does not tell how it ended. Otherwise a job that has finished would run again. It also stops the containers of stopped and
- * removed services, which needs no write.
+ * Removes ended containers on a read-only host, which frees space on its disk (rule V19). A container stays
+ * while its claim does not tell how it ended. Otherwise a job that has finished would run again. It also
+ * stops the containers of stopped and removed services, which needs no write.
  */
 export function sweepWhileReadOnly(state: State): void {
   if (!state.local.hasInventory || !state.local.isReady) return;
@@ -84,7 +84,10 @@ export function sweepWhileReadOnly(state: State): void {
   }
 }
 
-/** A task that can finish runs on while its service is only stopped, since this host could not record that it was cut short. */
+/**
+ * A task that can finish runs on while its service is only stopped, since this host could not record that it
+ * was cut short.
+ */
 function runsUnwanted(state: State, container: ObservedContainer): boolean {
   if (container.state !== 'running') return false;
   const id = slotService(container.claim);
@@ -95,7 +98,10 @@ function runsUnwanted(state: State, container: ObservedContainer): boolean {
   return !entry || reasonToStop(state, service, entry) !== null;
 }
 
-/** Returns true if the stored claim is about this container, or may be: it may have started after the last write. */
+/**
+ * Returns true if the stored claim is about this container, or may be: it may have started after the last
+ * write.
+ */
 function isClaimed(state: State, { name, claim }: ObservedContainer): boolean {
   const body = ownClaim(state, splitClaimId(claim))?.body;
   return body !== undefined && hasWon(body) && (body.container ?? name) === name;
@@ -139,7 +145,10 @@ function isHeldAside({ table }: State, service: string): boolean {
   return false;
 }
 
-/** Writes the claim of a container again if its slot is still wanted and free, as after a lost store. Returns false if the container is to be stopped. */
+/**
+ * Writes the claim of a container again if its slot is still wanted and free, as after a lost store. Returns
+ * false if the container is to be stopped.
+ */
 function adoptContainer(state: State, container: ObservedContainer): boolean {
   const { slot, generation } = splitClaimId(container.claim);
   const service = state.services.get(slotService(slot));
@@ -203,9 +212,9 @@ function adoptContainer(state: State, container: ObservedContainer): boolean {
 const isWaiting = ({ local }: State, claim: ClaimId): boolean => local.work.get(claim)?.phase === 'waiting';
 
 /**
- * Returns true if the stored claim is older than the container, since the store has lost its latest rows (rule C18). A
- * release whose own container is being stopped is recent. Otherwise two containers of one claim would replace each other for
- * ever.
+ * Returns true if the stored claim is older than the container, since the store has lost its latest rows
+ * (rule C18). A release whose own container is being stopped is recent. Otherwise two containers of one claim
+ * would replace each other for ever.
  */
 const isOutdated = ({ local }: State, { row, body }: ClaimEntry, { name }: ObservedContainer): boolean =>
   !hasWon(body) &&

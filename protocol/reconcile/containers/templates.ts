@@ -9,7 +9,10 @@ import type { Service } from '../../model/services/read.ts';
 
 export type TemplateFiller = (text: string) => string;
 
-/** Returns the function that fills in templates for one container. As with Docker, each container has its own task name and id. */
+/**
+ * Returns the function that fills in templates for one container. As with Docker, each container has its own
+ * task name and id.
+ */
 export function templateFiller(
   state: State,
   service: Service,

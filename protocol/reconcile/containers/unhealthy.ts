@@ -1,4 +1,7 @@
-/** Decides whether a running container has failed its health check, and whether it is stopped for that (rules C53 to C55). */
+/**
+ * Decides whether a running container has failed its health check, and whether it is stopped for that
+ * (rules C53 to C55).
+ */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { claimStatus } from '../../auction/claims/status.ts';
@@ -65,7 +68,10 @@ function usualStartMs(state: State, service: Service, work: ClaimWork, seen: Obs
   return checkMs + state.config.tunables.startDeadlineMs + nanosToMs(healthcheck?.StartPeriod);
 }
 
-/** Returns twice the time of the previous start if that ran out of time, on whatever host, and otherwise 0 (rule C55). */
+/**
+ * Returns twice the time of the previous start if that ran out of time, on whatever host, and otherwise 0
+ * (rule C55).
+ */
 function doubledStartMs({ lastFailure }: ClaimBody): Millis {
   const lastMs = lastFailure?.reason.kind === 'never-healthy' ? lastFailure.reason.afterMs : undefined;
   return Math.min(MAX_START_MS, 2 * (lastMs ?? 0));
@@ -113,8 +119,8 @@ export const hasHealthyReplica = (state: State, service: Service): boolean =>
   desiredSlots(state, service).some((slot) => servingClaim(state, slot) !== undefined);
 
 /**
- * True if another replica is healthy, none is starting, and this is the first one that waits for its replacement. All hosts
- * read that from the same claims.
+ * True if another replica is healthy, none is starting, and this is the first one that waits for its
+ * replacement. All hosts read that from the same claims.
  */
 function isNextToReplace(state: State, service: Service, own: ClaimEntry): boolean {
   if (!hasHealthyReplica(state, service)) return false;

@@ -1,4 +1,8 @@
-/** Confirms the attributes and rollbacks that workers have stated, once, when an operator host opens a store of release 0.1 or 0.2. Otherwise the upgrade would keep new secrets from them, and undo their rollbacks (rules S3, T12). */
+/**
+ * Confirms the attributes and rollbacks that workers have stated, once, when an operator host opens a store
+ * of release 0.1 or 0.2. Otherwise the upgrade would keep new secrets from them, and undo their rollbacks
+ * (rules S3, T12).
+ */
 
 import { CONFIRMED_ATTR_PREFIX } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -27,7 +31,10 @@ import { rowSizeFault, withEarlierStamp, writeAtStamp, writeRow } from '../../ro
 
 /** A row of the mesh without a value, which says that the workers have been confirmed. */
 const DONE_GROUP = labelGroup(`${CONFIRMED_ATTR_PREFIX}at-upgrade`);
-/** The rows get the oldest stamp, so that every command of an operator wins over them, even if a host repeats them late. */
+/**
+ * The rows get the oldest stamp, so that every command of an operator wins over them, even if a host repeats
+ * them late.
+ */
 const OLDEST = 1;
 /** The level of 0.3, the first release that asks for confirmations. */
 const CONFIRMING_LEVEL = 2;
@@ -71,7 +78,9 @@ function confirmHost(state: State, host: HostId, services: readonly Service[]): 
       confirm(one.subject, selfReportedValue(state, host, one));
 }
 
-/** Rewrites, as this host's own, a rollback that a worker has written but would not be allowed to write now. */
+/**
+ * Rewrites, as this host's own, a rollback that a worker has written but would not be allowed to write now.
+ */
 function keepRollback(state: State, id: string): void {
   const { table, self } = state;
   const generation = currentGeneration(table, id);

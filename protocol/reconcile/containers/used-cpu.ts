@@ -1,4 +1,7 @@
-/** Keeps the CPU use of this host's autoscaled replicas, and reports it to the host that scales them. Nothing of it is stored (rule R11). */
+/**
+ * Keeps the CPU use of this host's autoscaled replicas, and reports it to the host that scales them. Nothing
+ * of it is stored (rule R11).
+ */
 
 import { ownCandidate } from '../../auction/candidates/candidates.ts';
 import type { CpuRate } from '../../base/load.ts';

@@ -1,4 +1,7 @@
-/** Notes in this host's claims how much memory their containers use, so coarsely that the mesh still comes to rest (rule C66). */
+/**
+ * Notes in this host's claims how much memory their containers use, so coarsely that the mesh still comes to
+ * rest (rule C66).
+ */
 
 import { measuredMemory } from '../../auction/candidates/memory.ts';
 import { ownClaim, writeClaim } from '../../auction/claims/write.ts';
@@ -34,7 +37,8 @@ export function noteUsedMemory(state: State, bytesById: Record<string, number>):
     const { row, body } = entry;
     if (body.containerId !== id || !hasWon(body)) continue;
     const usedBytes = roundedUp(bytes);
-    // A figure of 0.6 includes page cache that the kernel can reclaim, so it is replaced once. Later figures only rise, so that the mesh comes to rest.
+    // A figure of 0.6 includes page cache that the kernel can reclaim, so it is replaced once. Later figures
+    // only rise, so that the mesh comes to rest.
     if (!body.excludesCache || usedBytes > (measuredMemory(body) ?? 0))
       writeClaim(state, row.id, row.group, { ...body, usedBytes, usedBy: hash32(id), excludesCache: true });
   }

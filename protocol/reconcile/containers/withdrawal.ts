@@ -1,4 +1,7 @@
-/** Decides which hosts must have stopped leading clients to a container before it gets its stop signal (rule C13). */
+/**
+ * Decides which hosts must have stopped leading clients to a container before it gets its stop signal
+ * (rule C13).
+ */
 
 import { isFrozen } from '../../auction/standby/fence.ts';
 import type { IpBlock } from '../../base/addresses/range.ts';
@@ -34,7 +37,10 @@ export function routeWithdrawalFor(state: State, { name, claim }: StopContainerO
   return { address, block, hosts: [self, ...[...gossip.peers.keys()].filter(canAnswer)] };
 }
 
-/** Updates a stop operation after its wait. Null: the container has ended or is needed again, so it is left alone. */
+/**
+ * Updates a stop operation after its wait. Null: the container has ended or is needed again, so it is left
+ * alone.
+ */
 export function recheckDelayedStop(state: State, stop: StopContainerOp): StopContainerOp | null {
   if (stop.keep && !state.local.ending.has(stop.name)) return null;
   const container = state.local.containers.get(stop.name);

@@ -1,4 +1,6 @@
-/** Keeps this host's reports on images up to date, while it is in doubt whether hosts can get them (rule N30). */
+/**
+ * Keeps this host's reports on images up to date, while it is in doubt whether hosts can get them (rule N30).
+ */
 
 import { ensureImagePull, pullPolicyOf } from '../../auction/images/pull.ts';
 import {
@@ -34,7 +36,10 @@ function isInDoubt(state: State, service: Service): boolean {
   return started.length > 0 && !started.some(hasRegistryDigest);
 }
 
-/** Called at intervals. A host whose pull has failed tries again. The others only look, since a spare copy would cost them disk space. */
+/**
+ * Called at intervals. A host whose pull has failed tries again. The others only look, since a spare copy
+ * would cost them disk space.
+ */
 export function reviewImageReports(state: State): void {
   const { local, now, self } = state;
   if (!local.isReady || local.engine === null || now < local.nextImageReviewAt) return;

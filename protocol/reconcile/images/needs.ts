@@ -1,4 +1,7 @@
-/** Finds the images that the versions of services need, and tells whether this host knows all of them (rule N22). */
+/**
+ * Finds the images that the versions of services need, and tells whether this host knows all of them
+ * (rule N22).
+ */
 
 import { digestOf, familiarImage } from '../../base/formats/image-name.ts';
 import { BUILT_ID_LABEL } from '../../base/formats/labels.ts';
@@ -72,7 +75,10 @@ export function createImageNeedFinder(
   ];
 }
 
-/** False if this host has lost the service's rows. Such a service may come back from another host or from a backup. */
+/**
+ * False if this host has lost the service's rows. Such a service may come back from another host or from a
+ * backup.
+ */
 export const isServiceAccountedFor = ({ table }: State, service: string): boolean =>
   isRemovedService(table, service) || fieldGroupRow(table, service, TASK_GROUP) !== undefined;
 

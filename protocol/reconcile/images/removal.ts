@@ -34,7 +34,10 @@ export interface StoredImage {
   hasContainer: boolean;
 }
 
-/** Brings the note up to date with the image's needs. `isLost` is true for a service whose rows this host lacks. */
+/**
+ * Brings the note up to date with the image's needs. `isLost` is true for a service whose rows this host
+ * lacks.
+ */
 export function withImageNeeds(
   note: ManagedImage,
   needs: readonly ImageNeed[],
@@ -50,7 +53,10 @@ export function withImageNeeds(
   };
 }
 
-/** True if shoal gave the image this name. The engine adds digests by itself at a pull or push, so a digest counts as a user's only in another repository. */
+/**
+ * True if shoal gave the image this name. The engine adds digests by itself at a pull or push, so a digest
+ * counts as a user's only in another repository.
+ */
 const isOwnName = ({ names }: ManagedImage, name: string): boolean =>
   name.includes('@')
     ? names.some((own) => imageRepository(own) === imageRepository(name))
@@ -71,7 +77,10 @@ export function imageUseOf(
 
 type Pressure = 'none' | 'tight' | 'full';
 
-/** A fifth of a large disk is plenty, so a tight disk also has less than this many times `diskSpareBytes` left. */
+/**
+ * A fifth of a large disk is plenty, so a tight disk also has less than this many times `diskSpareBytes`
+ * left.
+ */
 const TIGHT_SPARES = 4;
 
 export function diskPressureOf(disks: readonly DiskSpace[], tunables: Tunables): Pressure {

@@ -137,7 +137,9 @@ const shape = object({
   term: integer(0, MAX_CLAIM_TERM),
   /** 0..10^6, larger is better */
   score: integer(0, 1_000_000),
-  /** set since 0.6: the score begins with the host's rank, and the service may be evened out (rules C64, C65) */
+  /**
+   * set since 0.6: the score begins with the host's rank, and the service may be evened out (rules C64, C65)
+   */
   keepsSpread: optional(flag),
   /** absent if 0.6 or earlier has placed the task, so that an upgrade does not move it (rule C40) */
   movesWithGroup: optional(flag),
@@ -146,7 +148,10 @@ const shape = object({
   /** reserved resources, so that all hosts compute the same free capacity */
   memoryBytes: integer(),
   nanoCpus: integer(),
-  /** the most memory that a container was measured to use, rounded up, and the hash of that container's id (rule C66) */
+  /**
+   * the most memory that a container was measured to use, rounded up, and the hash of that container's id
+   * (rule C66)
+   */
   usedBytes: optional(integer()),
   usedBy: optional(integer()),
   /** absent if 0.6 has measured `usedBytes`, which then includes the active page cache */
@@ -159,7 +164,9 @@ const shape = object({
   isJob: optional(flag),
   /** true if the container has a health check */
   isChecked: optional(flag),
-  /** true while a container without a health check refuses connections at the ports of its service (rule C32) */
+  /**
+   * true while a container without a health check refuses connections at the ports of its service (rule C32)
+   */
   isNotListening: optional(flag),
   /** the TCP ports that the container listens on, except on loopback; absent: none are known */
   listening: optional(portListShape),
@@ -169,11 +176,17 @@ const shape = object({
   probed: optional(pageProbesShape),
   /** the ports of the task that this one replaces, until this one is healthy (rule C57) */
   listenedBefore: optional(portListShape),
-  /** set since 0.7: the generation of a task that takes no requests and has stopped for this one; it starts again if this one fails early (rule D8) */
+  /**
+   * set since 0.7: the generation of a task that takes no requests and has stopped for this one; it starts
+   * again if this one fails early (rule D8)
+   */
   returnsTo: optional(text(80)),
   /** while the container starts: how long its host lets it take */
   startLimitMs: optional(integer()),
-  /** `fits`: the host has met the constraints under this claim; `leaves`: it no longer does, and others may bid (rule C47) */
+  /**
+   * `fits`: the host has met the constraints under this claim; `leaves`: it no longer does, and others may
+   * bid (rule C47)
+   */
   placed: optional(oneOf('fits', 'leaves')),
   /** the end of the last container that was started again */
   lastExit: optional(
@@ -194,7 +207,9 @@ const shape = object({
   fillCrash: optional(object({ at: time, volume: text(MAX_CLAIM_TEXT), text: text(MAX_CLAIM_TEXT) })),
   /** when the kernel last killed a process for memory while its container ran on */
   oomAt: optional(time),
-  /** the stopped container that the next start uses again; `turn` rises with each stop of the slot (rule C70) */
+  /**
+   * the stopped container that the next start uses again; `turn` rises with each stop of the slot (rule C70)
+   */
   kept: optional(
     object({ container: text(300), address: nullable(text(60)), turn: integer(0, MAX_CLAIM_TERM) }),
   ),
@@ -216,7 +231,10 @@ const shape = object({
   lastFailure: optional(failureRecordShape),
   /** set if the service is in a crash loop on this host (see candidates/quarantine.ts) */
   crashLoop: optional(failureRecordShape),
-  /** `reason`, `lastFailure` and `crashLoop` as text, as releases up to 0.4 have stored them. Only words/older.ts reads these. */
+  /**
+   * `reason`, `lastFailure` and `crashLoop` as text, as releases up to 0.4 have stored them. Only
+   * words/older.ts reads these.
+   */
   note: text(MAX_CLAIM_TEXT),
   failure: optional(text(MAX_CLAIM_TEXT)),
   quarantine: optional(text(MAX_CLAIM_TEXT)),
@@ -295,10 +313,10 @@ export function highestTermRun(body: ClaimBody): number {
 }
 
 /**
- * True if the row `ran`, which runs or once ran, voids the bid `row` of its own or an older generation (rule C5). A
- * later release of `ran` changes nothing, or hosts would differ by which row they saw first. Bids with a higher term
- * stay: they replace a host that was lost or drained. If the specification of its generation is lost, `ran` voids no
- * older bids, since nobody could fill the slot any more (rule C21).
+ * True if the row `ran`, which runs or once ran, voids the bid `row` of its own or an older generation
+ * (rule C5). A later release of `ran` changes nothing, or hosts would differ by which row they saw first.
+ * Bids with a higher term stay: they replace a host that was lost or drained. If the specification of its
+ * generation is lost, `ran` voids no older bids, since nobody could fill the slot any more (rule C21).
  */
 const voids = (table: Table, ran: RowEntry<ClaimBody>, row: RowEntry<ClaimBody>): boolean =>
   highestTermRun(ran.body) >= 0 &&
@@ -306,6 +324,9 @@ const voids = (table: Table, ran: RowEntry<ClaimBody>, row: RowEntry<ClaimBody>)
   ((ran.row.group > row.row.group && ran.row.group <= currentGeneration(table, slotService(row.row.id))) ||
     (ran.row.group === row.row.group && highestTermRun(ran.body) >= row.body.term));
 
-/** True if the task's image is known to come from a registry. The containerd image store gives every image its id as a digest. */
+/**
+ * True if the task's image is known to come from a registry. The containerd image store gives every image its
+ * id as a digest.
+ */
 export const hasRegistryDigest = ({ digests = [], imageId }: ClaimBody): boolean =>
   digests.some((digest) => digest !== imageId);

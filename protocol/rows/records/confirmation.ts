@@ -1,4 +1,7 @@
-/** A host's confirmation of the services and hosts that it knows, so that tombstones can be collected (see gossip/collect.ts). */
+/**
+ * A host's confirmation of the services and hosts that it knows, so that tombstones can be collected (see
+ * gossip/collect.ts).
+ */
 import { bytes, integer, object } from '../../base/wire/shape.ts';
 import type { RecordKind } from './kind.ts';
 

@@ -1,10 +1,16 @@
-/** A host's record that it has a volume with data. It stays when that host is lost or removed: the data may come back (rule D1). */
+/**
+ * A host's record that it has a volume with data. It stays when that host is lost or removed: the data may
+ * come back (rule D1).
+ */
 import { MAX_DATE_MS } from '../../base/time.ts';
 import { flag, integer, object, oneOf, optional, text } from '../../base/wire/shape.ts';
 import type { RecordKind } from './kind.ts';
 import { isVolumeRowId } from './volume.ts';
 
-/** The task of an anonymous volume. `isFormer`: the task has gone on without it; `holds`: as the engine last saw it (rule D18). */
+/**
+ * The task of an anonymous volume. `isFormer`: the task has gone on without it; `holds`: as the engine last
+ * saw it (rule D18).
+ */
 const anonymous = object({
   slot: text(200),
   task: text(400),
@@ -19,8 +25,8 @@ type Use = ReturnType<typeof anonymous>;
 export type AnonymousVolumeUse = Omit<Use, 'holds' | 'hasRdb'> & Partial<Use>;
 
 /**
- * Describes a set-aside volume. The volume holds the former primary's data after a `takeover`, a copy left by a move, a standby, or files
- * replaced by a restore. It has the writes up to `at` (rule F5).
+ * Describes a set-aside volume. The volume holds the former primary's data after a `takeover`, a copy left by
+ * a move, a standby, or files replaced by a restore. It has the writes up to `at` (rule F5).
  */
 const aside = object({
   of: text(200),
@@ -33,16 +39,25 @@ const aside = object({
 type ParsedAside = ReturnType<typeof aside>;
 export type SetAsideInfo = Omit<ParsedAside, 'takeover' | 'batch'> & Partial<ParsedAside>;
 
-/** id = volume, group = host; `since`: Unix ms; `gone`: an operator has deleted the copy; `takeover`: the stamp of the last failover before the copy was created (rule F5) */
+/**
+ * id = volume, group = host; `since`: Unix ms; `gone`: an operator has deleted the copy; `takeover`: the
+ * stamp of the last failover before the copy was created (rule F5)
+ */
 const parse = object({
   since: integer(0, MAX_DATE_MS),
   gone: flag,
   unnamed: optional(anonymous),
   takeover: optional(integer()),
   aside: optional(aside),
-  /** the lineage of the data in use when the copy arrived, so that a move that broke off can be repeated (rule D20) */
+  /**
+   * the lineage of the data in use when the copy arrived, so that a move that broke off can be repeated
+   * (rule D20)
+   */
   lineage: optional(integer()),
-  /** for a copy that was given up while its host did not answer: its last write, but at least the time of that decision (rule D5) */
+  /**
+   * for a copy that was given up while its host did not answer: its last write, but at least the time of that
+   * decision (rule D5)
+   */
   wroteUntil: optional(integer(0, MAX_DATE_MS)),
 });
 type Parsed = ReturnType<typeof parse>;

@@ -57,14 +57,20 @@ export interface DutySubject {
 export interface DutyMemorySpec<Memory> {
   type: string;
   shape: Validator<Memory>;
-  /** Joins the memories of two hosts that have not read each other, as after a partition. Absent: the later turn counts. */
+  /**
+   * Joins the memories of two hosts that have not read each other, as after a partition. Absent: the later
+   * turn counts.
+   */
   unite?(later: Memory, other: Memory): Memory;
 }
 
 export const dutyId = (type: string, { name }: Pick<DutySubject, 'name'>): string =>
   `${type} ${name.replaceAll('/', ' ')}`.slice(0, 300);
 
-/** Returns the rows of a duty, the highest turn first. Rows of workers do not count, or a worker could silence alerts. */
+/**
+ * Returns the rows of a duty, the highest turn first. Rows of workers do not count, or a worker could silence
+ * alerts.
+ */
 export const dutyTurns = (table: Table, type: string, subject: DutySubject): RowEntry<DutyBody>[] =>
   entriesOf(table, 'duty', dutyId(type, subject))
     .filter(({ row, body }) => body.of === subject.id && !isWorker(table, row.origin))

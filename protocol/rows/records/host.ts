@@ -43,7 +43,9 @@ const dataDisk = object({
 
 export const MAX_PATH_REPORTS = 20;
 
-/** Counts of the latest requests whose path begins with `path`, since the given release of the domain's stack. */
+/**
+ * Counts of the latest requests whose path begins with `path`, since the given release of the domain's stack.
+ */
 export const PATH_REPORT_FIELDS = {
   domain: text(253),
   path: text(200),
@@ -81,11 +83,17 @@ export const MAX_HOST_FAULTS = 5;
 export const MAX_CHANGED_PATHS = 100;
 export const MAX_HOST_FAULT_LENGTH = 700;
 
-/** `isSilent`: its heartbeats are missing, else only the overlay network fails; `domains`: those that cannot be served, in words */
+/**
+ * `isSilent`: its heartbeats are missing, else only the overlay network fails; `domains`: those that cannot
+ * be served, in words
+ */
 const unreached = object({ host: text(100), isSilent: flag, domains: optional(text(MAX_HOST_FAULT_LENGTH)) });
 export type UnreachedHost = ReturnType<typeof unreached>;
 
-/** `isStopping`: the tasks that stay are being stopped; `backAt`: when the agent started again. Times are Unix ms. */
+/**
+ * `isStopping`: the tasks that stay are being stopped; `backAt`: when the agent started again. Times are Unix
+ * ms.
+ */
 const shutdown = object({
   since: integer(),
   isPowerOff: flag,
@@ -143,9 +151,13 @@ const parse = object({
   /** the level of this host's version; hosts of 0.1 and 0.2 write none (rule K6) */
   level: optional(integer()),
   engineLabels: optional(dictionary(text(), 200)),
-  /** requirements of services, such as files and devices, that this host lacks (`placement/requirements.ts`) */
+  /**
+   * requirements of services, such as files and devices, that this host lacks (`placement/requirements.ts`)
+   */
   lacks: optional(list(requirement, MAX_LACKS)),
-  /** one line for each port of a service that this host cannot open, since another program has it (rule E1) */
+  /**
+   * one line for each port of a service that this host cannot open, since another program has it (rule E1)
+   */
   shut: optional(list(text(300), 50)),
   /** why this host has no overlay network */
   noOverlay: optional(text(300)),
@@ -156,7 +168,10 @@ const parse = object({
   /** one line for each fault of the agent, and for each removal that it does not obey (rule V36) */
   faults: optional(list(text(MAX_HOST_FAULT_LENGTH), MAX_HOST_FAULTS)),
   disputes: optional(list(text(MAX_HOST_FAULT_LENGTH), MAX_HOST_FAULTS)),
-  /** the file origins on this host that differ from their stored copies; `isSeen`: the service's tasks here see the change (rule D6) */
+  /**
+   * the file origins on this host that differ from their stored copies; `isSeen`: the service's tasks here
+   * see the change (rule D6)
+   */
   changedPaths: optional(
     list(object({ service: text(100), version: text(100), isSeen: flag }), MAX_CHANGED_PATHS),
   ),
@@ -182,13 +197,19 @@ const parse = object({
   failingDomains: optional(list(text(253), MAX_FAILING_DOMAINS)),
   /** the releases that the alarms in `failingDomains` belong to; hosts of 0.5 do not say */
   domainAlarms: optional(list(domainAlarm, MAX_FAILING_DOMAINS)),
-  /** the domains whose requests mostly fail without an alarm, since their stack lacks a task or changes (rule E29) */
+  /**
+   * the domains whose requests mostly fail without an alarm, since their stack lacks a task or changes
+   * (rule E29)
+   */
   excusedDomains: optional(list(text(253), MAX_FAILING_DOMAINS)),
   /** how the releases on trial answer differently at this proxy (rule C59) */
   differences: optional(list(pathDifference, MAX_PATH_REPORTS)),
   /** this proxy's counts of the paths that mostly fail at any proxy while a release is on trial (rule C59) */
   pathReports: optional(list(pathReport, MAX_PATH_REPORTS)),
-  /** volumes that this host should have, and lacks: those of stopped services, and those that it had before it joined again */
+  /**
+   * volumes that this host should have, and lacks: those of stopped services, and those that it had before it
+   * joined again
+   */
   missingVolumes: optional(list(text(300), 20)),
   /** the images that hosts may be unable to get (rule N30) */
   images: optional(list(imageReport, MAX_IMAGE_REPORTS)),
@@ -198,7 +219,10 @@ const parse = object({
   publicAddress: optional(text(15)),
   /** true while no member that was asked can connect to this host (rule V35) */
   noCallBack: optional(flag),
-  /** `upTo`: the time of this host's stamps when its clock was set back; `isAgreed`: so were most operator hosts' (rule R18) */
+  /**
+   * `upTo`: the time of this host's stamps when its clock was set back; `isAgreed`: so were most operator
+   * hosts' (rule R18)
+   */
   setBack: optional(object({ upTo: integer(), isAgreed: flag })),
 });
 export type HostBody = ReturnType<typeof parse>;

@@ -1,4 +1,7 @@
-/** The hostnames of the tasks that have written a volume. Programs such as RabbitMQ find their data by that name (rule D24). */
+/**
+ * The hostnames of the tasks that have written a volume. Programs such as RabbitMQ find their data by that
+ * name (rule D24).
+ */
 import { MAX_DATE_MS } from '../../base/time.ts';
 import { integer, list, object, pair, text } from '../../base/wire/shape.ts';
 import type { RecordKind } from './kind.ts';

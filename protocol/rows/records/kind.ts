@@ -11,10 +11,13 @@ export interface RowEntry<Body = unknown> {
 
 export interface RecordKind<Body> {
   /**
-   * 'owner': hosts write about themselves, ordered by (epoch, seq); 'operator': the last write wins, by (stamp, host)
+   * 'owner': hosts write about themselves, ordered by (epoch, seq); 'operator': the last write wins, by
+   * (stamp, host)
    */
   writer: 'owner' | 'operator';
-  /** 'memory': sent and repaired like all rows, but never on disk; after a restart other hosts send them again */
+  /**
+   * 'memory': sent and repaired like all rows, but never on disk; after a restart other hosts send them again
+   */
   retention: 'disk' | 'memory';
   /** turns an untrusted body into a typed one, or throws ShapeError */
   parse(body: unknown, path: string): Body;

@@ -52,7 +52,10 @@ const publicKey: Validator<string> = (value, path) => {
 const wireGuard = object({ key: publicKey, isKernel: flag });
 export type WireGuardEnd = ReturnType<typeof wireGuard>;
 
-/** Most hosts that a lease lists as plain. The others are sent encrypted packets without waiting for a handshake. */
+/**
+ * Most hosts that a lease lists as plain. The others are sent encrypted packets without waiting for a
+ * handshake.
+ */
 export const MAX_UNENCRYPTED_PEERS = 1_000;
 export const MAX_AWAITED_NAT_PEERS = 1_000;
 export const MAX_WIREGUARD_FAULT_LENGTH = 500;
@@ -61,7 +64,10 @@ const parse = object({
   block,
   /** the mesh's range, as in its oldest lease (rule L2) */
   range,
-  /** Unix ms by the host's clock: of two leases settled on both sides of a partition, the older one stays (rule L1) */
+  /**
+   * Unix ms by the host's clock: of two leases settled on both sides of a partition, the older one stays
+   * (rule L1)
+   */
   since: integer(),
   /**
    * true once other hosts have had time to object: the host now uses the block, and hosts
@@ -79,7 +85,10 @@ const parse = object({
   wireGuard: optional(wireGuard),
   /** why the host cannot encrypt, in words that complete `h1 has`; absent: it lacks WireGuard's programs */
   obstacle: optional(text(MAX_WIREGUARD_FAULT_LENGTH)),
-  /** blocks of the hosts that this one may still send plain packets to; absent: all, since encryption is off (rule X2) */
+  /**
+   * blocks of the hosts that this one may still send plain packets to; absent: all, since encryption is off
+   * (rule X2)
+   */
   plainWith: optional(list(block, MAX_UNENCRYPTED_PEERS)),
   /** blocks of the hosts behind NAT whose handshake this host's WireGuard waits for (rule X7) */
   awaits: optional(list(block, MAX_AWAITED_NAT_PEERS)),

@@ -23,7 +23,9 @@ export const certificateChain = (table: Table, host: HostId): Uint8Array | undef
 /** Cache of `isWorker` by chain. */
 const workers = new WeakMap<Uint8Array, boolean>();
 
-/** True if the host's certificate is a worker's. Its member row is stored only after its chain was verified. */
+/**
+ * True if the host's certificate is a worker's. Its member row is stored only after its chain was verified.
+ */
 export function isWorker(table: Table, host: HostId): boolean {
   const chain = certificateChain(table, host);
   if (!chain) return false;

@@ -1,6 +1,7 @@
 /**
- * Merges rows as a CRDT, a map of last-writer-wins registers. Of two rows with one key the later one stays, and each kind
- * has a rule by which other rows void its rows. So order and repetition do not matter (rule R15).
+ * Merges rows as a CRDT, a map of last-writer-wins registers. Of two rows with one key the later one stays,
+ * and each kind has a rule by which other rows void its rows. So order and repetition do not matter
+ * (rule R15).
  */
 import type { HostId } from '../../base/identity.ts';
 import { decode } from '../../base/wire/codec.ts';
@@ -43,7 +44,9 @@ export function mergeRow(table: Table, row: Row): MergeResult {
   return { outcome: 'held', dropped };
 }
 
-/** Compares rows of one key; the later one wins. Operators' rows go by stamp, all others by (epoch, sequence). */
+/**
+ * Compares rows of one key; the later one wins. Operators' rows go by stamp, all others by (epoch, sequence).
+ */
 export function compareRows(a: Row, b: Row): number {
   return isKindName(a.kind) && RECORD_KINDS[a.kind].writer === 'operator'
     ? compareOperatorRows(a, b)
@@ -82,7 +85,10 @@ type Parsed = { body: unknown } | { why: string };
  */
 const UNKNOWN_BODY: Parsed = { body: {} };
 
-/** Parsed bodies by row, since neither ever changes. The simulated hosts of one process thus read each row once. */
+/**
+ * Parsed bodies by row, since neither ever changes. The simulated hosts of one process thus read each row
+ * once.
+ */
 const parsed = new WeakMap<Row, Parsed>();
 
 function parseBody(row: Row): Parsed {
@@ -107,15 +113,16 @@ function readBody(row: Row, name: KindName): Parsed {
 
 function isVoid(table: Table, entry: RowEntry): boolean {
   const kind = kindOf(entry.row.kind);
-  // Rows of unknown kinds are only kept and passed on. This version cannot know whether such rows end with their host.
+  // Rows of unknown kinds are only kept and passed on. This version cannot know whether such rows end with
+  // their host.
   if (!kind) return false;
   if (kind.writer === 'owner' && !kind.outlivesOrigin && isOfEndedEpoch(table, entry.row)) return true;
   return kind.isVoid?.(entry, table) ?? false;
 }
 
 /**
- * True if the row's host has lost its store since, or was removed. The certificate of a removed host stays; without it
- * no later host could verify what was deployed there.
+ * True if the row's host has lost its store since, or was removed. The certificate of a removed host stays;
+ * without it no later host could verify what was deployed there.
  */
 const isOfEndedEpoch = (table: Table, row: Row): boolean =>
   row.epoch < (table.epochs.get(row.origin) ?? 0) ||

@@ -19,8 +19,9 @@ const MAX_UPHELD = 500;
 const MAX_ADDRESSES = 8;
 
 /**
- * `value` is absent if the label was removed. `upheld`, in a removal: the hosts that the removed host had removed, and
- * that stay removed; absent: all. `addresses`, in a removal: those that DNS records may still have for the host.
+ * `value` is absent if the label was removed. `upheld`, in a removal: the hosts that the removed host had
+ * removed, and that stay removed; absent: all. `addresses`, in a removal: those that DNS records may still
+ * have for the host.
  */
 const parse = object({
   value: optional(text(MAX_LABEL_LENGTH)),
@@ -40,7 +41,10 @@ export const nodeKind: RecordKind<NodeBody> = {
 
 export const isHostRemovalRow = ({ kind, group }: Row): boolean => kind === 'node' && group === 'removed';
 
-/** True if the host that wrote this removal was itself removed, by an operator who did not know of this removal (rule T7). */
+/**
+ * True if the host that wrote this removal was itself removed, by an operator who did not know of this
+ * removal (rule T7).
+ */
 function isOverruled(table: Table, { id, origin }: Row): boolean {
   const removals = entriesOf(table, 'node', origin).filter(({ row }) => isHostRemovalRow(row));
   return removals.length > 0 && removals.every(({ body }) => body.upheld?.includes(id) === false);

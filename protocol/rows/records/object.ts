@@ -1,6 +1,7 @@
 /**
- * Field groups of objects (`objects/`). An object is stored in rows of kind `service`, without a task template. So hosts of every
- * version pass it on, run nothing for it, and remove it by the same tombstones and watermarks (rules O1, R3, W1).
+ * Field groups of objects (`objects/`). An object is stored in rows of kind `service`, without a task
+ * template. So hosts of every version pass it on, run nothing for it, and remove it by the same tombstones
+ * and watermarks (rules O1, R3, W1).
  */
 
 /** `{ type, name, content }` of an object of any type that has no older format */

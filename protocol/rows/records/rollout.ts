@@ -10,12 +10,16 @@ import { type RunRecord, runRecordShape } from './run.ts';
 import { isRemovedService } from './service.ts';
 import { entriesOf, entriesOfService, type Table } from './table.ts';
 
-/** Upper limit of the rollback count. `nextAutoRollbackCount` stays within it, whatever a member has written. */
+/**
+ * Upper limit of the rollback count. `nextAutoRollbackCount` stays within it, whatever a member has written.
+ */
 const MAX_TIMES = 2 ** 30;
 
 /**
- * id = service, group = 'update'. Slots are only added within a generation, so rows of several stewards can be united.
- * `floor`: the last generation whose update is complete; claims of older ones are void without tombstones (rule C21).
+ * id = service, group = 'update'. Slots are only added within a generation, so rows of several stewards can
+ * be united.
+ * `floor`: the last generation whose update is complete; claims of older ones are void without tombstones
+ * (rule C21).
  */
 const parse = object({
   generation: text(80),

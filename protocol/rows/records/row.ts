@@ -6,9 +6,9 @@ import type { HostId } from '../../base/identity.ts';
 import type { Hlc } from '../../base/time.ts';
 
 /**
- * `epoch` and `seq` order everything that one origin wrote; `hlc` is the stamp, which orders operators' writes of
- * different origins. `id` and `group` contain no '/'. `body` stays as the signed bytes, so that kinds and fields of
- * newer versions pass through unchanged.
+ * `epoch` and `seq` order everything that one origin wrote; `hlc` is the stamp, which orders operators'
+ * writes of different origins. `id` and `group` contain no '/'. `body` stays as the signed bytes, so that
+ * kinds and fields of newer versions pass through unchanged.
  */
 export interface Row {
   kind: string;
@@ -43,7 +43,9 @@ const keys = new WeakMap<object, RowKey>();
 export const compareOwnerRows = (a: Row, b: Row): number =>
   a.epoch - b.epoch || a.seq - b.seq || sigOrder(a, b);
 
-/** Compares rows of one key that operators wrote: by stamp first, like readers that compare different origins. */
+/**
+ * Compares rows of one key that operators wrote: by stamp first, like readers that compare different origins.
+ */
 export const compareOperatorRows = (a: Row, b: Row): number => a.hlc - b.hlc || compareOwnerRows(a, b);
 
 /**

@@ -1,6 +1,6 @@
 /**
- * A host's record of one task of a scheduled job. A host lists its latest ones in its `rollout` row: that row outlives the
- * host, and hosts of all versions drop it with its service (rule J6).
+ * A host's record of one task of a scheduled job. A host lists its latest ones in its `rollout` row: that row
+ * outlives the host, and hosts of all versions drop it with its service (rule J6).
  */
 
 import { MAX_DATE_MS } from '../../base/time.ts';

@@ -1,5 +1,6 @@
 /**
- * A service: Docker's ServiceSpec in field groups, so that changes of different groups at the same time are all kept.
+ * A service: Docker's ServiceSpec in field groups, so that changes of different groups at the same time are
+ * all kept.
  */
 
 import { flag, integer, object, optional } from '../../base/wire/shape.ts';
@@ -11,7 +12,8 @@ import { isTombstoneCollected } from './watermark.ts';
 /**
  * `writes`: how many rows this origin has written for this service, this one included (rule R4).
  * `value`: the content of the group.
- * `isRepeat`: the writer had this value already, and wrote it only so that its release wins as a whole (rule R2).
+ * `isRepeat`: the writer had this value already, and wrote it only so that its release wins as a whole
+ * (rule R2).
  */
 const shape = object({ writes: integer(1), value: (value: unknown) => value, isRepeat: optional(flag) });
 export type ServiceBody = { writes: number; value: unknown; isRepeat?: boolean | undefined };

@@ -1,6 +1,6 @@
 /**
- * A host's part in the standby copies of a volume: where it sends them, or the one that it keeps (rule F2). Older hosts do not read this
- * kind, so they never take a standby for the data.
+ * A host's part in the standby copies of a volume: where it sends them, or the one that it keeps (rule F2).
+ * Older hosts do not read this kind, so they never take a standby for the data.
  */
 import { MAX_STANDBY_COPIES } from '../../base/formats/standby.ts';
 import { MAX_DATE_MS } from '../../base/time.ts';
@@ -20,9 +20,15 @@ const plan = object({
   error: nullable(text(MAX_STANDBY_TEXT)),
   /** set while the pauses take half of their limit or more: what to do (rule M5) */
   warning: optional(text(MAX_STANDBY_TEXT)),
-  /** for `failover: fenced`: the successors, to which the volume may fail over, and the `since` of the home that they were chosen for (rule F8) */
+  /**
+   * for `failover: fenced`: the successors, to which the volume may fail over, and the `since` of the home
+   * that they were chosen for (rule F8)
+   */
   fence: optional(object({ heirs: list(text(40), 100), home: time })),
-  /** the volume is synced separately, since a pause together with the other volumes of the stack was too long (rule F9) */
+  /**
+   * the volume is synced separately, since a pause together with the other volumes of the stack was too long
+   * (rule F9)
+   */
   isApart: optional(flag),
 });
 export type StandbyPlan = ReturnType<typeof plan>;
@@ -51,7 +57,9 @@ const parse = object({
   plan: nullable(plan),
   accepts: nullable(time),
   held: nullable(held),
-  /** set by the primary once its tasks have ended for a drain or a shutdown, until one starts again (rule D41) */
+  /**
+   * set by the primary once its tasks have ended for a drain or a shutdown, until one starts again (rule D41)
+   */
   finalMark: optional(integer()),
 });
 type Parsed = ReturnType<typeof parse>;

@@ -1,4 +1,7 @@
-/** The replicated state: the newest row of each key, with indexes. merge.ts decides which rows get in. The digest is the XOR of eight signature bytes of every stored row, including rows set aside (rule R6). */
+/**
+ * The replicated state: the newest row of each key, with indexes. merge.ts decides which rows get in. The
+ * digest is the XOR of eight signature bytes of every stored row, including rows set aside (rule R6).
+ */
 import type { HostId } from '../../base/identity.ts';
 import { hash32 } from '../../base/random.ts';
 import { slotService } from '../../base/slot.ts';
@@ -13,7 +16,10 @@ export const DIGEST_BUCKETS = 256;
 /** approximate size of a row without its body */
 const ROW_BYTES = 200;
 
-/** Rows of one index by their keys. `list` keeps them as an array, since reads are far more frequent than changes. */
+/**
+ * Rows of one index by their keys. `list` keeps them as an array, since reads are far more frequent than
+ * changes.
+ */
 interface Entries extends Map<string, RowEntry> {
   list: readonly RowEntry[] | null;
 }
@@ -61,7 +67,8 @@ export interface Table {
   /** value of `changes` at the last change of each service's claims and rollouts */
   claimsChangedAt: Map<string, number>;
   /**
-   * ids of existing services by name, the holder of the name first; null: must be computed again (see services/read.ts)
+   * ids of existing services by name, the holder of the name first; null: must be computed again (see
+   * services/read.ts)
    */
   namedServices: ReadonlyMap<string, readonly string[]> | null;
   /**
@@ -208,7 +215,10 @@ function listOf(entries: Entries | undefined): readonly RowEntry[] {
 
 const NONE: readonly RowEntry[] = [];
 
-/** Eight bytes of the signature identify a row's exact content: Ed25519 is deterministic, and its bytes look random. */
+/**
+ * Eight bytes of the signature identify a row's exact content: Ed25519 is deterministic, and its bytes look
+ * random.
+ */
 export const rowFingerprint = ({ sig }: Row): TableDigest => [wordAt(sig, 0), wordAt(sig, 4)];
 
 const wordAt = (bytes: Uint8Array, at: number): number =>
@@ -334,7 +344,10 @@ export const claimsOfOrigin = (
   origin: HostId,
 ): readonly RowEntry<RecordBodies['claim']>[] => asKind('claim', claimsByOrigin.get(origin));
 
-/** Gives entries the body type of their kind. That is safe, since merge.ts parses each body before it is inserted. */
+/**
+ * Gives entries the body type of their kind. That is safe, since merge.ts parses each body before it is
+ * inserted.
+ */
 const asKind = <K extends KindName>(
   _kind: K,
   held: Entries | undefined,

@@ -1,4 +1,7 @@
-/** The home of a volume: the host on which its data lives. The record outlives the service and the host (rule D1). */
+/**
+ * The home of a volume: the host on which its data lives. The record outlives the service and the host
+ * (rule D1).
+ */
 
 import { cleanPath, isBindPath } from '../../base/formats/folder.ts';
 import { MAX_DATE_MS } from '../../base/time.ts';
@@ -20,7 +23,10 @@ export const isVolumeName = (name: string): boolean =>
     ? name === cleanPath(name) && !/\p{Cc}/u.test(name) && volumeRowId(name).length <= MAX_ROW_NAME
     : /^[a-zA-Z0-9][\w.-]{0,119}$/.test(name);
 
-/** True only for the canonical id of a volume. Each volume has one id, so that no two records can disagree on where its data is. */
+/**
+ * True only for the canonical id of a volume. Each volume has one id, so that no two records can disagree on
+ * where its data is.
+ */
 export const isVolumeRowId = (id: string): boolean => {
   const name = volumeNameOfRowId(id);
   return volumeRowId(name) === id && isVolumeName(name);
@@ -35,9 +41,11 @@ export const MAX_LEFT_BEHIND_COPIES = 16;
  * id = volume, group 'home'. `host`: null once its data was deleted; `since`: Unix ms; `filled`: the volume
  * exists there already, so that it is never passed on; `forgotten`: copies that an operator has given up, as
  * host and `since` of the copy; `isShared`: all tasks share this volume, else each replica has its own; null:
- * not settled yet; `isStandby`: the volume has failed over to the host's standby, or to the volume `fromAside`; `awaitsLease`: it has done so by `failover: fenced`;
+ * not settled yet; `isStandby`: the volume has failed over to the host's standby, or to the volume
+ * `fromAside`; `awaitsLease`: it has done so by `failover: fenced`;
  * `movedFrom`: the host whose data it has got by a move; `dataSince`: when its data began, on whichever host;
- * `left`: copies that were out of use before this choice, as host and the time from which they lack the writes;
+ * `left`: copies that were out of use before this choice, as host and the time from which they lack the
+ * writes;
  * `lineage`: only after a move, the time of the last restore or choice before it (rule D20);
  * `isByOperator`: an operator has put this host's copy in the place of all others (rule F5);
  * `chosen`: the row only repeats the choice that has this stamp (rule D23)

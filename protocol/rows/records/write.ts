@@ -25,14 +25,17 @@ export function writeRow<K extends KindName>(
   body: RecordBodies[K],
 ): boolean {
   if (state.commands.readOnly !== null) return false;
-  // Only operators' rows need a new stamp. Rows about the host itself are ordered by (epoch, sequence), so a clock that
-  // is wrong for a moment must not raise stamps for them.
+  // Only operators' rows need a new stamp. Rows about the host itself are ordered by (epoch, sequence), so a
+  // clock that is wrong for a moment must not raise stamps for them.
   if (RECORD_KINDS[kind].writer === 'operator') state.meta.hlc = hlcTick(state.meta.hlc, state.wall);
   writeAtStamp(state, kind, id, group, body);
   return true;
 }
 
-/** Writes a row with the present stamp. All rows of one command share it, which shows that they belong together. */
+/**
+ * Writes a row with the present stamp. All rows of one command share it, which shows that they belong
+ * together.
+ */
 export function writeAtStamp<K extends KindName>(
   state: State,
   kind: K,
@@ -55,7 +58,8 @@ export function writeAtStamp<K extends KindName>(
     invariant(isLatest(state, row), 'a write is stamped later than what it read');
   const result = mergeRow(state.table, row);
   if (result.outcome === 'refused') throw new Error(`own ${kind} row refused: ${result.why}`);
-  // A row from before this host lost its store is newer. The new row counts once the host has a new epoch (rule R5).
+  // A row from before this host lost its store is newer. The new row counts once the host has a new epoch
+  // (rule R5).
   if (result.outcome === 'known') return;
   for (const dropped of result.dropped) queueRemove(state, dropped);
   if (result.outcome === 'held') {
@@ -68,7 +72,10 @@ export function writeAtStamp<K extends KindName>(
   for (const dropped of result.dropped) markObjectDirty(state, dropped);
 }
 
-/** Lets `write` finish an earlier command. Its rows get that command's stamp, and groups that have changed since are not overwritten. */
+/**
+ * Lets `write` finish an earlier command. Its rows get that command's stamp, and groups that have changed
+ * since are not overwritten.
+ */
 export function withEarlierStamp<T>(state: State, stamp: Hlc, write: () => T): T {
   state.out.asOf = stamp;
   try {
@@ -78,7 +85,10 @@ export function withEarlierStamp<T>(state: State, stamp: Hlc, write: () => T): T
   }
 }
 
-/** Returns why other hosts would refuse a row with this body, and every message that contains it; null if it fits. */
+/**
+ * Returns why other hosts would refuse a row with this body, and every message that contains it; null if it
+ * fits.
+ */
 export const rowSizeFault = (tunables: Tunables, group: string, body: unknown): string | null =>
   lengthFault(tunables, group, encode(body).length);
 

@@ -1,5 +1,6 @@
 /**
- * Encryption of secrets, given by the shell like the signatures: synchronous and deterministic. Keys have 32 bytes.
+ * Encryption of secrets, given by the shell like the signatures: synchronous and deterministic. Keys have 32
+ * bytes.
  */
 import type { Crypto } from './crypto.ts';
 

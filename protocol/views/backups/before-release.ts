@@ -24,7 +24,10 @@ import { supersededFields } from './superseded.ts';
 
 const MAX_AGE_MS = 300_000;
 
-/** Returns a checksum that changes with each release of the stack. The latest stamp would not, since an automatic update has an old one (rule I2). */
+/**
+ * Returns a checksum that changes with each release of the stack. The latest stamp would not, since an
+ * automatic update has an old one (rule I2).
+ */
 export function stackReleaseChecksum(state: State, plan: BackupPlan): string {
   const releases = servicesOfPlan(state, plan).map((service) => `${service.id} ${latestReleaseId(service)}`);
   return hashText(releases.sort().join(), 16);
@@ -88,7 +91,10 @@ export function withRestoreOffers(
 export const wantedVersion = (state: State, { id, next }: Service): number =>
   (serviceVersions(state, id).at(-1)?.number ?? 0) + (next?.spec ? 1 : 0);
 
-/** Offers a restore to the backup from before a job's present release. If several releases in a row have failed, it is the backup from before the first. */
+/**
+ * Offers a restore to the backup from before a job's present release. If several releases in a row have
+ * failed, it is the backup from before the first.
+ */
 export function restoreFixes(state: State, service: Service): Fix[] {
   const releases = releasesIn(state, service.stack);
   function firstToFail(version: number): BackedUpRelease | undefined {

@@ -1,4 +1,7 @@
-/** Finds companions: the volumes of a stack that belong on one host, so that their standbys and backups are from one point in time (rules D32, D33). */
+/**
+ * Finds companions: the volumes of a stack that belong on one host, so that their standbys and backups are
+ * from one point in time (rules D32, D33).
+ */
 
 import { standbySettingsOf, type VolumeSet, volumeSetsOf } from '../../auction/standby/sets.ts';
 import { stackWritingSet, writerImageOf } from '../../auction/standby/together.ts';
@@ -43,7 +46,10 @@ export const volumesInSet = ({ volumes, fixed }: VolumeSet): string[] => [...vol
 export const homeOfSet = (state: State, set: VolumeSet): HostId | undefined =>
   volumesInSet(set).flatMap((name) => volumeHome(state, name) ?? [])[0];
 
-/** Returns the other sets with the same image. They are replicas or members of a quorum, which are meant to be apart. */
+/**
+ * Returns the other sets with the same image. They are replicas or members of a quorum, which are meant to be
+ * apart.
+ */
 export const sameImageSets = (own: ProtectedSet, all: readonly ProtectedSet[]): ProtectedSet[] =>
   all.filter((other) => other !== own && other.image === own.image);
 

@@ -1,4 +1,7 @@
-/** Tells which volumes a backup holds, on which hosts they are, and in which containers its commands run (rule G2). */
+/**
+ * Tells which volumes a backup holds, on which hosts they are, and in which containers its commands run
+ * (rule G2).
+ */
 
 import { desiredSlots, onceHealthyClaim } from '../../auction/slots/slots.ts';
 import { standbyOf } from '../../auction/standby/info.ts';
@@ -95,7 +98,11 @@ export interface BackupPart {
 /** A backup waits for the next sync of a standby only if syncs are this frequent. */
 const MAX_EVERY_MS = 120_000;
 
-/** Finds a standby that the backup can read instead of the volume. None suits a backup with commands, which must run around the pause, or one to a folder, which the standby host may lack. `set` names the standby's volumes. */
+/**
+ * Finds a standby that the backup can read instead of the volume. None suits a backup with commands, which
+ * must run around the pause, or one to a folder, which the standby host may lack. `set` names the standby's
+ * volumes.
+ */
 function standbyFor(state: State, { settings, members, isOfMesh }: BackupPlan, volume: string) {
   const hasCommands = members.some((one) => (one.settings.before ?? one.settings.after) !== undefined);
   const standby = hasCommands || repositoryKind(settings.to) === 'folder' ? null : standbyOf(state, volume);
@@ -141,7 +148,10 @@ export function backupParts(state: State, plan: BackupPlan): BackupPart[] | stri
   return [...parts.values()];
 }
 
-/** Names the protected volumes: their backup has succeeded at least once, and nothing blocks it now (rule U10). */
+/**
+ * Names the protected volumes: their backup has succeeded at least once, and nothing blocks it now
+ * (rule U10).
+ */
 export function backedUpVolumeNames(state: State, plan: BackupPlan): string[] {
   const last = backupMemory(state, plan)?.last;
   if (!last || whyBackupsPaused(state, plan.settings.to) !== null) return [];

@@ -24,7 +24,9 @@ import { isOneOff, type Service } from '../../model/services/read.ts';
 export interface BackupPlan {
   /** name of the stack or volume */
   name: string;
-  /** Another address gives another id, since a success at the former address says nothing about the new one. */
+  /**
+   * Another address gives another id, since a success at the former address says nothing about the new one.
+   */
   id: string;
   kind: 'stack' | 'volume' | 'mesh';
   stack: string | null;
@@ -44,7 +46,10 @@ export const backupPlanName = (spec: ServiceSpec, { volume }: BackupSettings): s
 export const commonSettingsKey = ({ before: _, after: __, ...shared }: BackupSettings): string =>
   JSON.stringify(shared);
 
-/** A service that a deploy has left over keeps its former label. So the settings of most services count, and then the newest. */
+/**
+ * A service that a deploy has left over keeps its former label. So the settings of most services count, and
+ * then the newest.
+ */
 function leaderOf(members: BackupPlan['members']): BackupPlan['members'][number] {
   const newestFirst = members.toSorted(
     ({ service: a }, { service: b }) => b.updatedAt - a.updatedAt || (a.id < b.id ? -1 : 1),
@@ -85,7 +90,10 @@ export function temporaryStacks(state: State): Set<string> {
   return new Set([...previews, ...clones.flatMap(({ stack }) => stack ?? [])]);
 }
 
-/** The mesh's repository holds the mesh's settings, and each lasting stack without a backup of its own (rule U12). */
+/**
+ * The mesh's repository holds the mesh's settings, and each lasting stack without a backup of its own
+ * (rule U12).
+ */
 function plansOfMesh(state: State, own: readonly BackupPlan[]): BackupPlan[] {
   const [held] = loadObjects(state, meshBackupType);
   if (!held?.value) return [];
@@ -127,7 +135,9 @@ export function backupPlans(state: State): BackupPlan[] {
 export const stackBackupPlan = (state: State, stack: string | null): BackupPlan | undefined =>
   backupPlans(state).find(({ kind, name }) => kind === 'stack' && name === stack);
 
-/** One service with the setting is enough, since a deploy of some services leaves the labels of the others. */
+/**
+ * One service with the setting is enough, since a deploy of some services leaves the labels of the others.
+ */
 export const backsUpBeforeRelease = ({ settings, members }: BackupPlan): boolean =>
   [settings, ...members.map((one) => one.settings)].some(({ beforeRelease }) => beforeRelease);
 
@@ -151,7 +161,10 @@ function secretText(state: State, name: string): string {
   return text;
 }
 
-/** Returns a plan's repository with its secrets, which only an operator host can read. Returns an error message if that fails. */
+/**
+ * Returns a plan's repository with its secrets, which only an operator host can read. Returns an error
+ * message if that fails.
+ */
 export function repositoryOfPlan(state: State, { settings }: BackupPlan): ResticRepo | string {
   const { to, image, password, credentials } = settings;
   if (password === undefined) {

@@ -1,4 +1,7 @@
-/** Decides whether the settings of a backup still have to be tested, on which hosts, and whether that may create the repository (rules U10, U11). */
+/**
+ * Decides whether the settings of a backup still have to be tested, on which hosts, and whether that may
+ * create the repository (rules U10, U11).
+ */
 
 import type { RepositoryTest } from '../../base/contract/backups.ts';
 import { normalizeRepository, repositoryKind } from '../../base/formats/backups.ts';
@@ -32,7 +35,9 @@ const triedShape = object({
 });
 export type RepositoryTestRecord = ReturnType<typeof triedShape>;
 
-/** `worked` lists the hosts on which the repository has ever worked. `tried` has the last test of each backup. */
+/**
+ * `worked` lists the hosts on which the repository has ever worked. `tried` has the last test of each backup.
+ */
 const shape = object({ worked: hostsShape, tried: list(triedShape) });
 export type RepositoryMemory = ReturnType<typeof shape>;
 
@@ -51,7 +56,10 @@ const secretVersions = ({ table }: State, { settings }: BackupPlan): string[] =>
     name === undefined ? [] : (newestVersion(table, 'secret', name)?.id ?? []),
   );
 
-/** Returns the live hosts that the backup would use. Null: it is too early to tell, and other hosts may have no way to the repository. */
+/**
+ * Returns the live hosts that the backup would use. Null: it is too early to tell, and other hosts may have
+ * no way to the repository.
+ */
 export function repositoryTestHosts(state: State, plan: BackupPlan): HostId[] | null {
   const { volumes, leftOut } = backupContents(state, plan);
   const live = liveHosts(state);
@@ -105,7 +113,10 @@ export function repositoryTestStatus(
   return is(isTried ? 'ok' : 'running');
 }
 
-/** A folder of the same name may be another repository on each host, so only the hosts of this backup count for it. */
+/**
+ * A folder of the same name may be another repository on each host, so only the hosts of this backup count
+ * for it.
+ */
 export function mayCreateRepository(state: State, plan: BackupPlan, hosts: readonly HostId[]): boolean {
   const memory = backupMemory(state, plan);
   if (backupDemand(state, plan).request?.mayInit ?? memory?.mayInit) return true;

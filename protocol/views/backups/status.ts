@@ -1,4 +1,6 @@
-/** Reads the stored results of a backup plan, and decides when its next backup is due or late (rules G1, G4). */
+/**
+ * Reads the stored results of a backup plan, and decides when its next backup is due or late (rules G1, G4).
+ */
 
 import type { State } from '../../base/state.ts';
 import { MAX_DATE_MS, type Millis } from '../../base/time.ts';
@@ -31,14 +33,20 @@ const shape = object({
   since: unixMsShape,
   /** the number of failed tries before the latest one; null once a try has succeeded */
   begun: nullable(integer()),
-  /** the id of the last operator's request that an attempt has taken up, and whether it may create the repository again */
+  /**
+   * the id of the last operator's request that an attempt has taken up, and whether it may create the
+   * repository again
+   */
   asked: nullable(id),
   mayInit: flag,
   /** true while the attempts are for a release, until one has succeeded */
   isForRelease: optional(flag),
   /** the last backup before a release, with the checksum of the release that it has saved */
   beforeRelease: optional(object({ at: unixMsShape, endedAt: unixMsShape, release: id })),
-  /** if `last` was made before a release: the start of the last other backup, since only those cover ticks (rule G15) */
+  /**
+   * if `last` was made before a release: the start of the last other backup, since only those cover ticks
+   * (rule G15)
+   */
   coveredAt: optional(unixMsShape),
   last: nullable(
     object({
@@ -56,7 +64,10 @@ const shape = object({
   warnings: integer(),
   count: integer(),
   backups: list(listed, MAX_LISTED_BACKUPS),
-  /** for the mesh: the short ids of the stacks' backups that it has deleted, which their own lists may still have */
+  /**
+   * for the mesh: the short ids of the stacks' backups that it has deleted, which their own lists may still
+   * have
+   */
   gone: optional(list(id, MAX_GONE_BACKUP_IDS)),
 });
 export type BackupMemory = ReturnType<typeof shape>;
@@ -76,7 +87,10 @@ export const backupTicks = (state: State, plan: BackupPlan): ReturnType<typeof t
 export const planFirstSeenAt = ({ members, isOfMesh, since }: BackupPlan): Millis =>
   isOfMesh ? since : Math.min(...members.map(({ service }) => service.updatedAt));
 
-/** Ticks up to this time need no backup. A stack that was removed and deployed again does not catch up on the ticks in between. */
+/**
+ * Ticks up to this time need no backup. A stack that was removed and deployed again does not catch up on the
+ * ticks in between.
+ */
 function coveredUntil(state: State, plan: BackupPlan, memory: BackupMemory | null): Millis {
   const now = scheduleNow(state);
   const times = [
@@ -90,7 +104,10 @@ function coveredUntil(state: State, plan: BackupPlan, memory: BackupMemory | nul
 export const backupMemory = ({ table }: State, plan: DutySubject): BackupMemory | null =>
   readDuty(table, BACKUP_MEMORY, plan)?.memory ?? null;
 
-/** `request` is an operator's request that no attempt has taken up yet. `isDue` is true if a tick has no backup yet. */
+/**
+ * `request` is an operator's request that no attempt has taken up yet. `isDue` is true if a tick has no
+ * backup yet.
+ */
 export function backupDemand(state: State, plan: BackupPlan) {
   const memory = backupMemory(state, plan);
   const latest = loadObject(state, backupRequestType, plan.name);
@@ -108,10 +125,16 @@ export const awaitsStackBackups = (state: State, { kind }: BackupPlan): boolean 
   });
 
 const MAX_GRACE_MS = 3_600_000;
-/** The last deadline of each plan, since the calendar may take a millisecond and problems are listed each second. */
+/**
+ * The last deadline of each plan, since the calendar may take a millisecond and problems are listed each
+ * second.
+ */
 const deadlines = new WeakMap<CronCalendar, Map<string, { key: string; at: Millis }>>();
 
-/** A backup is late an hour after its tick, or three intervals if that is less, plus twice the time that the last one took. */
+/**
+ * A backup is late an hour after its tick, or three intervals if that is less, plus twice the time that the
+ * last one took.
+ */
 function lateAt(state: State, plan: BackupPlan, memory: BackupMemory | null): Millis {
   const { calendar } = state;
   const { expression, zone } = scheduleOf(plan);

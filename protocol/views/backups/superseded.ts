@@ -1,4 +1,7 @@
-/** Finds the backups whose data an operator has discarded by returning to older data, and tells when a new backup can follow them (rule G12). */
+/**
+ * Finds the backups whose data an operator has discarded by returning to older data, and tells when a new
+ * backup can follow them (rule G12).
+ */
 
 import type { ListedBackup } from '../../base/contract/backups.ts';
 import type { State } from '../../base/state.ts';
@@ -10,7 +13,10 @@ import { backupContents, backupParts } from './contents.ts';
 import { type BackupPlan, servicesOfPlan } from './plans.ts';
 import { type BackupMemory, backupMemory } from './status.ts';
 
-/** Marks a backup whose data was discarded. The list does not say when each volume was read, so both the start of the backup and the time of its newest data are checked. */
+/**
+ * Marks a backup whose data was discarded. The list does not say when each volume was read, so both the start
+ * of the backup and the time of its newest data are checked.
+ */
 export function supersededFields(
   state: State,
   volumes: readonly { name: string }[],
@@ -32,7 +38,10 @@ export function isLastBackupSuperseded(state: State, plan: BackupPlan): boolean 
   );
 }
 
-/** True once the older data is in place and in use. A stopped stack may still lack the release that fits that data. */
+/**
+ * True once the older data is in place and in use. A stopped stack may still lack the release that fits that
+ * data.
+ */
 export function isRevertedDataInUse(state: State, plan: BackupPlan): boolean {
   const parts = backupParts(state, plan);
   if (typeof parts === 'string' || servicesOfPlan(state, plan).every(isStopped)) return false;

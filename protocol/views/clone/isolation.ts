@@ -23,7 +23,10 @@ import { isDockerSocket, rawMountsOf } from '../../model/services/options/mesh-s
 import { driverOf, type SpecMount } from '../../model/services/options/mounts.ts';
 import { portsOf } from '../../model/services/parts.ts';
 
-/** Matches sockets, and folders that hold the sockets, devices or processes of a host. A read-only mount stops no connection to a socket. */
+/**
+ * Matches sockets, and folders that hold the sockets, devices or processes of a host. A read-only mount stops
+ * no connection to a socket.
+ */
 const DOORS =
   /^\/(?:var|var\/lib)?$|^\/(?:dev|proc|run|var\/run|var\/lib\/(?:docker|containerd))(?:\/|$)|\.sock(?:et)?$/;
 const HARMLESS_DEVICES = /^\/dev\/(?:null|zero|u?random)$/;
@@ -66,7 +69,10 @@ const FOREIGN_LABELS = {
   [DRILL_LABEL]: 'drills',
 };
 
-/** Lists how a service of the clone `stack` would break its isolation, each as the rest of a sentence about it. */
+/**
+ * Lists how a service of the clone `stack` would break its isolation, each as the rest of a sentence about
+ * it.
+ */
 export function isolationBreaches(spec: ServiceSpec, stack: string): string[] {
   const isForeign = (name: string): boolean => !name.startsWith(`${stack}_`);
   const isShared = (mount: SpecMount): boolean =>

@@ -131,7 +131,9 @@ function mountNotes({ services, stores }: CloneContext): string[] {
   });
 }
 
-/** A job runs again only if all its data starts empty. One without known data may have written to any volume. */
+/**
+ * A job runs again only if all its data starts empty. One without known data may have written to any volume.
+ */
 function successesIn(state: State, { as, services, stores }: CloneContext, copies: readonly CloneCopy[]) {
   const volumes = stores.flatMap((store) => store.volumes.map(({ name }) => name));
   const successes: ClonePlan['succeededAt'] = {};

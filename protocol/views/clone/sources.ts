@@ -1,4 +1,7 @@
-/** Chooses where each volume of a clone gets its data, and on which host. No volume starts empty unless somebody has said so (rule Q4). */
+/**
+ * Chooses where each volume of a clone gets its data, and on which host. No volume starts empty unless
+ * somebody has said so (rule Q4).
+ */
 
 import { emptyCandidate } from '../../auction/candidates/candidates.ts';
 import { canRunGroup } from '../../auction/filters/feasible.ts';
@@ -100,7 +103,10 @@ const isExcluded = (state: State, { source, users }: CloneStorage): boolean =>
     ({ stack, settings }) => settings.exclude?.includes(source) && users.some((one) => one.stack === stack),
   );
 
-/** Returns an error message if a volume cannot get its data. `from` is absent for a drill without a preference. */
+/**
+ * Returns an error message if a volume cannot get its data. `from` is absent for a drill without a
+ * preference.
+ */
 export function planCloneCopies(
   state: State,
   stores: readonly CloneStorage[],
@@ -119,7 +125,8 @@ export function planCloneCopies(
         continue;
       }
       const place = obstacle ?? placeOf(volume);
-      // An excluded volume may have a standby or a backup of its own. If that is unusable, the drill must fail.
+      // An excluded volume may have a standby or a backup of its own. If that is unusable, the drill must
+      // fail.
       const isUnsaved = from !== 'live' && (place === obstacle || place === NO_SOURCE);
       if (typeof place !== 'string') copies.push({ volume, as, isShared, ...place });
       else if (isUnsaved && isExcluded(state, store))

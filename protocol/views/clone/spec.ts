@@ -1,4 +1,7 @@
-/** Derives the specification of a cloned service. Only the labels listed here are inherited, so labels that shoal adds in future are left out by default (rule Q1). */
+/**
+ * Derives the specification of a cloned service. Only the labels listed here are inherited, so labels that
+ * shoal adds in future are left out by default (rule Q1).
+ */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { dependsOnText } from '../../base/formats/depends-on.ts';
@@ -48,7 +51,10 @@ function renamed({ as, services }: CloneContext, name: string): string | undefin
   return service && nameInClone(as, service);
 }
 
-/** A network of another stack keeps its whole name behind the prefix, so that it stays apart from the stack's own. */
+/**
+ * A network of another stack keeps its whole name behind the prefix, so that it stays apart from the stack's
+ * own.
+ */
 const networkIn = ({ stack, as }: CloneContext, name: string): string =>
   name.startsWith(`${stack}_`) ? `${as}${name.slice(stack.length)}` : `${as}_external_${name}`;
 

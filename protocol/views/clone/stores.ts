@@ -1,4 +1,6 @@
-/** Lists the places in which the services of a stack keep data, each with its new volume in a clone (rule Q1). */
+/**
+ * Lists the places in which the services of a stack keep data, each with its new volume in a clone (rule Q1).
+ */
 
 import { slotsWhenStarted } from '../../auction/slots/slots.ts';
 import { isBindPath } from '../../base/formats/folder.ts';

@@ -36,7 +36,10 @@ import { recordOverwriteEvent } from './overwritten.ts';
 
 const isTold = (row: Row): boolean =>
   isServiceOrObjectRow(row) || row.kind === 'node' || row.kind === 'member';
-/** True for rows that are kept for a rollback or a later release, or that describe what runs: they are no changes. */
+/**
+ * True for rows that are kept for a rollback or a later release, or that describe what runs: they are no
+ * changes.
+ */
 const isUntold = (group: string): boolean => UNTOLD.has(group) || isHistoryGroup(group);
 const UNTOLD = new Set([
   SERVICE_GROUPS.pin,
@@ -132,7 +135,10 @@ const GROUP_WORDS: Partial<Record<string, string>> = {
   [SERVICE_GROUPS.hostPorts]: 'ports',
 };
 
-/** Reports two services of one name (rule R3). Whichever of the two arrives last here, the event names the younger one. */
+/**
+ * Reports two services of one name (rule R3). Whichever of the two arrives last here, the event names the
+ * younger one.
+ */
 function tellConflict(state: State, id: string): void {
   const name = storedServiceName(state.table, id);
   const others = [...state.services.values()].filter((other) => other.ownName === name && other.id !== id);
@@ -168,7 +174,10 @@ function tellNode(state: State, { id, hlc, origin, group }: Row): void {
   emitEvent(state, { kind, host: id, by: origin, shared });
 }
 
-/** Reports a new member with the time of its certificate, which is the same on all hosts whenever the row arrives. */
+/**
+ * Reports a new member with the time of its certificate, which is the same on all hosts whenever the row
+ * arrives.
+ */
 function tellMember(state: State, host: HostId): void {
   const chain = certificateChain(state.table, host);
   const begun = chain && decodeChain(chain)[0]?.notBefore;
@@ -180,7 +189,10 @@ function tellMember(state: State, host: HostId): void {
   });
 }
 
-/** Derives events from the rows of invites, so every host reports them, even when the host that created the invite is gone. */
+/**
+ * Derives events from the rows of invites, so every host reports them, even when the host that created the
+ * invite is gone.
+ */
 function recordInviteEvents(state: State, row: Row): void {
   const header = objectHeader(state.table, row.id);
   if (header?.row !== row) return;

@@ -1,4 +1,6 @@
-/** Makes events of this host's own claims. Only the host that holds a slot reports what happens to its task. */
+/**
+ * Makes events of this host's own claims. Only the host that holds a slot reports what happens to its task.
+ */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { claimStatus, isClaimLost, isDnsLastResort } from '../../auction/claims/status.ts';
@@ -107,8 +109,8 @@ const NEVER_HELD = new Set<TaskReason['kind']>([
 ]);
 
 /**
- * Finds the last holder by its term, which rises with each takeover. Undefined: no other host held the slot, or its
- * task had ended.
+ * Finds the last holder by its term, which rises with each takeover. Undefined: no other host held the slot,
+ * or its task had ended.
  */
 function lastHolder(
   others: ClaimEntry[],

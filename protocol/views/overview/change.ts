@@ -1,4 +1,7 @@
-/** Compares two overviews. An entry that has not changed is the same object in both, so nothing is compared twice. */
+/**
+ * Compares two overviews. An entry that has not changed is the same object in both, so nothing is compared
+ * twice.
+ */
 import type { ListChange, MeshState, StateChange } from '../../base/contract/state.ts';
 import { compareByKey, MESH_STATE_LISTS } from '../../base/formats/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
@@ -7,7 +10,10 @@ interface Entry {
   key: string;
 }
 
-/** Sorts the new entries, and keeps the old object of each entry that is the same. Returns the old list if all are. */
+/**
+ * Sorts the new entries, and keeps the old object of each entry that is the same. Returns the old list if all
+ * are.
+ */
 export function reuseUnchanged<T extends Entry>(
   old: T[],
   fresh: T[],

@@ -1,4 +1,6 @@
-/** Decides when a host counts as changed. Its measured values differ each time, and would flood the stream. */
+/**
+ * Decides when a host counts as changed. Its measured values differ each time, and would flood the stream.
+ */
 import type { HostInfo } from '../../base/contract/hosts.ts';
 import { sameValue } from '../../base/wire/same.ts';
 

@@ -116,7 +116,9 @@ function judgeRoute(state: State, domain: Domain, route: ServiceRoute, ofService
   return isPlain || hasCertificate ? SERVING : atRisk('it has no valid certificate');
 }
 
-/** Lists the domains, and then the ports. Redirects, the console and ports that Docker chooses are left out. */
+/**
+ * Lists the domains, and then the ports. Redirects, the console and ports that Docker chooses are left out.
+ */
 export function listAddressHealth(state: State, services = [...state.services.values()]): AddressHealth[] {
   const wanted = new Set(services);
   const verdicts = new Map<Service, Verdict>();

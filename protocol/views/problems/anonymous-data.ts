@@ -17,7 +17,10 @@ import { type ProblemCheck, shoalCommand } from './finding.ts';
 const anonymousIn = (state: State, { slots }: Service) =>
   state.table.unnamedBySlot.size === 0 ? [] : slots.flatMap((slot) => inheritedVolumes(state, slot));
 
-/** A task has started with an empty anonymous volume, since its data is on a lost host. The problem lasts until that host is back, or an operator gives its volume up. */
+/**
+ * A task has started with an empty anonymous volume, since its data is on a lost host. The problem lasts
+ * until that host is back, or an operator gives its volume up.
+ */
 export const beganEmptyProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
   const all = anonymousIn(state, service);
   const lost = all.find(

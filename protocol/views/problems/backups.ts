@@ -1,4 +1,7 @@
-/** The last good backup of a stack or volume is too old (rule G4), its new settings do not work (rule U10), or its repository keeps growing. */
+/**
+ * The last good backup of a stack or volume is too old (rule G4), its new settings do not work (rule U10), or
+ * its repository keeps growing.
+ */
 
 import { isoText } from '../../base/time.ts';
 import { whyBackupsPaused } from '../../model/objects/mesh-backup.ts';

@@ -1,4 +1,7 @@
-/** Paths between live hosts that carry nothing, or only small packets. The hosts at their ends report them in their records (rules V29, V31, V36). */
+/**
+ * Paths between live hosts that carry nothing, or only small packets. The hosts at their ends report them in
+ * their records (rules V29, V31, V36).
+ */
 
 import type { HostId, SocketAddress } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';

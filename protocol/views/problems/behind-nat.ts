@@ -28,7 +28,10 @@ export const noCallBackProblem: ProblemCheck<HostId> = (state, host) => {
   };
 };
 
-/** Two sites are both behind NAT. Only one of them is reported, so that the advice for all hosts leads to the same site. */
+/**
+ * Two sites are both behind NAT. Only one of them is reported, so that the advice for all hosts leads to the
+ * same site.
+ */
 export const secondNatSiteProblem: ProblemCheck<HostId> = (state, host) => {
   const others = hostsOutOfReach(state, host);
   if (others.length === 0) return null;

@@ -1,4 +1,7 @@
-/** A service with `autoscale` has needed more replicas for five minutes, and got none. The duty `autoscale` finds that out. */
+/**
+ * A service with `autoscale` has needed more replicas for five minutes, and got none. The duty `autoscale`
+ * finds that out.
+ */
 
 import { integer, list, nullable, object, text } from '../../base/wire/shape.ts';
 import type { Service } from '../../model/services/read.ts';

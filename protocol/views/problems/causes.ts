@@ -1,4 +1,7 @@
-/** Finds the problem that has brought another one about (rule U5). Each problem looks only at what its subject needs. */
+/**
+ * Finds the problem that has brought another one about (rule U5). Each problem looks only at what its subject
+ * needs.
+ */
 
 import { pinningDatabase } from '../../auction/candidates/anonymous-home.ts';
 import { slotWaitsFor } from '../../auction/slots/dependencies.ts';

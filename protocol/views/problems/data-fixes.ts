@@ -1,4 +1,7 @@
-/** Lists the fixes for data that is out of reach: waiting first, then the newest data, and an empty volume last (rules D20, U16). */
+/**
+ * Lists the fixes for data that is out of reach: waiting first, then the newest data, and an empty volume
+ * last (rules D20, U16).
+ */
 
 import { pinningDatabase } from '../../auction/candidates/anonymous-home.ts';
 import type { Fix } from '../../base/contract/problems.ts';
@@ -118,7 +121,9 @@ function ownBackupFix(state: State, volume: string): Fix {
   return manualFix(`if you have your own backup of ${volume}, restore it${each}: \`${help}\` explains how`);
 }
 
-/** Returns the fix that brings the data in use back, which loses nothing. Null: its host is out of the mesh. */
+/**
+ * Returns the fix that brings the data in use back, which loses nothing. Null: its host is out of the mesh.
+ */
 function homeFix(state: State, volume: string, home: HostId): Fix | null {
   if (isHostGone(state, home)) return rejoinedHostFix(state, volume, home);
   if (!liveHosts(state).includes(home)) return bringHostBackFix(state, home);
@@ -162,7 +167,8 @@ export function recoveryAdvice(state: State, volume: string): Advice {
     ...standbyNotes(state, volume),
     ...(newest?.obstacle ? [blockedRecoveryText(state, newest)] : []),
   ];
-  // Only a standby can take over from a host that is not lost, and a reboot is no reason to go back to older data.
+  // Only a standby can take over from a host that is not lost, and a reboot is no reason to go back to older
+  // data.
   if (back && (!hasLostHome(state, volume) || (expectedShutdown(state, home) && !isHostGone(state, home))))
     return { fixes: [back, ...failoverFixes(state, volume)], notes };
   const offered = dated.filter(isRecoveryOffered).slice(0, 2);

@@ -1,4 +1,6 @@
-/** Finds the deploys that a rollback of a stack takes back, and what they have changed together (rule C51). */
+/**
+ * Finds the deploys that a rollback of a stack takes back, and what they have changed together (rule C51).
+ */
 
 import { viewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
@@ -15,13 +17,19 @@ import { isTaskHindered } from './late.ts';
 
 export type DeployedChange = StoredDeploy['services'][number];
 
-/** Returns the number of the version that was last asked for, also if that still waits or was rolled back automatically. */
+/**
+ * Returns the number of the version that was last asked for, also if that still waits or was rolled back
+ * automatically.
+ */
 export function askedVersionNumber(state: State, { id, next, back }: Service): number {
   const present = serviceVersions(state, id).at(-1)?.number ?? 0;
   return present + Number(next?.spec !== undefined) - Number(back !== undefined);
 }
 
-/** True if the service's latest release has failed or is stuck. One that has written data has no safe way back (rule C76). */
+/**
+ * True if the service's latest release has failed or is stuck. One that has written data has no safe way back
+ * (rule C76).
+ */
 function hasFailed(state: State, service: Service): boolean {
   if (service.back) return true;
   if (updateOutcome(state, service).hasData) return false;
@@ -44,7 +52,9 @@ export function failedServiceIds(state: State, deploys: readonly StoredDeploy[])
   });
 }
 
-/** Returns the tries of the last file. If that has failed as a repair of failed deploys, these come before it. */
+/**
+ * Returns the tries of the last file. If that has failed as a repair of failed deploys, these come before it.
+ */
 export function deploysToUndo(state: State, stack: string): StoredDeploy[] {
   const tries = deploysOfLastFile(state, stack);
   const series = repairSeries(loadObject(state, stackDeploysType, stack) ?? []);
@@ -58,7 +68,9 @@ export function deploysToUndo(state: State, stack: string): StoredDeploy[] {
 export const firstUndoneDeploy = (deploys: readonly StoredDeploy[]): number | undefined =>
   deploys.some(({ sum }) => sum !== deploys[0]?.sum) ? deploys[0]?.number : undefined;
 
-/** Returns one entry for each service, which leads from before the first of these deploys to after the last. */
+/**
+ * Returns one entry for each service, which leads from before the first of these deploys to after the last.
+ */
 export function combinedChanges(deploys: readonly StoredDeploy[]): DeployedChange[] {
   const touched = new Map<string, { entry: DeployedChange; sum: string }>();
   for (const { services, sum } of deploys)

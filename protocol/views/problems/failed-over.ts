@@ -21,7 +21,10 @@ import { type ProblemCheck, shoalCommand } from './finding.ts';
 
 const listed = (names: string[]): string => shortList([...new Set(names)].sort(), 4);
 
-/** An undo needs the host of the former data. A restore or a move rewrites the row of the home, and an undo would discard that choice. */
+/**
+ * An undo needs the host of the former data. A restore or a move rewrites the row of the home, and an undo
+ * would discard that choice.
+ */
 function fitsUndo(state: State, one: FailoverWithAside): boolean {
   if (!one.aside || hostState(state, one.aside.host) !== 'alive') return false;
   if (whyTwoWriters(state, [one.volume], one.aside.host) !== null) return false;

@@ -1,6 +1,6 @@
 /**
- * A host has given up on a service for failures that `crashing.ts` does not count: its containers cannot be started, or
- * crash while a dependency is down (rule C17). The problem ends with a good start.
+ * A host has given up on a service for failures that `crashing.ts` does not count: its containers cannot be
+ * started, or crash while a dependency is down (rule C17). The problem ends with a good start.
  */
 
 import { crashLoopIn } from '../../auction/candidates/quarantine.ts';

@@ -1,4 +1,7 @@
-/** A live host has the name or address of a dead one. That proves nothing (rule T4), so the advice is conditional and uses ids. */
+/**
+ * A live host has the name or address of a dead one. That proves nothing (rule T4), so the advice is
+ * conditional and uses ids.
+ */
 
 import type { Fix } from '../../base/contract/problems.ts';
 import { isPublicIpv4 } from '../../base/formats/public-address.ts';

@@ -1,4 +1,7 @@
-/** Lists what is wrong in the mesh now. To add a kind, write its file, and name it here, in `ProblemKind`, `PROBLEM_KINDS` and `CURES`. */
+/**
+ * Lists what is wrong in the mesh now. To add a kind, write its file, and name it here, in `ProblemKind`,
+ * `PROBLEM_KINDS` and `CURES`.
+ */
 
 import { stackMates } from '../../auction/start-order/dependency-down.ts';
 import type { Fix, Problem } from '../../base/contract/problems.ts';
@@ -76,8 +79,8 @@ import { updateStoppedProblem } from './update-stopped.ts';
 import { waitsForDataProblem } from './waits-for-data.ts';
 
 /**
- * Checks by topic, of which the first finding counts. The topic is part of the key, so a silent host that then fails stays one
- * problem.
+ * Checks by topic, of which the first finding counts. The topic is part of the key, so a silent host that
+ * then fails stays one problem.
  */
 type Topics<Subject> = Record<string, ProblemCheck<Subject>[]>;
 
@@ -169,7 +172,10 @@ export const serviceProblems = (state: State, report: ServiceReport): Problem[] 
 export const domainProblems = (state: State, domain: Domain): Problem[] =>
   findIn(state, OF_DOMAINS, domain, domain.name, { type: 'domain', name: domain.name });
 
-/** Reads the problems of these services' stacks once, and returns a function for the fixes that `shoal status` shows for one of them. */
+/**
+ * Reads the problems of these services' stacks once, and returns a function for the fixes that `shoal status`
+ * shows for one of them.
+ */
 export function serviceFixes(state: State, services: readonly Service[]): (service: Service) => Fix[] {
   const mates = new Set(services.flatMap((service) => [service, ...stackMates(state, service)]));
   const reports = [...mates].map((one) => serviceReport(state, one));

@@ -24,7 +24,8 @@ export const jobFailedProblem: ProblemCheck<ServiceReport> = (state, report) => 
   if (!failed) return null;
   const runsOnce = isJobOrNeverRestarts(state, service);
   const offer = failingReleaseFixes(state, service).rollback;
-  // For a job, offer only the rollback of its stack. Its own rollback would run an old migration on the present data.
+  // For a job, offer only the rollback of its stack. Its own rollback would run an old migration on the
+  // present data.
   const rollback = !runsOnce || offer?.type === 'stack' ? offer : undefined;
   const again = manualFix(
     `if the cause lies elsewhere, remove it and run \`${shoalCommand('update', '--force', info.name)}\``,

@@ -22,7 +22,10 @@ const runAgainFix = ({ name }: Service): Fix => ({
   loses: null,
 });
 
-/** Puts the rerun of jobs first among the fixes. If a service fails on data that was replaced after its release, the missing work of a job is a likelier cause than the release. */
+/**
+ * Puts the rerun of jobs first among the fixes. If a service fails on data that was replaced after its
+ * release, the missing work of a job is a likelier cause than the release.
+ */
 export function withJobRerunFixes(state: State, service: Service, problem: Problem): Problem {
   if (!problem.rollback || !['failure', 'answers'].includes(causalRoleOf(problem))) return problem;
   const isUndoneSince = (job: Service): boolean =>

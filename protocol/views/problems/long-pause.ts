@@ -1,4 +1,6 @@
-/** The pauses of a standby take half of their limit or more, so a growing volume will soon get no more copies. */
+/**
+ * The pauses of a standby take half of their limit or more, so a growing volume will soon get no more copies.
+ */
 
 import { volumesWantingStandby } from '../../auction/standby/sets.ts';
 import { standbyPlan } from '../../model/volumes/standbys.ts';

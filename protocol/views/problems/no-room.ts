@@ -1,4 +1,7 @@
-/** After the loss of one more host, a task would find no room. A duty finds that out, while the mesh has a target of alerts. */
+/**
+ * After the loss of one more host, a task would find no room. A duty finds that out, while the mesh has a
+ * target of alerts.
+ */
 
 import type { State } from '../../base/state.ts';
 import { list, nullable, object, text } from '../../base/wire/shape.ts';

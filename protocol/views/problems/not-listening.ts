@@ -1,4 +1,7 @@
-/** Tasks have long refused connections at the ports of their service. That is critical once it leaves a domain dead (rule C32). */
+/**
+ * Tasks have long refused connections at the ports of their service. That is critical once it leaves a domain
+ * dead (rule C32).
+ */
 
 import { closedPorts } from '../queries/closed-ports.ts';
 import type { ServiceReport } from '../queries/services.ts';

@@ -1,4 +1,7 @@
-/** A service runs, but the kernel kills processes in its containers for lack of memory. The problem lasts for an hour, or until the next release. */
+/**
+ * A service runs, but the kernel kills processes in its containers for lack of memory. The problem lasts for
+ * an hour, or until the next release.
+ */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { wantedClaims } from '../../auction/slots/rollout-rows.ts';

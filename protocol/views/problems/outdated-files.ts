@@ -11,7 +11,10 @@ import { changedProjectPaths } from '../../reconcile/containers/project-paths.ts
 import type { ServiceReport } from '../queries/services.ts';
 import { type ProblemCheck, shoalCommand } from './finding.ts';
 
-/** Returns `PATH on HOST` for each changed project path that tasks do not see. `areMounted` chooses between the paths that the last deploy mounted and those that it copied. */
+/**
+ * Returns `PATH on HOST` for each changed project path that tasks do not see. `areMounted` chooses between
+ * the paths that the last deploy mounted and those that it copied.
+ */
 export function outdatedPaths(state: State, service: Service, areMounted: boolean): string[] {
   const changed = changedProjectPaths(state, service).filter(({ isMounted }) => isMounted === areMounted);
   const unseen = changed.filter(({ host, version, isSeen }) => {

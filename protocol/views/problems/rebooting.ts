@@ -1,4 +1,7 @@
-/** A host is rebooting after an orderly shutdown. That problem and its effects are listed, but muted for a while (rule V27). */
+/**
+ * A host is rebooting after an orderly shutdown. That problem and its effects are listed, but muted for a
+ * while (rule V27).
+ */
 
 import { servingClaim } from '../../auction/slots/slots.ts';
 import { volumesWantingStandby } from '../../auction/standby/sets.ts';
@@ -62,7 +65,10 @@ function waitingText(state: State, host: HostId): string {
   return `${waits}, and the standby of ${shortList(volumes, 4)} has every write`;
 }
 
-/** True after a failover without a fence. The host may have booted without its network, and then there are two writers. */
+/**
+ * True after a failover without a fence. The host may have booted without its network, and then there are two
+ * writers.
+ */
 function mayWriteUnseen(state: State, host: HostId): boolean {
   if (isDrained(state, host)) return false;
   return recordedFailovers(state).some(
@@ -111,7 +117,10 @@ function endOfExcuse(state: State, host: HostId): Millis | undefined {
   return secondIn(state, REBOOT_ALLOWANCE_MS - inStateMs(state, host));
 }
 
-/** Lists keys for the problems that the host's absence explains. A key is the `reboot` class of a problem's kind, and the id of its subject. */
+/**
+ * Lists keys for the problems that the host's absence explains. A key is the `reboot` class of a problem's
+ * kind, and the id of its subject.
+ */
 function explainedBy(state: State, host: HostId): string[] {
   const own = servicesIn(state, slotsAt(state, host));
   // The rest of a stack suffers with its database, but not with one task of a global service.

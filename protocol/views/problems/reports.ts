@@ -1,4 +1,7 @@
-/** Puts the faults that only this host can see into its record, so that every host gives the same status (rule V36). */
+/**
+ * Puts the faults that only this host can see into its record, so that every host gives the same status
+ * (rule V36).
+ */
 
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
@@ -22,7 +25,10 @@ import {
 } from '../../rows/records/host.ts';
 import { domainsViaUnreachedSite } from '../queries/tunnels.ts';
 
-/** The delay before an unreached host is reported. By then a dead host counts as failed and a returned one is reached, so neither costs a write. */
+/**
+ * The delay before an unreached host is reported. By then a dead host counts as failed and a returned one is
+ * reached, so neither costs a write.
+ */
 const REPORT_MS = 15_000;
 
 /** Called about once a second. */

@@ -1,4 +1,7 @@
-/** Says which rollback brings back the last release that worked, for the command, `status` and the console (rule C92). */
+/**
+ * Says which rollback brings back the last release that worked, for the command, `status` and the console
+ * (rule C92).
+ */
 
 import { isDeployJob } from '../../auction/jobs/former-runs.ts';
 import { hasRolledBackSlot } from '../../auction/slots/rollout-rows.ts';
@@ -81,8 +84,9 @@ function lastSound(state: State, service: Service): ServiceVersion | undefined {
 }
 
 /**
- * Tells how the stack's last deploys have brought about the service's present release. `joint`: together with changes of other
- * services. `settings`: without a new version. `none`: not at all, or so that the service's own rollback undoes it.
+ * Tells how the stack's last deploys have brought about the service's present release. `joint`: together with
+ * changes of other services. `settings`: without a new version. `none`: not at all, or so that the service's
+ * own rollback undoes it.
  */
 function changeBy(
   state: State,
@@ -114,14 +118,20 @@ function changeBy(
   return isJoint || isKeeping || splitsFile(service, members) ? 'joint' : 'none';
 }
 
-/** True for a new service, a job, and a service that is back already. A rollback of the stack does nothing for these. */
+/**
+ * True for a new service, a job, and a service that is back already. A rollback of the stack does nothing for
+ * these.
+ */
 function staysAsItIs(state: State, { id, result }: DeployedChange, members: readonly Service[]): boolean {
   const service = state.services.get(id);
   if (!service || service.next?.spec) return false;
   return result === 'created' || service.back !== undefined || isJobOrHasEnded(state, service, members);
 }
 
-/** True if the version that the service returns to has other content of a shared file, as after an earlier failed deploy. */
+/**
+ * True if the version that the service returns to has other content of a shared file, as after an earlier
+ * failed deploy.
+ */
 function splitsFile({ id, spec, fallback }: Service, members: readonly Service[]): boolean {
   const own = fileUses({ TaskTemplate: fallback?.task ?? spec.TaskTemplate });
   const ofOthers = members.filter((one) => one.id !== id).flatMap((one) => fileUses(one.spec));
@@ -138,14 +148,20 @@ function recentOffer(state: State, service: Service): RollbackOffer | null {
   return since && state.wall - since <= NEW_MS ? offer : null;
 }
 
-/** Returns the fixes of a service that fails: first the rollback if its release is new, then the `others`, and last a new version. */
+/**
+ * Returns the fixes of a service that fails: first the rollback if its release is new, then the `others`, and
+ * last a new version.
+ */
 export function failingReleaseFixes(state: State, service: Service, others: Fix[] = []) {
   const rollback = recentOffer(state, service);
   const fixes: NonEmptyFixes = [...(rollback ? [rollbackFix(rollback)] : []), ...others, DEPLOY_AGAIN_FIX];
   return rollback ? { fixes, rollback } : { fixes };
 }
 
-/** Returns a clause for the problem of a failed update, if other services of its deploy have kept the new version. */
+/**
+ * Returns a clause for the problem of a failed update, if other services of its deploy have kept the new
+ * version.
+ */
 export function describeMixedReleases(state: State, { id, stack }: Service): string {
   if (stack === null) return '';
   const deploys = deploysToUndo(state, stack);

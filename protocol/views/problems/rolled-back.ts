@@ -1,4 +1,7 @@
-/** An update has failed and was rolled back. The problem lasts until the next version, since the service does not run what was deployed. */
+/**
+ * An update has failed and was rolled back. The problem lasts until the next version, since the service does
+ * not run what was deployed.
+ */
 
 import { hlcOfStamp } from '../../base/time.ts';
 import { rollbackFix } from '../../base/words/rollback.ts';

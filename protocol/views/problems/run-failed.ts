@@ -1,4 +1,7 @@
-/** A run of a scheduled job cannot begin, or the last one has not succeeded. The problem lasts until a later run succeeds. */
+/**
+ * A run of a scheduled job cannot begin, or the last one has not succeeded. The problem lasts until a later
+ * run succeeds.
+ */
 
 import { specifiedSlots } from '../../auction/slots/slots.ts';
 import { slotIndex } from '../../base/slot.ts';

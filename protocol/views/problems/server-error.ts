@@ -37,7 +37,8 @@ export const serverErrorProblem: ProblemCheck<ServiceReport> = (state, { service
   const failed = probeResults(state, service).find(({ answer }) => answer.flaw === 'server-error');
   if (!failed) return null;
   const stack = stackMates(state, service).filter((one) => !isDeployJob(state, one));
-  // Skip it while a service of the stack is down or the domain fails: that has its own problem, and one outage should not raise two alerts.
+  // Skip it while a service of the stack is down or the domain fails: that has its own problem, and one
+  // outage should not raise two alerts.
   if (stack.some((one) => isDown(state, one)) || hasFailingDomain(state, service)) return null;
   const isOfOwnRelease =
     failed.before && passesHealthCheck(failed.before) && latestReleaseId(service) === latestRelease(stack);

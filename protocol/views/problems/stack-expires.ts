@@ -1,4 +1,7 @@
-/** A stack expires within a day (rule A9). Its first service has the problem. A stack that lives no longer than a day has none. */
+/**
+ * A stack expires within a day (rule A9). Its first service has the problem. A stack that lives no longer
+ * than a day has none.
+ */
 import { loadObject } from '../../model/objects/store.ts';
 import { createdVolumesType } from '../../model/objects/types/stack-volumes.ts';
 import { scheduleNow } from '../../model/schedules/ticks.ts';

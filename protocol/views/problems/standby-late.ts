@@ -1,4 +1,7 @@
-/** A volume has too few recent standby copies, or one that a failover could not use, so the loss of its host would cost more than its settings say. */
+/**
+ * A volume has too few recent standby copies, or one that a failover could not use, so the loss of its host
+ * would cost more than its settings say.
+ */
 
 import { standbyOf } from '../../auction/standby/info.ts';
 import { volumesWantingStandby } from '../../auction/standby/sets.ts';

@@ -13,7 +13,10 @@ export const MESH_SUBJECT: DutySubject = { name: 'mesh', id: '' };
 /** These tries take about a minute. */
 const TRIES = 6;
 
-/** Returns the mesh as a duty's subject, but only if it has an alert target. Without one, nobody would get the result. */
+/**
+ * Returns the mesh as a duty's subject, but only if it has an alert target. Without one, nobody would get the
+ * result.
+ */
 export const meshIfAlerting = (state: State): DutySubject[] =>
   loadObjects(state, alertTargetType).length > 0 ? [MESH_SUBJECT] : [];
 

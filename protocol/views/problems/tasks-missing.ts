@@ -18,7 +18,10 @@ import {
 } from './finding.ts';
 import { isTaskLate, missingTasks } from './late.ts';
 
-/** The host of its data may be alive and yet unable to run the task, as with a full disk. A standby is then a way out. */
+/**
+ * The host of its data may be alive and yet unable to run the task, as with a full disk. A standby is then a
+ * way out.
+ */
 function missingFixes(state: State, service: Service, { hostId, slot }: TaskInfo): NonEmptyFixes {
   const copied = hostId === null ? volumeToFailOver(state, slotOf(service.id, slot)) : undefined;
   const cure = manualFix('remove the cause, or wait if it will pass');

@@ -1,4 +1,7 @@
-/** Gives the status of automatic updates: for each set of services, what happens with the digest that its tag has now. */
+/**
+ * Gives the status of automatic updates: for each set of services, what happens with the digest that its tag
+ * has now.
+ */
 
 import { viewsOf } from '../../auction/updates/watch.ts';
 import type { AutoUpdateInfo } from '../../base/contract/auto-update.ts';

@@ -69,7 +69,10 @@ export const hostsForBackup = (state: State): HostInBackup[] =>
       stamp: stampOf(entriesOf(state.table, 'node', host)),
     }));
 
-/** Lists where the data of services is. Without this a restored service would begin with an empty volume on another host. */
+/**
+ * Lists where the data of services is. Without this a restored service would begin with an empty volume on
+ * another host.
+ */
 export const volumesForBackup = (state: State): VolumeInBackup[] =>
   // No task would follow an anonymous volume to a new host.
   listVolumes(state)

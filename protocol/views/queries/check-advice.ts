@@ -1,4 +1,6 @@
-/** Advises a check only with a path that has answered, since a wrong one takes a working site down (rule C31). */
+/**
+ * Advises a check only with a path that has answered, since a wrong one takes a working site down (rule C31).
+ */
 
 import { isPageServed, type PageResponse } from '../../base/formats/probed.ts';
 import type { State } from '../../base/state.ts';

@@ -1,4 +1,7 @@
-/** Compares the ports of a service's domains and its published ports with those that its tasks listen on (rule C32). */
+/**
+ * Compares the ports of a service's domains and its published ports with those that its tasks listen on
+ * (rule C32).
+ */
 
 import { SUCCESSOR_LISTEN_MS } from '../../auction/placement/release-claim.ts';
 import type { SlotView } from '../../auction/slots/slots.ts';
@@ -50,11 +53,17 @@ export function closedPorts(state: State, service: Service, views?: SlotView[]):
   });
 }
 
-/** On a shared network, or with a runtime that has its own kernel, the agent only knows the ports that the service names. */
+/**
+ * On a shared network, or with a runtime that has its own kernel, the agent only knows the ports that the
+ * service names.
+ */
 export const canSeeListeningPorts = (spec: ServiceSpec): boolean =>
   isOnMeshNetwork(spec) && !hasCustomRuntime(spec);
 
-/** Names the published ports that a task does not use although it listens. Unused ports are common, so they are no problem. */
+/**
+ * Names the published ports that a task does not use although it listens. Unused ports are common, so they
+ * are no problem.
+ */
 export function unusedPortsWarning(state: State, service: Service): string | undefined {
   const published = portsOf(service.spec).filter(
     ({ Protocol, PublishedPort }) => Protocol !== 'udp' && PublishedPort,
@@ -72,7 +81,10 @@ export function unusedPortsWarning(state: State, service: Service): string | und
   return undefined;
 }
 
-/** The list of ports lags behind, and on a shared network it only has the named ones. So an answer to the probe outweighs it. */
+/**
+ * The list of ports lags behind, and on a shared network it only has the named ones. So an answer to the
+ * probe outweighs it.
+ */
 function isClosed({ spec }: Service, { claim, isAwaited, results }: ProbedTask, port: number): boolean {
   const { listening, hasNoPorts = false } = claim.body;
   const isMissing = listening ? listening.length < MAX_LISTEN_PORTS && !listening.includes(port) : hasNoPorts;

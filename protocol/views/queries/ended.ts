@@ -38,8 +38,8 @@ export const endedContainers = ({ local }: State, service: string): EndedContain
     }));
 
 /**
- * Lists hosts that ran tasks of the service and do not answer, so that their output cannot be read. `index` limits
- * this to one task.
+ * Lists hosts that ran tasks of the service and do not answer, so that their output cannot be read. `index`
+ * limits this to one task.
  */
 export const unreachableTaskHosts = (state: State, service: string, index: string | null): HostId[] =>
   knownHosts(state).filter(

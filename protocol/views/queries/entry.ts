@@ -1,4 +1,7 @@
-/** Lists what this host tests for `shoal doctor`: the published ports and domains of services, on itself and on other hosts. */
+/**
+ * Lists what this host tests for `shoal doctor`: the published ports and domains of services, on itself and
+ * on other hosts.
+ */
 
 import type { State } from '../../base/state.ts';
 import { hasProxy } from '../../membership/verdict/proxies.ts';

@@ -13,7 +13,10 @@ import { isBackupPassword, removedReadersOf } from './files.ts';
 const removed = (hosts: string[]): string =>
   `the removed ${hosts.length === 1 ? 'host' : 'hosts'} ${hosts.join(', ')}`;
 
-/** Returns one line for each exposed secret, login, certificate and target of alerts, with the way to replace it. */
+/**
+ * Returns one line for each exposed secret, login, certificate and target of alerts, with the way to replace
+ * it.
+ */
 export const exposedSecretWarnings = (state: State): string[] => [
   ...(['secret', 'login', 'certificate'] as const).flatMap((kind) => {
     const names = new Set(allFileVersions(state.table).flatMap((one) => (one.kind === kind ? one.name : [])));

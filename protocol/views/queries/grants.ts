@@ -18,7 +18,10 @@ import { routesOf } from '../../model/services/routes.ts';
 const portName = (number: number, protocol: string): string =>
   `${number || AUTO_PORT}${protocol === 'tcp' ? '' : `/${protocol}`}`;
 
-/** The label with the addresses has port numbers of its own, and limits only the ports that a task's own host opens. */
+/**
+ * The label with the addresses has port numbers of its own, and limits only the ports that a task's own host
+ * opens.
+ */
 export function portGrants(spec: ServiceSpec): Grant[] {
   const label = spec.TaskTemplate.ContainerSpec.Labels?.[PORT_ADDRESSES_LABEL];
   const bindings = (label?.split(',') ?? []).map((one) => {

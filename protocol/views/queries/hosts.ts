@@ -87,8 +87,8 @@ export function hostInfo(state: State, host: HostId): HostInfo {
 }
 
 /**
- * Splits the record's `VERSION+BUILD`. The releases 0.1 and 0.2 both write 0.1.0, but only hosts of 0.2 list the needs
- * that they meet.
+ * Splits the record's `VERSION+BUILD`. The releases 0.1 and 0.2 both write 0.1.0, but only hosts of 0.2 list
+ * the needs that they meet.
  */
 function versionOf({ version: text, meets }: HostBody): Pick<HostInfo, 'version' | 'build'> {
   if (text === '0.1.0') return { version: text, build: meets === undefined ? '0.1' : '0.2' };
@@ -174,8 +174,8 @@ function problemsOf(state: State, host: HostId): string[] {
 }
 
 /**
- * Describes how fresh an answer is: when each other host was last heard, and whose news may be missing. Every answer
- * carries this.
+ * Describes how fresh an answer is: when each other host was last heard, and whose news may be missing. Every
+ * answer carries this.
  */
 export function answerFreshness(state: State): AnswerFreshness {
   const others = presentHosts(state).filter((host) => host !== state.self);

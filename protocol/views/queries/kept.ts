@@ -1,4 +1,7 @@
-/** Tells which parts of an earlier release are still in use, although the last file no longer has them (rules E28, C91). */
+/**
+ * Tells which parts of an earlier release are still in use, although the last file no longer has them
+ * (rules E28, C91).
+ */
 
 import type { DeferredRemoval } from '../../base/contract/results.ts';
 import type { ReleaseOutcome } from '../../base/contract/services.ts';

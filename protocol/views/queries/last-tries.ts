@@ -10,11 +10,17 @@ const BY_COMMANDS = ['replicas', 'started'];
 
 const renews = ({ services }: StoredDeploy): boolean => services.some(({ versions }) => versions);
 
-/** True for a deploy that has changed only settings, such as a domain. It comes from a different file, although its containers are the same. */
+/**
+ * True for a deploy that has changed only settings, such as a domain. It comes from a different file,
+ * although its containers are the same.
+ */
 export const changesOnlySettings = (deploy: StoredDeploy): boolean =>
   !renews(deploy) && deploy.services.flatMap(otherChangesOf).some(({ kind }) => !BY_COMMANDS.includes(kind));
 
-/** A deploy that is repeated after a failure touches only the services that have failed, so all tries of the last file count as one. */
+/**
+ * A deploy that is repeated after a failure touches only the services that have failed, so all tries of the
+ * last file count as one.
+ */
 export const deploysOfLastFile = (state: State, stack: string): StoredDeploy[] =>
   triesIn(loadObject(state, stackDeploysType, stack) ?? []);
 
@@ -26,7 +32,10 @@ function triesIn(deploys: readonly StoredDeploy[]): StoredDeploy[] {
     : alike.filter((one) => !changesOnlySettings(one));
 }
 
-/** Returns the tries of the last file, after those of the failed files that it was to repair. An earlier rollback ends the series. */
+/**
+ * Returns the tries of the last file, after those of the failed files that it was to repair. An earlier
+ * rollback ends the series.
+ */
 export function repairSeries(deploys: readonly StoredDeploy[]): StoredDeploy[] {
   const tries = triesIn(deploys);
   const [first] = tries;

@@ -1,4 +1,7 @@
-/** Tells what becomes of finished jobs when older data comes back, by a failover, an undo or a restore (rule J10). */
+/**
+ * Tells what becomes of finished jobs when older data comes back, by a failover, an undo or a restore
+ * (rule J10).
+ */
 
 import { claimText, failureText } from '../../auction/claims/texts.ts';
 import { jobsMissingFromData, type VolumeRewind } from '../../auction/standby/older-data.ts';

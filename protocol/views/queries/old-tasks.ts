@@ -1,4 +1,7 @@
-/** Tasks that are stopping or were killed. Only their hosts know of them, since a complete update voids their claims (rule C21). */
+/**
+ * Tasks that are stopping or were killed. Only their hosts know of them, since a complete update voids their
+ * claims (rule C21).
+ */
 
 import { taskName } from '../../auction/slots/task-name.ts';
 import type { TaskStopInfo, TaskWithStop } from '../../base/contract/old-tasks.ts';
@@ -67,7 +70,10 @@ export function stoppingTask(
   };
 }
 
-/** Puts each old task below the others of its name. If its container is listed already, that row is brought up to date. */
+/**
+ * Puts each old task below the others of its name. If its container is listed already, that row is brought up
+ * to date.
+ */
 export function withStoppingTasks(
   tasks: readonly TaskWithStop[],
   old: readonly TaskWithStop[],

@@ -173,8 +173,8 @@ const MAX_REASONS = 4;
 const MAX_HOSTS = 3;
 
 /**
- * Explains why no host takes the task: `no host has the label disk=ssd`, or `no host takes it: h1, h3: drained; h2:
- * port 80/tcp is taken by web.1`.
+ * Explains why no host takes the task: `no host has the label disk=ssd`, or `no host takes it: h1, h3:
+ * drained; h2: port 80/tcp is taken by web.1`.
  */
 function refusalText(state: State, { item, refused }: Nomination, told: Nomination['refused']): string {
   const groups = [...Map.groupBy(told, ({ reason }) => reason)];

@@ -42,7 +42,10 @@ export const pinnedImageOf = ({ spec, pin }: ImageChange): string =>
 export const isNewImage = ({ held, spec }: ImageChange): boolean =>
   held?.spec.TaskTemplate.ContainerSpec.Image !== spec.TaskTemplate.ContainerSpec.Image;
 
-/** Reads `Placement.Platforms`, where Docker's clients list the platforms of the image. Any value may be stored there. */
+/**
+ * Reads `Placement.Platforms`, where Docker's clients list the platforms of the image. Any value may be
+ * stored there.
+ */
 export function listedPlatforms({ TaskTemplate }: ServiceSpec): string[] {
   const listed = TaskTemplate.Placement?.['Platforms'];
   return (Array.isArray(listed) ? listed.map(Object) : [])

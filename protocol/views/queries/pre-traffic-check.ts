@@ -1,4 +1,7 @@
-/** Lists the requests that the agent sends to a new version's container before the container gets any traffic (rule C57). */
+/**
+ * Lists the requests that the agent sends to a new version's container before the container gets any traffic
+ * (rule C57).
+ */
 
 import { ownClaim } from '../../auction/claims/write.ts';
 import { isOfFallback, updateFailures } from '../../auction/slots/rollout-rows.ts';
@@ -27,7 +30,10 @@ export interface PreTrafficCheck {
   silentMs: Millis;
   /** the container ports of the addresses that worked before; the check waits until they are open */
   workingPorts: number[];
-  /** this check or a health check has already failed the update, so status 500 counts even if no old task works */
+  /**
+   * this check or a health check has already failed the update, so status 500 counts even if no old task
+   * works
+   */
   isRetry?: boolean;
 }
 

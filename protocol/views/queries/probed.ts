@@ -40,7 +40,11 @@ function isOnlyStarting(state: State, service: Service): boolean {
   return claims.some(isFresh) && !claims.some(({ body }) => serves(body));
 }
 
-/** Returns a fingerprint of the stack's state. A page also fails through its backends, so it is probed again when a service of its stack gets a version, starts or ends. Returns null while one is starting: after a failed request, a proxy such as nginx would avoid it for ten seconds. */
+/**
+ * Returns a fingerprint of the stack's state. A page also fails through its backends, so it is probed again
+ * when a service of its stack gets a version, starts or ends. Returns null while one is starting: after a
+ * failed request, a proxy such as nginx would avoid it for ten seconds.
+ */
 function stageOf(state: State, service: Service): string | null {
   const mates = stackMates(state, service);
   if (mates.some((mate) => !mate.schedule && isOnlyStarting(state, mate))) return null;
@@ -71,7 +75,10 @@ function claimOf(state: State, { claim, name }: ObservedContainer): ClaimBody | 
   return body?.container === name && serves(body) ? body : undefined;
 }
 
-/** Returns what the claims know when the agent first sees a container: its own result, and the latest one of its slot. */
+/**
+ * Returns what the claims know when the agent first sees a container: its own result, and the latest one of
+ * its slot.
+ */
 export function recordedProbeResults(state: State, container: ObservedContainer) {
   const claims = entriesOf(state.table, 'claim', splitClaimId(container.claim).slot);
   const results = claims.flatMap(({ body }) => body.probed ?? []);
@@ -79,7 +86,9 @@ export function recordedProbeResults(state: State, container: ObservedContainer)
   return { probed: claimOf(state, container)?.probed ?? NO_PAGE_PROBES, inherited };
 }
 
-/** The returned function gives null for a container with nothing to probe. It looks at each stack only once. */
+/**
+ * The returned function gives null for a container with nothing to probe. It looks at each stack only once.
+ */
 export function probePlanner(state: State): (container: ObservedContainer) => ProbePlan | null {
   const stages = new Map<string, string | null>();
   return (container) => {

@@ -15,8 +15,9 @@ import type { Service } from '../../model/services/read.ts';
 import { hasRegistryDigest } from '../../rows/records/claim.ts';
 
 /**
- * The digest of a tag, or why there is none. `platforms`: those of the registry's image, such as `linux/amd64` and
- * `linux/arm/v7`; absent if unknown. `isLocal`: the host that asked has the image, but not from a registry.
+ * The digest of a tag, or why there is none. `platforms`: those of the registry's image, such as
+ * `linux/amd64` and `linux/arm/v7`; absent if unknown. `isLocal`: the host that asked has the image, but not
+ * from a registry.
  * `isPresent`: it has the image, from wherever.
  */
 export type TagLookup =
@@ -29,7 +30,10 @@ export interface TagQuery {
   image: string;
   /** digest that the services of this tag have now */
   known?: string;
-  /** says when the command fails without a digest; `unlessLocal` excepts an image that was built or loaded here */
+  /**
+   * says when the command fails without a digest; `unlessLocal` excepts an image that was built or loaded
+   * here
+   */
   need?: 'always' | 'unlessLocal';
 }
 
@@ -92,7 +96,10 @@ export function imageTagUsesIn(state: State, command: Command): ImageTagUse[] {
   return isFailure(service) ? [] : useOf(service, service.spec, command.change.image, command.change.pull);
 }
 
-/** Returns the service whose digest a specification keeps if its tag is not looked up. For a one-off command, that is its original. */
+/**
+ * Returns the service whose digest a specification keeps if its tag is not looked up. For a one-off command,
+ * that is its original.
+ */
 export const digestSourceService = (state: State, { Name, Labels }: ServiceSpec): Service | undefined =>
   serviceNamed(state, Name) ?? serviceNamed(state, Labels?.[ONE_OFF_LABEL] ?? '');
 

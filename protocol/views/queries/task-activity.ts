@@ -1,4 +1,7 @@
-/** Says what the tasks of this host do before they serve. No row tells other hosts, so they ask (agent/between/calls/activity.ts). */
+/**
+ * Says what the tasks of this host do before they serve. No row tells other hosts, so they ask
+ * (agent/between/calls/activity.ts).
+ */
 
 import { ownClaim } from '../../auction/claims/write.ts';
 import { withoutDigest } from '../../base/formats/image-name.ts';

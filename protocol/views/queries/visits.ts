@@ -99,7 +99,10 @@ const addressesOf = (state: State, host: HostId): string[] => [
   displayedAddress(state, host)?.address ?? '',
 ];
 
-/** An address that did not answer in time. `wasReached`: it has led to this mesh before, as a router or load balancer does. */
+/**
+ * An address that did not answer in time. `wasReached`: it has led to this mesh before, as a router or load
+ * balancer does.
+ */
 export interface AddressTimeout {
   address: string;
   wasReached: boolean;

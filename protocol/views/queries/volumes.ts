@@ -138,7 +138,10 @@ export function volumesOrphanedBy(state: State, services: readonly { id: string 
   });
 }
 
-/** Returns those of `volumes` whose files no command deletes: they are in a folder of a host, or on a file server. */
+/**
+ * Returns those of `volumes` whose files no command deletes: they are in a folder of a host, or on a file
+ * server.
+ */
 export const undeletableVolumes = (state: State, volumes: readonly string[]): string[] =>
   volumes.filter(
     (name) =>

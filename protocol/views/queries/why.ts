@@ -1,4 +1,7 @@
-/** Explains why a task runs where it does, or does not run: bids, refusals and loads, as the winner's claim has kept them. */
+/**
+ * Explains why a task runs where it does, or does not run: bids, refusals and loads, as the winner's claim
+ * has kept them.
+ */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { lastFailureText } from '../../auction/claims/texts.ts';
@@ -156,7 +159,10 @@ const PART_ADVANTAGES: Record<string, string> = {
   load: 'less load',
 };
 
-/** Names the term with the largest lead. If the terms add up to no lead, a factor has decided, which claims do not record. */
+/**
+ * Names the term with the largest lead. If the terms add up to no lead, a factor has decided, which claims do
+ * not record.
+ */
 function scoreAdvantage({ bids: [first, second] }: AuctionRecord): string {
   const leads = Object.entries(first?.parts ?? {}).map(([name, part]) => ({
     name,
@@ -199,7 +205,9 @@ function bidsOf(
   }));
 }
 
-/** Divides a score among its terms. A factor that has lowered the score, as for a full disk, lowers each term. */
+/**
+ * Divides a score among its terms. A factor that has lowered the score, as for a full disk, lowers each term.
+ */
 function sharesOf(score: number, parts: Record<string, number>): { name: string; score: number }[] {
   const sum = Object.values(parts).reduce((all, part) => all + part, 0) || 1;
   return Object.entries(parts).map(([name, part]) => ({ name, score: Math.round((score * part) / sum) }));

@@ -18,7 +18,10 @@ const covers = (outer: PathDifference, inner: PathDifference): boolean =>
   outer.domain === inner.domain &&
   (outer.path === ALL_PATHS_KEY || `${inner.path}/`.startsWith(`${outer.path}/`));
 
-/** Picks the largest differences. A request counts for each prefix of its path, so the longest prefix that shows the whole difference stands for the others. */
+/**
+ * Picks the largest differences. A request counts for each prefix of its path, so the longest prefix that
+ * shows the whole difference stands for the others.
+ */
 export function topPathDifferences(differences: readonly PathDifference[]): PathDifference[] {
   const sorted = differences.toSorted((a, b) => b.size - a.size || b.path.length - a.path.length);
   const largest: PathDifference[] = [];

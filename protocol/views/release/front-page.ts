@@ -1,4 +1,7 @@
-/** What the probes add to the outcome of a release besides problems: a reason to wait, and warnings (rule E24). */
+/**
+ * What the probes add to the outcome of a release besides problems: a reason to wait, and warnings
+ * (rule E24).
+ */
 
 import { taskName } from '../../auction/slots/task-name.ts';
 import { isSameResponse, NO_HTTP_STATUS, type PageResponse } from '../../base/formats/probed.ts';
@@ -38,7 +41,10 @@ function answerText({ status, to }: PageResponse, answers: string, redirects: st
 const hasRecovered = (before: PageResponse, { status }: PageResponse): boolean =>
   before.status >= 400 && !deniesAccess(before.status) && status >= 200 && status < 300;
 
-/** Describes how the front pages answer differently since the release. Flawed answers are left out, since they are reported as problems. */
+/**
+ * Describes how the front pages answer differently since the release. Flawed answers are left out, since they
+ * are reported as problems.
+ */
 export function frontPageDifferences(state: State, service: Service): string[] {
   const ofPages = probeResults(state, service).flatMap(({ page, answer, before }) => {
     if (answer.flaw) return [];

@@ -1,4 +1,7 @@
-/** Says whether the wanted version of a service is good, from the problems that `shoal status` shows (rule C59). */
+/**
+ * Says whether the wanted version of a service is good, from the problems that `shoal status` shows
+ * (rule C59).
+ */
 
 import { stackMates } from '../../auction/start-order/dependency-down.ts';
 import type { Problem } from '../../base/contract/problems.ts';
@@ -39,7 +42,10 @@ function weightForService(state: State, { service, info, tasks }: ServiceReport,
   return PROBLEM_KINDS[problem.kind].weight;
 }
 
-/** A proxy cannot tell which route of a domain fails, so all must be of this stack, and none may fail on purpose. */
+/**
+ * A proxy cannot tell which route of a domain fails, so all must be of this stack, and none may fail on
+ * purpose.
+ */
 function answersForRequests(state: State, service: Service, domain: Domain): boolean {
   const watched = stackMates(state, service).filter(areRequestsWatched);
   const isOwn = domain.routes.every((route) => watched.some(({ id }) => id === route.service.id));

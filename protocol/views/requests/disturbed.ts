@@ -15,7 +15,10 @@ const START_MS = 60_000;
 export const mayBeStarting = (state: State, claim: ClaimEntry): boolean =>
   !claim.body.isChecked && claimAgeMs(state, claim) < START_MS;
 
-/** True while requests may fail for another reason than the release: a host is lost, or a task of the stack is down or is being rolled back. */
+/**
+ * True while requests may fail for another reason than the release: a host is lost, or a task of the stack is
+ * down or is being rolled back.
+ */
 export function isStackDisturbed(state: State, service: Service, stack: readonly Service[]): boolean {
   const isDown = (one: Service): boolean => {
     const views = viewsOf(state, one);
@@ -28,6 +31,9 @@ export function isStackDisturbed(state: State, service: Service, stack: readonly
   return isHostJustLost(state) || stack.filter(restartsOnAnyExit).some(isDown);
 }
 
-/** True for a service that always restarts. Any other may be a job that is still to run, and has no task that could be down. */
+/**
+ * True for a service that always restarts. Any other may be a job that is still to run, and has no task that
+ * could be down.
+ */
 export const restartsOnAnyExit = (service: Service): boolean =>
   !isJobModeOrOneOff(service) && (service.spec.TaskTemplate.RestartPolicy?.Condition ?? 'any') === 'any';

@@ -1,4 +1,7 @@
-/** Tells which domains mostly fail at this host's proxy. An alarm belongs to the release that raised it (rule E11). */
+/**
+ * Tells which domains mostly fail at this host's proxy. An alarm belongs to the release that raised it
+ * (rule E11).
+ */
 
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';

@@ -1,4 +1,7 @@
-/** Judges the requests at this host's proxy: which domains mostly fail, and whether an update has made them fail (rules C29, E11). */
+/**
+ * Judges the requests at this host's proxy: which domains mostly fail, and whether an update has made them
+ * fail (rules C29, E11).
+ */
 
 import { isStateful, updateConfigStamp, updateFailures } from '../../auction/slots/rollout-rows.ts';
 import { servingClaim } from '../../auction/slots/slots.ts';
@@ -41,7 +44,9 @@ export function onRequestCounts(state: State, counts: StatusCountTable): void {
   countDomainRequests(state, counts);
 }
 
-/** Called once a second. A new release is reviewed at once, so that its answers do not count for the old one. */
+/**
+ * Called once a second. A new release is reviewed at once, so that its answers do not count for the old one.
+ */
 export function reviewProxyRequests(state: State): void {
   const { requests } = state.local;
   if (requests.paths.size === 0) return;
@@ -115,7 +120,10 @@ function watchUpdate(
   }
 }
 
-/** Adds one second to a trial. Errors that cannot be blamed on the update count neither as errors nor as answers. */
+/**
+ * Adds one second to a trial. Errors that cannot be blamed on the update count neither as errors nor as
+ * answers.
+ */
 function addToTrial(
   trial: TrialCounts,
   count: StatusCounts,

@@ -1,4 +1,7 @@
-/** Keeps the latest requests for each path at this host's proxy, and whether the path worked before the latest release (rule C59). */
+/**
+ * Keeps the latest requests for each path at this host's proxy, and whether the path worked before the latest
+ * release (rule C59).
+ */
 
 import type { State } from '../../base/state.ts';
 import {

@@ -1,4 +1,7 @@
-/** Blames a release for a path that worked before and now mostly fails, counted over all proxies (rule C59). A host publishes its counts of a path only while that path mostly fails at some proxy. */
+/**
+ * Blames a release for a path that worked before and now mostly fails, counted over all proxies (rule C59). A
+ * host publishes its counts of a path only while that path mostly fails at some proxy.
+ */
 
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
@@ -62,7 +65,10 @@ export function reviewFailingPaths(state: State, applicationOf: RoutedStackLooku
   publish(state, reports, byService.flatMap(topPathDifferences).slice(0, MAX_PATH_REPORTS));
 }
 
-/** Ends the finding if the path has worked since a later release. That release was the fix, although its service had seemed unrelated. */
+/**
+ * Ends the finding if the path has worked since a later release. That release was the fix, although its
+ * service had seemed unrelated.
+ */
 function endIfMended(state: State, watch: PathWatch, suspect: Service): void {
   if (!isWorking(pathCountOf(watch.own))) return;
   const known = failingPathOf(state, suspect);

@@ -75,7 +75,10 @@ export function surveyRoutedStacks(state: State): RoutedStackLookup {
 const servingOf = (state: State, { slots }: Service) =>
   slots.flatMap((slot) => servingClaim(state, slot) ?? []);
 
-/** A broken worker must not hide failing requests, so a service that they do not need counts only while it starts. */
+/**
+ * A broken worker must not hide failing requests, so a service that they do not need counts only while it
+ * starts.
+ */
 function isChanging(state: State, service: Service, isNeeded: boolean): boolean {
   const views = viewsOf(state, service);
   const serving = servingOf(state, service);

@@ -36,7 +36,10 @@ const downHosts = (state: State): HostId[] =>
     .filter((host) => ['failed', 'stalled', 'agent-down'].includes(hostState(state, host)))
     .filter((host) => !expectedShutdown(state, host));
 
-/** True if the hosts that would survive the primary are no majority. A primary that is down already is a problem instead. */
+/**
+ * True if the hosts that would survive the primary are no majority. A primary that is down already is a
+ * problem instead.
+ */
 function lacksMajority(state: State, volume: string): boolean {
   const down = downHosts(state);
   if (down.includes(volumeHome(state, volume) ?? state.self)) return false;

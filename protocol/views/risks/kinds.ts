@@ -1,4 +1,6 @@
-/** All kinds of risks: what would hurt on a bad day, and the line that ends it. To add one, declare it here. */
+/**
+ * All kinds of risks: what would hurt on a bad day, and the line that ends it. To add one, declare it here.
+ */
 
 import { misplacedTasks } from '../../auction/placement/misplaced.ts';
 import { desiredSlots, runningClaims } from '../../auction/slots/slots.ts';
@@ -49,7 +51,9 @@ const ofMesh = (isAtRisk: boolean): string[] => (isAtRisk ? ['mesh'] : []);
 const withDomains = (services: readonly Service[]): Service[] =>
   services.filter(({ spec }) => routedPorts(spec).length > 0);
 
-/** A second replica of such a service would start with an empty volume, or write to the files of the first. */
+/**
+ * A second replica of such a service would start with an empty volume, or write to the files of the first.
+ */
 const keepsData = (state: State, service: Service): boolean =>
   writesVolumes(service) ||
   volumeSources(service.spec).some((source) => !isShared(state, source)) ||

@@ -1,4 +1,7 @@
-/** A part of a stack is at another site than the rest, or than the stack names, and will not return by itself (rule C63). */
+/**
+ * A part of a stack is at another site than the rest, or than the stack names, and will not return by itself
+ * (rule C63).
+ */
 
 import {
   configuredSite,

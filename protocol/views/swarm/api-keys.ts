@@ -1,10 +1,12 @@
 /**
- * The keys of request bodies in Docker's API 1.50. Docker ignores all other keys, and clients rely on that: dockerode sends
- * the `version` of an update in the body too.
+ * The keys of request bodies in Docker's API 1.50. Docker ignores all other keys, and clients rely on that:
+ * dockerode sends the `version` of an update in the body too.
  */
 import { isObject } from '../../model/services/parts.ts';
 
-/** Keys in lower case, each with its usual spelling and the keys of its value. Null: the value is taken whole. */
+/**
+ * Keys in lower case, each with its usual spelling and the keys of its value. Null: the value is taken whole.
+ */
 export type DockerBodyKeys = ReadonlyMap<string, [key: string, inner: DockerBodyKeys | null]>;
 
 const keys = (whole: string, nested: Record<string, DockerBodyKeys> = {}): DockerBodyKeys =>

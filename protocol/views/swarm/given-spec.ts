@@ -85,7 +85,10 @@ const unread = object({
 
 const attachments = list(object({ Target: text(), Aliases: optional(list(text(253))) }), 100);
 
-/** Networks are stored by name, and beside the task template: another network is no reason to replace containers. */
+/**
+ * Networks are stored by name, and beside the task template: another network is no reason to replace
+ * containers.
+ */
 function withNetworkNames(state: State, { Networks: beside, ...spec }: ServiceSpec): ServiceSpec | Failure {
   const { Networks: listed = beside ?? [], ...TaskTemplate } = spec.TaskTemplate;
   if (!readIfValid(attachments, listed, ''))
@@ -123,8 +126,9 @@ const PARTS: Record<string, (state: State, spec: ServiceSpec) => unknown> = {
 };
 
 /**
- * Keeps each stored part that the client has sent back with the same meaning. Otherwise scaling would replace all containers, and
- * overwrite what another host has changed meanwhile. `api`: minor version that the client speaks.
+ * Keeps each stored part that the client has sent back with the same meaning. Otherwise scaling would replace
+ * all containers, and overwrite what another host has changed meanwhile. `api`: minor version that the client
+ * speaks.
  */
 export function mergeClientSpec(
   state: State,
@@ -154,7 +158,10 @@ export function mergeClientSpec(
   return chosen.length > 0 ? withPorts(edited, portsOf(held), chosen) : edited;
 }
 
-/** True if the client sends back the count of a service that stays autoscaled. It does not ask for a new minimum by that. */
+/**
+ * True if the client sends back the count of a service that stays autoscaled. It does not ask for a new
+ * minimum by that.
+ */
 const echoesCount = (state: State, given: ServiceSpec): boolean =>
   given.Labels?.[AUTOSCALE_LABEL] !== undefined &&
   !isOfFile(given) &&
@@ -164,7 +171,11 @@ const echoesCount = (state: State, given: ServiceSpec): boolean =>
 const isOfFile = ({ Labels, TaskTemplate }: ServiceSpec): boolean =>
   Labels?.[IMAGE_LABEL] !== undefined && TaskTemplate['Runtime'] === undefined;
 
-/** Gives a finished service the newest versions of its stack's files. `docker stack deploy` has stored them by now, but that step skipped services whose tasks have ended. Services in a job mode keep their versions (rule D11). */
+/**
+ * Gives a finished service the newest versions of its stack's files. `docker stack deploy` has stored them by
+ * now, but that step skipped services whose tasks have ended. Services in a job mode keep their versions
+ * (rule D11).
+ */
 function withStackFiles(state: State, spec: ServiceSpec): ServiceSpec {
   const held = serviceNamed(state, spec.Name);
   if (!held || hasJobMode(spec) || !jobKeepsOldFiles(state, held)) return spec;
@@ -176,7 +187,10 @@ function withStackFiles(state: State, spec: ServiceSpec): ServiceSpec {
   });
 }
 
-/** Labels for compose keys that `docker stack deploy` does not send. Without them replicas get other volumes, and domains another port. */
+/**
+ * Labels for compose keys that `docker stack deploy` does not send. Without them replicas get other volumes,
+ * and domains another port.
+ */
 const UNSAID = [
   EXTERNAL_VOLUMES_LABEL,
   DEFAULT_PORT_LABEL,
@@ -191,7 +205,11 @@ function withUnsaidLabels(held: ServiceSpec, given: ServiceSpec): ServiceSpec {
   return isOfFile(given) ? { ...given, Labels: { ...Object.fromEntries(kept), ...given.Labels } } : given;
 }
 
-/** A service without an endpoint mode is shown as `vip`. A client that only sends that back is not asking for a virtual IP. Such a specification is recognized by the shown `Runtime`, which `docker stack deploy` does not send. */
+/**
+ * A service without an endpoint mode is shown as `vip`. A client that only sends that back is not asking for
+ * a virtual IP. Such a specification is recognized by the shown `Runtime`, which `docker stack deploy` does
+ * not send.
+ */
 function editedEndpoint(held: ServiceSpec, given: ServiceSpec): ServiceSpec['EndpointSpec'] {
   const isEcho = isVipMode(given) && !held.EndpointSpec?.Mode && given.TaskTemplate['Runtime'] !== undefined;
   const { Mode: _shown, ...rest } = given.EndpointSpec ?? {};

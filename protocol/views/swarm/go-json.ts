@@ -50,7 +50,10 @@ const POINTERS = new Set(['StopGracePeriod', 'Delay', 'Init']);
 /** Lists that clients sort before they send them back. */
 const UNORDERED = new Set(['Mounts', 'Ulimits', 'Ports', 'Networks']);
 
-/** Returns the same text for all values that differ only in what clients add, drop or sort on the way; '' for an empty value. */
+/**
+ * Returns the same text for all values that differ only in what clients add, drop or sort on the way; '' for
+ * an empty value.
+ */
 export function canonicalText(value: unknown, key = ''): string {
   if (Array.isArray(value)) {
     const items = value.map((item) => `[${canonicalText(item)}]`);

@@ -1,6 +1,6 @@
 /**
- * Keeps the settings that a client is too old to know. Such a client drops them when it sends a specification back, so
- * `docker service scale` of 20.10 would take `no-new-privileges` away.
+ * Keeps the settings that a client is too old to know. Such a client drops them when it sends a specification
+ * back, so `docker service scale` of 20.10 would take `no-new-privileges` away.
  */
 import type { ContainerTemplate } from '../../base/contract/spec.ts';
 import { isObject } from '../../model/services/parts.ts';

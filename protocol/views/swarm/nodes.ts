@@ -41,7 +41,10 @@ export interface SwarmNode extends SwarmObject {
   ManagerStatus?: { Leader: boolean; Reachability: string; Addr: string };
 }
 
-/** Clients count no task of a node that is `down`. A host without its agent still serves, so it is only `disconnected`. */
+/**
+ * Clients count no task of a node that is `down`. A host without its agent still serves, so it is only
+ * `disconnected`.
+ */
 const STATES: Record<HostState, string> = {
   alive: 'ready',
   suspect: 'ready',
@@ -58,7 +61,10 @@ export const swarmRoleOf = (state: State, host: HostId): NodeSpec['Role'] =>
 const writtenAt = ({ table }: State, host: HostId): Millis[] =>
   entriesOf(table, 'node', host).map(({ row }) => hlcWall(row.hlc));
 
-/** The sum of the times of all settings. Unlike the latest time it also grows when an older row arrives after a partition. */
+/**
+ * The sum of the times of all settings. Unlike the latest time it also grows when an older row arrives after
+ * a partition.
+ */
 export const nodeVersion = (state: State, host: HostId): number =>
   Math.min(
     Number.MAX_SAFE_INTEGER,
@@ -68,7 +74,10 @@ export const nodeVersion = (state: State, host: HostId): number =>
 export const swarmNodeMeta = (state: State, id: string, createdAt: Millis): SwarmObject =>
   swarmObjectMeta(id, nodeVersion(state, id), createdAt, Math.max(createdAt, ...writtenAt(state, id)));
 
-/** The mesh has no leader. Scripts that are to run on one host look for one, so the first live manager is shown as such. */
+/**
+ * The mesh has no leader. Scripts that are to run on one host look for one, so the first live manager is
+ * shown as such.
+ */
 export function swarmNodes(state: State): SwarmNode[] {
   const leader = liveHosts(state).find((host) => swarmRoleOf(state, host) === 'manager');
   return knownHosts(state).map((host) => nodeOf(state, host, host === leader));

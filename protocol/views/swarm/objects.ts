@@ -31,7 +31,10 @@ export const swarmObjectMeta = (
   UpdatedAt: swarmDateText(updatedAt),
 });
 
-/** The id of a network, config or secret follows from its name. So it outlasts new content, and both sides of a partition agree. */
+/**
+ * The id of a network, config or secret follows from its name. So it outlasts new content, and both sides of
+ * a partition agree.
+ */
 export const swarmIdFromName = ({ identity }: State, kind: string, name: string): string =>
   hashText(`${identity.mesh} ${kind} ${name}`, 25);
 

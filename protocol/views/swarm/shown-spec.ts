@@ -56,7 +56,10 @@ export function swarmTaskTemplate(state: State, task: TaskTemplate): TaskTemplat
   return { Resources: {}, Placement: {}, ForceUpdate: 0, Runtime: 'container', ...task, ContainerSpec };
 }
 
-/** The network of a stack is listed even if the service names none. Otherwise `--network-add` would take the service off it. */
+/**
+ * The network of a stack is listed even if the service names none. Otherwise `--network-add` would take the
+ * service off it.
+ */
 export function swarmAttachments(state: State, spec: ServiceSpec): object[] {
   const attachment = (name: string): { Target: string } => ({
     Target: swarmIdFromName(state, 'network', name),

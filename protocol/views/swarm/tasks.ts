@@ -198,7 +198,11 @@ export function findFormerTask(state: State, service: Service, id: string): List
 
 type Tasks = ReturnType<typeof slotTasksWithClaims>;
 
-/** Returns a function that reads the tasks of many slots of one service. Explaining why a slot is pending takes an auction, so equivalent pending slots share one result, which has the name and number of the first such slot. */
+/**
+ * Returns a function that reads the tasks of many slots of one service. Explaining why a slot is pending
+ * takes an auction, so equivalent pending slots share one result, which has the name and number of the first
+ * such slot.
+ */
 function slotTaskReader(state: State, service: Service): (slot: Slot, isDesired: boolean) => Tasks {
   const areAlike = !isGlobal(service.spec) && volumeSources(service.spec).length === 0;
   let shared: Tasks | undefined;

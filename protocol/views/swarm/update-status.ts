@@ -31,10 +31,16 @@ export interface SwarmUpdateStatus {
   Message: string;
 }
 
-/** An update counts as complete this long after its last task. The docker command must see all tasks run before that. */
+/**
+ * An update counts as complete this long after its last task. The docker command must see all tasks run
+ * before that.
+ */
 const SETTLE_MS = 2_000;
 
-/** Undefined if the last change has replaced no container. With `completed`, the docker command would not wait for new replicas. */
+/**
+ * Undefined if the last change has replaced no container. With `completed`, the docker command would not wait
+ * for new replicas.
+ */
 export function swarmUpdateStatus(
   state: State,
   service: Service,
@@ -77,8 +83,8 @@ export function swarmUpdateStatus(
 const VERIFY_MS = 5_000;
 
 /**
- * True while the docker command must not see the new tasks run, since its own verification would end before the
- * watch of the first one (rule C28).
+ * True while the docker command must not see the new tasks run, since its own verification would end before
+ * the watch of the first one (rule C28).
  */
 export function mustDelayDockerVerify(state: State, service: Service): boolean {
   const verifyMs = updatePolicyOf(service).monitorMs || VERIFY_MS;
@@ -90,7 +96,10 @@ export function mustDelayDockerVerify(state: State, service: Service): boolean {
   return views.every(isYoung) && updateInfo(state, service, views).update === 'updating';
 }
 
-/** By default an update waits for a failing task. That counts as paused, or the docker command would wait for ever. */
+/**
+ * By default an update waits for a failing task. That counts as paused, or the docker command would wait for
+ * ever.
+ */
 function whyPaused(
   state: State,
   service: Service,

@@ -1,4 +1,7 @@
-/** Decides whether a service keeps crashing, from the crashes of its present version on all hosts (rules C59, C60). */
+/**
+ * Decides whether a service keeps crashing, from the crashes of its present version on all hosts (rules C59,
+ * C60).
+ */
 
 import { wantedClaims } from '../../auction/slots/rollout-rows.ts';
 import { desiredSlots } from '../../auction/slots/slots.ts';
@@ -72,8 +75,8 @@ export function repeatedCrashes(state: State, service: Service): RepeatedCrashes
 }
 
 /**
- * Returns how long the service must run to count as recovered, or undefined before its third crash. The second longest
- * interval counts, because a single long one only separates two unrelated events.
+ * Returns how long the service must run to count as recovered, or undefined before its third crash. The
+ * second longest interval counts, because a single long one only separates two unrelated events.
  */
 function calmNeeded(times: readonly Millis[]): Millis | undefined {
   const latest = times.at(-1) ?? 0;
@@ -83,7 +86,10 @@ function calmNeeded(times: readonly Millis[]): Millis | undefined {
   return interval === undefined ? undefined : Math.min(MAX_CALM_MS, CALM_INTERVALS * interval);
 }
 
-/** A second crash during the trial is held against the release until a whole trial's time has passed without another. */
+/**
+ * A second crash during the trial is held against the release until a whole trial's time has passed without
+ * another.
+ */
 function endOfBlame(
   state: State,
   service: Service,
@@ -94,7 +100,8 @@ function endOfBlame(
   if (!period) return 0;
   let until = 0;
   for (const at of times.slice(1)) {
-    // After a long pull, a first deploy may still be under way, and its programs crash until the others are ready.
+    // After a long pull, a first deploy may still be under way, and its programs crash until the others are
+    // ready.
     const isAfterDeploy = at >= period.from && (!period.isEstimated || late.length > 0);
     const isInTrial = isAfterDeploy && at < period.until;
     if (isInTrial || at < until) until = at + state.config.tunables.trialMs;
@@ -102,7 +109,10 @@ function endOfBlame(
   return until;
 }
 
-/** Exit code 0 is no crash, since many workers end on purpose. A version on trial gets a warning, unless it sets a pause between its runs. */
+/**
+ * Exit code 0 is no crash, since many workers end on purpose. A version on trial gets a warning, unless it
+ * sets a pause between its runs.
+ */
 export function cleanExitWarnings(state: State, service: Service): Pick<Finding, 'kind' | 'text'>[] {
   const { name, spec } = service;
   if (spec.TaskTemplate.RestartPolicy?.Delay || trialEndOf(state, service) === undefined) return [];
@@ -114,7 +124,10 @@ export function cleanExitWarnings(state: State, service: Service): Pick<Finding,
   return [{ kind: 'clean-exits', text }];
 }
 
-/** Warns if a task crashed during its first start on a new volume. The warning lasts as long as a trial, since the next container may look healthy on half-initialized data. */
+/**
+ * Warns if a task crashed during its first start on a new volume. The warning lasts as long as a trial, since
+ * the next container may look healthy on half-initialized data.
+ */
 export function firstStartCrashWarnings(state: State, service: Service): Finding[] {
   const { name } = service;
   const crash = desiredSlots(state, service)

@@ -16,14 +16,19 @@ export const areRequestsWatched = ({ spec }: Service): boolean =>
 export const latestRelease = (stack: readonly Service[]): string =>
   stack.map(latestReleaseId).sort().at(-1) ?? '';
 
-/** Returns the paths whose failures were blamed on this version within the last ten minutes, the latest first. */
+/**
+ * Returns the paths whose failures were blamed on this version within the last ten minutes, the latest first.
+ */
 export const recentlyFailedPaths = (state: State, service: Service): FailingRequestPath[] =>
   currentRolloutRows(state, service)
     .flatMap(({ failingPath }) => failingPath ?? [])
     .filter(({ at }) => Math.abs(state.wall - at) < state.config.tunables.trialMs)
     .sort((a, b) => b.at - a.at);
 
-/** False once the stack has a later release, which may be the fix. Releases of the alarm's `bystanders`, which requests do not seem to need, do not count. */
+/**
+ * False once the stack has a later release, which may be the fix. Releases of the alarm's `bystanders`, which
+ * requests do not seem to need, do not count.
+ */
 export const isAlarmCurrent = (alarm: FailingDomainAlarm, stack: readonly Service[]): boolean =>
   alarm.release >= latestRelease(stack.filter(({ id }) => !alarm.bystanders?.includes(id)));
 

@@ -9,7 +9,10 @@ import { stackDeploysType } from '../../model/objects/types/stack-deploys.ts';
 import { serviceVersions } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
 
-/** Returns what the stack's last deploy did to the service, if that deploy was rolled back and nobody has tried a version since. */
+/**
+ * Returns what the stack's last deploy did to the service, if that deploy was rolled back and nobody has
+ * tried a version since.
+ */
 export function undoneStackChange(state: State, { id, stack, back }: Service) {
   const last = stack === null ? undefined : loadObject(state, stackDeploysType, stack)?.at(-1);
   const change = last?.undone && last.services.find((one) => one.id === id);
@@ -19,7 +22,10 @@ export function undoneStackChange(state: State, { id, stack, back }: Service) {
   return later.every(({ failed }) => back && !failed) ? change : undefined;
 }
 
-/** True for a failed job that the rollback has left as it is, since a rollback runs no job and removes no service. */
+/**
+ * True for a failed job that the rollback has left as it is, since a rollback runs no job and removes no
+ * service.
+ */
 export function isJobFailureUndone(state: State, job: Service): boolean {
   const change = undoneStackChange(state, job);
   if (!change || (change.result !== 'created' && !isDeployJob(state, job))) return false;

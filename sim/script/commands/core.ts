@@ -38,7 +38,8 @@ export const coreCommands: Record<string, Handler> = {
     const seeing = (args.options.get('seen')?.split(',') ?? names).map((name) => coreNamed(cores, name));
     for (const to of seeing) for (const from of all) if (from !== to) hand(cores, to, from, rowsOf(from));
     hearAll(cores, seeing);
-    // These cores know what the other cores' stores held, so they may release claims. With an engine they would also bid.
+    // These cores know what the other cores' stores held, so they may release claims. With an engine they
+    // would also bid.
     for (const { state } of seeing) state.local.isReady = state.local.engine === null;
   },
 

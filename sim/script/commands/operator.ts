@@ -14,7 +14,10 @@ import { hostAt, runMesh } from './mesh.ts';
 const NANOS_PER_MS = 1e6;
 
 export const operatorCommands: Record<string, Handler> = {
-  /** `deploy web image=web:1 replicas=2 port=8080 after=db:service_healthy stack=shop on=h2`: deploys a whole specification */
+  /**
+   * `deploy web image=web:1 replicas=2 port=8080 after=db:service_healthy stack=shop on=h2`: deploys a whole
+   * specification
+   */
   deploy: (session, args) => {
     const spec = applyOptions(
       { Name: word(args, 0, 'a service'), TaskTemplate: { ContainerSpec: { Image: 'web:1' } } },
@@ -64,7 +67,10 @@ export const operatorCommands: Record<string, Handler> = {
 const hostWord = (args: Args): string =>
   word(args, 0, 'a host').replace(/^id:(.*)/, (_, name: string) => hostIdOf(name));
 
-/** Applies the options of `deploy` and `update`, also `failure=rollback` and `data=rows`, a volume. What is not given stays as it is. */
+/**
+ * Applies the options of `deploy` and `update`, also `failure=rollback` and `data=rows`, a volume. What is
+ * not given stays as it is.
+ */
 function applyOptions(spec: ServiceSpec, args: Args): ServiceSpec {
   const { options } = args;
   const task = spec.TaskTemplate;

@@ -1,4 +1,7 @@
-/** Runs on a host: asks its agent for a name ten times a second, and prints the milliseconds of each answer, or `never`. */
+/**
+ * Runs on a host: asks its agent for a name ten times a second, and prints the milliseconds of each answer,
+ * or `never`.
+ */
 import { Resolver } from 'node:dns/promises';
 import { setTimeout as pause } from 'node:timers/promises';
 

@@ -1,4 +1,7 @@
-/** Hosts without Docker: bare namespaces on a bridge that leads nowhere else. They end with this process, however that ends. */
+/**
+ * Hosts without Docker: bare namespaces on a bridge that leads nowhere else. They end with this process,
+ * however that ends.
+ */
 import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, mkdirSync, openSync, readdirSync, readFileSync } from 'node:fs';

@@ -1,4 +1,7 @@
-/** `npm run bench -- crowd`: a mesh of dozens of real agents, and one of Serf. README.md has the flags and the method. */
+/**
+ * `npm run bench -- crowd`: a mesh of dozens of real agents, and one of Serf. README.md has the flags and the
+ * method.
+ */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';

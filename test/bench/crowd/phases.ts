@@ -54,7 +54,10 @@ async function timed(
   }
 }
 
-/** Waits for one host after the other, so that only one is polled at a time. A host that does not answer is asked again. */
+/**
+ * Waits for one host after the other, so that only one is polled at a time. A host that does not answer is
+ * asked again.
+ */
 async function untilAll(
   hosts: Host[],
   everyMs: number,
@@ -113,7 +116,9 @@ export async function joinAll(crowd: Crowd, batch: number): Promise<boolean> {
   return took !== 'never';
 }
 
-/** Several hosts in turn make a change. The first host is not among them, since it has made one for the joins. */
+/**
+ * Several hosts in turn make a change. The first host is not among them, since it has made one for the joins.
+ */
 export async function change(crowd: Crowd): Promise<void> {
   const { program, lan } = crowd;
   const samples: Sample[] = [];

@@ -1,4 +1,7 @@
-/** shoal and Serf, each with its default timers. What a host has learnt is read from its files, since asking would slow it down. */
+/**
+ * shoal and Serf, each with its default timers. What a host has learnt is read from its files, since asking
+ * would slow it down.
+ */
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';

@@ -10,7 +10,10 @@ export interface Rate {
   answered: number;
 }
 
-/** Address of a server. `exec` runs a command at the place from which it can be reached; default: this machine. */
+/**
+ * Address of a server. `exec` runs a command at the place from which it can be reached; default: this
+ * machine.
+ */
 export interface Target {
   address: string;
   port: number;

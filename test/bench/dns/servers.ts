@@ -84,7 +84,10 @@ export async function startUnbound(folder: string): Promise<Server> {
   return ready('unbound', start(['unbound', '-c', `${folder}/unbound.conf`]), port);
 }
 
-/** Uses Docker's own resolver in a container of the bed's first host. Each service is an alias of five containers. */
+/**
+ * Uses Docker's own resolver in a container of the bed's first host. Each service is an alias of five
+ * containers.
+ */
 export async function startDocker(bed: Bed): Promise<Server> {
   const host = bed.host(1);
   const network = 'named';

@@ -1,6 +1,6 @@
 /**
- * Runs shoal's DNS as the agent does, in a process that takes orders from its parent and can keep its main thread busy. With
- * the argument `plain` it takes datagrams one by one.
+ * Runs shoal's DNS as the agent does, in a process that takes orders from its parent and can keep its main
+ * thread busy. With the argument `plain` it takes datagrams one by one.
  */
 import type { Worker } from 'node:worker_threads';
 import { startDns } from '../../../agent/drivers/dns/server.ts';

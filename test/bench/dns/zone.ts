@@ -1,4 +1,7 @@
-/** The zone of 1,000 services with 5 endpoints each, in the format of every server, and the questions about it. */
+/**
+ * The zone of 1,000 services with 5 endpoints each, in the format of every server, and the questions about
+ * it.
+ */
 import type { ZoneDelta, ZoneHost, ZoneService } from '../../../protocol/network/dns/zone-view.ts';
 
 export const DOMAIN = 'shoal.internal';

@@ -12,7 +12,10 @@ export interface Peer {
   down(bed: Bed): Promise<void>;
 }
 
-/** The container that every program runs. It is stopped by KILL, since busybox httpd ignores TERM as process 1. */
+/**
+ * The container that every program runs. It is stopped by KILL, since busybox httpd ignores TERM as process
+ * 1.
+ */
 export const HTTPD = {
   image: BUSYBOX_IMAGE,
   command: ['httpd', '-f', '-p', '80', '-h', '/www'],

@@ -1,6 +1,7 @@
 /**
- * examples/shop on Docker Swarm. Swarm's virtual IPs and its routing mesh need IPVS, which test hosts may lack. So services use
- * `dnsrr`, and each host has an nginx on its own port that resolves the app's name anew each second.
+ * examples/shop on Docker Swarm. Swarm's virtual IPs and its routing mesh need IPVS, which test hosts may
+ * lack. So services use `dnsrr`, and each host has an nginx on its own port that resolves the app's name anew
+ * each second.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

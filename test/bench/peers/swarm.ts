@@ -1,4 +1,7 @@
-/** Docker Swarm on the same engines, with three managers. The hosts leave it while another program is measured. */
+/**
+ * Docker Swarm on the same engines, with three managers. The hosts leave it while another program is
+ * measured.
+ */
 import { z } from 'zod';
 import { type Bed, type Host, until } from '../../hosts/bed.ts';
 import { ask } from '../engines.ts';

@@ -27,7 +27,10 @@ function place(hosts: readonly Size[], tasks: readonly Task[], judge: Judge): Le
   return ledger;
 }
 
-/** Gives each task to the host that has least left afterwards, as the sum of its free shares of processors and memory. */
+/**
+ * Gives each task to the host that has least left afterwards, as the sum of its free shares of processors and
+ * memory.
+ */
 export const bestFit = (hosts: readonly Size[], tasks: readonly Task[]): Ledger =>
   place(
     hosts,
@@ -38,7 +41,10 @@ export const bestFit = (hosts: readonly Size[], tasks: readonly Task[]): Ledger 
         (used[host]!.memoryMib + task.memoryMib) / hosts[host]!.memoryMib,
   );
 
-/** Gives each task to the host that would make the best bid. A real core supplies all that the list does not say. */
+/**
+ * Gives each task to the host that would make the best bid. A real core supplies all that the list does not
+ * say.
+ */
 export function bestScore(hosts: readonly Size[], tasks: readonly Task[]): Ledger {
   const mesh = createMesh({ hosts: 1 });
   runFor(mesh, 1_000);

@@ -16,7 +16,10 @@ export interface Ledger {
   report(name: string, figures: Figures): void;
 }
 
-/** The worst host is judged over all moments at which the mesh is this close to its peak, since a single moment is a matter of luck. */
+/**
+ * The worst host is judged over all moments at which the mesh is this close to its peak, since a single
+ * moment is a matter of luck.
+ */
 const NEAR_PEAK = 0.01;
 
 const meanOf = (values: number[]): number =>
@@ -29,7 +32,9 @@ export function createLedger(hosts: readonly Size[]): Ledger {
   const counts = hosts.map(() => 0);
   const places = new Map<Task, number>();
   const count = { arrived: 0, unplaced: 0 };
-  /** after each task that was placed: how full the mesh was, and its fullest host beside the mean of all hosts */
+  /**
+   * after each task that was placed: how full the mesh was, and its fullest host beside the mean of all hosts
+   */
   const moments: { full: number; overMean: number }[] = [];
   const noteMoment = (): void => {
     const loads = used.map((one, at) => fullness(one, hosts[at]!));

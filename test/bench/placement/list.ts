@@ -101,7 +101,10 @@ export interface Happening {
   isArrival: boolean;
 }
 
-/** Lists arrivals and departures by time. Tasks leave before others arrive at the same time, but after they have arrived themselves. */
+/**
+ * Lists arrivals and departures by time. Tasks leave before others arrive at the same time, but after they
+ * have arrived themselves.
+ */
 export function happeningsOf(tasks: readonly Task[]): Happening[] {
   const rank = ({ task, isArrival }: Happening): number =>
     isArrival ? 1 : task.leaveS === task.arriveS ? 2 : 0;
@@ -130,7 +133,9 @@ export const SEEDED_HOSTS: readonly Size[] = [8, 8, 8, 16, 16, 16, 16, 16, 32, 3
   memoryMib: cpus * 4_096,
 }));
 
-/** Makes up to ten equal hosts that the list fills to 90 % at its peak. Each has room for the largest task. */
+/**
+ * Makes up to ten equal hosts that the list fills to 90 % at its peak. Each has room for the largest task.
+ */
 export function hostsFor(tasks: readonly Task[]): Size[] {
   const [now, peak, largest] = [sumOf([]), sumOf([]), { cpuMilli: 1, memoryMib: 1 }];
   for (const { task, isArrival } of happeningsOf(tasks)) {
@@ -149,7 +154,10 @@ export function hostsFor(tasks: readonly Task[]): Size[] {
 const TURNOVER = 400;
 const MOST_SEEDED = 50_000;
 
-/** Makes tasks that fill the hosts to 90 %. From then on, random ones leave before another one would fill them further. */
+/**
+ * Makes tasks that fill the hosts to 90 %. From then on, random ones leave before another one would fill them
+ * further.
+ */
 export function seededTasks(hosts: readonly Size[], seed: number): Task[] {
   const random = createRandom(seed);
   const [all, used] = [sumOf(hosts), sumOf([])];

@@ -35,7 +35,9 @@ const OPTIONS = {
 
 /** Limit of tasks times hosts. */
 const MOST_PAIRS = 200_000_000;
-/** Limits of the simulator, in which every host reads every row. At this much work a run takes some minutes. */
+/**
+ * Limits of the simulator, in which every host reads every row. At this much work a run takes some minutes.
+ */
 const MOST_SIMULATED = { work: 40_000, hosts: 64 };
 /** A row takes twice as long on a host that knows of this many services. */
 const DOUBLING_TASKS = 500;

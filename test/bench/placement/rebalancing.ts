@@ -8,7 +8,9 @@ import { meshOf } from './simulated.ts';
 const REPLICAS = [30, 12, 6, 4, 2, 2, 2, 2];
 const TASKS = REPLICAS.reduce((sum, count) => sum + count);
 const HOST = { cpuMilli: 4_000, memoryMib: 8_192 };
-/** Hosts are watched this long after each event. The quiet hours between the events of the day are left out. */
+/**
+ * Hosts are watched this long after each event. The quiet hours between the events of the day are left out.
+ */
 const WATCH_S = 90;
 const FAILURES = 4;
 
@@ -26,7 +28,8 @@ export function rebalancing(seed: number, delayMs: number, figures: Figures): vo
     100 * (Math.max(...mesh.hosts.map(tasksOn)) / (TASKS / 5) - 1),
   );
   let moves = 0;
-  // Each failure also moves the tasks of that host, but nothing could prevent that, so only moves back to it count.
+  // Each failure also moves the tasks of that host, but nothing could prevent that, so only moves back to it
+  // count.
   for (let time = 0; time < FAILURES; time++) {
     const failing = mesh.hosts[1]!;
     cutPower(failing);

@@ -1,4 +1,7 @@
-/** Plays a list on the real cores of the simulator. Each task is a service with one replica, given to the hosts in turn. */
+/**
+ * Plays a list on the real cores of the simulator. Each task is a service with one replica, given to the
+ * hosts in turn.
+ */
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import { slotOf } from '../../../protocol/base/slot.ts';
@@ -13,7 +16,10 @@ import { type Happening, happeningsOf, type Size, type Task } from './list.ts';
 
 /** Commands follow each other no faster than this. */
 const COMMAND_MS = 5;
-/** Tasks that arrive within this time of each other keep their distance. A longer pause lasts only until the auctions are over. */
+/**
+ * Tasks that arrive within this time of each other keep their distance. A longer pause lasts only until the
+ * auctions are over.
+ */
 const BURST_S = 1;
 const LIMIT_MS = 30_000;
 const LOOK_MS = 25;
@@ -34,7 +40,10 @@ export function specOf(Name: string, size: Size): ServiceSpec {
   };
 }
 
-/** Makes a mesh whose hosts know each other. A packet takes half of `delayMs`, and a random time with the same mean. */
+/**
+ * Makes a mesh whose hosts know each other. A packet takes half of `delayMs`, and a random time with the same
+ * mean.
+ */
 export function meshOf(hosts: readonly Size[], seed: number, delayMs: number): Mesh {
   const mesh = createMesh({ hosts: hosts.length, seed });
   Object.assign(mesh.net.paths, { delayMs: delayMs / 2, jitterMs: delayMs / 2 });
@@ -99,7 +108,10 @@ function arrive(run: Run, task: Task): void {
   give(run, { command: 'deploy', stack: null, services: [specOf(name, task)] });
 }
 
-/** Removes the services of these tasks, and waits until all hosts know. Otherwise a later task might not get their room. */
+/**
+ * Removes the services of these tasks, and waits until all hosts know. Otherwise a later task might not get
+ * their room.
+ */
 function remove(run: Run, tasks: readonly Task[]): void {
   const services = tasks.flatMap((task) => run.names.get(task) ?? []);
   if (services.length === 0) return;
@@ -119,7 +131,9 @@ function remove(run: Run, tasks: readonly Task[]): void {
   }
 }
 
-/** Waits until each task has a host, or no host has room for it. Such a task is dropped, as best-fit drops it. */
+/**
+ * Waits until each task has a host, or no host has room for it. Such a task is dropped, as best-fit drops it.
+ */
 function finishAuctions(run: Run): void {
   const { ledger, open, mesh } = run;
   const endAt = mesh.world.now + LIMIT_MS;

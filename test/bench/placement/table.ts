@@ -1,4 +1,7 @@
-/** Reads named columns of a CSV file as spreadsheets save it: with commas, semicolons or tabs, a title above, and empty rows. */
+/**
+ * Reads named columns of a CSV file as spreadsheets save it: with commas, semicolons or tabs, a title above,
+ * and empty rows.
+ */
 
 /** A fault of the flags or files, in one line. */
 export class InputError extends Error {}

@@ -1,4 +1,7 @@
-/** The network of one real core among stand-ins. Its neighbours send real heartbeats, confirm its rows and repair with it. */
+/**
+ * The network of one real core among stand-ins. Its neighbours send real heartbeats, confirm its rows and
+ * repair with it.
+ */
 import { DEFAULT_TUNABLES } from '../../../protocol/base/config.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { Message } from '../../../protocol/base/message.ts';
@@ -47,7 +50,9 @@ export interface Light {
 /** Mean time of a sync of the simulated disk. */
 const SYNC_MS = 2.5;
 
-/** The stand-ins do their part in calls of their own, so that it does not count as the core's processor time. */
+/**
+ * The stand-ins do their part in calls of their own, so that it does not count as the core's processor time.
+ */
 export function createLightWire(lightOf: () => Light): Wire {
   const later = (run: (light: Light) => void): void =>
     after(lightOf().world, hopMs(lightOf()), () => run(lightOf()));
@@ -140,7 +145,10 @@ export function flood(light: Light, origin: StandIn, rows: Row[]): void {
   });
 }
 
-/** Returns the heartbeat machine of a stand-in, whose only peer is the core. It ticks until its host loses power. */
+/**
+ * Returns the heartbeat machine of a stand-in, whose only peer is the core. It ticks until its host loses
+ * power.
+ */
 function machineOf(light: Light, host: StandIn): HeartbeatState {
   const { world, core, machines, standIns } = light;
   const known = machines.get(host);

@@ -1,6 +1,7 @@
 /**
- * A mesh of any size with one real core, which holds the rows of all hosts. The others are stand-ins. This file has what they do in
- * place of deciding, which is all that is modelled: when they accuse, what they write after a boot, and how they fill slots.
+ * A mesh of any size with one real core, which holds the rows of all hosts. The others are stand-ins. This
+ * file has what they do in place of deciding, which is all that is modelled: when they accuse, what they
+ * write after a boot, and how they fill slots.
  */
 
 import { nominate } from '../../../protocol/auction/placement/nominate.ts';
@@ -64,7 +65,10 @@ export function createLight(size: number): Fleet {
   };
 }
 
-/** Creates the service. The host that is to win its first slot becomes the real core, so that stand-ins have claims to copy. */
+/**
+ * Creates the service. The host that is to win its first slot becomes the real core, so that stand-ins have
+ * claims to copy.
+ */
 function winnerOfFirstSlot({ shared, byId }: StandIns): StandIn {
   beginCommandWrites(shared);
   const service = readService(shared.table, createService(shared, SERVICE))!;
@@ -73,7 +77,10 @@ function winnerOfFirstSlot({ shared, byId }: StandIns): StandIn {
   return byId.get(nomination!.expected!)!;
 }
 
-/** Each observer accuses a lost host after the shortest silence since its last heartbeat, and a connect that gets no answer. */
+/**
+ * Each observer accuses a lost host after the shortest silence since its last heartbeat, and a connect that
+ * gets no answer.
+ */
 function cutPower(light: Light, ids: readonly HostId[]): void {
   const { world, standIns, paths } = light;
   const { heartbeatMs, silenceFloorMs, confirmMs } = DEFAULT_TUNABLES;
@@ -111,8 +118,8 @@ interface Follower {
 }
 
 /**
- * Whenever the core floods a claim, stand-ins write the same about slots that the core expects them to win. `followers`: these slots,
- * by the slot of the core that they copy.
+ * Whenever the core floods a claim, stand-ins write the same about slots that the core expects them to win.
+ * `followers`: these slots, by the slot of the core that they copy.
  */
 function copyClaims(light: Light, followers: Map<Slot, Follower[]>, rows: readonly Row[]): void {
   const { standIns, core, world, distances } = light;

@@ -1,4 +1,7 @@
-/** `npm run bench -- scale [--hosts 10,100]`: what a host pays as its mesh grows. README.md says what is extrapolated. */
+/**
+ * `npm run bench -- scale [--hosts 10,100]`: what a host pays as its mesh grows. README.md says what is
+ * extrapolated.
+ */
 import { parseArgs } from 'node:util';
 import { createFigures } from '../figures.ts';
 import type { Fleet } from './fleet.ts';

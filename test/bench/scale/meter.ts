@@ -35,7 +35,10 @@ export function countSent(usage: Usage, sent: Sent, copies = 1): void {
   usage.bytes += copies * bytesOf(sent);
 }
 
-/** Adds the processor time of all that this agent does from now on: its core, its heartbeats and its simulated drivers. */
+/**
+ * Adds the processor time of all that this agent does from now on: its core, its heartbeats and its simulated
+ * drivers.
+ */
 export function countCpu(usage: Usage, agent: Agent): void {
   let isInside = false;
   agent.process.around = (run) => {

@@ -1,4 +1,6 @@
-/** The scenarios that a mesh goes through while it is measured. All times are virtual, except the processor's. */
+/**
+ * The scenarios that a mesh goes through while it is measured. All times are virtual, except the processor's.
+ */
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { Millis } from '../../../protocol/base/time.ts';
 import { isStartWindowOver } from '../../../protocol/membership/verdict/verdict.ts';
@@ -17,7 +19,10 @@ const RACK = { hosts: 20, mostShare: 0.2, windowMs: 15_000 };
 const BURST_MS = 10_000;
 const WATCH = { stepMs: 10, limitMs: 60_000 };
 
-/** Plays a scenario for at least `windowMs`, and reports what a real core sends and computes in a second of it. */
+/**
+ * Plays a scenario for at least `windowMs`, and reports what a real core sends and computes in a second of
+ * it.
+ */
 function measure(fleet: Fleet, report: Report, name: string, windowMs: Millis, play?: () => void): void {
   const { world, usage, cores } = fleet;
   const [before, from] = [{ ...usage }, world.now];
@@ -43,8 +48,8 @@ const areAll = (judges: readonly Host[], hosts: readonly HostId[], verdict: 'ali
   judges.every((core) => hosts.every((host) => hostState(stateOf(core), host) === verdict));
 
 /**
- * Cuts the power of hosts, and returns the time until the real cores take all of them for failed. Cores that have just started are left
- * out: most hosts of a large mesh are still unknown to them, and have no vote.
+ * Cuts the power of hosts, and returns the time until the real cores take all of them for failed. Cores that
+ * have just started are left out: most hosts of a large mesh are still unknown to them, and have no vote.
  */
 function timeToVerdict(fleet: Fleet, hosts: readonly HostId[]): Millis | 'never' {
   fleet.cutPower(hosts);
@@ -84,7 +89,10 @@ export function rack(fleet: Fleet, report: Report): void {
   recover(fleet, hosts);
 }
 
-/** One command asks for many tasks. Their slots are filled once the names of all real cores lead to all of them. */
+/**
+ * One command asks for many tasks. Their slots are filled once the names of all real cores lead to all of
+ * them.
+ */
 export function burst(fleet: Fleet, report: Report, slots: number): void {
   const isFilled = ({ agent }: Host): boolean =>
     [...agent!.process.zone.services.values()].some(({ tasks }) => tasks.length === slots);

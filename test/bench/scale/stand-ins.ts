@@ -1,4 +1,6 @@
-/** Hosts without a core. They have real keys and write real rows, but all share one state, and decide nothing. */
+/**
+ * Hosts without a core. They have real keys and write real rows, but all share one state, and decide nothing.
+ */
 import { createAgent } from '../../../protocol/agent.ts';
 import { defaultConfig } from '../../../protocol/base/config.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';

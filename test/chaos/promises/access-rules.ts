@@ -1,4 +1,5 @@
-// After a command has protected a domain and ended with 0, no stranger reaches its tasks until a command opens it.
+// After a command has protected a domain and ended with 0, no stranger reaches its tasks until a command
+// opens it.
 import { clockOf, type History } from '../history.ts';
 
 export const accessRulesHold = ({ entries, commands }: History): string[] =>

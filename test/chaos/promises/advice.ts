@@ -1,4 +1,5 @@
-// Once the faults have ended and the commands that shoal names have run, each stack that is not stopped serves.
+// Once the faults have ended and the commands that shoal names have run, each stack that is not stopped
+// serves.
 import { type History, orderText } from '../history.ts';
 
 export function adviceWorks({ look, orders }: History): string[] {

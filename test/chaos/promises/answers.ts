@@ -1,4 +1,5 @@
-// An answer is signed by nginx, the app and the database of the stack that was asked, as far as the order has come.
+// An answer is signed by nginx, the app and the database of the stack that was asked, as far as the order has
+// come.
 import { type History, orderText } from '../history.ts';
 
 const CHAIN = ['web', 'app', 'db'];

@@ -1,4 +1,5 @@
-// After 0, what a command claims holds until a later one. After another code nothing has changed, or it says so.
+// After 0, what a command claims holds until a later one. After another code nothing has changed, or it says
+// so.
 import { type History, mayHaveActed, orderText, toldSpans } from '../history.ts';
 
 /** Returns the values that a fact may have; null: any. */

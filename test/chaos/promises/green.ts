@@ -31,7 +31,9 @@ function wasStopped({ commands }: History, stack: string, span: Span): boolean {
   return switches.slice(started + 1).some(({ claims }) => claims[`runs:${stack}`] === 'no');
 }
 
-/** True if a command that succeeded was updating the stack during the span. A failed update excuses nothing. */
+/**
+ * True if a command that succeeded was updating the stack during the span. A failed update excuses nothing.
+ */
 const wasUpdating = ({ commands }: History, stack: string, span: Span): boolean =>
   commands.some(
     ({ claims, code, at, end }) =>
@@ -44,14 +46,20 @@ const mayBeStarting = ({ commands }: History, stack: string, earlier: Order[], n
     .filter(({ claims, code, end }) => `release:${stack}` in claims && code === 0 && end > now - STARTING_MS)
     .some(({ at }) => earlier.findLast((order) => order.at < at)?.outcome === 'acknowledged');
 
-/** Each third of the span counts by itself, so that a short failure with many orders is not taken for a long one. */
+/**
+ * Each third of the span counts by itself, so that a short failure with many orders is not taken for a long
+ * one.
+ */
 const failedThroughout = (orders: Order[], { at }: Span): boolean =>
   [0, 1, 2].every((third) => {
     const sent = orders.filter((order) => Math.floor((3 * (order.at - at)) / FAILING_MS) === third);
     return 2 * sent.filter(({ outcome }) => outcome !== 'acknowledged').length > sent.length;
   });
 
-/** A domain that has just recovered has also failed for most of the last minute, so the latest orders and the next one decide. */
+/**
+ * A domain that has just recovered has also failed for most of the last minute, so the latest orders and the
+ * next one decide.
+ */
 function stillFails(orders: Order[], earlier: Order[], since: number): boolean {
   const next = orders.find(({ at }) => at >= since);
   if (!next) return false;

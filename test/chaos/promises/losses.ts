@@ -1,4 +1,5 @@
-// An acknowledged order has its row and its file, unless a restore of that volume took it or an alert has named its time.
+// An acknowledged order has its row and its file, unless a restore of that volume took it or an alert has
+// named its time.
 import { acknowledged, type History, mayHaveActed, orderText, overlap, toldSpans } from '../history.ts';
 
 export function noSilentLoss(history: History): string[] {

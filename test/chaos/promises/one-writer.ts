@@ -1,7 +1,11 @@
-// Once a copy of a database has acknowledged an order, no earlier copy acknowledges one that was sent afterwards.
+// Once a copy of a database has acknowledged an order, no earlier copy acknowledges one that was sent
+// afterwards.
 import { acknowledged, type History, type Order, orderText, overlap, STACKS } from '../history.ts';
 
-/** Says whether hosts were cut off while the primary's agent or engine did no work, so that nobody could fence a task. */
+/**
+ * Says whether hosts were cut off while the primary's agent or engine did no work, so that nobody could fence
+ * a task.
+ */
 function wasUnfenced({ steps }: History, order: Order): boolean {
   const cuts = steps.filter(({ effect }) => effect === 'cut');
   const silences = steps.filter(

@@ -1,4 +1,5 @@
-// After calm one container runs for each slot, none is paused, no temporary volume is left, and no agent has grown.
+// After calm one container runs for each slot, none is paused, no temporary volume is left, and no agent has
+// grown.
 import { type History, STACKS } from '../history.ts';
 
 const MOST_MEGABYTES = 150;

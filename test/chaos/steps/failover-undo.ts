@@ -1,4 +1,5 @@
-// An operator undoes the last failover of a stack, which loses the orders since then, and deletes the data that was set aside.
+// An operator undoes the last failover of a stack, which loses the orders since then, and deletes the data
+// that was set aside.
 import { toldSpans } from '../history.ts';
 import { runs, type Step } from '../step.ts';
 

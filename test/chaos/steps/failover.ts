@@ -1,5 +1,5 @@
-// An impatient operator tries to fail a stack over on every host, on whichever side of a fault it is, but never with --force.
-// While the primary is well, each try is refused.
+// An impatient operator tries to fail a stack over on every host, on whichever side of a fault it is, but
+// never with --force. While the primary is well, each try is refused.
 import { setTimeout as pause } from 'node:timers/promises';
 import { live } from '../../hosts/scenario.ts';
 import type { Step } from '../step.ts';

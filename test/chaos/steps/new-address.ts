@@ -1,11 +1,14 @@
-// A running host gets a new address, and later its old one again. Its agent is first restarted without --advertise,
-// and stays so until its next start.
+// A running host gets a new address, and later its old one again. Its agent is first restarted without
+// --advertise, and stays so until its next start.
 import { setTimeout as pause } from 'node:timers/promises';
 import { moveAway, moveBack } from '../../hosts/links.ts';
 import type { Step } from '../step.ts';
 import { launchOf } from '../world.ts';
 
-/** Time for the new agent to connect. The step cannot wait for that, since another fault may have taken the other hosts. */
+/**
+ * Time for the new agent to connect. The step cannot wait for that, since another fault may have taken the
+ * other hosts.
+ */
 const CONNECT_MS = 3_000;
 
 export default {

@@ -17,7 +17,8 @@ export default {
       throw new Error(`the shutdown of ${host.name} ended with ${code}, without any other fault: ${err}`);
   },
   async end({ bed, host, pick }) {
-    // The shutdown itself takes most of a round, so the host stays off by itself for long enough for a failover.
+    // The shutdown itself takes most of a round, so the host stays off by itself for long enough for a
+    // failover.
     await pause(pick([0, 5_000, 40_000]));
     await bed.raise(host.index);
   },

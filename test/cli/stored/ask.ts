@@ -11,7 +11,10 @@ export const json = async (host: Host, command: string): Promise<{ data: unknown
   return JSON.parse(out);
 };
 
-/** Waits until blog_db has the content of its two secrets and two configs. The process engine names files by variables. */
+/**
+ * Waits until blog_db has the content of its two secrets and two configs. The process engine names files by
+ * variables.
+ */
 export function untilMounted(host: Host, password: string): Promise<void> {
   const files =
     '$MOUNT_RUN_SECRETS_PASSWORD $MOUNT_RUN_SECRETS_TOKEN $MOUNT_GREETING $MOUNT_ETC_CONF_D/site.conf';
@@ -26,7 +29,9 @@ export const untilReadsLedger = (host: Host, service: string): Promise<void> =>
     const { out } = await on(host, 'exec', service, 'sh', '-c', 'cat $MOUNT_DATA/ledger');
     return out === `${LEDGER}the last row\n`;
   });
-/** Restores a backup without the hosts bee and cat. Returns a line for each item, with its action or error. */
+/**
+ * Restores a backup without the hosts bee and cat. Returns a line for each item, with its action or error.
+ */
 export async function restoreBackup(host: Host, file: string): Promise<string[]> {
   const { out } = await on(host, 'restore', '--json', '--users', '--host', 'bee=', '--host', 'cat=', file);
   const rows: { name: string; action: string; error: string | null }[] = JSON.parse(out).data;

@@ -34,6 +34,8 @@ export const tasksOf = ({ data }: { data: unknown }): TaskInfo[] => data as Task
 export const without = (value: unknown, ...keys: string[]): unknown =>
   JSON.parse(JSON.stringify(value, (key, inner) => (keys.includes(key) ? undefined : inner)));
 
-/** Returns a service's specification without the ids of its secrets and configs, which a new mesh gives anew. */
+/**
+ * Returns a service's specification without the ids of its secrets and configs, which a new mesh gives anew.
+ */
 export const specOf = ({ data }: { data: unknown }): unknown =>
   without((data as { object: ServiceDetail }).object.spec, 'SecretID', 'ConfigID');

@@ -1,7 +1,8 @@
 /**
- * Makes the test data of a release again: what a host keeps on its disk, a backup, an invite, and the answers of that
- * release. Check its commit out, run `npm ci` there, and give its folder: `node test/cli/stored/make.ts 0.2 FOLDER`.
- * From 0.2 on it also needs the commands docker and openssl. `test/long/upgrade/make-repository.ts` makes the restic repository.
+ * Makes the test data of a release again: what a host keeps on its disk, a backup, an invite, and the answers
+ * of that release. Check its commit out, run `npm ci` there, and give its folder:
+ * `node test/cli/stored/make.ts 0.2 FOLDER`. From 0.2 on it also needs the commands docker and openssl.
+ * `test/long/upgrade/make-repository.ts` makes the restic repository.
  */
 import { type ChildProcess, execFile, execFileSync, spawnSync } from 'node:child_process';
 import { appendFileSync, cpSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -96,7 +97,9 @@ async function storeStandby(ant: Host, primary: Host, file: string, stack: strin
   }
 }
 
-/** Stores a user, an access rule with what it protects, and a DNS zone. Returns the commands that show them. */
+/**
+ * Stores a user, an access rule with what it protects, and a DNS zone. Returns the commands that show them.
+ */
 async function storeAccess(ant: Host, apiHost: string): Promise<string[]> {
   const withInput = (input: string, command: string): unknown =>
     execFileSync(launcher, ['--socket', ant.socket, ...command.split(' ')], { input });
@@ -117,7 +120,10 @@ async function storeAccess(ant: Host, apiHost: string): Promise<string[]> {
   return ['user ls', 'access ls', 'domains zone ls'];
 }
 
-/** Stores a stopped stack with two deploys, a stack that expires, and a dismissed risk. Returns the commands that show them. */
+/**
+ * Stores a stopped stack with two deploys, a stack that expires, and a dismissed risk. Returns the commands
+ * that show them.
+ */
 function storeStacks(ant: Host): string[] {
   const file = join(import.meta.dirname, 'compose-0.4.0.yml');
   const deploy = (TAG: string, ...args: string[]): unknown =>
@@ -139,7 +145,10 @@ async function storeFinished(ant: Host): Promise<string[]> {
   return ['inspect batch_import'];
 }
 
-/** Stores a job with `runs: once`, and a failed version between two good ones. Returns the commands that show them. */
+/**
+ * Stores a job with `runs: once`, and a failed version between two good ones. Returns the commands that show
+ * them.
+ */
 function storeSeeded(ant: Host): string[] {
   const args = ['--socket', ant.socket, 'deploy', '-f', SEEDED_FILE, 'seeded'];
   const codes = ['1', '2', '3'].map((TAG) => spawnSync(launcher, args, { env: { ...PLAIN, TAG } }).status);
@@ -147,7 +156,10 @@ function storeSeeded(ant: Host): string[] {
   return ['inspect seeded_seed', 'inspect seeded_app', 'history seeded_app'];
 }
 
-/** Stores grants, an access rule on a domain, and a header that proxies keep. Returns the commands that show them. */
+/**
+ * Stores grants, an access rule on a domain, and a header that proxies keep. Returns the commands that show
+ * them.
+ */
 function storeGrants(ant: Host): string[] {
   shoal(ant, 'stack', 'grant', 'pr-7', '--port', '18080', '--secret', 'password');
   shoal(ant, 'access', 'set', 'testers', '--domain', '*.staging.test', '--except', '/health');
@@ -156,8 +168,9 @@ function storeGrants(ant: Host): string[] {
 }
 
 /**
- * Stores the mesh's repository, paused as after an incomplete restore. `shoal backups set` and `shoal restore --from` need Docker
- * for restic, so this gives their objects to the agent directly. Returns the commands that show them.
+ * Stores the mesh's repository, paused as after an incomplete restore. `shoal backups set` and
+ * `shoal restore --from` need Docker for restic, so this gives their objects to the agent directly. Returns
+ * the commands that show them.
  */
 async function storeMeshBackup(ant: Host, to: string): Promise<string[]> {
   const credentials = 'AWS_ACCESS_KEY_ID=tester\nAWS_SECRET_ACCESS_KEY=only-for-tests\n';
@@ -174,8 +187,8 @@ async function storeMeshBackup(ant: Host, to: string): Promise<string[]> {
 }
 
 /**
- * Lets eel join and set a config. Then an alert target is told of its loss, and ant removes it while cat is away. Returns its invites.
- * From 0.5.0 on, a stack of eel fails over to ant.
+ * Lets eel join and set a config. Then an alert target is told of its loss, and ant removes it while cat is
+ * away. Returns its invites. From 0.5.0 on, a stack of eel fails over to ant.
  */
 async function storeRevocation(ant: Host, eel: Host, catAgent: ChildProcess): Promise<string[]> {
   const agent = await start(eel, 4);
@@ -196,7 +209,10 @@ async function storeRevocation(ant: Host, eel: Host, catAgent: ChildProcess): Pr
   return [admitting, own];
 }
 
-/** Saves the disks of eel and cat. Neither has heard of the removal, and both have a later change by eel. No other agent may run. */
+/**
+ * Saves the disks of eel and cat. Neither has heard of the removal, and both have a later change by eel. No
+ * other agent may run.
+ */
 async function saveUnaware(eel: Host, cat: Host): Promise<void> {
   const agents = await Promise.all([start(eel, 4), start(cat, 3)]);
   await until('eel takes a change', async () =>

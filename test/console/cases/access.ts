@@ -1,4 +1,6 @@
-/** The console serves only its own page with the token, passes on only its own routes, and hides passwords. */
+/**
+ * The console serves only its own page with the token, passes on only its own routes, and hides passwords.
+ */
 import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
 import { expect, test } from 'vitest';

@@ -29,7 +29,10 @@ const DEPLOY = {
   restore: RESTORE,
 };
 
-/** Answers like an agent whose backup succeeds, which needs restic. Returns the routes of the requests for an update. */
+/**
+ * Answers like an agent whose backup succeeds, which needs restic. Returns the routes of the requests for an
+ * update.
+ */
 async function playBackup(page: Page): Promise<string[]> {
   const routes: string[] = [];
   await page.routeWebSocket(/socket/, (tab) => {

@@ -1,4 +1,6 @@
-/** The page works although the browser drops requests, as Chromium does when the machine's addresses change. */
+/**
+ * The page works although the browser drops requests, as Chromium does when the machine's addresses change.
+ */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';

@@ -1,4 +1,7 @@
-/** The map shows tasks on their hosts, the search jumps to names, and the screen of a host pauses, drains and activates it. */
+/**
+ * The map shows tasks on their hosts, the search jumps to names, and the screen of a host pauses, drains and
+ * activates it.
+ */
 import { expect, onTestFinished, test } from 'vitest';
 import { type Bed, seriousFindings } from '../harness.ts';
 

@@ -1,4 +1,7 @@
-/** The screens of stacks and services, and the changes that they offer. test/long/console/changes.test.ts has the failures. */
+/**
+ * The screens of stacks and services, and the changes that they offer. test/long/console/changes.test.ts has
+ * the failures.
+ */
 import { beforeAll, expect, test } from 'vitest';
 import { confirm, endOf, openDialog } from '../changes.ts';
 import { type Bed, seriousFindings } from '../harness.ts';

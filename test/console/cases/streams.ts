@@ -1,4 +1,7 @@
-/** The logs, the shell and the timeline. test/long/console/ has floods, ended tasks, lost hosts and real terminals. */
+/**
+ * The logs, the shell and the timeline. test/long/console/ has floods, ended tasks, lost hosts and real
+ * terminals.
+ */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Bed, seriousFindings, visit } from '../harness.ts';
 import { enter, logTexts, terminalText } from '../reading.ts';

@@ -1,4 +1,7 @@
-/** The charts and the route of past usage. The past is written into the hosts' files, since a test cannot wait for it. */
+/**
+ * The charts and the route of past usage. The past is written into the hosts' files, since a test cannot wait
+ * for it.
+ */
 import { constants } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';

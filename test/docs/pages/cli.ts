@@ -20,7 +20,9 @@ const optionRows = ({ options }: Command): string[][] =>
 
 const isSpelling = (command: Command): boolean => aliasTarget(command.description()) !== undefined;
 
-/** Leaves out the characters that zsh would act on in a pasted comment. `../comments.test.ts` explains why. */
+/**
+ * Leaves out the characters that zsh would act on in a pasted comment. `../comments.test.ts` explains why.
+ */
 function commentOf(purpose: string): string {
   const words = purpose.replaceAll("'", '’').replaceAll(';', ',').replace(/[`()]/g, '');
   return `# ${words}`;

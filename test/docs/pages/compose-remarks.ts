@@ -1,4 +1,7 @@
-/** Remarks on supported compose keys: a hint at what differs from Docker Compose, and the guide that explains the key. */
+/**
+ * Remarks on supported compose keys: a hint at what differs from Docker Compose, and the guide that explains
+ * the key.
+ */
 
 const see = (title: string, place: string): string => `See [${title}](../guides/${place}).`;
 

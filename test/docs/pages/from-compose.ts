@@ -1,4 +1,7 @@
-/** The section "Commands" of the guide for Compose users, from the differences that the comparison with Compose allows. */
+/**
+ * The section "Commands" of the guide for Compose users, from the differences that the comparison with
+ * Compose allows.
+ */
 import { SUBCOMMANDS } from '../../../cli/commands/compose/index.ts';
 import { DIFFERENCES } from '../../long/deploy/habits/differences.ts';
 import { code } from '../markdown.ts';

@@ -1,4 +1,7 @@
-/** The page of `x-shoal` and labels. The rows of `shoal.*` are the comments of protocol/base/formats/labels.ts. */
+/**
+ * The page of `x-shoal` and labels. The rows of `shoal.*` are the comments of
+ * protocol/base/formats/labels.ts.
+ */
 import { readFileSync } from 'node:fs';
 import { SERVICE_SETTINGS } from '../../../cli/compose/keys/own.ts';
 import { type Blocks, code, fenced, table } from '../markdown.ts';

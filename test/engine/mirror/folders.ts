@@ -1,4 +1,6 @@
-/** Random changes to a folder, and a description of a folder that shows each difference between two of them. */
+/**
+ * Random changes to a folder, and a description of a folder that shows each difference between two of them.
+ */
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import {

@@ -10,7 +10,10 @@ import { MirrorSender } from '../../../agent/data/mirror/blocks/sender.ts';
 import { mirrorDataPath } from '../../../agent/data/mirror/paths.ts';
 import { change, described, diceOf } from './folders.ts';
 
-/** Lets the changes so far look old, so that their stamps count. The wait outlasts a tick of the kernel's clock. */
+/**
+ * Lets the changes so far look old, so that their stamps count. The wait outlasts a tick of the kernel's
+ * clock.
+ */
 export async function age(): Promise<void> {
   await sleep(12);
   if (vi.isMockFunction(Date.now)) return;
@@ -86,8 +89,8 @@ export class Pair {
 }
 
 /**
- * Plays rounds of random changes and syncs, of which some are cut at a random byte, and some journals after a random
- * step. Returns how many syncs were cut and how many became whole.
+ * Plays rounds of random changes and syncs, of which some are cut at a random byte, and some journals after a
+ * random step. Returns how many syncs were cut and how many became whole.
  */
 export async function play(
   parent: string,

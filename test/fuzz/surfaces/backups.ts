@@ -1,4 +1,7 @@
-/** Backups, most of them with a valid checksum, through the command's reader, the agent's restore and the core's steps. */
+/**
+ * Backups, most of them with a valid checksum, through the command's reader, the agent's restore and the
+ * core's steps.
+ */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ApiError } from '../../../agent/base/api-error.ts';

@@ -25,7 +25,10 @@ const DONORS = donorsOf(PROJECTS);
 
 const PARTS = ['volumes', 'networks', 'secrets', 'configs'];
 
-/** Returns a project with one service, and only with what that service names. Of other services it keeps the image. */
+/**
+ * Returns a project with one service, and only with what that service names. Of other services it keeps the
+ * image.
+ */
 function around(project: Record<string, object | null>, name: string, service: unknown) {
   const text = JSON.stringify(service);
   const named = (key: string) =>

@@ -1,4 +1,7 @@
-/** The notes of a handshake, with certificates and admissions, through the greeting and the judgement of invites. */
+/**
+ * The notes of a handshake, with certificates and admissions, through the greeting and the judgement of
+ * invites.
+ */
 import { rmSync } from 'node:fs';
 import type { CallStream } from '../../../agent/drivers/mesh/frame-stream.ts';
 import {
@@ -51,7 +54,10 @@ function make(random: Random): Uint8Array {
   return chance(random, 0.05) ? mutateBytes(random, bytes) : bytes;
 }
 
-/** Judges as `welcome.ts` does, but knows no key of a connection. `faults` gets exceptions, which the greeting would show as refusals. */
+/**
+ * Judges as `welcome.ts` does, but knows no key of a connection. `faults` gets exceptions, which the greeting
+ * would show as refusals.
+ */
 const judgeBy =
   (admitter: AdmissionPolicy, { crypto, wall }: State, faults: unknown[]): CheckPeerChain =>
   (encoded, admissions) => {

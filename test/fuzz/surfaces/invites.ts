@@ -1,4 +1,7 @@
-/** Invites as `shoal join` reads them. Most have a valid checksum, and half have valid signatures over changed certificates. */
+/**
+ * Invites as `shoal join` reads them. Most have a valid checksum, and half have valid signatures over changed
+ * certificates.
+ */
 import type { Random } from '../../../protocol/base/random.ts';
 import {
   type CertificateBody,

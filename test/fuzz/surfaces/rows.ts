@@ -1,4 +1,6 @@
-/** Rows with a valid signature of a member, through the merge, the core's steps and the queries of the API. */
+/**
+ * Rows with a valid signature of a member, through the merge, the core's steps and the queries of the API.
+ */
 import fc from 'fast-check';
 import type { Random } from '../../../protocol/base/random.ts';
 import { decode, encode } from '../../../protocol/base/wire/codec.ts';
@@ -56,7 +58,9 @@ const DONORS = donorsOf(
 );
 const NOW = Math.max(...SAMPLE.rows.map(({ hlc }) => hlc));
 
-/** The content of an object is encoded once more, so a change of the body alone would seldom reach its fields. */
+/**
+ * The content of an object is encoded once more, so a change of the body alone would seldom reach its fields.
+ */
 function withChangedContent(random: Random, body: ObjectBody): ObjectBody {
   const content = encode(mutate(random, contentOf(body), DONORS));
   return { ...body, value: { ...body.value, content } };

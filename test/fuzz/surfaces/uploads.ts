@@ -1,4 +1,7 @@
-/** A deployer's archives, through the reader that rewrites them. An input is the image's name and then its archive. */
+/**
+ * A deployer's archives, through the reader that rewrites them. An input is the image's name and then its
+ * archive.
+ */
 import type { Random } from '../../../protocol/base/random.ts';
 import { chance } from '../../../sim/faults/draws.ts';
 import { pick } from '../../../sim/run/event.ts';

@@ -1,4 +1,5 @@
-// Customers of examples/shop, who order all the time. Each order takes a new connection, and is never repeated.
+// Customers of examples/shop, who order all the time. Each order takes a new connection, and is never
+// repeated.
 import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import type { Host } from '../bed.ts';
@@ -14,7 +15,10 @@ export interface Order {
   /** by `performance.now` */
   sentAt: number;
   failedAt?: number;
-  /** The shop's acknowledgement. `replica` and `proxy` are the host names of the containers of the app and of nginx. */
+  /**
+   * The shop's acknowledgement. `replica` and `proxy` are the host names of the containers of the app and of
+   * nginx.
+   */
   receipt?: z.infer<typeof answer> & { proxy: string };
   /** An order with neither a receipt nor a failure still waits for its answer. */
   failure?: string;

@@ -31,7 +31,10 @@ interface Layer {
 /** An emulated machine takes minutes. */
 const LOAD_MS = 900_000;
 
-/** Gives each engine the images of `apps`, with the same ids everywhere. Layers that are not kept yet are made first. */
+/**
+ * Gives each engine the images of `apps`, with the same ids everywhere. Layers that are not kept yet are made
+ * first.
+ */
 export async function loadApps(apps: readonly App[], dockerSockets: readonly string[]): Promise<void> {
   const base = await layerOf('base', BASE);
   const layers = await Promise.all(apps.map((app) => layerOf(folderOf(app), APPS[app], base)));
@@ -71,7 +74,9 @@ function configOf(app: App, layers: Layer[]): string {
   });
 }
 
-/** Returns the layer of a recipe. A changed recipe or script gives another folder, so the layer is made again. */
+/**
+ * Returns the layer of a recipe. A changed recipe or script gives another folder, so the layer is made again.
+ */
 async function layerOf(name: string, recipe: Recipe, below?: Layer): Promise<Layer> {
   const scripts = join(import.meta.dirname, name);
   const hash = createHash('sha256').update(`${recipe.packages} ${recipe.whole} ${below?.digest}`);

@@ -1,4 +1,5 @@
-// Makes one layer of an image from Debian's packages. No package is installed on the machine, and no script of a package runs.
+// Makes one layer of an image from Debian's packages. No package is installed on the machine, and no script
+// of a package runs.
 import { cpSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { must, run } from '../run.ts';
@@ -17,8 +18,8 @@ const UNUSED_FILES = [
 ];
 
 /**
- * Writes `layer.tar` into the empty folder `work`. `scripts` is the recipe's folder, and `below` the archive of the base layer,
- * unless this is the base.
+ * Writes `layer.tar` into the empty folder `work`. `scripts` is the recipe's folder, and `below` the archive
+ * of the base layer, unless this is the base.
  */
 export async function makeLayer(
   work: string,

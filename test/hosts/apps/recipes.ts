@@ -1,12 +1,18 @@
-// Stand-ins for official images, since test hosts reach no registry. Each has the real program from Debian's packages, and the
-// entrypoint, variables, user, volumes, ports and stop signal of the official image. The programs have the versions of Debian 12,
-// also where a tag names the newer version that an example uses.
+// Stand-ins for official images, since test hosts reach no registry. Each has the real program from Debian's
+// packages, and the entrypoint, variables, user, volumes, ports and stop signal of the official image. The
+// programs have the versions of Debian 12, also where a tag names the newer version that an example uses.
 
-/** The folder with the recipe's name holds `setup.sh`, which runs once inside the new layer, and programs for /usr/local/bin. */
+/**
+ * The folder with the recipe's name holds `setup.sh`, which runs once inside the new layer, and programs for
+ * /usr/local/bin.
+ */
 export interface Recipe {
   /** Debian's packages. All that they depend on is downloaded too. */
   packages: string[];
-  /** Matches the downloaded packages that go into the layer. The other packages give only the libraries that these load. */
+  /**
+   * Matches the downloaded packages that go into the layer. The other packages give only the libraries that
+   * these load.
+   */
   whole: RegExp;
 }
 

@@ -1,4 +1,5 @@
-// examples/shop on the hosts of a bed: its containers, its updates, and checks of what its customers were told.
+// examples/shop on the hosts of a bed: its containers, its updates, and checks of what its customers were
+// told.
 import { z } from 'zod';
 import { type Bed, type Host, until } from '../bed.ts';
 import { type Container, running } from '../containers.ts';

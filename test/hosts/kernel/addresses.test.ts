@@ -1,4 +1,5 @@
-// The agent's rules in a real kernel: the addresses of a service lead to its tasks, on every path that packets take (rules L5, L7).
+// The agent's rules in a real kernel: the addresses of a service lead to its tasks, on every path that
+// packets take (rules L5, L7).
 import { existsSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { fastPathRules } from '../../../agent/drivers/network/fast-path.ts';

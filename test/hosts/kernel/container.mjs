@@ -1,4 +1,5 @@
-// Stands for a container: serves TCP and UDP, and connects as the lines on its input say. Each answer is `SERVER CLIENT`, or an error's code.
+// Stands for a container: serves TCP and UDP, and connects as the lines on its input say. Each answer is
+// `SERVER CLIENT`, or an error's code.
 import { createSocket } from 'node:dgram';
 import { connect, createServer } from 'node:net';
 import { createInterface } from 'node:readline';
@@ -47,7 +48,9 @@ async function ask(request) {
   });
 }
 
-/** Asks again and again until `forMs` have passed, and returns the first answer that differs, or the last one. */
+/**
+ * Asks again and again until `forMs` have passed, and returns the first answer that differs, or the last one.
+ */
 async function repeat(request) {
   const [end, first] = [Date.now() + (request.forMs ?? 0), await ask(request)];
   let answer = first;

@@ -1,4 +1,5 @@
-// The agent's rules in a real kernel: multicast and broadcast pass only between containers that share a network (rule L12).
+// The agent's rules in a real kernel: multicast and broadcast pass only between containers that share a
+// network (rule L12).
 import { existsSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { firewallRules } from '../../../agent/drivers/network/firewall.ts';

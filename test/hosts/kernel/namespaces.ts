@@ -1,4 +1,5 @@
-// Hosts and containers as bare network namespaces, wired as the agent and Docker wire them. They start within a second, and end with their processes.
+// Hosts and containers as bare network namespaces, wired as the agent and Docker wire them. They start within
+// a second, and end with their processes.
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { addressIn, type IpBlock } from '../../../protocol/base/addresses/range.ts';

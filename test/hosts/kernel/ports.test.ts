@@ -1,4 +1,5 @@
-// The rules for ports in a real kernel: a packet that meets them while they are replaced costs no connection (rule E3).
+// The rules for ports in a real kernel: a packet that meets them while they are replaced costs no connection
+// (rule E3).
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { publishedPortRules } from '../../../agent/drivers/network/ports.ts';
 import { ipBlockOf } from '../../../protocol/base/addresses/range.ts';

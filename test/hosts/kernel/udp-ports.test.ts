@@ -1,4 +1,5 @@
-// The agent's rules in a real kernel: a UDP client that keeps its source port follows a published port's service (rule E3).
+// The agent's rules in a real kernel: a UDP client that keeps its source port follows a published port's
+// service (rule E3).
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { publishedPortRules } from '../../../agent/drivers/network/ports.ts';
 import { ipBlockOf } from '../../../protocol/base/addresses/range.ts';

@@ -1,4 +1,5 @@
-// The web service behind public names in tests. It ends at once on TERM, so only a drained task loses no request.
+// The web service behind public names in tests. It ends at once on TERM, so only a drained task loses no
+// request.
 import { createHash, hash } from 'node:crypto';
 import { createServer } from 'node:http';
 import { createServer as createHttp2Server } from 'node:http2';
@@ -8,7 +9,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 process.on('SIGTERM', () => process.exit(0));
 const { SHOAL_TASK: task, SHOAL_HOST: host, COLOUR: colour, PEM: pem } = process.env;
 
-/** `/stream` sends one line and stays open, `/slow` sends a second one after 8 s; all other paths describe the request. */
+/**
+ * `/stream` sends one line and stays open, `/slow` sends a second one after 8 s; all other paths describe the
+ * request.
+ */
 async function answer(request, response) {
   const { url, headers } = request;
   if (url.includes('stranger')) console.log(url);

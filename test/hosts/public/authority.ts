@@ -1,4 +1,5 @@
-// A real ACME server for a bed: Debian's pebble, behind a relay with which tests count requests and disturb them.
+// A real ACME server for a bed: Debian's pebble, behind a relay with which tests count requests and disturb
+// them.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';

@@ -9,7 +9,10 @@ import { PUBLIC_TOOLS, startAuthority } from './authority.ts';
 import { ALL_NAMES, startPublicDns } from './dns.ts';
 import { CADDY_IMAGE, prepareCaddyImage } from './images.ts';
 
-/** Leads all names below `.test` to an address and issues their certificates, until a signal comes or the bed is taken down. */
+/**
+ * Leads all names below `.test` to an address and issues their certificates, until a signal comes or the bed
+ * is taken down.
+ */
 export async function serveDomains(bed: Hosts, address: string): Promise<void> {
   const ready = await setUp(console.log, PUBLIC_TOOLS);
   if (!ready.ok) throw new Error(ready.why);

@@ -1,4 +1,5 @@
-// The Caddy of Debian's unstable release, which is the packaged one that is nearest to the version that meshes get.
+// The Caddy of Debian's unstable release, which is the packaged one that is nearest to the version that
+// meshes get.
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { unpackPackages } from '../newer-docker.ts';

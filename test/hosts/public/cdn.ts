@@ -1,4 +1,5 @@
-// A stand-in for Cloudflare and for a provider's load balancer. It ends TLS, redirects all HTTP to HTTPS, and checks the health of hosts.
+// A stand-in for Cloudflare and for a provider's load balancer. It ends TLS, redirects all HTTP to HTTPS, and
+// checks the health of hosts.
 import { once } from 'node:events';
 import http, { type IncomingMessage, type ServerResponse } from 'node:http';
 import https from 'node:https';

@@ -1,4 +1,5 @@
-// A stand-in for the calls of Cloudflare's API that shoal makes, with the paging, limits and errors that its documentation describes.
+// A stand-in for the calls of Cloudflare's API that shoal makes, with the paging, limits and errors that its
+// documentation describes.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';

@@ -21,7 +21,9 @@ export const untilNamed = (bind: Bind, name: string, hosts: Host[]) =>
       `${(await addressesAt(bind.server, name)).sort()}` === `${hosts.map(({ address }) => address).sort()}`,
   );
 
-/** Lets five visitors ask during `change` and for two TTLs more. Returns when each failed request was sent. */
+/**
+ * Lets five visitors ask during `change` and for two TTLs more. Returns when each failed request was sent.
+ */
 export async function failuresDuring(
   bind: Bind,
   name: string,

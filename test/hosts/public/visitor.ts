@@ -49,8 +49,9 @@ export async function openWebSocket(address: string, url: string, options: Optio
 }
 
 /**
- * Keeps posting to each address. No proxy may repeat a POST, so each one that a task drops shows as failed. With `page` the visitors
- * fetch that text instead, and check it: Caddy 2.6 ends a stream that broke off like a whole one.
+ * Keeps posting to each address. No proxy may repeat a POST, so each one that a task drops shows as failed.
+ * With `page` the visitors fetch that text instead, and check it: Caddy 2.6 ends a stream that broke off like
+ * a whole one.
  */
 export function startVisitors(
   addresses: readonly string[],

@@ -21,7 +21,10 @@ export interface World {
   authority: Authority;
 }
 
-/** Raises the world before a suite. Each test begins with these stacks, without names of `shoal expose`, and `names` lead to h1. */
+/**
+ * Raises the world before a suite. Each test begins with these stacks, without names of `shoal expose`, and
+ * `names` lead to h1.
+ */
 export function useWorld(name: string, stacks: Stacks, names: readonly string[]): World {
   const world = {} as World;
   const configure = () =>

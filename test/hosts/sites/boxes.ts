@@ -1,4 +1,5 @@
-// The machines between the sites. Like a host, each is a first process with its own namespaces, so it ends with its bed.
+// The machines between the sites. Like a host, each is a first process with its own namespaces, so it ends
+// with its bed.
 import { findInits, marker } from '../power.ts';
 import { must } from '../run.ts';
 

@@ -1,4 +1,5 @@
-// The addresses of a bed with two sites. S is the bed's subnet. The public addresses come from the ranges for documentation.
+// The addresses of a bed with two sites. S is the bed's subnet. The public addresses come from the ranges for
+// documentation.
 //
 //   home hosts ---- router ====== line ====== internet ---- rented hosts
 //   10.77.S.x       198.51.100.x               |    |       203.0.113.x, or 10.78.S.x in a cloud
@@ -66,7 +67,10 @@ export function prefixesOf({ subnet, sites }: Network) {
 const prefixOf = (network: Network, index: number): string =>
   prefixesOf(network)[isRented(network, index) ? 'rented' : 'home'];
 
-/** Lists the addresses that a host may have, also in a bed without sites. Host 1 begins with the first, and so on. */
+/**
+ * Lists the addresses that a host may have, also in a bed without sites. Host 1 begins with the first, and so
+ * on.
+ */
 export function addressesFor(network: Network, index: number): string[] {
   const onBridge = network.sites ? ROUTER_BYTE - 1 : 253;
   const length = isRented(network, index) ? MAX_ADDRESSES : onBridge;

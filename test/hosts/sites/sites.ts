@@ -1,4 +1,5 @@
-// What can happen to a bed with two sites: rented hosts with public addresses, and a home behind a router that forwards nothing.
+// What can happen to a bed with two sites: rented hosts with public addresses, and a home behind a router
+// that forwards nothing.
 import type { Hosts } from '../bed.ts';
 import { type BedState, load, save } from '../state.ts';
 import { shIn } from './boxes.ts';

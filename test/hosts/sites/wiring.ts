@@ -1,4 +1,5 @@
-// Builds the network that layout.ts draws. Its internet leads only to the bed's hosts and to this machine's address on the bed's bridge.
+// Builds the network that layout.ts draws. Its internet leads only to the bed's hosts and to this machine's
+// address on the bed's bridge.
 import { addBridge, bridgeOf, gatewayOf, hears, rentedBridgeOf } from '../network.ts';
 import { HEAL_MS, must, until } from '../run.ts';
 import { setUp } from '../setup.ts';
@@ -65,7 +66,10 @@ export async function wireSites(state: BedState): Promise<void> {
 const inInternet = (bedName: string, script: string): Promise<string> =>
   must(['nsenter', '--net', '--target', `${pidOf(bedName, 'internet')}`, 'sh', '-ec', script]);
 
-/** Gives a box a link to a bridge. The outer end is named like that of a host, so it is removed with the bridge. */
+/**
+ * Gives a box a link to a bridge. The outer end is named like that of a host, so it is removed with the
+ * bridge.
+ */
 async function plug(subnet: number, bridge: string, pid: number, link: string): Promise<void> {
   const outer = `${bridgeOf(subnet)}h${link}`;
   await must(['ip', 'link', 'add', outer, 'type', 'veth', 'peer', 'name', link, 'netns', `${pid}`]);
@@ -129,7 +133,10 @@ ip route add default via 172.31.0.1; ip route add local ${home}.0/24 dev lo`;
 export const homeAddressOf = (state: BedState): string =>
   `${prefixesOf(state).line}.${publicByte(state.subnet, state.sites?.lease ?? 1)}`;
 
-/** Gives the router its public address anew. It forgets all connections, and packets for an earlier address get lost. */
+/**
+ * Gives the router its public address anew. It forgets all connections, and packets for an earlier address
+ * get lost.
+ */
 export async function dialIn(state: BedState): Promise<void> {
   const address = homeAddressOf(state);
   const provider = `${prefixesOf(state).line}.254`;
@@ -142,7 +149,9 @@ ip address add ${address} peer ${provider} dev wan; ip route add default via ${p
   await shIn(state.name, 'router', 'conntrack --flush');
 }
 
-/** Sets the faults of the line, and the part of a partition that lies between the sites, as the state says. */
+/**
+ * Sets the faults of the line, and the part of a partition that lies between the sites, as the state says.
+ */
 export async function applyLineFaults(state: BedState): Promise<void> {
   const { name, sites } = state;
   if (!sites) return;

@@ -1,6 +1,7 @@
-// Replays requests that the docker command 28.2 sent to a real Swarm of Docker 20.10, and compares the answers.
-// In the files names stand for ids, and `form` has each field of Swarm's answer with an empty value of its type. `captured.jsonl` has the
-// swarm's routes. `captured-engine.jsonl` has all others, and the requests that prepare them: h1 is asked about containers of h2.
+// Replays requests that the docker command 28.2 sent to a real Swarm of Docker 20.10, and compares the
+// answers. In the files names stand for ids, and `form` has each field of Swarm's answer with an empty value
+// of its type. `captured.jsonl` has the swarm's routes. `captured-engine.jsonl` has all others, and the
+// requests that prepare them: h1 is asked about containers of h2.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';

@@ -4,8 +4,8 @@
 //   h1~ COMMAND     the same, repeated until the output is right
 //   ! FAULT         something that happens to the hosts
 //
-// In the output, ID stands for an id, `...` for any text within a line, and one blank for several. Of shoal's own
-// sentences a transcript has only the names in them.
+// In the output, ID stands for an id, `...` for any text within a line, and one blank for several. Of shoal's
+// own sentences a transcript has only the names in them.
 
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

@@ -1,4 +1,5 @@
-// A laptop with a bare Debian: the disk of a new virtual machine, read-only and on this machine's kernel and network.
+// A laptop with a bare Debian: the disk of a new virtual machine, read-only and on this machine's kernel and
+// network.
 import { cpSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Laptop } from '../laptop.ts';

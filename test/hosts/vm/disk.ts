@@ -1,4 +1,5 @@
-// The disks of virtual machines: one that is made once for each list of packages, and a copy of it for each machine.
+// The disks of virtual machines: one that is made once for each list of packages, and a copy of it for each
+// machine.
 import { createHash } from 'node:crypto';
 import {
   existsSync,
@@ -18,7 +19,10 @@ import { BEDS_DIR, type Host } from '../state.ts';
 const SCRIPT = join(import.meta.dirname, 'build.sh');
 const BUILD_MS = 1_800_000;
 
-/** Returns the folder with `kernel`, `initrd` and `disk`. A changed script or list gives another one, so they are made again. */
+/**
+ * Returns the folder with `kernel`, `initrd` and `disk`. A changed script or list gives another one, so they
+ * are made again.
+ */
 export function systemOf(packages: readonly string[]): string {
   const recipe = createHash('sha256').update(readFileSync(SCRIPT)).update(packages.join()).digest('hex');
   return join(BEDS_DIR, '.vm', recipe.slice(0, 16));
@@ -50,7 +54,10 @@ export async function buildSystem(say: (line: string) => void, packages: readonl
   }
 }
 
-/** Gives a machine its kernel and its disk, with what a provider writes there: name, address, name server and keys. */
+/**
+ * Gives a machine its kernel and its disk, with what a provider writes there: name, address, name server and
+ * keys.
+ */
 export async function makeDisk(
   host: Host,
   gateway: string,
@@ -78,7 +85,10 @@ export async function makeDisk(
   await must(['debugfs', '-w', '-f', '-', diskOf(host)], { input: commands.join('') });
 }
 
-/** Writes new files and their folders to the disk of a machine that is off. `files` has the text of each absolute path. */
+/**
+ * Writes new files and their folders to the disk of a machine that is off. `files` has the text of each
+ * absolute path.
+ */
 export async function addFiles(host: Host, files: Readonly<Record<string, string>>): Promise<void> {
   const debugfs = (command: string) => must(['debugfs', '-w', '-R', command, diskOf(host)]);
   const source = join(host.dir, 'added');

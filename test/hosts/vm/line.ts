@@ -1,4 +1,5 @@
-// One ssh connection to each virtual machine, as root. It carries commands, and the sockets of the engine and the agent.
+// One ssh connection to each virtual machine, as root. It carries commands, and the sockets of the engine and
+// the agent.
 import { globSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { quote } from '../../../cli/setup/provision/shell.ts';

@@ -1,5 +1,6 @@
-// A bed of virtual machines with Debian 13: their own kernel, systemd, cgroup v2, AppArmor, WireGuard and page cache.
-// They begin as new servers, by default without Docker, and get all else from the bed's laptop, as a user's do.
+// A bed of virtual machines with Debian 13: their own kernel, systemd, cgroup v2, AppArmor, WireGuard and
+// page cache. They begin as new servers, by default without Docker, and get all else from the bed's laptop,
+// as a user's do.
 import { join } from 'node:path';
 import { REPO } from '../agent.ts';
 import { createBed, type Hosts, statusOf } from '../bed.ts';
@@ -16,7 +17,10 @@ import { addFiles, buildSystem, makeDisk } from './disk.ts';
 import { connect, hangUp, laptopDirOf, onMachine } from './line.ts';
 import { consoleOf, QEMU, startQemu } from './qemu.ts';
 
-/** Longest wait for anything on a virtual machine. An emulated one is about twenty times slower than this machine. */
+/**
+ * Longest wait for anything on a virtual machine. An emulated one is about twenty times slower than this
+ * machine.
+ */
 export const SLOW_MS = 1_500_000;
 /** The user of each machine, who has sudo without a password. */
 export const USER = 'debian';
@@ -42,7 +46,10 @@ export async function setUpMachines(
   return ready;
 }
 
-/** Raises new machines, and waits until they answer by ssh. Call `setUpMachines` first, with the same packages. */
+/**
+ * Raises new machines, and waits until they answer by ssh. Call `setUpMachines` first, with the same
+ * packages.
+ */
 export async function raiseMachines(
   name: string,
   hosts: number,
@@ -66,8 +73,8 @@ export async function raiseMachines(
 }
 
 /**
- * Adds a machine to a bed of ordinary hosts, with `files` on its disk before its first boot, and waits until it answers.
- * It is the bed's last host, and the result operates only that one.
+ * Adds a machine to a bed of ordinary hosts, with `files` on its disk before its first boot, and waits until
+ * it answers. It is the bed's last host, and the result operates only that one.
  */
 export async function addMachine(
   name: string,

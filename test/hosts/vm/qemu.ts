@@ -1,4 +1,5 @@
-// The power of one virtual machine: its process of QEMU. When that is killed, the machine loses what it has not synced.
+// The power of one virtual machine: its process of QEMU. When that is killed, the machine loses what it has
+// not synced.
 import { join } from 'node:path';
 import { linkOf, macOf } from '../network.ts';
 import { marker } from '../power.ts';
@@ -20,7 +21,9 @@ const PROCESSOR = process.env['SHOAL_TEST_KVM']
 export const consoleOf = (state: BedState, index: number): string =>
   join(hostOf(state, index).dir, 'console.log');
 
-/** Switches a machine on, with one core and 2 GB. Its tap device must exist. `findInits` finds it by its name. */
+/**
+ * Switches a machine on, with one core and 2 GB. Its tap device must exist. `findInits` finds it by its name.
+ */
 export async function startQemu(state: BedState, index: number): Promise<void> {
   const { name, subnet } = state;
   const { dir } = hostOf(state, index);

@@ -1,4 +1,7 @@
-/** Runs programs and Docker's schedule of health checks on a simulated mesh, whose agents have the real checks. */
+/**
+ * Runs programs and Docker's schedule of health checks on a simulated mesh, whose agents have the real
+ * checks.
+ */
 
 import { vi } from 'vitest';
 import { delay } from '../../../agent/base/waiting.ts';
@@ -72,7 +75,9 @@ const kindOf = (command: string[] = []) =>
 const kills = (kind?: CheckKind) => kind === 'killing' || kind === 'hiddenKilling';
 const counts = (check: Healthcheck, atMs: number) => atMs * 1e6 > (check.StartPeriod ?? 0);
 
-/** The oracle: when the container becomes healthy under Docker alone. Null: it is killed or becomes unhealthy. */
+/**
+ * The oracle: when the container becomes healthy under Docker alone. Null: it is killed or becomes unhealthy.
+ */
 export function healthyUnderDockerMs({ worksMs }: Program, check: Healthcheck): number | null {
   const kind = kindOf(check.Test);
   for (let nth = 1, failures = 0; failures < 3; nth++) {

@@ -1,4 +1,7 @@
-/** What clients get from a simulated mesh. It follows the kernel's plan, the proxy's routes and DNS to the containers. */
+/**
+ * What clients get from a simulated mesh. It follows the kernel's plan, the proxy's routes and DNS to the
+ * containers.
+ */
 
 import { ipBlockOf } from '../../../protocol/base/addresses/range.ts';
 import { readFileContent } from '../../../protocol/model/objects/files/content.ts';
@@ -109,7 +112,10 @@ export function reaches(mesh: Mesh, task: Task, name: string, image: string): bo
   return ends.length > 0 && ends.every(isServed);
 }
 
-/** Names each volume of a task together with its first writer, which tells it from an empty one of the same name. */
+/**
+ * Names each volume of a task together with its first writer, which tells it from an empty one of the same
+ * name.
+ */
 export function dataOf({ host, plan }: Task): string {
   const volumes = (plan.volumes ?? []).filter(({ name }) => !name.startsWith('/'));
   return volumes.map(({ name }) => [...writesIn(host.engine, name).keys()][0] ?? name).join();

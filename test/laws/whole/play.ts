@@ -1,4 +1,7 @@
-/** Plays one scenario: a working file, a bad state, a release with an accident, an ending, and the file that mends all. */
+/**
+ * Plays one scenario: a working file, a bad state, a release with an accident, an ending, and the file that
+ * mends all.
+ */
 
 import { expect } from 'vitest';
 import { ACCESS_LABEL, ACCESS_RULE_LABEL } from '../../../protocol/base/formats/labels.ts';
@@ -132,7 +135,8 @@ function release(play: Play): void {
 function carryOut({ story, host, scenario }: Play, command: Command): void {
   note(story, JSON.stringify(command));
   allowGaps(story);
-  // Only a deploy takes things away last. The rollback of a good release drops its networks and aliases at once.
+  // Only a deploy takes things away last. The rollback of a good release drops its networks and aliases at
+  // once.
   if (scenario.failure === 'none' && command === STACK_ROLLBACK) story.promised.hasReachGap = true;
   story.promised.keepsRule = false;
   order(story.mesh, host, command);
@@ -145,7 +149,10 @@ function expectOnePassword({ story, host }: Play): void {
   expect([...passwords], toldSoFar(story)).toHaveLength(1);
 }
 
-/** A rollback leaves protection as it is, keeps the version of a job, and removes no service that the release has created. */
+/**
+ * A rollback leaves protection as it is, keeps the version of a job, and removes no service that the release
+ * has created.
+ */
 function expectFirstFile(play: Play, alsoKept: FileChange = {}): void {
   const { story, scenario, first, released } = play;
   if (scenario.start === 'failed release') return expectOnePassword(play);
@@ -163,8 +170,9 @@ function expectFirstFile(play: Play, alsoKept: FileChange = {}): void {
 }
 
 /**
- * After a release that has dropped the access rule, the domain may come back with or without it. After one that has
- * added the rule, the service may still show its former port. The promises check that the one answers, and the other not.
+ * After a release that has dropped the access rule, the domain may come back with or without it. After one
+ * that has added the rule, the service may still show its former port. The promises check that the one
+ * answers, and the other not.
  */
 function isUpToRule({ first, released }: Play, line: string): boolean {
   if (isPrivate(first) === isPrivate(released)) return false;
@@ -182,7 +190,8 @@ function pasteAdvice(play: Play): void {
   }
   note(story, 'no rollback is advised');
   if (released.front !== first.front) return expectOnePassword(play);
-  // Then the automatic rollback must have done all. It keeps the settings of updates, and the networks that were added.
+  // Then the automatic rollback must have done all. It keeps the settings of updates, and the networks that
+  // were added.
   expectFirstFile(play, { update: released.update, usesCache: first.usesCache || released.usesCache });
 }
 
@@ -198,7 +207,10 @@ function deploySecondBadFile(play: Play): void {
   expectOnePassword(play);
 }
 
-/** `update --image` changes the release that the service asks for: after an automatic rollback, the returned one. */
+/**
+ * `update --image` changes the release that the service asks for: after an automatic rollback, the returned
+ * one.
+ */
 function updateImage(play: Play): void {
   const { story, scenario, host, first, released } = play;
   const { failure, action } = scenario;

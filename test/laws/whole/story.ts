@@ -65,7 +65,9 @@ export function allowGaps({ promised }: Story): void {
   promised.hasReachGap = new Set(files.map(({ password }) => password)).size > 1;
 }
 
-/** Notes a file that is about to be deployed. If it works, it may close the addresses that it does not name. */
+/**
+ * Notes a file that is about to be deployed. If it works, it may close the addresses that it does not name.
+ */
 export function announce(story: Story, file: StackFile, willWork: boolean): void {
   const { promised } = story;
   const opened = openedBy(file);
@@ -93,7 +95,9 @@ export function deploy(story: Story, host: Host, file: StackFile, eachLook?: (ms
   return ended;
 }
 
-/** Makes this the last file that has worked: from now on only its addresses are open, and all of them answer. */
+/**
+ * Makes this the last file that has worked: from now on only its addresses are open, and all of them answer.
+ */
 export function adopt(story: Story, file: StackFile): void {
   const { mesh, promised } = story;
   const host = alive(mesh)[0]!;
@@ -110,7 +114,9 @@ export function adopt(story: Story, file: StackFile): void {
   promised.hasReachGap = false;
 }
 
-/** Deploys a file that must work. When the command has ended, the addresses of all earlier files are closed. */
+/**
+ * Deploys a file that must work. When the command has ended, the addresses of all earlier files are closed.
+ */
 export function deployWorking(story: Story, host: Host, file: StackFile): void {
   announce(story, file, true);
   expect(deploy(story, host, file).isGood, toldSoFar(story)).toBe(true);

@@ -1,4 +1,5 @@
-// wrk drives examples/autoscale from one replica to at least three and back, and no request fails (rules U20 to U24).
+// wrk drives examples/autoscale from one replica to at least three and back, and no request fails (rules U20
+// to U24).
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';

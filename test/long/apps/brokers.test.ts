@@ -1,4 +1,5 @@
-// Redis with Sentinel and RabbitMQ of examples/ keep their data through a move, a drain, a partition and a lost host.
+// Redis with Sentinel and RabbitMQ of examples/ keep their data through a move, a drain, a partition and a
+// lost host.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { copyExample } from '../../hosts/apps/examples.ts';
 import { type Bed, until } from '../../hosts/bed.ts';
@@ -56,7 +57,10 @@ describe.skipIf(!available().ok)('Redis with Sentinel, and RabbitMQ', () => {
       )
       .toHaveLength(written);
 
-  /** Waits until all members are together and have all data. Then writes once more, and waits until the replicas and the standby have that. */
+  /**
+   * Waits until all members are together and have all data. Then writes once more, and waits until the
+   * replicas and the standby have that.
+   */
   async function expectWhole(): Promise<void> {
     await untilAllAlive(bed);
     for (const member of MEMBERS) {

@@ -1,4 +1,5 @@
-// Real clusters come through updates: etcd keeps its quorum, Redis Cluster its addresses, and HAProxy follows SRV records.
+// Real clusters come through updates: etcd keeps its quorum, Redis Cluster its addresses, and HAProxy follows
+// SRV records.
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { copyExample } from '../../hosts/apps/examples.ts';
@@ -104,7 +105,10 @@ async function joinOf({ host, id }: Container): Promise<Step> {
 const inOrder = (steps: Step[]): string[] =>
   steps.toSorted((one, other) => one.at - other.at).map(({ what }) => what);
 
-/** Writes keys to etcd until `action` ends. Each gets a second try, since a member that stops may drop the request in flight. */
+/**
+ * Writes keys to etcd until `action` ends. Each gets a second try, since a member that stops may drop the
+ * request in flight.
+ */
 async function writeDuring(client: Container, action: Promise<void>) {
   const written: string[] = [];
   const failed: string[] = [];

@@ -1,4 +1,5 @@
-// The other projects of examples/ start on three hosts, and survive the loss of a host that has none of their data.
+// The other projects of examples/ start on three hosts, and survive the loss of a host that has none of their
+// data.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';

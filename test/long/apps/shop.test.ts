@@ -1,5 +1,6 @@
-// A week's accidents of examples/shop, while customers order all the time. The tests are the steps of one story, in order.
-// SHOAL_TEST_AWAY_SECONDS sets for how long an agent is stopped. deploy/bad-releases.test.ts has the updates that fail.
+// A week's accidents of examples/shop, while customers order all the time. The tests are the steps of one
+// story, in order. SHOAL_TEST_AWAY_SECONDS sets for how long an agent is stopped. deploy/bad-releases.test.ts
+// has the updates that fail.
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { type Customers, failuresOf, startCustomers } from '../../hosts/apps/customers.ts';

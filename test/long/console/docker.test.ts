@@ -1,5 +1,5 @@
-// The console on two Docker hosts: what its confirmations promise comes true, the map tells of faults that leave all tasks
-// running, and shells are real terminals. The last test switches h2 off.
+// The console on two Docker hosts: what its confirmations promise comes true, the map tells of faults that
+// leave all tasks running, and shells are real terminals. The last test switches h2 off.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';

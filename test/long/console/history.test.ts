@@ -1,4 +1,5 @@
-// Past usage on real Docker: known work, memory and traffic show in the figures, and outlive the agent and its host.
+// Past usage on real Docker: known work, memory and traffic show in the figures, and outlive the agent and
+// its host.
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

@@ -1,4 +1,7 @@
-/** The map stays usable with 100 hosts and 2,000 tasks. The page is the real one; the test plays the console's side of the WebSocket. */
+/**
+ * The map stays usable with 100 hosts and 2,000 tasks. The page is the real one; the test plays the console's
+ * side of the WebSocket.
+ */
 import type { Browser, Page, WebSocketRoute } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { ToPage } from '../../../cli/console/messages.ts';
@@ -32,7 +35,10 @@ function change(next: StateChange): void {
   send({ type: 'state', line: { change: next, freshness: freshnessOf(mesh) } });
 }
 
-/** Prints the processor time that the page's main thread has needed for some work. A busy machine changes that little. */
+/**
+ * Prints the processor time that the page's main thread has needed for some work. A busy machine changes that
+ * little.
+ */
 async function measure(what: string, work: () => Promise<unknown>): Promise<void> {
   const session = await page.context().newCDPSession(page);
   await session.send('Performance.enable', { timeDomain: 'threadTicks' });

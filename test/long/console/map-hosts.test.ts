@@ -1,4 +1,7 @@
-/** On real Docker hosts the page drains a host with its data, and the map tells the truth about two losses of power. */
+/**
+ * On real Docker hosts the page drains a host with its data, and the map tells the truth about two losses of
+ * power.
+ */
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ensureChromium } from '../../console/chromium.ts';

@@ -1,4 +1,5 @@
-// Logs, shell and timeline in Chromium under a flood, in a read-only console, and while the console's host is killed.
+// Logs, shell and timeline in Chromium under a flood, in a read-only console, and while the console's host is
+// killed.
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import type { EventInfo } from '../../../protocol/base/contract/streams.ts';
 import { ensureChromium } from '../../console/chromium.ts';

@@ -12,7 +12,10 @@ import { available } from '../../hosts/setup.ts';
 
 const OWN = '127.0.0.1:5999/own:1';
 
-/** `big` reserves so much that no host has room for two of its tasks. With a command of its own, `web` gets a replica on each host (rule C46). */
+/**
+ * `big` reserves so much that no host has room for two of its tasks. With a command of its own, `web` gets a
+ * replica on each host (rule C46).
+ */
 const stack = (bigBytes: number): string => `services:
   web: { image: ${WEB_IMAGE}, entrypoint: [sh, -c, exec /serve], command: [web], depends_on: [db], deploy: { replicas: 3 } }
   db:
@@ -55,7 +58,10 @@ describe.skipIf(!available().ok)('whatif on three hosts', () => {
     throw new Error(`${error}\n${(await cli(bed.host(1), 'ps')).out}`);
   }
 
-  /** Asks h2, makes the change, and waits until the engines run the foreseen tasks. Returns the outcomes by service. */
+  /**
+   * Asks h2, makes the change, and waits until the engines run the foreseen tasks. Returns the outcomes by
+   * service.
+   */
   async function compare(flag: string, change: () => Promise<unknown>): Promise<string[]> {
     const before = await runningTasks();
     const { code, out } = await cli(bed.host(2), 'whatif', flag, 'h2', '--json');

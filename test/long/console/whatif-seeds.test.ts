@@ -1,4 +1,5 @@
-// Compares `whatif` with the loss or the drain itself in random simulated meshes. SHOAL_TEST_SEEDS sets their number.
+// Compares `whatif` with the loss or the drain itself in random simulated meshes. SHOAL_TEST_SEEDS sets their
+// number.
 import { expect, it } from 'vitest';
 import { compare, randomCase, servicesIn } from '../../unit/whatif/compare.ts';
 

@@ -1,4 +1,5 @@
-// Measures `whatif` with 100 hosts and 2,000 tasks, and how long the agent's other work has to wait meanwhile.
+// Measures `whatif` with 100 hosts and 2,000 tasks, and how long the agent's other work has to wait
+// meanwhile.
 
 import { expect, it } from 'vitest';
 import { runInTimeSlices } from '../../../agent/data/standby/whatif.ts';

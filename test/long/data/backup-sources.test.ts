@@ -1,4 +1,5 @@
-// The places that backups read: standbys, xfs, bind mounts and single files. The second host has its volumes on xfs.
+// The places that backups read: standbys, xfs, bind mounts and single files. The second host has its volumes
+// on xfs.
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,4 +1,5 @@
-// A deployer's release drops a table of PostgreSQL, and the command that the deploy has printed brings it back (rules G14, G15).
+// A deployer's release drops a table of PostgreSQL, and the command that the deploy has printed brings it
+// back (rules G14, G15).
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';

@@ -1,5 +1,5 @@
-// Real agents with the built-in engine: a move whose target hangs in the last sync (rule M10), and a standby between workers.
-// Both tests mostly wait, so they run side by side.
+// Real agents with the built-in engine: a move whose target hangs in the last sync (rule M10), and a standby
+// between workers. Both tests mostly wait, so they run side by side.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';

@@ -1,4 +1,5 @@
-// Clones and drills of a real PostgreSQL: on an operator host with Docker 20.10, and on a worker with a current one.
+// Clones and drills of a real PostgreSQL: on an operator host with Docker 20.10, and on a worker with a
+// current one.
 import { once } from 'node:events';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';

@@ -1,4 +1,5 @@
-// A stack with a migration on three hosts: a failover by hand under the fence, its undo, and the cleanup (rules D27 to D31).
+// A stack with a migration on three hosts: a failover by hand under the fence, its undo, and the cleanup
+// (rules D27 to D31).
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
 import { BUSYBOX_IMAGE } from '../../hosts/images.ts';

@@ -1,4 +1,5 @@
-// The trial of backup settings and the mesh's repository, with real restic. Each test goes on where the last has ended.
+// The trial of backup settings and the mesh's repository, with real restic. Each test goes on where the last
+// has ended.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

@@ -1,4 +1,7 @@
-/** The copy by blocks on ext4, xfs and btrfs from loop files: random changes and cuts, reflinks, a full disk, losses of power. */
+/**
+ * The copy by blocks on ext4, xfs and btrfs from loop files: random changes and cuts, reflinks, a full disk,
+ * losses of power.
+ */
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
-// PostgreSQL moves between two real hosts under pgbench, and loses no acknowledged row. h1 has ext4, and h2 has xfs.
-// Each test goes on where the last has ended.
+// PostgreSQL moves between two real hosts under pgbench, and loses no acknowledged row. h1 has ext4, and h2
+// has xfs. Each test goes on where the last has ended.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { MoveProgress } from '../../../protocol/base/contract/moves.ts';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
@@ -60,7 +60,8 @@ describe.skipIf(!available().ok)('PostgreSQL under pgbench', () => {
   it('refuses a target without room before anything stops', async () => {
     const started = await startedAt();
     const [folder, large] = [volumesOn(2), `${volumesOn(1)}/${pg.volume}/_data/large`];
-    // The volume grows instead of the disk filling up: a host with a full disk is refused before the room is counted.
+    // The volume grows instead of the disk filling up: a host with a full disk is refused before the room is
+    // counted.
     await sh(1, `fallocate -l 3G ${large}`);
     await sh(
       2,

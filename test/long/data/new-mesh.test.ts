@@ -1,5 +1,5 @@
-// The shop loses its host, and comes back from SFTP in a mesh that has neither its project nor its images (rule G8).
-// test/hosts/backup.test.ts brings a smaller stack back from S3.
+// The shop loses its host, and comes back from SFTP in a mesh that has neither its project nor its images
+// (rule G8). test/hosts/backup.test.ts brings a smaller stack back from S3.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

@@ -1,4 +1,5 @@
-// Clients of the PostgreSQL of a bed. They run on the machine, so they outlive every host and no freeze holds them.
+// Clients of the PostgreSQL of a bed. They run on the machine, so they outlive every host and no freeze holds
+// them.
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -34,7 +35,10 @@ export interface Load {
 
 let lastId = 0;
 
-/** Unpacks the image for its client programs, so the machine needs no PostgreSQL. Returns the start of a command that runs one. */
+/**
+ * Unpacks the image for its client programs, so the machine needs no PostgreSQL. Returns the start of a
+ * command that runs one.
+ */
 export async function clientsOf(bed: Pick<Hosts, 'name' | 'status'>): Promise<string[]> {
   const root = join(bedDir(bed.name), 'postgres-clients');
   const script = `id=$(docker create ${IMAGE}); mkdir -p "$0.new"
@@ -47,7 +51,10 @@ export async function clientsOf(bed: Pick<Hosts, 'name' | 'status'>): Promise<st
 const hostsWithPower = (bed: Pick<Hosts, 'status'>) =>
   bed.status().flatMap(({ on, host }) => (on ? host : []));
 
-/** The published port of any host. A host that loses its power closes no connection, so the timeouts are short. */
+/**
+ * The published port of any host. A host that loses its power closes no connection, so the timeouts are
+ * short.
+ */
 function addressOf(bed: Pick<Hosts, 'status'>): string {
   const hosts = hostsWithPower(bed).map(({ address }) => address);
   const timeouts = 'connect_timeout=2 tcp_user_timeout=2000 keepalives_idle=1 keepalives_interval=1';

@@ -1,4 +1,5 @@
-// A real PostgreSQL on the hosts of a bed, and checks that its data is whole. The bed needs `apps: ['postgres']`.
+// A real PostgreSQL on the hosts of a bed, and checks that its data is whole. The bed needs
+// `apps: ['postgres']`.
 
 import { type Hosts, ok, until } from '../../hosts/bed.ts';
 import { type Container, running } from '../../hosts/containers.ts';
@@ -20,7 +21,10 @@ const LARGE_MS = 1_500_000;
 /** The first server of a new database listens only on its socket file, so clients use TCP. */
 const LOGIN = ['-h', '127.0.0.1', '-U', 'postgres'];
 
-/** A compose file with the service `db` and its volume `data`. The arguments add keys to the volume, the service and the file. */
+/**
+ * A compose file with the service `db` and its volume `data`. The arguments add keys to the volume, the
+ * service and the file.
+ */
 export function postgresFile({
   volume = {},
   service = {},
@@ -41,7 +45,10 @@ export function postgresFile({
 export interface Postgres {
   volume: string;
   service: string;
-  /** Deploys the stack and fills pgbench's tables, with 15 MB for each step of `scale`. Returns the host's index. */
+  /**
+   * Deploys the stack and fills pgbench's tables, with 15 MB for each step of `scale`. Returns the host's
+   * index.
+   */
   deploy(file?: string, scale?: number): Promise<number>;
   /** Only fills the tables, of a stack that runs. */
   prepare(scale?: number): Promise<void>;

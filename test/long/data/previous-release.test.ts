@@ -1,4 +1,5 @@
-// Data goes both ways between today's agent on h1 and that of the previous release on h2. Each test goes on where the last has ended.
+// Data goes both ways between today's agent on h1 and that of the previous release on h2. Each test goes on
+// where the last has ended.
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -109,7 +110,8 @@ describe.skipIf(!ready.ok)('beside a host of the previous release', () => {
   });
 
   it.each(WAYS)('the standby on h$to takes over, and h$from sets its data aside', async ({ from, to }) => {
-    // The moves and restores have left older copies, which would be set aside too. On the way back, the other copy is the standby.
+    // The moves and restores have left older copies, which would be set aside too. On the way back, the other
+    // copy is the standby.
     for (const { name, aside, copies } of await volumesAt(bed.host(1)))
       if (aside) await tell(bed.host(1), 'volume', 'rm', name);
       else if (from === 1 && copies.length > 1)

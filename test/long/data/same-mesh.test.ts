@@ -1,4 +1,5 @@
-// Restores from scheduled backups in the mesh that has made them, with the data on a worker: nothing that exists is overwritten unasked (rules G7, G8).
+// Restores from scheduled backups in the mesh that has made them, with the data on a worker: nothing that
+// exists is overwritten unasked (rules G7, G8).
 import {
   closeSync,
   constants,
@@ -39,7 +40,10 @@ describe.skipIf(!available().ok)('a restore in the same mesh', () => {
   const shoal = (...args: string[]) => tell(bed.host(1), ...args);
   const failure = (...args: string[]) => failureOf(bed.host(1), ...args);
   const volumeNames = async () => (await volumesAt(bed.host(1))).map(({ name }) => name);
-  /** Returns the exit code of a restore of the stack, its notes, and the result of each item by its type and name. */
+  /**
+   * Returns the exit code of a restore of the stack, its notes, and the result of each item by its type and
+   * name.
+   */
   async function restoreStack(...more: string[]) {
     const { code, out } = await cli(bed.host(1), 'stack', 'restore', 'blog', '--json', ...more);
     const { items, notes }: RestoredStack = JSON.parse(out).data;

@@ -1,4 +1,5 @@
-// Backups on a schedule with real restic, on an operator host and a worker. Each test goes on where the last has ended.
+// Backups on a schedule with real restic, on an operator host and a worker. Each test goes on where the last
+// has ended.
 import { existsSync, mkdirSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

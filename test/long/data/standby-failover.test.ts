@@ -10,7 +10,10 @@ import { available } from '../../hosts/setup.ts';
 import { folderOf, problemsAt } from './answers.ts';
 import { untilSetAside, VOLUME, volumesAt } from './standby.ts';
 
-/** Each number goes to both volumes, so a copy of one moment has as many lines in both, or one more in the first. */
+/**
+ * Each number goes to both volumes, so a copy of one moment has as many lines in both, or one more in the
+ * first.
+ */
 const WRITER =
   'wc -l </data/rows >/data/found; wc -l </logs/rows >/logs/found; while :; do echo >>/data/rows; echo >>/logs/rows; sleep 0.05; done';
 
@@ -43,7 +46,10 @@ describe.skipIf(!available().ok)('two standbys of two volumes', () => {
     return ok(await bed.docker(host, 'exec', id, 'sh', '-c', script));
   };
 
-  /** Waits until both other hosts have a copy of both volumes from after this call. Returns the primary and one of those hosts. */
+  /**
+   * Waits until both other hosts have a copy of both volumes from after this call. Returns the primary and
+   * one of those hosts.
+   */
   async function untilBothCopied(): Promise<{ primary: number; standbyHost: number }> {
     const [sinceMs, { host: primary }] = [Date.now(), await task()];
     await until('both standbys are new', scene.HEAL_MS, async () => {

@@ -106,7 +106,8 @@ describe.skipIf(!available().ok)('PostgreSQL with failover: fenced', () => {
     const listed = await bed.exec(1, ['sh', '-c', 'shoal volume backup "$0" | tar -t', aside]);
     expect(ok(listed)).toContain('PG_VERSION');
     expect((await volumeAt(bed.host(1), aside))?.aside).toMatchObject({ of: VOLUME, kind: 'owner' });
-    // No registry is in reach, so the image comes from another host once this one is chosen as the standby host.
+    // No registry is in reach, so the image comes from another host once this one is chosen as the standby
+    // host.
     const third = 6 - host - (await pg().place());
     await tell(bed.host(1), 'host', 'drain', `h${third}`);
     await expect

@@ -1,4 +1,5 @@
-// Either host of a standby copy loses its power at a random moment, again and again. h1 has xfs, so the two kinds of pause take turns.
+// Either host of a standby copy loses its power at a random moment, again and again. h1 has xfs, so the two
+// kinds of pause take turns.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, ok } from '../../hosts/bed.ts';
 import { tell } from '../../hosts/mesh.ts';

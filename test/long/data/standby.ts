@@ -13,7 +13,10 @@ export { volumesAt } from './answers.ts';
 export const VOLUME = 'pg_data';
 const EVERY_MS = 1_000;
 
-/** Small log files make a small database with frequent checkpoints, which a copy without a freeze would not survive. */
+/**
+ * Small log files make a small database with frequent checkpoints, which a copy without a freeze would not
+ * survive.
+ */
 export const standbyFile = (settings: object = {}, volume: object = {}): string =>
   postgresFile({
     volume: { 'x-shoal': { copies: 1, every: `${EVERY_MS}ms`, ...settings }, ...volume },
@@ -26,7 +29,10 @@ export const standbyFile = (settings: object = {}, volume: object = {}): string 
     },
   });
 
-/** Waits until this host is told of a standby that was taken after `sinceMs`. Returns its host's index and its time. */
+/**
+ * Waits until this host is told of a standby that was taken after `sinceMs`. Returns its host's index and its
+ * time.
+ */
 export function untilCopied(
   bed: Bed,
   index: number,
@@ -42,7 +48,10 @@ export function untilCopied(
   });
 }
 
-/** Waits for a standby with new rows, and then for a random part of two intervals. Returns the index of the standby's host. */
+/**
+ * Waits for a standby with new rows, and then for a random part of two intervals. Returns the index of the
+ * standby's host.
+ */
 export async function untilRandomMoment(bed: Bed, primary: number, load: Load): Promise<number> {
   await load.more();
   const { standbyHost } = await untilCopied(bed, primary, Date.now());
@@ -50,7 +59,10 @@ export async function untilRandomMoment(bed: Bed, primary: number, load: Load): 
   return standbyHost;
 }
 
-/** Runs the command that the alert names on this host. Returns the index of the new primary, and the stated time of its standby. */
+/**
+ * Runs the command that the alert names on this host. Returns the index of the new primary, and the stated
+ * time of its standby.
+ */
 export async function failOver(bed: Bed, index: number): Promise<{ standbyHost: number; takenAtMs: number }> {
   const host = bed.host(index);
   const { command } = await until('an alert names the takeover', HEAL_MS, async () =>
@@ -68,7 +80,10 @@ export function rowsUpTo(rows: readonly Row[], takenAtMs: number): Row[] {
   return older;
 }
 
-/** Waits until a host has set data aside: that of a former primary, or a standby. Returns the name of that volume. */
+/**
+ * Waits until a host has set data aside: that of a former primary, or a standby. Returns the name of that
+ * volume.
+ */
 export const untilSetAside = (
   bed: Bed,
   index: number,

@@ -1,4 +1,5 @@
-// Three hosts are lost, and three with other names and addresses get everything back from S3. Each test goes on where the last has ended.
+// Three hosts are lost, and three with other names and addresses get everything back from S3. Each test goes
+// on where the last has ended.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

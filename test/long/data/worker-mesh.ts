@@ -1,4 +1,5 @@
-// The mesh of the tests of backups and clones: h1 is an operator host, h2 is a worker, and both have restic's image.
+// The mesh of the tests of backups and clones: h1 is an operator host, h2 is a worker, and both have restic's
+// image.
 import { type Bed, type BedOptions, prepareImages, raiseBed } from '../../hosts/bed.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { prepareResticImage } from '../../hosts/restic.ts';

@@ -1,5 +1,5 @@
-// Bad releases of examples/shop, built and pushed as in CI, while customers order all the time. Each must end with 1 and
-// name its cause while the good tasks serve on, and the next good one must end with 0.
+// Bad releases of examples/shop, built and pushed as in CI, while customers order all the time. Each must end
+// with 1 and name its cause while the good tasks serve on, and the next good one must end with 0.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
@@ -54,7 +54,9 @@ const LATE_CRASH: Row = [
   { edit: (shop) => faults.crashAfter(shop, 8) },
   /the licence has expired/,
 ];
-/** Swarm has no order of services. The docker command itself asks for a tag, and goes on if it gets no answer. */
+/**
+ * Swarm has no order of services. The docker command itself asks for a tag, and goes on if it gets no answer.
+ */
 const BY_SHOAL: Row[] = [
   ['an image for another processor', { architecture: 's390x' }, /s390x/],
   ['a registry that is too slow', { registry: { delayMs: 20_000 } }, /shop:live/],
@@ -70,7 +72,9 @@ const BY_DOCKER: Row[] = [
   LATE_CRASH,
 ];
 
-/** Returns a script that loads an image for another processor. Docker 20.10 ignores the platform of an import. */
+/**
+ * Returns a script that loads an image for another processor. Docker 20.10 ignores the platform of an import.
+ */
 function foreignImage(image: string, architecture: string): string {
   const rootfs = { type: 'layers', diff_ids: ['sha256:LAYER'] };
   // Without a history, the registry answers the next push of the containerd store with 400.
@@ -92,7 +96,10 @@ async function publish({ edit, architecture }: Release): Promise<string> {
   return version;
 }
 
-/** Lets the compose file name the registry's image. `stack.yml` gets the app alone, in the format of `docker stack`. */
+/**
+ * Lets the compose file name the registry's image. `stack.yml` gets the app alone, in the format of
+ * `docker stack`.
+ */
 function writeFiles({ tag = 'live', startPeriod }: Release): void {
   shop.revert('compose.yml');
   shop.edit('compose.yml', /build: \.\/app/g, `image: ${relay.address}/shop:${tag}`);

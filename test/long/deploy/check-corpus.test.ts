@@ -1,4 +1,7 @@
-/** `shoal deploy --check` and `--dry-run` agree on every compose file of the unit tests' corpus. This needs no hosts. */
+/**
+ * `shoal deploy --check` and `--dry-run` agree on every compose file of the unit tests' corpus. This needs no
+ * hosts.
+ */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'vitest';

@@ -1,5 +1,6 @@
-// The real Docker Compose judges `shoal compose`: both play the scripts in habits/scripts/ and generated ones, and a user
-// must see the same, except for what habits/differences.ts allows. `-t 'up-again:'` plays one script.
+// The real Docker Compose judges `shoal compose`: both play the scripts in habits/scripts/ and generated
+// ones, and a user must see the same, except for what habits/differences.ts allows. `-t 'up-again:'` plays
+// one script.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { composeAvailable } from '../../hosts/compose.ts';
 import { registryAvailable } from '../../hosts/registry.ts';

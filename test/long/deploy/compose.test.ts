@@ -1,5 +1,5 @@
-// Stacks run over several hosts as their compose files say. SHOAL_TEST_REPLICAS sets the size of the service that is
-// replaced, and SHOAL_TEST_REQUESTS the least number of requests to it.
+// Stacks run over several hosts as their compose files say. SHOAL_TEST_REPLICAS sets the size of the service
+// that is replaced, and SHOAL_TEST_REQUESTS the least number of requests to it.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -55,7 +55,9 @@ describe.skipIf(!ready.ok)('three hosts', () => {
 
   afterAll(() => bed?.down());
 
-  /** Waits until the web server, which has no container yet, waits for this service, and then lets that go on. */
+  /**
+   * Waits until the web server, which has no container yet, waits for this service, and then lets that go on.
+   */
   async function release(service: string): Promise<void> {
     await until(`shop_web.1 waits for ${service}`, scene.HEAL_MS, async () => {
       const tasks = await scene.tasksAt(bed.host(3)).catch(() => []);

@@ -1,4 +1,6 @@
-/** `shoal compose config --format json` prints what the real Compose prints, for the files that people run. */
+/**
+ * `shoal compose config --format json` prints what the real Compose prints, for the files that people run.
+ */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -65,7 +67,9 @@ const SHELL_OPERATOR = /^(&&|\|)$|;$/;
 /** shoal refuses this file, as `docker stack deploy` does. */
 const REFUSED = '082.yml';
 
-/** Leaves out what means nothing: empty values, the units of durations, and SELinux labels of named volumes. */
+/**
+ * Leaves out what means nothing: empty values, the units of durations, and SELinux labels of named volumes.
+ */
 const read = (text: string): { services: Record<string, Record<string, unknown>> } =>
   JSON.parse(text, (key, value) => {
     if (value === null) return ['command', 'entrypoint'].includes(key) ? undefined : null;

@@ -1,4 +1,5 @@
-// A day with a mesh of three real hosts: deploying, changing, asking for names, and every command on every host.
+// A day with a mesh of three real hosts: deploying, changing, asking for names, and every command on every
+// host.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, type Host, ok, until } from '../../hosts/bed.ts';
 import { happeningsOf, running } from '../../hosts/containers.ts';

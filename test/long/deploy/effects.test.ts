@@ -1,4 +1,5 @@
-// Files, proxies and secrets of the command line's machine reach the tasks, or the deploy says that they do not.
+// Files, proxies and secrets of the command line's machine reach the tasks, or the deploy says that they do
+// not.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -30,7 +31,9 @@ describe.skipIf(!ready.ok)('two hosts and a laptop', () => {
     rmSync(laptop, { recursive: true, force: true });
   });
 
-  /** Writes a project, which the hosts of `hiddenFrom` do not see. Returns commands that run in its folder. */
+  /**
+   * Writes a project, which the hosts of `hiddenFrom` do not see. Returns commands that run in its folder.
+   */
   async function project(stack: string, files: Record<string, string>, hiddenFrom = [1, 2]) {
     const cwd = join(laptop, stack);
     for (const [name, text] of Object.entries(files)) {

@@ -1,4 +1,5 @@
-// A web server with a certificate, its key as a secret and its pages in a folder: hosts die, and the certificate is renewed.
+// A web server with a certificate, its key as a secret and its pages in a folder: hosts die, and the
+// certificate is renewed.
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { get } from 'node:https';
 import { dirname, join } from 'node:path';

@@ -1,4 +1,5 @@
-// Releases that pass their health check, but reject a domain or admit strangers, fail without any traffic (rule C57).
+// Releases that pass their health check, but reject a domain or admit strangers, fail without any traffic
+// (rule C57).
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

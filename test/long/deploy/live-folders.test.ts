@@ -1,4 +1,5 @@
-// nginx shows a maintenance page while a file exists in the project's folder, under the real Compose and then under shoal.
+// nginx shows a maintenance page while a file exists in the project's folder, under the real Compose and then
+// under shoal.
 import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

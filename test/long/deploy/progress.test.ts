@@ -15,7 +15,10 @@ const ready = await registryAvailable();
 const hasCompose = await composeAvailable();
 if (!ready.ok) console.warn(`left out: the progress of a wait, because ${ready.why}`);
 
-/** An engine downloads three layers at a time. Four tests pull at once, and the last one would get no byte for a minute. */
+/**
+ * An engine downloads three layers at a time. Four tests pull at once, and the last one would get no byte for
+ * a minute.
+ */
 const MORE_DOWNLOADS = `mkdir -p /etc/docker && mount -t tmpfs tmpfs /etc/docker &&
   echo '{"max-concurrent-downloads": 10}' >/etc/docker/daemon.json`;
 

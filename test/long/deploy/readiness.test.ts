@@ -1,4 +1,5 @@
-// A task is ready as soon as its check passes, and the early check harms neither a database nor a proxy (rule C89).
+// A task is ready as soon as its check passes, and the early check harms neither a database nor a proxy
+// (rule C89).
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, BUSYBOX_IMAGE, ok } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';

@@ -1,4 +1,5 @@
-// examples/shop runs under the real Docker Compose, and shoal replaces it. `npm test long volumes` has the failures.
+// examples/shop runs under the real Docker Compose, and shoal replaces it. `npm test long volumes` has the
+// failures.
 import { expect, it, onTestFinished } from 'vitest';
 import { startCustomers } from '../../hosts/apps/customers.ts';
 import { copyExample } from '../../hosts/apps/examples.ts';

@@ -1,5 +1,6 @@
-// Applications that run and do not answer: releases under load by a domain, the checks that the agent makes itself, and
-// ports that do not work (rules C29, C31, C32, C47). SHOAL_TEST_RELEASES sets the number of good releases.
+// Applications that run and do not answer: releases under load by a domain, the checks that the agent makes
+// itself, and ports that do not work (rules C29, C31, C32, C47). SHOAL_TEST_RELEASES sets the number of good
+// releases.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -26,7 +27,10 @@ const busybox = (script: string, more: object = {}) => ({
   ...more,
 });
 
-/** Serves `/cgi-bin/order`, which answers 201 if the shell command `condition` succeeds, and else 500. Its check stays well. */
+/**
+ * Serves `/cgi-bin/order`, which answers 201 if the shell command `condition` succeeds, and else 500. Its
+ * check stays well.
+ */
 function orderServer(condition: string, more: object) {
   const answer = String.raw`printf "Status: $status\r\nContent-Type: text/plain\r\n\r\n"`;
   const script = `mkdir /tmp/cgi-bin

@@ -73,7 +73,8 @@ describe.skipIf(!available().ok)('shoal run', { timeout: 300_000 }, () => {
     expect(most).toBeLessThan(MAX_AGENT_MEGABYTES);
   });
 
-  // The command fills all buffers, and is gone before its reader goes on. It reports how many blocks it has written.
+  // The command fills all buffers, and is gone before its reader goes on. It reports how many blocks it has
+  // written.
   it.each(['h1', 'h2'])('keeps the end of the output on %s for a reader that is slow', async (host) => {
     const fill = 'while printf %4096s; do echo >>/blocks; done & sleep 5; kill -9 $!; wc -l </blocks >&2';
     const late =

@@ -1,4 +1,5 @@
-// A failing health check causes no outage of its own: a database finishes its recovery, and an application serves on (rules C53 to C55).
+// A failing health check causes no outage of its own: a database finishes its recovery, and an application
+// serves on (rules C53 to C55).
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

@@ -1,5 +1,5 @@
-// Three bad releases and three good ones of an app behind nginx, with a worker and a migration, at one request a second
-// (rules C57, C59). unit/mesh/views/trial.test.ts has the whole table.
+// Three bad releases and three good ones of an app behind nginx, with a worker and a migration, at one
+// request a second (rules C57, C59). unit/mesh/views/trial.test.ts has the whole table.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';

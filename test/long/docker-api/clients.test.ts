@@ -1,5 +1,5 @@
-// Docker's clients on real hosts: dockerode, both deploy commands, the read-only socket, attachable networks, and the
-// rights and names of callers (rules A2 to A5). Host 1 has Docker 20.10.
+// Docker's clients on real hosts: dockerode, both deploy commands, the read-only socket, attachable networks,
+// and the rights and names of callers (rules A2 to A5). Host 1 has Docker 20.10.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import Docker from 'dockerode';

@@ -1,4 +1,5 @@
-// The docker command on an agent's socket: the local engine behind it, and the containers of all hosts as those of one engine.
+// The docker command on an agent's socket: the local engine behind it, and the containers of all hosts as
+// those of one engine.
 import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';

@@ -27,7 +27,9 @@ services:
     deploy: { placement: { constraints: [node.hostname == h2] } }
 `;
 
-/** The stack of the manual, with images that a bed has. Traefik runs on h1, and a task of `web` on each host. */
+/**
+ * The stack of the manual, with images that a bed has. Traefik runs on h1, and a task of `web` on each host.
+ */
 function traefikStack(version: number): string {
   const manual = readFileSync(join(REPO, 'docs/from-swarm.md'), 'utf8');
   const { traefik, web } = parse(
@@ -127,7 +129,10 @@ describe.skipIf(!available().ok)('a container that mounts docker.sock', () => {
         .then((answer) => answer.text())
         .catch(String);
     const answers: string[] = [];
-    /** Sends requests until the change is over, Traefik knows exactly these tasks, and each has answered since. */
+    /**
+     * Sends requests until the change is over, Traefik knows exactly these tasks, and each has answered
+     * since.
+     */
     async function untilServing(after: string, tasks: string[], change?: Promise<unknown>): Promise<void> {
       let isOver = false;
       const over = Promise.resolve(change).finally(() => {

@@ -1,5 +1,5 @@
-// Debian's docker command and the newest drive a mesh of real hosts. The transcripts in test/hosts/swarm have the
-// commands and their output.
+// Debian's docker command and the newest drive a mesh of real hosts. The transcripts in test/hosts/swarm have
+// the commands and their output.
 
 import { copyFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';

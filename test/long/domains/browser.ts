@@ -1,5 +1,6 @@
 // Chromium as a visitor of a bed. It has a network namespace of its own, since it gives up its requests with
-// ERR_NETWORK_CHANGED whenever an address or link beside it changes, and other tests raise and end hosts on this machine.
+// ERR_NETWORK_CHANGED whenever an address or link beside it changes, and other tests raise and end hosts on
+// this machine.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { chromium, type Page } from 'playwright-core';

@@ -1,4 +1,5 @@
-// Domains behind a stand-in for Cloudflare, with real Caddy and a real ACME server. Each test goes on where the last one ended.
+// Domains behind a stand-in for Cloudflare, with real Caddy and a real ACME server. Each test goes on where
+// the last one ended.
 
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { DEFAULT_PROXY_IMAGE } from '../../../protocol/base/formats/domains.ts';

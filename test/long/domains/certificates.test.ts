@@ -1,4 +1,5 @@
-// Certificates of domains on real hosts with a real ACME server: one order for the whole mesh, whichever host dies.
+// Certificates of domains on real hosts with a real ACME server: one order for the whole mesh, whichever host
+// dies.
 
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { ok, until } from '../../hosts/bed.ts';

@@ -1,4 +1,5 @@
-// The proxy option `compress` in a real Caddy: clients get the same answers as without it, and text is smaller.
+// The proxy option `compress` in a real Caddy: clients get the same answers as without it, and text is
+// smaller.
 import { once } from 'node:events';
 import { type IncomingMessage, type OutgoingHttpHeaders, type RequestListener, request } from 'node:http';
 import { buffer } from 'node:stream/consumers';

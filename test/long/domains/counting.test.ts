@@ -1,4 +1,5 @@
-// The agent counts the requests of a real Caddy: exactly at low rates, and from a sample under load (rule E11).
+// The agent counts the requests of a real Caddy: exactly at low rates, and from a sample under load
+// (rule E11).
 import { readFileSync } from 'node:fs';
 import { Agent, get, type RequestListener } from 'node:http';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
-// Runs a real Caddy on loopback with the configuration that an agent would give it, and servers that stand for tasks.
+// Runs a real Caddy on loopback with the configuration that an agent would give it, and servers that stand
+// for tasks.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

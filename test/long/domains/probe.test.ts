@@ -1,4 +1,5 @@
-// Law: for generated applications, the probe gets the status that `curl -L` gets through a real Caddy (rule E24).
+// Law: for generated applications, the probe gets the status that `curl -L` gets through a real Caddy
+// (rule E24).
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import type { RequestListener } from 'node:http';

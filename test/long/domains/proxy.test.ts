@@ -1,4 +1,5 @@
-// Domains on real hosts with Caddy: what goes through, and that no request is lost while tasks, agents and hosts come and go.
+// Domains on real hosts with Caddy: what goes through, and that no request is lost while tasks, agents and
+// hosts come and go.
 
 import { hash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -291,7 +292,8 @@ describe.skipIf(!ready.ok)('a domain', () => {
       );
     const all = () => Promise.all(visitors.map(({ socket }) => who(socket)));
     const first = await all();
-    // A host that has not yet heard of a replica's first task leads to the next replica, which costs a session.
+    // A host that has not yet heard of a replica's first task leads to the next replica, which costs a
+    // session.
     for (const visitor of visitors) visitor.sessions = 1;
     for (let round = 0; round < 10; round++, await pause(200)) expect(await all()).toEqual(first);
     expect([new Set(first).size > 1, visitors.map(({ sessions }) => sessions)]).toEqual([

@@ -1,4 +1,5 @@
-// For generated routes and requests, a real Caddy follows the core's list (rule E4), and gives a POST to one task (rule E21).
+// For generated routes and requests, a real Caddy follows the core's list (rule E4), and gives a POST to one
+// task (rule E21).
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
-// The example with oauth2-proxy, and the published console, in Chromium at a phone's width. It resolves by BIND.
+// The example with oauth2-proxy, and the published console, in Chromium at a phone's width. It resolves by
+// BIND.
 
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
-// A release changes a port, a domain and a network, and fails. The working release serves on until a fixed one works.
+// A release changes a port, a domain and a network, and fails. The working release serves on until a fixed
+// one works.
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

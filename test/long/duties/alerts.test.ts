@@ -1,4 +1,7 @@
-/** Alerts on three real hosts, with two webhooks, a watcher and a mail server. Each test goes on where the last has ended. */
+/**
+ * Alerts on three real hosts, with two webhooks, a watcher and a mail server. Each test goes on where the
+ * last has ended.
+ */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, type Host, until, WEB_IMAGE } from '../../hosts/bed.ts';
 import { moveToOwnDisk, whileFrozen } from '../../hosts/frozen-disk.ts';
@@ -30,7 +33,10 @@ describe.skipIf(!available().ok)('alerts on real hosts', () => {
 
   const told = (receiver: Receiver, state?: 'firing' | 'resolved') =>
     aboutLossOf(teller.name, receiver.hooked('/hook'), state);
-  /** On a slow machine a host is away for long enough to get its one follow-up, the second message of its incident. */
+  /**
+   * On a slow machine a host is away for long enough to get its one follow-up, the second message of its
+   * incident.
+   */
   const statesAt = (receiver: Receiver) =>
     told(receiver)
       .filter(({ id, state }) => state !== 'firing' || !id.endsWith('-2'))

@@ -1,4 +1,7 @@
-/** More cases of automatic updates in virtual time: other update policies, failed migrations and checks, rollbacks. */
+/**
+ * More cases of automatic updates in virtual time: other update policies, failed migrations and checks,
+ * rollbacks.
+ */
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import {

@@ -1,4 +1,5 @@
-// Scheduled jobs on real hosts, one of which runs release 0.7. Each run reports to a server of the test, so shoal's own records prove nothing here.
+// Scheduled jobs on real hosts, one of which runs release 0.7. Each run reports to a server of the test, so
+// shoal's own records prove nothing here.
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';

@@ -1,4 +1,5 @@
-// A job that runs each minute while one host is away, in virtual time (rule J6). SHOAL_TEST_RUNS=43200 plays a month.
+// A job that runs each minute while one host is away, in virtual time (rule J6). SHOAL_TEST_RUNS=43200 plays
+// a month.
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { MAX_RETAINED_PER_SLOT } from '../../../protocol/reconcile/containers/kept.ts';

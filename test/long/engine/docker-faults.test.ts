@@ -337,7 +337,8 @@ describe.skipIf(without)(`docker engine in trouble${without ? ` (skipped: ${with
   });
 
   test('containers that an engine ends when it stops have not ended by themselves', async () => {
-    // Connect without the proxy, which opens a connection for each request: the engine still answers open ones.
+    // Connect without the proxy, which opens a connection for each request: the engine still answers open
+    // ones.
     engine = openEngine(daemon.url, { mesh: () => MESH, host: HOST }, { timing: QUICK });
     seen = record(engine);
     await seen.until('inventory', isInventory);

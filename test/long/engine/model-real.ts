@@ -109,8 +109,9 @@ export async function realSide(): Promise<Side> {
 }
 
 /**
- * Waits until the engine has created the container, or has begun to stop it. The agent gets no answer, and nothing that it
- * asks for after that gets through: so it is in the midst for as long as a busy machine needs to end it.
+ * Waits until the engine has created the container, or has begun to stop it. The agent gets no answer, and
+ * nothing that it asks for after that gets through: so it is in the midst for as long as a busy machine needs
+ * to end it.
  */
 async function reachMidst(proxy: FaultyProxy, midst: 'creating' | 'stopping'): Promise<void> {
   const call = midst === 'creating' ? '/containers/create' : '/stop';

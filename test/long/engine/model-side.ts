@@ -54,7 +54,10 @@ export interface Side {
   now(): number;
   /** all containers of the engine, including those of others: `NAME STATE`, in order */
   contents(): Promise<string[]>;
-  /** removes everything from earlier chapters and attaches a new agent, whose first events are still to be taken */
+  /**
+   * removes everything from earlier chapters and attaches a new agent, whose first events are still to be
+   * taken
+   */
   begin(): Promise<void>;
   close(): Promise<void>;
 }

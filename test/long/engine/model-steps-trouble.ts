@@ -282,7 +282,8 @@ export const TROUBLE: Chapter[] = [
       },
       { what: 'another start of an ended container', act: start('c1', 'gentle'), tells: ['started c1|1 #4'] },
       {
-        // A restart that ends before the agent's next call is no outage, so the test waits until the agent has noticed.
+        // A restart that ends before the agent's next call is no outage, so the test waits until the agent
+        // has noticed.
         what: 'an engine with live-restore ends',
         act: ({ hands }) => hands.stopEngine('live-restore'),
         tells: ['down'],

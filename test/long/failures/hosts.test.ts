@@ -1,4 +1,5 @@
-// Any host survives: three go down to one and return, lose power at once, are cut in two, or remove each other.
+// Any host survives: three go down to one and return, lose power at once, are cut in two, or remove each
+// other.
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, type Host, until } from '../../hosts/bed.ts';
@@ -155,8 +156,8 @@ describe.skipIf(!ready.ok)('three hosts', () => {
           return bed.raise(index, { agent: false, ...(address !== undefined && { address }) });
         }),
       );
-      // An engine with many dead containers starts later. On a busy machine that may take longer than hosts wait for
-      // each other.
+      // An engine with many dead containers starts later. On a busy machine that may take longer than hosts
+      // wait for each other.
       await Promise.all(bed.hosts().map(({ index }) => bed.startAgent(index)));
       await scene.untilAllAlive(bed);
       await untilAllThatFits(bed);

@@ -34,7 +34,10 @@ services:
 
 /** Replicas of a service; null: it does not exist. */
 type Wanted = number | null;
-/** The answer to a command. `done`: acknowledged. `refused`: an error. `unknown`: no answer, so it may have happened or not. */
+/**
+ * The answer to a command. `done`: acknowledged. `refused`: an error. `unknown`: no answer, so it may have
+ * happened or not.
+ */
 type Outcome = 'done' | 'refused' | 'unknown';
 interface Told {
   wanted: Wanted;
@@ -167,12 +170,15 @@ describe.skipIf(!ready.ok)('an acknowledged command', () => {
   });
 });
 
-/** Lists what a service may be now: the last acknowledged state, or that of any later command without an answer. */
+/**
+ * Lists what a service may be now: the last acknowledged state, or that of any later command without an
+ * answer.
+ */
 function possibleAfter(told: readonly Told[]): Wanted[] {
   const heeded = told.filter(({ outcome }) => outcome !== 'refused');
   const removals = heeded.filter(({ wanted }) => wanted === null);
-  // A removal wins over later commands on hosts that have not heard of it (rule R3). That also applies to one without
-  // an answer: its host may have stored it, and send it only after its next start.
+  // A removal wins over later commands on hosts that have not heard of it (rule R3). That also applies to one
+  // without an answer: its host may have stored it, and send it only after its next start.
   if (removals.some(({ outcome }) => outcome === 'done')) return [null];
   const last = heeded.findLastIndex(({ outcome }) => outcome === 'done');
   const wanted = heeded.slice(Math.max(last, 0)).map((one) => one.wanted);
@@ -228,7 +234,9 @@ async function untilAgreed(bed: Bed): Promise<string[]> {
 const runningIds = async (bed: Bed): Promise<string[]> =>
   (await containersOf(bed)).flatMap(({ id, running }) => (running ? [id] : [])).toSorted();
 
-/** Waits until each service has as many running containers as it should. The error names those that have not. */
+/**
+ * Waits until each service has as many running containers as it should. The error names those that have not.
+ */
 async function untilRunsAsListed(bed: Bed): Promise<void> {
   const services = await scene.servicesAt(scene.live(bed)[0]!);
   const wanted = new Map(services.map(({ name, desired }) => [name, desired]));

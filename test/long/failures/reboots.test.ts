@@ -1,4 +1,5 @@
-// Three hosts under load shut down in turn. The first has the database, and stays off until its standby has taken over.
+// Three hosts under load shut down in turn. The first has the database, and stays off until its standby has
+// taken over.
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, type Host, until, WEB_IMAGE } from '../../hosts/bed.ts';

@@ -1,5 +1,5 @@
-// What each host tells of the other: the output of running and ended tasks, commands in tasks, events, and the errors of
-// images and engines.
+// What each host tells of the other: the output of running and ended tasks, commands in tasks, events, and
+// the errors of images and engines.
 
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { EventInfo, LogLine } from '../../../protocol/base/contract/api.ts';

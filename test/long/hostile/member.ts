@@ -1,4 +1,7 @@
-/** A member with a valid certificate that breaks the rules: its node runs in this process and sends what a test wants. */
+/**
+ * A member with a valid certificate that breaks the rules: its node runs in this process and sends what a
+ * test wants.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

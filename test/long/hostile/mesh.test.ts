@@ -1,4 +1,6 @@
-/** The mesh's port: strangers that are silent or send nonsense at any stage, and members that break the rules. */
+/**
+ * The mesh's port: strangers that are silent or send nonsense at any stage, and members that break the rules.
+ */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection, Libp2p } from '@libp2p/interface';

@@ -1,5 +1,5 @@
-// Images that `deploy` builds, images for another processor (rule N23), and tasks that live together. Host 1 has the classic
-// image store, and host 2 that of containerd.
+// Images that `deploy` builds, images for another processor (rule N23), and tasks that live together. Host 1
+// has the classic image store, and host 2 that of containerd.
 
 import { globSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -169,7 +169,8 @@ describe.skipIf(needs.some((need) => !need.ok))('hosts of both image stores', ()
   it('run what the other one has built, and prune it', async () => {
     await serve(1, 'two');
     expect(await cli(bed.host(1), 'rm', '--stack', 'site')).toMatchObject({ code: 0 });
-    // A machine that builds for another host keeps its images, like a laptop: here `latest` and one exact tag.
+    // A machine that builds for another host keeps its images, like a laptop: here `latest` and one exact
+    // tag.
     await until('only the images of the builders are left', HEAL_MS, async () => {
       await cli(bed.host(1), 'image', 'prune');
       return (await imagesOn(1, 'site-page')).length === 2 && (await imagesOn(2, 'site-page')).length === 2;

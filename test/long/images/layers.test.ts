@@ -1,5 +1,5 @@
-// Only the layers that a host lacks travel. Host 1 has Docker 20.10, host 2 a current one with the classic image store,
-// and host 3 the containerd image store.
+// Only the layers that a host lacks travel. Host 1 has Docker 20.10, host 2 a current one with the classic
+// image store, and host 3 the containerd image store.
 
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -54,7 +54,10 @@ const idOf = async (host: number, image: string) =>
 const received = async (host: number): Promise<number> =>
   Number(/eth0:\s*(\d+)/.exec((await bed.exec(host, ['cat', '/proc/net/dev'])).stdout)?.[1]);
 
-/** Builds with the engine of `builder`, like a laptop, and deploys through `first`. Returns the bytes that went to it and to each host. */
+/**
+ * Builds with the engine of `builder`, like a laptop, and deploys through `first`. Returns the bytes that
+ * went to it and to each host.
+ */
 async function deploy(
   builder: number,
   first: number,

@@ -1,4 +1,7 @@
-/** The law of paths: from any working folder, a build gets the paths that the real `docker compose config` prints. */
+/**
+ * The law of paths: from any working folder, a build gets the paths that the real `docker compose config`
+ * prints.
+ */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

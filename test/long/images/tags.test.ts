@@ -1,5 +1,5 @@
-// A deploy runs the release that its tags mean now on every host, or changes nothing: with a real registry that is slow,
-// refuses or stays silent. Host 1 has the containerd image store, and host 2 the classic one.
+// A deploy runs the release that its tags mean now on every host, or changes nothing: with a real registry
+// that is slow, refuses or stays silent. Host 1 has the containerd image store, and host 2 the classic one.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';

@@ -1,5 +1,5 @@
-// A deployer's upload adds at most its own name to an engine (rule A12). Host 1 has Docker 20.10, host 2 a current one with the
-// classic image store, and host 3 the containerd image store.
+// A deployer's upload adds at most its own name to an engine (rule A12). Host 1 has Docker 20.10, host 2 a
+// current one with the classic image store, and host 3 the containerd image store.
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';

@@ -1,4 +1,5 @@
-// Long log lines, odd file names, and engines that confine containers. SELinux and snap are stand-ins; userns-remap is real.
+// Long log lines, odd file names, and engines that confine containers. SELinux and snap are stand-ins;
+// userns-remap is real.
 import { chmodSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';

@@ -1,4 +1,5 @@
-// Hosts whose agents get a twentieth of a core, with all programs that they run. Each test goes on where the last has ended.
+// Hosts whose agents get a twentieth of a core, with all programs that they run. Each test goes on where the
+// last has ended.
 import { globSync, readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, prepareImages, raiseBed, WEB_IMAGE } from '../../hosts/bed.ts';
@@ -14,7 +15,10 @@ const SHOP = `services: {web: {image: ${WEB_IMAGE}, deploy: {replicas: 3}}}`;
 const FALSE_CAUSES =
   /firewall of this host|not an agent of this mesh|allow UDP|no WireGuard|is not installed/;
 
-/** Test hosts share /etc with this machine, so a host of an earlier test that lost its power may have left a file. */
+/**
+ * Test hosts share /etc with this machine, so a host of an earlier test that lost its power may have left a
+ * file.
+ */
 const keyFiles = (): string[] => globSync('/etc/wireguard/.shoal-*');
 const EARLIER_KEYS = keyFiles();
 

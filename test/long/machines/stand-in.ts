@@ -1,4 +1,7 @@
-/** A stand-in for engines that cannot run in tests. It passes requests on to a real Docker, but describes the engine differently. */
+/**
+ * A stand-in for engines that cannot run in tests. It passes requests on to a real Docker, but describes the
+ * engine differently.
+ */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
 import { json } from 'node:stream/consumers';

@@ -1,4 +1,7 @@
-/** `npm run site` builds the manual, and a browser reads it from a server on loopback, below a path as on GitHub Pages. */
+/**
+ * `npm run site` builds the manual, and a browser reads it from a server on loopback, below a path as on
+ * GitHub Pages.
+ */
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, globSync, readFileSync } from 'node:fs';

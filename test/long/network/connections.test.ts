@@ -1,4 +1,5 @@
-// A connection reaches its own service or ends, by virtual IPs, containers' addresses, published ports and domains (rules L8 to L11).
+// A connection reaches its own service or ends, by virtual IPs, containers' addresses, published ports and
+// domains (rules L8 to L11).
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';

@@ -1,10 +1,14 @@
-// Many hosts join at the same moment, as a tool such as Ansible makes them. The agents share this machine's cores.
+// Many hosts join at the same moment, as a tool such as Ansible makes them. The agents share this machine's
+// cores.
 import { afterAll, expect, it } from 'vitest';
 import { createClient } from '../../../cli/connection/client/client.ts';
 import { createHost, endAll, type Host, inviteOf, on, startAgent } from '../../cli/hosts.ts';
 import { measured, timed } from '../../hosts/scenario.ts';
 
-/** With more than 12 agents a core, handshakes outlast their fixed limit of 3 s. Each agent takes about 100 MB of memory. */
+/**
+ * With more than 12 agents a core, handshakes outlast their fixed limit of 3 s. Each agent takes about 100 MB
+ * of memory.
+ */
 const JOINERS = Number(process.env['SHOAL_TEST_JOINERS'] ?? 12);
 
 afterAll(endAll);

@@ -1,4 +1,5 @@
-// The commands for encryption on real hosts, as a user meets them. Each test goes on where the last has ended.
+// The commands for encryption on real hosts, as a user meets them. Each test goes on where the last has
+// ended.
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

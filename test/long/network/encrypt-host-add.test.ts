@@ -1,4 +1,5 @@
-// `shoal host add` encrypts a new mesh on public addresses, and installs WireGuard's programs. A stand-in plays apt-get.
+// `shoal host add` encrypts a new mesh on public addresses, and installs WireGuard's programs. A stand-in
+// plays apt-get.
 
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

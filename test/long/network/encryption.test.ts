@@ -1,4 +1,5 @@
-// An encrypted network on real hosts, with wireguard-go: a marked text between containers never shows on the bed's bridge.
+// An encrypted network on real hosts, with wireguard-go: a marked text between containers never shows on the
+// bed's bridge.
 
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';

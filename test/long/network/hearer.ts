@@ -1,6 +1,7 @@
 /**
- * A program for the network namespace of a container. `hearer.ts NAME FILE` says its name on each of its networks, by multicast and by
- * both kinds of broadcast. It appends a line to the file for each other container that it hears.
+ * A program for the network namespace of a container. `hearer.ts NAME FILE` says its name on each of its
+ * networks, by multicast and by both kinds of broadcast. It appends a line to the file for each other
+ * container that it hears.
  */
 import { createSocket } from 'node:dgram';
 import { appendFileSync } from 'node:fs';

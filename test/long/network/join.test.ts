@@ -1,4 +1,5 @@
-// Hosts join through NAT and VPNs, or say why they cannot. The agents run in bare network namespaces, without Docker.
+// Hosts join through NAT and VPNs, or say why they cannot. The agents run in bare network namespaces, without
+// Docker.
 import type { ChildProcess } from 'node:child_process';
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

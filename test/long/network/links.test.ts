@@ -1,4 +1,5 @@
-// Links that carry nothing while heartbeats pass: a new address, a wrong MTU, and a slow line that is merely full.
+// Links that carry nothing while heartbeats pass: a new address, a wrong MTU, and a slow line that is merely
+// full.
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { type Bed, BUSYBOX_IMAGE, ok } from '../../hosts/bed.ts';

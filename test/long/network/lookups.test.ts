@@ -10,7 +10,10 @@ import { available } from '../../hosts/setup.ts';
 
 const stack = (name: string) =>
   `services: { ${name}: { image: ${BUSYBOX_IMAGE}, deploy: { placement: { constraints: [node.hostname == h1] } } } }`;
-/** Twenty look-ups of glibc, each in the background. More tries than the usual two leave room for a busy machine. */
+/**
+ * Twenty look-ups of glibc, each in the background. More tries than the usual two leave room for a busy
+ * machine.
+ */
 const LOOKUPS = `export RES_OPTIONS=attempts:5
 for i in $(seq 20); do (getent ahosts "$0" >/dev/null && echo found || echo failed) & sleep 0.25; done; wait`;
 

@@ -1,4 +1,5 @@
-// One overlay network: containers of all hosts reach each other at their own addresses, and others cannot reach them.
+// One overlay network: containers of all hosts reach each other at their own addresses, and others cannot
+// reach them.
 
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
@@ -65,7 +66,9 @@ iptables -A INPUT -i eth0 -p tcp --dport 7946 -j ACCEPT
 iptables -A INPUT -i eth0 -p udp --dport 7946:7948 -j ACCEPT
 iptables -P INPUT DROP`;
 
-/** Blocks forwarding as a Docker does that uses the older flavour of iptables. Not every kernel still has it. */
+/**
+ * Blocks forwarding as a Docker does that uses the older flavour of iptables. Not every kernel still has it.
+ */
 const LEGACY_DOCKER = `
 iptables-legacy -N DOCKER-USER || exit 0
 iptables-legacy -I FORWARD -j DOCKER-USER

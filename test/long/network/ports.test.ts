@@ -1,4 +1,5 @@
-// Published ports: each host answers for a task anywhere, the task sees the client's own address, and some ports answer IPv6 clients.
+// Published ports: each host answers for a task anywhere, the task sees the client's own address, and some
+// ports answer IPv6 clients.
 
 import { createSocket } from 'node:dgram';
 import { writeFileSync } from 'node:fs';

@@ -1,4 +1,5 @@
-// Replicas stay on different hosts (rule C64). The agents of tests move no tasks, so nothing repairs a bad placement.
+// Replicas stay on different hosts (rule C64). The agents of tests move no tasks, so nothing repairs a bad
+// placement.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, BUSYBOX_IMAGE, prepareImages, raiseBed, WEB_IMAGE } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';

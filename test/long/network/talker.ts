@@ -1,6 +1,7 @@
 /**
- * A program for the network namespace of a container. `talker.ts PORT` echoes. `talker.ts PORT ADDRESS TEXT FILE` has large blocks of
- * the text echoed over one connection, and writes their number into the file, or why the connection broke.
+ * A program for the network namespace of a container. `talker.ts PORT` echoes.
+ * `talker.ts PORT ADDRESS TEXT FILE` has large blocks of the text echoed over one connection, and writes
+ * their number into the file, or why the connection broke.
  */
 import { createSocket } from 'node:dgram';
 import { renameSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,5 @@
-// What programs with musl and with glibc find for tasks and replicas (rules N27 to N29). The tests are the steps of one story.
+// What programs with musl and with glibc find for tasks and replicas (rules N27 to N29). The tests are the
+// steps of one story.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -62,7 +63,10 @@ async function inspect(container: Container) {
   return { container, label, addresses, names: { number: label, id, ...(hostname !== id && { hostname }) } };
 }
 
-/** Lets each container ask for each name of the others. Returns lines such as `p-a-1 asks for the id of p-b-1: p-b-1`. */
+/**
+ * Lets each container ask for each name of the others. Returns lines such as
+ * `p-a-1 asks for the id of p-b-1: p-b-1`.
+ */
 async function survey(suffix = ''): Promise<string[]> {
   const all = await Promise.all((await containersOf(bed)).map(inspect));
   const lines = all.map(async (client) => {

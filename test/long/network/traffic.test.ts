@@ -1,4 +1,5 @@
-// Who gets which traffic on real hosts: multicast (rule L12), unhealthy replicas (rule E26), and containers that have gone (rule L13).
+// Who gets which traffic on real hosts: multicast (rule L12), unhealthy replicas (rule E26), and containers
+// that have gone (rule L13).
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:http2';

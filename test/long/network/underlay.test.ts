@@ -1,5 +1,6 @@
-// Published ports and the overlay network beside a host's own set-up: rules in DOCKER-USER, ufw, systemd-networkd, a VPN, a second
-// device and a changing MTU. h1 has the old Docker, whose chains differ. Plain routing rules stand in for Tailscale.
+// Published ports and the overlay network beside a host's own set-up: rules in DOCKER-USER, ufw,
+// systemd-networkd, a VPN, a second device and a changing MTU. h1 has the old Docker, whose chains differ.
+// Plain routing rules stand in for Tailscale.
 
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { PORT_FWMARK, PORT_FWMARK_RANGE } from '../../../agent/base/system/link-names.ts';
@@ -29,7 +30,10 @@ services:
 const PORTS = [8080, 8081, 8082];
 const HOSTS = [1, 2];
 
-/** The kind of rules that ufw-docker adds: only ufw's routes and trusted senders may open connections to private addresses. */
+/**
+ * The kind of rules that ufw-docker adds: only ufw's routes and trusted senders may open connections to
+ * private addresses.
+ */
 const afterRules = (trusted: string): string => `
 *filter
 :ufw-user-forward - [0:0]
@@ -42,7 +46,10 @@ const afterRules = (trusted: string): string => `
 COMMIT
 `;
 
-/** Runs systemd-networkd until it has deleted a rule of nobody's. With a read-only /sys it does not wait for udev. */
+/**
+ * Runs systemd-networkd until it has deleted a rule of nobody's. With a read-only /sys it does not wait for
+ * udev.
+ */
 const NETWORKD = `
 ip rule add priority 100 fwmark 1 lookup 100
 ip link add managed0 type veth peer name managed1

@@ -7,7 +7,8 @@ const LONG = process.env.SHOAL_MODEL === 'long';
 const why = await setUpSpin('tcc', ...(LONG ? (['gcc'] as const) : []));
 
 /**
- * Searches with their exact number of states. After a change of the model, update the numbers here and in test/model/README.md.
+ * Searches with their exact number of states. After a change of the model, update the numbers here and in
+ * test/model/README.md.
  */
 const WHOLE = [
   { states: 15_122, name: 'an open slot, no fault', switches: ['SUSPICIONS=0', 'CRASHES=0'] },

@@ -4,7 +4,10 @@ import { postgresFile } from '../data/postgres.ts';
 
 export const on = (index: number) => ({ placement: { constraints: [`node.hostname==h${index}`] } });
 
-/** Answers with the table `note`. It sends three messages of PostgreSQL's protocol: the login, the query and the end. */
+/**
+ * Answers with the table `note`. It sends three messages of PostgreSQL's protocol: the login, the query and
+ * the end.
+ */
 const NOTE_PAGE = String.raw`#!/bin/sh
 printf 'Content-Type: text/plain\r\n\r\n'
 printf '\0\0\0\27\0\3\0\0user\0postgres\0\0Q\0\0\0\17table note\0X\0\0\0\4' | nc db 5432 | strings

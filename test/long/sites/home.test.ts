@@ -1,5 +1,5 @@
-// A server at home, h2, behind a router that forwards nothing and a slow line. h1 and h3 are rented, and their public addresses
-// are not on their interfaces. The tests are the steps of one story, in order.
+// A server at home, h2, behind a router that forwards nothing and a slow line. h1 and h3 are rented, and
+// their public addresses are not on their interfaces. The tests are the steps of one story, in order.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -54,7 +54,10 @@ async function isServed(index = RENTED): Promise<boolean> {
 const untilServed = (index = RENTED) =>
   until(`h${index} serves the note`, POLL.timeout, () => isServed(index));
 
-/** Sends visitors during an action and until the page is back. Prints the longest gap, and returns the number of failures. */
+/**
+ * Sends visitors during an action and until the page is back. Prints the longest gap, and returns the number
+ * of failures.
+ */
 async function failuresDuring(what: string, action: () => Promise<unknown>): Promise<number> {
   const times = [performance.now()];
   const visits: Promise<unknown>[] = [];
@@ -84,7 +87,10 @@ async function withNobodyFailed(action: () => Promise<unknown>): Promise<void> {
   expect(verdicts()).toEqual(before);
 }
 
-/** Records the line, which may carry only the packets of agents and of WireGuard, and the visits to a domain (rule E24). */
+/**
+ * Records the line, which may carry only the packets of agents and of WireGuard, and the visits to a domain
+ * (rule E24).
+ */
 async function withNothingPlain(action: () => Promise<unknown>): Promise<void> {
   const { packets, bytes } = await sites.capture(action);
   expect(packets.length).toBeGreaterThan(0);

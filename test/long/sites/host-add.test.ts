@@ -1,4 +1,5 @@
-// A user begins at home, adds a cloud host whose public address is not on its interface, and then a second host at home. All by ssh.
+// A user begins at home, adds a cloud host whose public address is not on its interface, and then a second
+// host at home. All by ssh.
 
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

@@ -1,4 +1,5 @@
-// Hosts behind a home router join a cloud host whose mesh is not encrypted: without a site, at a wrong one, and at the right one.
+// Hosts behind a home router join a cloud host whose mesh is not encrypted: without a site, at a wrong one,
+// and at the right one.
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createClient } from '../../../cli/connection/client/client.ts';

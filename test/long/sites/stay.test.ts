@@ -1,4 +1,5 @@
-// Stacks and traffic stay at their site. h1 is rented, and h2 is at home. The tests are the steps of one story, in order.
+// Stacks and traffic stay at their site. h1 is rented, and h2 is at home. The tests are the steps of one
+// story, in order.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, until, WEB_IMAGE } from '../../hosts/bed.ts';
 import { tell } from '../../hosts/mesh.ts';

@@ -1,4 +1,5 @@
-// Users reach a private PostgreSQL on h2 with `shoal forward`, by way of h1: root by ssh, and the others by the agent's socket for users.
+// Users reach a private PostgreSQL on h2 with `shoal forward`, by way of h1: root by ssh, and the others by
+// the agent's socket for users.
 import { writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
-// The host that has deployed a shop is removed: the shop serves on, and the host can do nothing more (rule T2). Then the
-// other two remove each other (rule T7). Each test goes on where the last has ended.
+// The host that has deployed a shop is removed: the shop serves on, and the host can do nothing more
+// (rule T2). Then the other two remove each other (rule T7). Each test goes on where the last has ended.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';

@@ -1,5 +1,5 @@
-// Users come in by Debian's sshd and the account that the installer makes, and a worker by `host add`. Each test goes on
-// where the last has ended.
+// Users come in by Debian's sshd and the account that the installer makes, and a worker by `host add`. Each
+// test goes on where the last has ended.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,5 +1,5 @@
-// Docker 20.10 and a current one in one mesh. Newer ones protect their containers by their own rules, and forward DNS
-// questions in their own way. Each test goes on where the last has ended.
+// Docker 20.10 and a current one in one mesh. Newer ones protect their containers by their own rules, and
+// forward DNS questions in their own way. Each test goes on where the last has ended.
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, ok, until } from '../../hosts/bed.ts';

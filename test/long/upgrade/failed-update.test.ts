@@ -1,5 +1,5 @@
-// A mesh of release 0.7 is upgraded host by host while the last release of its shop has failed, and customers order all
-// the time. Each test goes on where the last has ended.
+// A mesh of release 0.7 is upgraded host by host while the last release of its shop has failed, and customers
+// order all the time. Each test goes on where the last has ended.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { RELEASE_LEVEL } from '../../../protocol/membership/verdict/level.ts';
 import { type Customers, failuresOf, startCustomers } from '../../hosts/apps/customers.ts';

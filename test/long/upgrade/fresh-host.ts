@@ -34,7 +34,10 @@ eval "exec setsid nohup $(sed -n 's/^ExecStart=//p' ${UNIT})" >/dev/null 2>&1 </
 END
 chmod +x /usr/local/bin/systemctl`;
 
-/** Returns the `docker run` line that the manual shows for the agent, less what it says to leave out on this machine. */
+/**
+ * Returns the `docker run` line that the manual shows for the agent, less what it says to leave out on this
+ * machine.
+ */
 export function dockerRun(): string {
   const text = readFileSync(join(REPO, 'docs/install.md'), 'utf8').replaceAll('\\\n', ' ');
   const line = /^docker run -d --name shoal .*(?= shoal:[\d.]+$)/m.exec(text)?.[0];
@@ -65,8 +68,8 @@ export function mountOwn(host: Host): string {
 }
 
 /**
- * Makes a light copy of the package that names another build, and links to the libraries in `spare`. The agent of a
- * broken copy prints its help but ends at its start, so the fault shows only when it should run.
+ * Makes a light copy of the package that names another build, and links to the libraries in `spare`. The
+ * agent of a broken copy prints its help but ends at its start, so the fault shows only when it should run.
  */
 export async function variant(pack: string, spare: string, build: string, isBroken = false): Promise<string> {
   const made = join(dirname(pack), `${build}${isBroken ? '-broken' : ''}.tgz`);

@@ -1,4 +1,5 @@
-// A laptop whose package fits no host, as on a Mac, and the workflows of the guide on CI. Each test goes on where the last has ended.
+// A laptop whose package fits no host, as on a Mac, and the workflows of the guide on CI. Each test goes on
+// where the last has ended.
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -39,7 +40,9 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('a release, a laptop, a 
     return result;
   }
 
-  /** Runs a workflow on a new runner, whose ssh has no key and knows no host. Each job has another Dockerfile. */
+  /**
+   * Runs a workflow on a new runner, whose ssh has no key and knows no host. Each job has another Dockerfile.
+   */
   async function job(name: string, more: Record<string, string> = {}): Promise<Result> {
     const runner = await createLaptop(join(laptop.dir, `../runner-${++jobs}`));
     writeFileSync(

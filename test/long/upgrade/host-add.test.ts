@@ -1,4 +1,5 @@
-// `shoal host add` and `shoal host upgrade` from a laptop, by a real sshd and sudo. Each test goes on where the last has ended.
+// `shoal host add` and `shoal host upgrade` from a laptop, by a real sshd and sudo. Each test goes on where
+// the last has ended.
 import { once } from 'node:events';
 import { createReadStream, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -28,7 +29,9 @@ const SHOP = {
   page: 'open',
 };
 
-/** Hides Docker, and plays the two programs that bring it back. Another apt has the lock at the first call. */
+/**
+ * Hides Docker, and plays the two programs that bring it back. Another apt has the lock at the first call.
+ */
 const WITHOUT_DOCKER = `set -e
 dockerd=$(command -v dockerd)
 mount --bind /dev/null $dockerd
@@ -40,7 +43,10 @@ chmod +x /usr/local/bin/fake-*
 mount --bind /usr/local/bin/fake-apt /usr/bin/apt-get
 mount --bind /usr/local/bin/fake-service /usr/sbin/service`;
 
-/** The newer agent ends at its start where /run/broken exists. With /run/flaky it ends once the installer is content. */
+/**
+ * The newer agent ends at its start where /run/broken exists. With /run/flaky it ends once the installer is
+ * content.
+ */
 const FAULTS = `{ const has = require('node:fs').existsSync;
   if (has('/run/broken') && !process.argv.includes('--help')) process.exit(1);
   setInterval(() => has('/run/flaky') && !has('/opt/shoal/.previous') && process.exit(1), 500).unref(); }\n`;

@@ -47,7 +47,9 @@ describe.skipIf(!ready.ok)('a package', () => {
   let second: Host;
   let dir: string;
   let pack: string;
-  /** a copy of the packages' libraries, so that the light packages of further versions need not contain them */
+  /**
+   * a copy of the packages' libraries, so that the light packages of further versions need not contain them
+   */
   let spare: string;
 
   /** Runs a script in a host as if it were new. */
@@ -57,7 +59,9 @@ describe.skipIf(!ready.ok)('a package', () => {
       ...(input === undefined ? {} : { input }),
     });
   const install = (...args: string[]): Promise<Result> => inside(first, LINE, args);
-  /** Connects to the agent's socket from the machine, which also works for the container of the second host. */
+  /**
+   * Connects to the agent's socket from the machine, which also works for the container of the second host.
+   */
   const api = ({ index }: Host): Client =>
     createClient(
       join('/proc', String(initPidOf(load(bed.name), index)), 'root', 'run', 'shoal', 'shoal.sock'),
@@ -153,7 +157,10 @@ describe.skipIf(!ready.ok)('a package', () => {
     }
   }
 
-  /** Runs the agent from an image: it joins, runs tasks, adopts them after a restart, and does not touch its own container. */
+  /**
+   * Runs the agent from an image: it joins, runs tasks, adopts them after a restart, and does not touch its
+   * own container.
+   */
   async function becomesAnImage(): Promise<void> {
     const env = { DOCKER_HOST: `unix://${second.dockerSocket}` };
     await must(['sh', join(REPO, 'cli/install/image.sh'), pack], { env });

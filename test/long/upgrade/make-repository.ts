@@ -1,6 +1,6 @@
 /**
- * Makes the stored restic repository again, with release 0.3.0 on a test host: `node test/long/upgrade/make-repository.ts`.
- * It has a backup of a stack, and a later one of its volume.
+ * Makes the stored restic repository again, with release 0.3.0 on a test host:
+ * `node test/long/upgrade/make-repository.ts`. It has a backup of a stack, and a later one of its volume.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

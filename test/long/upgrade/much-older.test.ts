@@ -1,4 +1,5 @@
-// A mesh of release 0.6.0 in which one host has skipped a release. Each test goes on where the last has ended.
+// A mesh of release 0.6.0 in which one host has skipped a release. Each test goes on where the last has
+// ended.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, ok, prepareImages, raiseBed, WEB_IMAGE } from '../../hosts/bed.ts';
 import { happeningsOf, running } from '../../hosts/containers.ts';

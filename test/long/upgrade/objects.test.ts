@@ -1,5 +1,6 @@
-// Invites, secrets, networks, certificates, events and objects of a new type between today's agent and one of release 0.7
-// (rules O1, T10). The agents run on loopback, and their tasks are processes. Each test goes on where the last has ended.
+// Invites, secrets, networks, certificates, events and objects of a new type between today's agent and one of
+// release 0.7 (rules O1, T10). The agents run on loopback, and their tasks are processes. Each test goes on
+// where the last has ended.
 import type { ChildProcess } from 'node:child_process';
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -43,7 +44,9 @@ export const webhook: ObjectType<{ url: string }> = {
 };
 `;
 
-/** Makes a copy of the sources that has one more type, added as protocol/README.md says. Returns its launcher. */
+/**
+ * Makes a copy of the sources that has one more type, added as protocol/README.md says. Returns its launcher.
+ */
 function shoalWithWebhooks(tree: string): string {
   for (const name of ['agent', 'cli', 'protocol', 'package.json', 'package-lock.json'])
     cpSync(join(REPO, name), join(tree, name), { recursive: true });

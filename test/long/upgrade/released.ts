@@ -1,4 +1,5 @@
-// Makes the packages of earlier releases from git's history, once per machine, and runs their agents on test hosts.
+// Makes the packages of earlier releases from git's history, once per machine, and runs their agents on test
+// hosts.
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { REPO } from '../../hosts/agent.ts';
@@ -7,7 +8,10 @@ import { must, run } from '../../hosts/run.ts';
 import { type Availability, available } from '../../hosts/setup.ts';
 import { type AgentLaunch, BEDS_DIR } from '../../hosts/state.ts';
 
-/** The commits of earlier releases. Only the previous one mixes with today's. 0.3.0 makes the stored restic repository. */
+/**
+ * The commits of earlier releases. Only the previous one mixes with today's. 0.3.0 makes the stored restic
+ * repository.
+ */
 export const RELEASES = {
   '0.3.0': '8504f90f',
   '0.5.0': 'ce0cc843',
@@ -30,7 +34,10 @@ export const shoalOf = (name: Release = PREVIOUS): string => join(treeOf(name), 
 /** npm compresses as hard as it can, which takes half a minute on an idle core. */
 export const PACK_MS = 900_000;
 
-/** A build carries its bare commit only if git finds the sources unchanged, so this makes a clone and not an archive. */
+/**
+ * A build carries its bare commit only if git finds the sources unchanged, so this makes a clone and not an
+ * archive.
+ */
 const scriptOf = (name: Release): string => `set -e
   [ ! -e "$2" ] || exit 0
   work="$2-work"; rm -rf "$work"; trap 'rm -rf "$work"' EXIT; mkdir -p "$work/made"
@@ -40,7 +47,9 @@ const scriptOf = (name: Release): string => `set -e
   node_modules/.bin/node cli/install/release.ts "$work/made" --only ${process.arch}
   cd ../made; tar -xzf ${fileOf(name)}; mv "$work/made" "$2"`;
 
-/** Makes the package unless it is cached. Without real hosts or the history, it says why. Throws if npm fails. */
+/**
+ * Makes the package unless it is cached. Without real hosts or the history, it says why. Throws if npm fails.
+ */
 export async function prepareRelease(name: Release = PREVIOUS): Promise<Availability> {
   const [hosts, folder, commit] = [available(), folderOf(name), RELEASES[name]];
   if (!hosts.ok || existsSync(folder)) return hosts;
@@ -57,7 +66,10 @@ export async function prepareRelease(name: Release = PREVIOUS): Promise<Availabi
   return hosts;
 }
 
-/** The machine's variables name npm's registry and proxies. Those of an npm that runs the tests name this project. */
+/**
+ * The machine's variables name npm's registry and proxies. Those of an npm that runs the tests name this
+ * project.
+ */
 export const npmEnv = (): Record<string, string> =>
   Object.fromEntries(
     Object.entries(process.env).flatMap(([name, value = '']) =>
@@ -66,8 +78,8 @@ export const npmEnv = (): Record<string, string> =>
   );
 
 /**
- * Starts the agent of the previous release on a host whose agent does not run. The host keeps it through power losses, until
- * `bed.startAgent` gives it today's. Call `prepareRelease` first.
+ * Starts the agent of the previous release on a host whose agent does not run. The host keeps it through
+ * power losses, until `bed.startAgent` gives it today's. Call `prepareRelease` first.
  */
 export const startReleasedAgent = (
   bed: Bed,

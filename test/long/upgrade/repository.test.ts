@@ -1,4 +1,5 @@
-// The restic repository that release 0.3.0 has written opens in a new mesh. Each test goes on where the last has ended.
+// The restic repository that release 0.3.0 has written opens in a new mesh. Each test goes on where the last
+// has ended.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

@@ -1,4 +1,5 @@
-// Runs a job of a workflow under bash, as GitHub's runner does. Of the actions it runs only this project's own.
+// Runs a job of a workflow under bash, as GitHub's runner does. Of the actions it runs only this project's
+// own.
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
@@ -41,7 +42,10 @@ function scriptsOf(step: Step, values: Values): { script: string; env: Values }[
   return steps.flatMap((inner) => scriptsOf(inner, { ...values, ...filled(step.with, values, 'inputs.') }));
 }
 
-/** The runner empties its temporary folder, and kills the processes in whose environment it can read the job's id. */
+/**
+ * The runner empties its temporary folder, and kills the processes in whose environment it can read the job's
+ * id.
+ */
 function endJob(folder: string): void {
   rmSync(folder, { recursive: true });
   for (const pid of readdirSync('/proc').filter(Number)) {

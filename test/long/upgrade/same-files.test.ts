@@ -1,5 +1,5 @@
-// A project with everything whose default has changed since release 0.5 is deployed again and again, as one stack by
-// `shoal deploy` and as another by `shoal compose up`. Each test goes on where the last has ended.
+// A project with everything whose default has changed since release 0.5 is deployed again and again, as one
+// stack by `shoal deploy` and as another by `shoal compose up`. Each test goes on where the last has ended.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -267,7 +267,10 @@ services:
 volumes: {one: {}, two: {}}
 `;
 
-/** Gives a host its own checkout and its own empty /etc/letsencrypt. The mounts keep the machine's folders unchanged. */
+/**
+ * Gives a host its own checkout and its own empty /etc/letsencrypt. The mounts keep the machine's folders
+ * unchanged.
+ */
 const PREPARE_HOST = `
 mkdir -p /run/more-etc/letsencrypt
 mount -t overlay -o lowerdir=/run/more-etc:/etc overlay /etc

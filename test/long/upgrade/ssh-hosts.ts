@@ -40,7 +40,10 @@ export async function makeLaptop(dir: string): Promise<Laptop> {
   return laptop;
 }
 
-/** Returns the script that gives a host folders of its own, two users and an sshd. It may run again after a loss of power. */
+/**
+ * Returns the script that gives a host folders of its own, two users and an sshd. It may run again after a
+ * loss of power.
+ */
 export function serverScript(host: Host, laptop: Laptop): string {
   if ('why' in sshd) throw new Error(sshd.why);
   const args = [laptop.dir, sshd.commandIn(host.dir).at(-1) ?? '', PASSWORD];

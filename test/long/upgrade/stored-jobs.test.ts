@@ -1,6 +1,7 @@
 /**
  * An upgrade runs no stored service again and replaces none, whatever makes it a job or not.
- * The core of the previous release stores the services on simulated hosts, and today's core starts from their disks.
+ * The core of the previous release stores the services on simulated hosts, and today's core starts from their
+ * disks.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
@@ -132,7 +133,8 @@ it.each(CASES)('leaves a service alone that $does, awaited: $isAwaited', ({ does
     previous.commandOk(mesh, mesh.hosts[0]!, { command: 'runJob', service: Name });
   previous.runFor(mesh, 90_000);
 
-  // Restart policies and `runs: always` start containers in any release, so the previous one shows what is usual.
+  // Restart policies and `runs: always` start containers in any release, so the previous one shows what is
+  // usual.
   const round = (core: Core) => ({
     restart: disturbedBy(core, mesh, () => restartAgents(core, mesh)),
     deploy: disturbedBy(core, mesh, () => core.commandOk(mesh, mesh.hosts[0]!, deploying(all))),

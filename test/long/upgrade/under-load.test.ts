@@ -1,5 +1,5 @@
-// The shop of a mesh of release 0.7 takes orders while one host after the other gets today's agent. Each test goes on
-// where the last has ended.
+// The shop of a mesh of release 0.7 takes orders while one host after the other gets today's agent. Each test
+// goes on where the last has ended.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -49,7 +49,10 @@ describe.skipIf(!ready.ok)('the shop on two hosts of 0.7', () => {
   const volume = async () =>
     (await api(live(bed)[0]!).call('GET /volumes/:volume', { params: { volume: 'shop_db' } })).data;
 
-  /** Returns what an upgrade must keep: the shop's containers, and the files of the standby, which a first copy makes anew. */
+  /**
+   * Returns what an upgrade must keep: the shop's containers, and the files of the standby, which a first
+   * copy makes anew.
+   */
   async function lasting() {
     const containers = await containersOf(bed);
     const tasks = containers.filter(({ task }) => /^shop_(web|app|db|cache)\./.test(task));
@@ -70,7 +73,10 @@ describe.skipIf(!ready.ok)('the shop on two hosts of 0.7', () => {
     });
   }
 
-  /** Gives a host another agent. No order may fail, and the file must be unchanged for that agent and its command line. */
+  /**
+   * Gives a host another agent. No order may fail, and the file must be unchanged for that agent and its
+   * command line.
+   */
   async function replaceAgent(index: number, by: 'today' | 'release'): Promise<void> {
     const orders = await customers.during(async () => {
       await bed.stopAgent(index);

@@ -1,4 +1,5 @@
-// A bare server becomes a host by its user data alone. h1 is an ordinary test host, and h2 the virtual machine.
+// A bare server becomes a host by its user data alone. h1 is an ordinary test host, and h2 the virtual
+// machine.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -16,8 +17,8 @@ if (!ready.ok) console.warn(`left out: virtual machines, because ${ready.why}`);
 
 const SEED = '/var/lib/cloud/seed/nocloud';
 /**
- * cloud-init reads only the seed on the disk, so it asks no metadata address. The disk already has its network, keys and
- * apt sources, so the modules that would replace them are left out.
+ * cloud-init reads only the seed on the disk, so it asks no metadata address. The disk already has its
+ * network, keys and apt sources, so the modules that would replace them are left out.
  */
 const SETTINGS = `datasource_list: [NoCloud]
 network: {config: disabled}
@@ -31,7 +32,10 @@ mkdir /mnt/volume && mount -t tmpfs tmpfs /mnt/volume
 { echo mounted; pgrep -l apt-get; ls -d /var/lib/apt/lists/*Packages* /usr/sbin/dockerd /opt/shoal; } >/mnt/volume/seen 2>/dev/null
 exit 0
 `;
-/** The provider mounts a volume, and notes there each sign that our setup has begun. It is slow, so a setup beside it would show. */
+/**
+ * The provider mounts a volume, and notes there each sign that our setup has begun. It is slow, so a setup
+ * beside it would show.
+ */
 const VENDOR_DATA = `#cloud-config
 ${JSON.stringify({
   write_files: [{ path: '/etc/provider.sh', permissions: '0700', content: PROVIDER_STEP }],

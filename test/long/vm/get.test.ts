@@ -1,4 +1,5 @@
-// From a bare laptop and a bare server to HTTPS, by the lines of the manual. Each test goes on where the last has ended.
+// From a bare laptop and a bare server to HTTPS, by the lines of the manual. Each test goes on where the last
+// has ended.
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

@@ -4,7 +4,10 @@ import { SLOW_MS } from '../../hosts/vm/machines.ts';
 
 const OUTLASTED = /"converged": ?false|"code": ?"TIMED_OUT"/;
 
-/** Types a line, with `--json` for its `shoal`, again and again while its wait runs out. Returns its output; throws if it fails. */
+/**
+ * Types a line, with `--json` for its `shoal`, again and again while its wait runs out. Returns its output;
+ * throws if it fails.
+ */
 export async function typePatiently(type: (line: string) => Promise<Result>, line: string): Promise<string> {
   const withJson = line.replace(/(^|\| )shoal /, '$&--json ');
   const last = await until(line, SLOW_MS, async () => {

@@ -1,4 +1,5 @@
-// The README's path on two virtual machines, and what then happens to any server. Each test goes on where the last has ended.
+// The README's path on two virtual machines, and what then happens to any server. Each test goes on where the
+// last has ended.
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -44,7 +45,10 @@ const DOMAIN = 'shop.example.com';
 
 const OWN_KEYS = String.raw`printf 'Match User shoal\nAuthorizedKeysFile .ssh/authorized_keys\n' >>/etc/ssh/sshd_config; systemctl reload ssh; sync`;
 
-/** Lists what an installation leaves on a host: files, units, processes, containers, devices, routes and rules. */
+/**
+ * Lists what an installation leaves on a host: files, units, processes, containers, devices, routes and
+ * rules.
+ */
 const TRACES = `ls -d /opt/shoal /var/lib/shoal* /run/shoal /etc/default/shoal /usr/local/bin/shoal 2>/dev/null
 { systemctl list-unit-files; ps --deselect --ppid 2 -o args; docker ps --all; docker network ls; ip link; ip rule; nft list ruleset
   cat ~/.bashrc /etc/passwd /etc/group; } 2>/dev/null | grep 'shoa[l]' | grep -v 'ls -d'
@@ -111,7 +115,9 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
     return events.findLast(({ host }) => host === `h${index}`)?.detail;
   }
 
-  /** Cuts the power of h2, whose kernel has written nothing by itself. Its program must be whole, and start. */
+  /**
+   * Cuts the power of h2, whose kernel has written nothing by itself. Its program must be whole, and start.
+   */
   async function survivesPowerCut(): Promise<void> {
     await bed.kill(2);
     await bed.raise(2);

@@ -1,4 +1,5 @@
-// A plain `reboot` under a real systemd: shoal's step runs while the agent, Docker and the containers still do.
+// A plain `reboot` under a real systemd: shoal's step runs while the agent, Docker and the containers still
+// do.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -11,7 +12,10 @@ import { typePatiently } from './patience.ts';
 const ready = await setUpMachines(console.warn, PACKAGES);
 if (!ready.ok) console.warn(`left out: virtual machines, because ${ready.why}`);
 
-/** Notes its start and its end. The web server is slow to end, so it would be last if both got their signal at once. */
+/**
+ * Notes its start and its end. The web server is slow to end, so it would be last if both got their signal at
+ * once.
+ */
 const noting = (name: string, seconds: number) => ({
   image: BUSYBOX_IMAGE,
   command: [

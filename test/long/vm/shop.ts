@@ -21,7 +21,10 @@ const SITE = `server {
   location / { return 200 $hostname; }
 }`;
 
-/** Writes the project into the folder `shop` of a home. Each health check costs an emulated machine seconds, so they are rare. */
+/**
+ * Writes the project into the folder `shop` of a home. Each health check costs an emulated machine seconds,
+ * so they are rare.
+ */
 export function writeShop(home: string): void {
   const web = {
     image: 'nginx',

@@ -1,4 +1,5 @@
-// A rented server and one behind a home router, with the kernel's WireGuard. Each test goes on where the last has ended.
+// A rented server and one behind a home router, with the kernel's WireGuard. Each test goes on where the last
+// has ended.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

@@ -9,7 +9,10 @@ export const LAZY_DISK = 'sync; sysctl vm.dirty_writeback_centisecs=0 vm.dirty_e
 
 export const NO_RECOMMENDS = `echo 'APT::Install-Recommends "false";' >/etc/apt/apt.conf.d/99provider`;
 
-/** Starts workers of 30 MB, each smaller than the agent, until the kernel has killed six processes. It may take systemd's four for logins first. */
+/**
+ * Starts workers of 30 MB, each smaller than the agent, until the kernel has killed six processes. It may
+ * take systemd's four for logins first.
+ */
 const WORKERS = `for i in $$(seq 90); do
   dd if=/dev/zero bs=30M count=1 2>/dev/null | sleep 999 &
   while read name count; do [ $$name != oom_kill ] || [ $$count -lt 6 ] || exit 0; done </proc/vmstat
@@ -24,11 +27,17 @@ export const HOG = JSON.stringify({
   },
 });
 
-/** An emulated machine may page for an hour before its kernel kills anything. With this it kills once it pages. */
+/**
+ * An emulated machine may page for an hour before its kernel kills anything. With this it kills once it
+ * pages.
+ */
 export const NO_THRASHING =
   'echo y >/sys/kernel/mm/lru_gen/enabled; echo 1000 >/sys/kernel/mm/lru_gen/min_ttl_ms';
 
-/** Returns Ubuntu's AppArmor profile for `wg`, which Debian's unstable release has too, for the parser of Debian 13. */
+/**
+ * Returns Ubuntu's AppArmor profile for `wg`, which Debian's unstable release has too, for the parser of
+ * Debian 13.
+ */
 export async function wgProfile(): Promise<string> {
   const work = mkdtempSync(join(tmpdir(), 'apparmor-'));
   try {
@@ -41,7 +50,10 @@ export async function wgProfile(): Promise<string> {
   }
 }
 
-/** Lets a program create /run/reached and hang, the first time that the condition holds. All but `mv` do their work first. */
+/**
+ * Lets a program create /run/reached and hang, the first time that the condition holds. All but `mv` do their
+ * work first.
+ */
 export const stopAt = (program: string, condition: string): string => `cat >/usr/local/sbin/${program} <<'END'
 #!/bin/sh
 ${condition} || exec env PATH=/usr/sbin:/usr/bin ${program} "$@"

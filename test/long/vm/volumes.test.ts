@@ -1,4 +1,5 @@
-// Volumes on xfs under a real systemd, with power cuts during their move and during copies. Each test goes on where the last has ended.
+// Volumes on xfs under a real systemd, with power cuts during their move and during copies. Each test goes on
+// where the last has ended.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
@@ -161,7 +162,10 @@ describe.skipIf(!ready.ok)('volumes on two servers', () => {
     await poll(() => running(bed, 'nas_web')).toEqual([]);
   });
 
-  /** Returns while the standby host writes a journal that is not whole. Neither kernel writes anything back by itself. */
+  /**
+   * Returns while the standby host writes a journal that is not whole. Neither kernel writes anything back by
+   * itself.
+   */
   async function untilMidCopy(primary: number): Promise<void> {
     await Promise.all([1, 2].map((index) => inside(index, LAZY_DISK)));
     await untilWritten();
@@ -178,7 +182,10 @@ describe.skipIf(!ready.ok)('volumes on two servers', () => {
     ]);
   }
 
-  /** Fails over to the standby from the primary, which is off. PostgreSQL must have all rows up to the stated time. */
+  /**
+   * Fails over to the standby from the primary, which is off. PostgreSQL must have all rows up to the stated
+   * time.
+   */
   async function failOver(standbyHost: number): Promise<void> {
     const problems = async () => JSON.parse((await bed.shoal(standbyHost, 'alerts', '--json')).stdout).data;
     await poll(problems).toContainEqual(

@@ -1,6 +1,6 @@
 /**
- * The faults that a slow machine must never be taken for, each with words of its message. Logs have no codes, so
- * `unit/wrong-diagnoses.test.ts` checks that shoal still has these words.
+ * The faults that a slow machine must never be taken for, each with words of its message. Logs have no codes,
+ * so `unit/wrong-diagnoses.test.ts` checks that shoal still has these words.
  */
 export const WRONG_DIAGNOSES = [
   ['a firewall', 'firewall of this host'],

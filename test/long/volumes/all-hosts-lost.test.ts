@@ -1,4 +1,5 @@
-// A shop loses all its hosts, and comes back on new ones with other names by the commands of the manual (rule D22).
+// A shop loses all its hosts, and comes back on new ones with other names by the commands of the manual
+// (rule D22).
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFailed, onTestFinished } from 'vitest';

@@ -1,4 +1,5 @@
-// Redis declares VOLUME /data, and no file names it. The tests are the steps of one story, in order (rules D18, D19).
+// Redis declares VOLUME /data, and no file names it. The tests are the steps of one story, in order
+// (rules D18, D19).
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -88,7 +89,9 @@ async function crashed(service: string): Promise<Container> {
   return next(service, before);
 }
 
-/** Runs an action that replaces a service's container. Returns the new one, and the order of starts and ends. */
+/**
+ * Runs an action that replaces a service's container. Returns the new one, and the order of starts and ends.
+ */
 async function replaced(service: string, action: () => Promise<unknown>) {
   const [before, since] = [await next(service), Date.now()];
   await action();

@@ -1,4 +1,5 @@
-// Moves, backups and restores on real hosts: tasks stop by their stop signal, and a copy that breaks off leaves no volume behind.
+// Moves, backups and restores on real hosts: tasks stop by their stop signal, and a copy that breaks off
+// leaves no volume behind.
 import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, BUSYBOX_IMAGE, ok, until } from '../../hosts/bed.ts';

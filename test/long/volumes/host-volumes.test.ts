@@ -1,4 +1,5 @@
-// `shoal host volumes` on hosts in use, with a stand-in for systemd. `long/vm/volumes.test.ts` has the real one, and the power cuts.
+// `shoal host volumes` on hosts in use, with a stand-in for systemd. `long/vm/volumes.test.ts` has the real
+// one, and the power cuts.
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, BUSYBOX_IMAGE, ok } from '../../hosts/bed.ts';
@@ -11,7 +12,10 @@ import { untilCopied, VOLUME } from '../data/standby.ts';
 const ready = await setUp(console.warn, ['mkfs.xfs', 'rsync', 'systemd-escape']);
 const POLL = { timeout: scene.HEAL_MS, interval: 1_000 };
 
-/** Stops dockerd, or mounts what the unit names and starts dockerd as the bed did. Under systemd all mounts are shared. */
+/**
+ * Stops dockerd, or mounts what the unit names and starts dockerd as the bed did. Under systemd all mounts
+ * are shared.
+ */
 const SYSTEMCTL = `#!/bin/sh
 case $* in
   'stop docker.service') pid=$(cat /run/docker.pid); cat /proc/$pid/cmdline >/run/dockerd.words; kill $pid

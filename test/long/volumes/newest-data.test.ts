@@ -1,4 +1,5 @@
-// PostgreSQL in `./data` is moved and loses its hosts, and only printed commands bring it back (rules D5, D20, G7).
+// PostgreSQL in `./data` is moved and loses its hosts, and only printed commands bring it back (rules D5,
+// D20, G7).
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

@@ -1,4 +1,5 @@
-// A Compose project is replaced while things go wrong. Either the stack runs on its data, or the project runs as before.
+// A Compose project is replaced while things go wrong. Either the stack runs on its data, or the project runs
+// as before.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';

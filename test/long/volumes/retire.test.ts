@@ -1,4 +1,5 @@
-// The first server is retired from a laptop, while clients write to a folder and to PostgreSQL (rules D14, E27).
+// The first server is retired from a laptop, while clients write to a folder and to PostgreSQL (rules D14,
+// E27).
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -3,8 +3,8 @@ import { sourceOf } from '../source.ts';
 import { lineOf, scripts } from '../tree.ts';
 
 /**
- * Parts of the language that the core must not use, since its steps must depend only on their inputs. The type checker
- * refuses those of Node (timers, console, process ...) by protocol/tsconfig.json.
+ * Parts of the language that the core must not use, since its steps must depend only on their inputs. The
+ * type checker refuses those of Node (timers, console, process ...) by protocol/tsconfig.json.
  */
 const FORBIDDEN: [RegExp, string][] = [
   // `new Date(time)` is allowed, since it only formats a given time.

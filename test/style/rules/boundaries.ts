@@ -24,7 +24,10 @@ const within =
   (path: string): boolean =>
     folders.includes(topOf(path));
 
-/** The console's page runs in a browser, and shares only its messages and routes with its server, and `words/` with the command line. */
+/**
+ * The console's page runs in a browser, and shares only its messages and routes with its server, and `words/`
+ * with the command line.
+ */
 const PAGE = 'cli/console/page/';
 const PAGE_BORDER: Border = {
   files: (path) => /^cli\/(base\/words\/|console\/(page\/|[^/]+$))/.test(path) || SHARED.test(path),
@@ -35,7 +38,8 @@ const PAGE_BORDER: Border = {
 const BORDERS: Record<string, Border> = {
   // The command line imports few packages, since libp2p and others would slow down its start.
   cli: {
-    // The calendar loads its library only for a compose file that has a schedule. Only `deploy --check` loads the offline check.
+    // The calendar loads its library only for a compose file that has a schedule. Only `deploy --check` loads
+    // the offline check.
     files: (path) =>
       within('cli')(path) ||
       SHARED.test(path) ||

@@ -6,7 +6,10 @@ const RULEBOOK = 'protocol/RULES.md';
 const isRulebook = (path: string): boolean => path.endsWith('/RULES.md');
 /** a rule in the rulebook, which begins with its code in bold letters */
 const DEFINED = /^\*\*([A-Z]\d{1,2})\*\* /gm;
-/** citations: `rule V3`, `rules C3, C4`, also across lines of a comment, and `Rule: C3, C4: ...` above planted bugs */
+/**
+ * citations: `rule V3`, `rules C3, C4`, also across lines of a comment, and `Rule: C3, C4: ...` above planted
+ * bugs
+ */
 const CITED = /\brules?:?[\s*#/]+([A-Z]\d{1,2}\b(?:,[\s*#/]+[A-Z]\d{1,2}\b)*)/gi;
 /** a code alone in brackets, which looks like a citation but would not be checked */
 const BARE = /\(([A-Z]\d{1,2})(?:, [A-Z]\d{1,2})*[):]/g;
@@ -58,7 +61,10 @@ const bareCodes = (tree: Tree, rules: string[]): string[] =>
       .map(({ 1: code, index }) => `${path}:${lineOf(text, index)}: write "rule ${code}"`),
   );
 
-/** Plants citations. The clean project's rulebook has `known` but not `missing`; written out here, both would be faults. */
+/**
+ * Plants citations. The clean project's rulebook has `known` but not `missing`; written out here, both would
+ * be faults.
+ */
 function plants(known: string, missing: string): Plant[] {
   const isMissing = new RegExp(`:\\d: there is no ${missing}`);
   const inCode = (what: string, text: string, fault = isMissing): Plant => {

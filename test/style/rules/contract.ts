@@ -4,7 +4,10 @@ import { scripts } from '../tree.ts';
 
 const HELPERS = /^protocol\/base\/(failures|formats|text|wait|words)\//;
 
-/** The command line may import `contract/`, so helpers would gather there. They belong in the folders beside it. */
+/**
+ * The command line may import `contract/`, so helpers would gather there. They belong in the folders beside
+ * it.
+ */
 export const contract: Rule = {
   name: 'protocol/base/contract/ has only routes and types',
   check: (tree) => {

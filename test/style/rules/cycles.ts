@@ -2,7 +2,10 @@ import type { Rule } from '../rule.ts';
 import { sourceOf } from '../source.ts';
 import { scripts, type Tree } from '../tree.ts';
 
-/** Finds modules that import each other. Types and lazy imports may do so, since they need nothing when modules load. */
+/**
+ * Finds modules that import each other. Types and lazy imports may do so, since they need nothing when
+ * modules load.
+ */
 export const cycles: Rule = {
   name: 'imports have no cycles',
   check: (tree) => {

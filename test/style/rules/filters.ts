@@ -4,7 +4,10 @@ import { scripts } from '../tree.ts';
 
 const FOLDER = 'protocol/auction/filters/';
 const DECLARED = /^export const (\w+): Filter\b/gm;
-/** A host checks its own capacity once more before it starts or resumes a task. That chooses no host (rule C16). */
+/**
+ * A host checks its own capacity once more before it starts or resumes a task. That chooses no host
+ * (rule C16).
+ */
 const isOwnCheck = (path: string, name: string): boolean =>
   name === 'room' && path.startsWith('protocol/reconcile/');
 

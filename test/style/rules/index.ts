@@ -1,4 +1,6 @@
-/** All rules for the project's files. To add one, write its file with planted violations and add a line here. */
+/**
+ * All rules for the project's files. To add one, write its file with planted violations and add a line here.
+ */
 
 import type { Rule } from '../rule.ts';
 import { ambient } from './ambient.ts';

@@ -7,7 +7,10 @@ const HOME = 'protocol/base/formats/labels.ts';
 const OF_SERVICES = 'protocol/base/formats/service-labels.ts';
 /** Matches `shoal.` at the start of a word or after `Labels.`, but not in a path or a host name. */
 const LABEL = /(?<=[Ll]abels\.|[^\w/.-])shoal\.(?=[\w$'`])[\w.-]*/g;
-/** The mesh's domain, a domain in examples, that of uploaded images, and the name of a container that never exists. */
+/**
+ * The mesh's domain, a domain in examples, that of uploaded images, and the name of a container that never
+ * exists.
+ */
 const NO_LABELS = new Set(['shoal.internal', 'shoal.example.org', 'shoal.invalid', 'shoal.nobody']);
 
 export const labels: Rule = {

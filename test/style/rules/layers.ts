@@ -3,8 +3,8 @@ import { sourceOf } from '../source.ts';
 import { scripts, type Tree } from '../tree.ts';
 
 /**
- * A folder in a wing of the core or of the agent. In the agent, a file beside the folders is a part too, since a circle may lead
- * through it. All folders of the core may use the files beside them.
+ * A folder in a wing of the core or of the agent. In the agent, a file beside the folders is a part too,
+ * since a circle may lead through it. All folders of the core may use the files beside them.
  */
 const PART = /^protocol\/[^/]+\/[^/]+\/|^agent\/[^/]+\/[^/]+\/?/;
 

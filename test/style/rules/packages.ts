@@ -64,7 +64,8 @@ export const packages: Rule = {
 };
 
 /**
- * Finds sources of packages in the lock file. Each machine chooses its own (npm setting omit-lockfile-registry-resolved).
+ * Finds sources of packages in the lock file. Each machine chooses its own (npm setting
+ * omit-lockfile-registry-resolved).
  */
 function lockFaults(tree: Tree, lock: string): string[] {
   if (!tree.get(lock)) return [`${lock}: is missing`];
@@ -77,7 +78,10 @@ function lockFaults(tree: Tree, lock: string): string[] {
   );
 }
 
-/** The sources import from the root's `node_modules`, where `npm update` may put the version that a test tool needs. */
+/**
+ * The sources import from the root's `node_modules`, where `npm update` may put the version that a test tool
+ * needs.
+ */
 function nestedLibraries(tree: Tree): string[] {
   const paths = Object.keys(objectAt(manifest(tree, 'package-lock.json'), 'packages'));
   const names = paths.filter((path) => path.startsWith(NESTED)).map((path) => path.slice(NESTED.length));

@@ -5,11 +5,16 @@ import { lineOf, scripts } from '../tree.ts';
 const OWNERS = /^protocol\/(model\/(objects|services)|rows\/records|gossip|control\/change)\//;
 /** the kind as an argument after a table or the state, or as a key of the table's index */
 const PASSED = /(?:\b(?:table|state),\s*|\bkinds\.get\(|\.has\()'service'/g;
-/** the kind in a comparison or a new row; in DNS, in messages and in the agent, other things have such a kind */
+/**
+ * the kind in a comparison or a new row; in DNS, in messages and in the agent, other things have such a kind
+ */
 const COMPARED = /\bkind(?: [!=]==|:) 'service'/g;
 const HAS_ROWS = /^protocol\/(?!network\/dns\/|base\/(?:contract|words)\/)/;
 
-/** Finds code that reads or writes rows of kind `service` itself. Objects are stored in that kind too (rule O1). */
+/**
+ * Finds code that reads or writes rows of kind `service` itself. Objects are stored in that kind too
+ * (rule O1).
+ */
 export const storedKind: Rule = {
   name: 'only objects/ and services/ know the stored kind `service`',
   check: (tree) => {

@@ -9,7 +9,10 @@ interface Habit {
   notInTests?: true;
 }
 
-/** Node cannot run the first three without a build step. Tests would not show that, since vitest compiles them. */
+/**
+ * Node cannot run the first three without a build step. Tests would not show that, since vitest compiles
+ * them.
+ */
 const HABITS: Habit[] = [
   {
     pattern: /\b(?:const\s+)?enum\s+\w+\s*\{/g,

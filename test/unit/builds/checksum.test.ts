@@ -1,4 +1,7 @@
-/** What counts as a change of a build's sources. `long/images/build.test.ts` compares `.dockerignore` with the real Docker. */
+/**
+ * What counts as a change of a build's sources. `long/images/build.test.ts` compares `.dockerignore` with the
+ * real Docker.
+ */
 import { execSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,7 @@
-/** The `docker` program in memory. An image holds the file `code` of its context, and gets a new id unless the cache has it. */
+/**
+ * The `docker` program in memory. An image holds the file `code` of its context, and gets a new id unless the
+ * cache has it.
+ */
 import { hash } from 'node:crypto';
 import { EventEmitter } from 'node:events';
 import { readFileSync } from 'node:fs';

@@ -6,8 +6,8 @@ import { command, createMesh, runFor, runUntilTrue, serviceSpec, stateOf } from 
 import { hostOf } from './edit.ts';
 
 /**
- * Stalls a bidder's loop until `lateMs` after its bid delay should have ended. Returns what the checks report and
- * for how long the bid waited beyond its delay.
+ * Stalls a bidder's loop until `lateMs` after its bid delay should have ended. Returns what the checks report
+ * and for how long the bid waited beyond its delay.
  */
 function stalledUntilLate(lateMs: number): { found: string[]; overMs: number } {
   const mesh = createMesh({ hosts: 3, tunables: { bidDelayFloorMs: 1_000, bidDelayFirstMs: 1_000 } });

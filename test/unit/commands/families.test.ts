@@ -1,4 +1,6 @@
-/** The law of the two families: with equal defaults, `shoal X` and `shoal compose X` send the same requests. */
+/**
+ * The law of the two families: with equal defaults, `shoal X` and `shoal compose X` send the same requests.
+ */
 
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';

@@ -1,7 +1,7 @@
 /**
- * Serves the real API of simulated hosts on sockets, for tests of the command line that need no process. Tasks run no
- * program, so they have no logs and end only with the label `exit`, at once and with that code. `exit-replica` limits that to one replica.
- * Their addresses are made up, so give them no domain.
+ * Serves the real API of simulated hosts on sockets, for tests of the command line that need no process.
+ * Tasks run no program, so they have no logs and end only with the label `exit`, at once and with that code.
+ * `exit-replica` limits that to one replica. Their addresses are made up, so give them no domain.
  */
 import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -68,7 +68,9 @@ async function serve({ host: simulated, member: parts }: Machine, root: string):
   return { name, dir, socket };
 }
 
-/** Makes a mesh of `h1`, `h2` and so on, and returns `h1`. The clocks follow its virtual time until `endMesh`. */
+/**
+ * Makes a mesh of `h1`, `h2` and so on, and returns `h1`. The clocks follow its virtual time until `endMesh`.
+ */
 export async function startMesh(hosts = 1): Promise<VirtualHost> {
   const root = realpathSync(mkdtempSync(join(tmpdir(), 'shoal-virtual-')));
   const bed = createBed(root, { hosts });

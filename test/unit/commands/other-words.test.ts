@@ -1,4 +1,7 @@
-/** The command line asks the same questions and ends with the same codes, whatever words the agent's findings have. */
+/**
+ * The command line asks the same questions and ends with the same codes, whatever words the agent's findings
+ * have.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';

@@ -1,4 +1,7 @@
-/** `shoal deploy --check` needs no agent, and refuses what `--dry-run` refuses on a mesh that has all that the file expects. */
+/**
+ * `shoal deploy --check` needs no agent, and refuses what `--dry-run` refuses on a mesh that has all that the
+ * file expects.
+ */
 import { describe, expect, it } from 'vitest';
 import { ofKind } from '../mesh/findings.ts';
 import { check, folderWith, mistakeOf } from './check.ts';

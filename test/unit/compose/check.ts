@@ -28,7 +28,10 @@ export const check = (cwd: string, flags: string[] = [], env = {}) =>
 
 const mesh = readyMesh(3, { range: parseRange('10.208.0.0/12')! });
 
-/** Returns the message on which both agree, if any. The mesh gets the secrets and configs that the check has not vouched for. */
+/**
+ * Returns the message on which both agree, if any. The mesh gets the secrets and configs that the check has
+ * not vouched for.
+ */
 export async function mistakeOf(cwd: string, flags: string[] = [], env = {}): Promise<string | undefined> {
   const checked = await check(cwd, ['--json', ...flags], env);
   const { data, error } = JSON.parse(checked.out);

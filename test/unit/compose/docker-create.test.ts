@@ -1,6 +1,6 @@
 /**
- * A compose key asks Docker for the same as the flag of `docker create` that means the same. `docker-create.json` holds what the
- * docker CLI sent; `docker-create.ts` records it.
+ * A compose key asks Docker for the same as the flag of `docker create` that means the same.
+ * `docker-create.json` holds what the docker CLI sent; `docker-create.ts` records it.
  */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';

@@ -1,6 +1,7 @@
 /**
- * Records what the docker CLI sends to an engine for options of containers, in `docker-create.json`. The engine is a small server on a
- * socket of its own, which only notes the body of the create call. Run it again after a change of `FLAGS`:
+ * Records what the docker CLI sends to an engine for options of containers, in `docker-create.json`. The
+ * engine is a small server on a socket of its own, which only notes the body of the create call. Run it again
+ * after a change of `FLAGS`:
  *
  *     node test/unit/compose/docker-create.ts
  */

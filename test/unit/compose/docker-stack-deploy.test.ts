@@ -1,6 +1,6 @@
 /**
- * Compares shoal's services with those that `docker stack deploy` posts; `about` in the JSON file says how they were
- * recorded.
+ * Compares shoal's services with those that `docker stack deploy` posts; `about` in the JSON file says how
+ * they were recorded.
  */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
@@ -17,8 +17,9 @@ const recorded: Recorded = JSON.parse(
 const env = { HOME: '/root', CALLER: 'from the caller', EMPTY: '' };
 
 /**
- * Applies what shoal does differently on purpose: it publishes ports without a number on the task's host, writes one replica out, and leaves
- * out fields that the client sends empty or for Swarm only (networks, privileges, ForceUpdate).
+ * Applies what shoal does differently on purpose: it publishes ports without a number on the task's host,
+ * writes one replica out, and leaves out fields that the client sends empty or for Swarm only (networks,
+ * privileges, ForceUpdate).
  */
 const asShoal = (spec: ServiceSpec): ServiceSpec => {
   const copy = structuredClone(spec);

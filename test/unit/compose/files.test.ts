@@ -1,4 +1,7 @@
-/** Configs, secrets and files beside the compose file: each form gives the right content and place, or one line. */
+/**
+ * Configs, secrets and files beside the compose file: each form gives the right content and place, or one
+ * line.
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** Folders and files of hosts, and folders in memory: each way to write them gives the right mount, and few notes. */
+/**
+ * Folders and files of hosts, and folders in memory: each way to write them gives the right mount, and few
+ * notes.
+ */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { load, mistakes, withKeys } from './load-text.ts';

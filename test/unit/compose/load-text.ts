@@ -19,7 +19,10 @@ export interface Options {
   flags?: Pick<LoadOptions, 'files' | 'envFiles' | 'profiles'>;
 }
 
-/** Names the files a.yaml, b.yaml ... in their order, and expects that an agent accepts the services, and that the merged file gives them too. */
+/**
+ * Names the files a.yaml, b.yaml ... in their order, and expects that an agent accepts the services, and that
+ * the merged file gives them too.
+ */
 export const load = (texts: string | string[], options: Options = {}): Loaded => {
   const cwd = mkdtempSync(join(tmpdir(), 'shoal-compose-'));
   try {

@@ -1,4 +1,6 @@
-/** Keys of a compose service that the engine applies: each way to write them gives the right specification. */
+/**
+ * Keys of a compose service that the engine applies: each way to write them gives the right specification.
+ */
 import { expect, it } from 'vitest';
 import type { TaskTemplate } from '../../../protocol/base/contract/spec.ts';
 import { load, mistakes, withKeys } from './load-text.ts';

@@ -1,4 +1,7 @@
-/** The merged file of `shoal stack config`: what it holds, what it never holds, and that a deploy of it changes nothing. */
+/**
+ * The merged file of `shoal stack config`: what it holds, what it never holds, and that a deploy of it
+ * changes nothing.
+ */
 import { expect, it } from 'vitest';
 import { decodeFileInput } from '../../../agent/features/inputs/file-input.ts';
 import type { Loaded } from '../../../cli/compose/load.ts';

@@ -1,4 +1,7 @@
-/** Notes tell where a stack differs from Docker's, and nothing else. One line names all services that a remark is about. */
+/**
+ * Notes tell where a stack differs from Docker's, and nothing else. One line names all services that a remark
+ * is about.
+ */
 import { describe, expect, it } from 'vitest';
 import { load, mistakes, withKeys } from './load-text.ts';
 

@@ -1,4 +1,7 @@
-/** Compose files with the structure of those that people run are taken, and 20 of them give the services that Docker's client posts. */
+/**
+ * Compose files with the structure of those that people run are taken, and 20 of them give the services that
+ * Docker's client posts.
+ */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
@@ -6,7 +9,10 @@ import { load, mistakes } from './load-text.ts';
 import { asShoal } from './real/same.ts';
 import { FOLDER, readStructure, STRUCTURES } from './structures/read.ts';
 
-/** One names no image without a variable and a file that is not there; the other needs a service of a profile, as with Docker. */
+/**
+ * One names no image without a variable and a file that is not there; the other needs a service of a profile,
+ * as with Docker.
+ */
 const REFUSED = ['082.yml', '088.yml'];
 
 it.each(STRUCTURES)('%s is taken, unless Docker refuses it too', (name) => {

@@ -1,4 +1,7 @@
-/** Each way to write a named volume gives the right mount, and each other mount gives one line that says what to write. */
+/**
+ * Each way to write a named volume gives the right mount, and each other mount gives one line that says what
+ * to write.
+ */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { load, mistakes } from './load-text.ts';

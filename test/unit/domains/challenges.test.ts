@@ -1,4 +1,7 @@
-/** The CA is asked only when every proxy can answer (rule E6). The real orderer runs on a virtual mesh, with a fake CA and fake proxies. */
+/**
+ * The CA is asked only when every proxy can answer (rule E6). The real orderer runs on a virtual mesh, with a
+ * fake CA and fake proxies.
+ */
 import { execFileSync } from 'node:child_process';
 import { syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers/promises';

@@ -1,4 +1,7 @@
-/** What the agent concludes from a sampled log (rule E11). test/long/domains/counting.test.ts has the real logger. */
+/**
+ * What the agent concludes from a sampled log (rule E11). test/long/domains/counting.test.ts has the real
+ * logger.
+ */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
@@ -9,7 +12,10 @@ import {
 } from '../../../agent/features/domains/proxy/sampling.ts';
 import { hash32 } from '../../../protocol/base/random.ts';
 
-/** Plays these numbers of requests for half a second each. A tenth of them fail, and Caddy is reloaded now and then. */
+/**
+ * Plays these numbers of requests for half a second each. A tenth of them fail, and Caddy is reloaded now and
+ * then.
+ */
 function play(loads: number[]) {
   const weigh = createLogLineWeigher();
   const counters = new Map<string, { end: number; count: number }>();

@@ -1,4 +1,7 @@
-/** A deploy warns of a server that saves its data where no volume keeps it, and only data counts as a database (rules D18, D19). */
+/**
+ * A deploy warns of a server that saves its data where no volume keeps it, and only data counts as a database
+ * (rules D18, D19).
+ */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** Simulates heartbeat machines in virtual time, with lossy links, frozen and dead hosts, and stalled main loops. */
+/**
+ * Simulates heartbeat machines in virtual time, with lossy links, frozen and dead hosts, and stalled main
+ * loops.
+ */
 
 import type { HostId } from '../../../protocol/base/identity.ts';
 import {

@@ -8,7 +8,10 @@ import { stateOf } from '../../../sim/mesh/mesh.ts';
 export const fixesText = (problem: Problem | undefined): string =>
   (problem?.fixes ?? []).map(fixText).join('; ');
 
-/** Returns the cause of the problem of a task that waits for its data, what shoal does about it, and its fixes. */
+/**
+ * Returns the cause of the problem of a task that waits for its data, what shoal does about it, and its
+ * fixes.
+ */
 export function dataAdviceAt(host: Host): string {
   const problem = listProblems(stateOf(host)).find(({ kind }) => kind === 'waits-for-data');
   return [problem?.cause, problem?.done, fixesText(problem)].join('; ');

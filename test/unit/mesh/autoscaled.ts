@@ -1,4 +1,7 @@
-/** A mesh whose service `web` follows a demand that the test sets. Everything is counted on the simulated machines. */
+/**
+ * A mesh whose service `web` follows a demand that the test sets. Everything is counted on the simulated
+ * machines.
+ */
 
 import { DEFAULT_TUNABLES } from '../../../protocol/base/config.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';

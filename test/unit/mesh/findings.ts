@@ -9,7 +9,9 @@ export const finding = (kind: FindingKind, names: RegExp | string = ''): unknown
 export const fileNote = (kind: FileNote['kind'], names: RegExp | string = ''): unknown =>
   expect.objectContaining({ kind, message: expect.stringMatching(names) });
 
-/** Returns a line `[kind] text` for each finding or refusal anywhere in an answer, which may be given as JSON. */
+/**
+ * Returns a line `[kind] text` for each finding or refusal anywhere in an answer, which may be given as JSON.
+ */
 export function told(answer: unknown): string {
   function linesOf(value: unknown): string[] {
     if (typeof value !== 'object' || value === null) return [];

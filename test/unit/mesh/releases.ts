@@ -1,4 +1,7 @@
-/** A stack for scenarios of releases: a migration before an app before a proxy. The names of images say how they behave. */
+/**
+ * A stack for scenarios of releases: a migration before an app before a proxy. The names of images say how
+ * they behave.
+ */
 
 import { DEFAULT_TUNABLES } from '../../../protocol/base/config.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';

@@ -1,4 +1,7 @@
-/** A stack of nginx, an app, a worker, a migration and a database, with a visitor who sends one request a second. */
+/**
+ * A stack of nginx, an app, a worker, a migration and a database, with a visitor who sends one request a
+ * second.
+ */
 
 import { createStatusTally } from '../../../agent/features/domains/answers.ts';
 import { servingClaim } from '../../../protocol/auction/slots/slots.ts';

@@ -26,7 +26,9 @@ export function removeWithoutRevocation(by: Host, removed: Host): void {
   });
 }
 
-/** Leaves all services as releases before 0.6 have stored them: without a word on their defaults (rule C68). */
+/**
+ * Leaves all services as releases before 0.6 have stored them: without a word on their defaults (rule C68).
+ */
 export function eraseKeptDefaults(by: Host): void {
   const state = stateOf(by);
   beginCommandWrites(state);

@@ -1,4 +1,7 @@
-/** A stack with one domain for each seed, whose visitors pass through the agent's own count of its proxy's log. */
+/**
+ * A stack with one domain for each seed, whose visitors pass through the agent's own count of its proxy's
+ * log.
+ */
 
 import { createStatusTally } from '../../../agent/features/domains/answers.ts';
 import { servingClaim } from '../../../protocol/auction/slots/slots.ts';

@@ -1,4 +1,7 @@
-/** The law of rule N27: over all rotations, each healthy replica of the client's zone comes first equally often. */
+/**
+ * The law of rule N27: over all rotations, each healthy replica of the client's zone comes first equally
+ * often.
+ */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ipBlockOf } from '../../../protocol/base/addresses/range.ts';

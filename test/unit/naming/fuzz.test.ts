@@ -1,6 +1,6 @@
 /**
- * Random packets and changes of the zone: no exception, no reply over its limit, and none that another decoder cannot
- * read.
+ * Random packets and changes of the zone: no exception, no reply over its limit, and none that another
+ * decoder cannot read.
  */
 import { decode } from 'dns-packet';
 import fc from 'fast-check';

@@ -5,7 +5,10 @@ import { applyDelta, createMeshZone, type MeshZone } from '../../../protocol/net
 import type { ZoneHost, ZoneService, ZoneTask } from '../../../protocol/network/dns/zone-view.ts';
 
 export const DOMAIN = 'shoal.internal';
-/** The clients: the answering host, containers of the stacks `shop` and `blog` on it, another host, a stranger. */
+/**
+ * The clients: the answering host, containers of the stacks `shop` and `blog` on it, another host, a
+ * stranger.
+ */
 export const HERE = '127.0.0.1';
 export const SHOP = '172.17.0.2';
 export const BLOG = '172.17.0.3';
@@ -104,7 +107,10 @@ export function question(name: string, type: string, ask: Ask = {}): Buffer {
   });
 }
 
-/** Sends packet bytes to `answer`. The package `dns-packet` decodes the reply, so that no code is its own judge. */
+/**
+ * Sends packet bytes to `answer`. The package `dns-packet` decodes the reply, so that no code is its own
+ * judge.
+ */
 export function send(zone: MeshZone, packet: Uint8Array, ask: Ask = {}) {
   const out = new Uint8Array(65_535);
   const { client = HERE, transport = 'udp', rotation = 0 } = ask;

@@ -12,7 +12,8 @@ const NODATA = 'NOERROR SOA';
 const NXDOMAIN = 'NXDOMAIN SOA';
 
 const rows: [name: string, type: string, client: string, want: string][] = [
-  // services: the container's address on the client's own host, else the host's address; no suspect or masked task
+  // services: the container's address on the client's own host, else the host's address; no suspect or masked
+  // task
   ['web.shop', 'A', HERE, 'NOERROR 10.0.0.2 172.17.0.2'],
   ['web.shop', 'A', NEIGHBOUR, 'NOERROR 10.0.0.1 10.0.0.2'],
   ['web.shop', 'A', STRANGER, 'NOERROR 10.0.0.1 10.0.0.2'],

@@ -1,4 +1,7 @@
-/** The parts of a DNS answer besides its records: flags, sizes and result codes; and the packets that get no answer. */
+/**
+ * The parts of a DNS answer besides its records: flags, sizes and result codes; and the packets that get no
+ * answer.
+ */
 import { describe, expect, test } from 'vitest';
 import { createRandom, randomBelow, randomFraction } from '../../../protocol/base/random.ts';
 import { answerDnsQuery } from '../../../protocol/network/dns/answer.ts';
@@ -98,7 +101,8 @@ describe('a question for a name outside the mesh', () => {
     ['metadata.google.internal', 'forwardToSite'],
     ['db.corp.local', 'forwardToSite'],
     ['7.3.168.192.in-addr.arpa', 'forwardToSite'],
-    // The agent answers these itself: names of the mesh without a record for this client, and names that exist nowhere.
+    // The agent answers these itself: names of the mesh without a record for this client, and names that
+    // exist nowhere.
     ['web', 'reply'],
     ['9.9.17.172.in-addr.arpa', 'reply'],
     ['internal', 'reply'],

@@ -1,4 +1,7 @@
-/** The agent keeps DNS replies in memory: a kept reply has the same bytes as a new one, for every client and rotation. */
+/**
+ * The agent keeps DNS replies in memory: a kept reply has the same bytes as a new one, for every client and
+ * rotation.
+ */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { answerDnsQuery } from '../../../protocol/network/dns/answer.ts';
@@ -20,7 +23,10 @@ import {
 
 const RUNS = Number(process.env.FUZZ_RUNS ?? 20_000) / 100;
 
-/** Types 65 and 97 are the bytes of `A` and `a`: the memory must ignore letter case in names, but not in types. */
+/**
+ * Types 65 and 97 are the bytes of `A` and `a`: the memory must ignore letter case in names, but not in
+ * types.
+ */
 const types = ['A', 'AAAA', 'SRV', 'ANY', 'UNKNOWN_65', 'UNKNOWN_97', 'SOA', 'NS', 'PTR', 'AXFR'];
 const names = [
   `web.shop.${DOMAIN}`,

@@ -1,4 +1,7 @@
-/** Which task or service a name that Docker would give stands for (rule N28). Plain Docker is the oracle in the long topic `network`. */
+/**
+ * Which task or service a name that Docker would give stands for (rule N28). Plain Docker is the oracle in
+ * the long topic `network`.
+ */
 import { expect, test } from 'vitest';
 import { ipBlockOf } from '../../../protocol/base/addresses/range.ts';
 import { claimedHostname, dockerNames } from '../../../protocol/network/dns/task-names.ts';

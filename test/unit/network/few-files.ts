@@ -1,4 +1,7 @@
-/** A process that has used up its file descriptors calls programs as the agent does, and prints how each call ended. */
+/**
+ * A process that has used up its file descriptors calls programs as the agent does, and prints how each call
+ * ended.
+ */
 import { openSync } from 'node:fs';
 import { execTool } from '../../../agent/base/system/tools.ts';
 import { superviseHealth } from '../../../agent/drivers/engine/process/health.ts';

@@ -1,4 +1,7 @@
-/** A host whose tools are slow while it sets up the overlay network, as after a reboot. Its containers wait for the first report. */
+/**
+ * A host whose tools are slow while it sets up the overlay network, as after a reboot. Its containers wait
+ * for the first report.
+ */
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -37,7 +40,10 @@ vi.mock('node:fs/promises', async (original) => ({
   writeFile: async () => undefined,
 }));
 
-/** Takes the steps of a starting agent. Returns why its first containers would lack DNS or the overlay network. */
+/**
+ * Takes the steps of a starting agent. Returns why its first containers would lack DNS or the overlay
+ * network.
+ */
 async function faultsAtStart(): Promise<string[]> {
   calls = 0;
   const runDir = mkdtempSync(join(tmpdir(), 'slow-tools-'));

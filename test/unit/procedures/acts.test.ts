@@ -1,4 +1,7 @@
-/** The evidence that each act demands before it deletes or replaces files. agent/data/README.md lists the acts. */
+/**
+ * The evidence that each act demands before it deletes or replaces files. agent/data/README.md lists the
+ * acts.
+ */
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { basename, join } from 'node:path';

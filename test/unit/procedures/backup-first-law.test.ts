@@ -1,4 +1,7 @@
-/** The law of backups before releases, with real agents on a fake restic (rules G14, G15). `SHOAL_SEQUENCES` chooses the seeds. */
+/**
+ * The law of backups before releases, with real agents on a fake restic (rules G14, G15). `SHOAL_SEQUENCES`
+ * chooses the seeds.
+ */
 import { expect, it } from 'vitest';
 import type { ServiceDetail } from '../../../protocol/base/contract/services.ts';
 import { createRandom, randomBelow } from '../../../protocol/base/random.ts';

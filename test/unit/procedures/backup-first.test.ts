@@ -1,4 +1,6 @@
-/** Which changes take a backup first, and what they tell, with real agents on a fake restic (rules G14, G15). */
+/**
+ * Which changes take a backup first, and what they tell, with real agents on a fake restic (rules G14, G15).
+ */
 
 import { expect, it } from 'vitest';
 import { MANIFEST_PATH } from '../../../agent/data/backups/layout.ts';

@@ -113,7 +113,9 @@ function onNewBed(procedure: Procedure, broken?: Break): ReturnType<typeof run> 
   );
 }
 
-/** Lists each way to break a procedure off. A cancel also stands for the death of the host that only waits. */
+/**
+ * Lists each way to break a procedure off. A cancel also stands for the death of the host that only waits.
+ */
 function breaksOf({ steps, story, isCancellable }: Awaited<ReturnType<typeof run>>): Break[] {
   const hosts = new Set([...steps.map(({ host }) => host), ...(isCancellable ? [] : [story.asker])]);
   const ways = [...hosts, ...(isCancellable ? [CANCEL, CANCEL_AT_HOME] : [])];

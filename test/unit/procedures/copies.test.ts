@@ -1,4 +1,7 @@
-/** Plays sequences on the copies of one volume, and checks the law of copies after each step. `SHOAL_SEQUENCES=100-199` plays other seeds. */
+/**
+ * Plays sequences on the copies of one volume, and checks the law of copies after each step.
+ * `SHOAL_SEQUENCES=100-199` plays other seeds.
+ */
 import { expect, it } from 'vitest';
 import { createRandom, randomBelow } from '../../../protocol/base/random.ts';
 import { isoText } from '../../../protocol/base/time.ts';
@@ -20,7 +23,9 @@ fakeFileTimes();
 const LENGTH = 14;
 const SEEDS = seedsOr('1-10');
 
-/** `named`: a volume of Docker; `fenced`: one with a standby; otherwise the folder of a project with `./data` */
+/**
+ * `named`: a volume of Docker; `fenced`: one with a standby; otherwise the folder of a project with `./data`
+ */
 type Data = 'named' | 'fenced' | (typeof PROJECTS)[number];
 
 async function begin(seed: number, data: Data): Promise<Scene> {

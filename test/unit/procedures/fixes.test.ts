@@ -1,6 +1,7 @@
 /**
- * The law of rule U16. If a lost host returns, waiting loses no write. If it does not and a copy exists, an operator who only pastes
- * the first command of `shoal status` has the stack serving within three commands, and so also after a failed release.
+ * The law of rule U16. If a lost host returns, waiting loses no write. If it does not and a copy exists, an
+ * operator who only pastes the first command of `shoal status` has the stack serving within three commands,
+ * and so also after a failed release.
  */
 import { readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';

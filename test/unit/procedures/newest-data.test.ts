@@ -1,4 +1,7 @@
-/** Single cases of rule D20 that its law does not draw: what holds data back, and what the commands say besides their first offer. */
+/**
+ * Single cases of rule D20 that its law does not draw: what holds data back, and what the commands say
+ * besides their first offer.
+ */
 
 import { expect, it } from 'vitest';
 import type { PlacementInfo } from '../../../protocol/base/contract/why.ts';

@@ -28,7 +28,10 @@ export function operatorAt(bed: Bed, machine: Machine, story: string[]) {
     return command === undefined ? undefined : { command, effect };
   }
 
-  /** `isButton`: sends the request that the console would, if the fix has one. Returns what the fix has announced. */
+  /**
+   * `isButton`: sends the request that the console would, if the fix has one. Returns what the fix has
+   * announced.
+   */
   async function paste(isButton = false): Promise<string> {
     const { command = '', effect = '' } = firstCommand() ?? {};
     expect(command, told()).not.toBe('');

@@ -1,4 +1,7 @@
-/** A move replaces a copy only if the data in use descends from it (rule D20). Each write is a file, so the disks are the oracle. */
+/**
+ * A move replaces a copy only if the data in use descends from it (rule D20). Each write is a file, so the
+ * disks are the oracle.
+ */
 import { expect, it } from 'vitest';
 import { createRandom, randomBelow } from '../../../protocol/base/random.ts';
 import { describeVolumeCopy } from '../../../protocol/base/words/volume-info.ts';

@@ -1,4 +1,7 @@
-/** A database with a generated past of moves, backups, failovers and restores. Each write is a numbered file, so the disks are the oracle. */
+/**
+ * A database with a generated past of moves, backups, failovers and restores. Each write is a numbered file,
+ * so the disks are the oracle.
+ */
 import { existsSync, readdirSync } from 'node:fs';
 import { standbyLabels } from '../../../protocol/base/formats/standby.ts';
 import { createRandom, randomBelow } from '../../../protocol/base/random.ts';

@@ -1,4 +1,6 @@
-/** The procedures on data. Each says how it begins, and tells from the files whether the data is old or new. */
+/**
+ * The procedures on data. Each says how it begins, and tells from the files whether the data is old or new.
+ */
 
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
@@ -36,7 +38,9 @@ export interface Story {
 export interface Procedure {
   mesh: MeshOptions;
   begin(bed: Bed, shop: Shop): Promise<Story>;
-  /** the words of a failure which say that the data is as it was, and those which say that shoal cannot know */
+  /**
+   * the words of a failure which say that the data is as it was, and those which say that shoal cannot know
+   */
   old?: RegExp;
   unknown?: RegExp;
   /** the same order completes what has broken off */

@@ -1,6 +1,6 @@
 /**
- * The law of rule D20: once the host of a task is lost, the first command that shoal offers, pasted, brings the newest data that a live
- * host or the repository has, unless a person went back from it.
+ * The law of rule D20: once the host of a task is lost, the first command that shoal offers, pasted, brings
+ * the newest data that a live host or the repository has, unless a person went back from it.
  */
 
 import { readdirSync } from 'node:fs';

@@ -81,7 +81,10 @@ export function send(machine: Machine, order: Order): Sent {
   return sent;
 }
 
-/** The database appends a word to its file twice a second, and each migration appends `migrated-RELEASE`. The release `bad` fails. */
+/**
+ * The database appends a word to its file twice a second, and each migration appends `migrated-RELEASE`. The
+ * release `bad` fails.
+ */
 export async function releasingMesh(hosts: number, seed = 1) {
   const mesh = await newMesh(hosts, { seed });
   const { bed } = mesh;

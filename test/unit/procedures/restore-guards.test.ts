@@ -1,4 +1,7 @@
-/** What keeps a restore from harming the old mesh, another stack or a fence, and from ending well on the wrong data. */
+/**
+ * What keeps a restore from harming the old mesh, another stack or a fence, and from ending well on the wrong
+ * data.
+ */
 
 import { Resolver } from 'node:dns/promises';
 import { EventEmitter } from 'node:events';

@@ -1,4 +1,7 @@
-/** Restores of stacks and of whole meshes: which data and which release come back, and where (rules D35 to D39). */
+/**
+ * Restores of stacks and of whole meshes: which data and which release come back, and where (rules D35 to
+ * D39).
+ */
 
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,6 @@
-/** Neither a one-off command nor a project under a new name starts a second server on live files (rule D16). */
+/**
+ * Neither a one-off command nor a project under a new name starts a second server on live files (rule D16).
+ */
 import { describe, expect, it } from 'vitest';
 import type { RunOverrides } from '../../../protocol/base/contract/run.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';

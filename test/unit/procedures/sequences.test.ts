@@ -1,4 +1,7 @@
-/** Plays sequences of procedures on data, and checks the laws after each step. `SHOAL_SEQUENCES=100-199` plays other seeds. */
+/**
+ * Plays sequences of procedures on data, and checks the laws after each step. `SHOAL_SEQUENCES=100-199` plays
+ * other seeds.
+ */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { isoText } from '../../../protocol/base/time.ts';

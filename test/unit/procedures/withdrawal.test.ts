@@ -1,4 +1,7 @@
-/** The law of rule C13 on slow hosts: no kernel leads new connections to a container that gets its stop signal. */
+/**
+ * The law of rule C13 on slow hosts: no kernel leads new connections to a container that gets its stop
+ * signal.
+ */
 import { expect, it } from 'vitest';
 import { trackServingContainers } from '../../../agent/drivers/network/in-service.ts';
 import { servingAddresses } from '../../../agent/drivers/network/tcp-flows.ts';
@@ -41,7 +44,9 @@ function openKernel(life: Life) {
 
 interface Story {
   kernels: Map<HostId, ReturnType<typeof openKernel>>;
-  /** for each stop signal: how many hosts still led to the container, and how long the signal was held back */
+  /**
+   * for each stop signal: how many hosts still led to the container, and how long the signal was held back
+   */
   stops: { leading: number; heldMs: number }[];
 }
 
@@ -81,7 +86,10 @@ function shellOf({ kernels, stops }: Story, host: Host) {
   };
 }
 
-/** Lets h3 return from a power loss, and returns the stop of the replica that moves there. h1 and h2 slow down once its successor runs. */
+/**
+ * Lets h3 return from a power loss, and returns the stop of the replica that moves there. h1 and h2 slow down
+ * once its successor runs.
+ */
 async function stopOfMove(seed: number, slowness: () => { diskMs: number; kernelMs: number }) {
   const story: Story = { kernels: new Map(), stops: [] };
   const mesh = createMesh({

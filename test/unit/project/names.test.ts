@@ -1,4 +1,7 @@
-/** Every command and flag in Compose's help is mapped or refused by name. `record-names.ts` writes `names.txt`. */
+/**
+ * Every command and flag in Compose's help is mapped or refused by name. `record-names.ts` writes
+ * `names.txt`.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command } from 'commander';

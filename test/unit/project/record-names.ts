@@ -1,4 +1,7 @@
-/** Records the commands and flags in the help of the real Compose. Run it with `node` after the version of `COMPOSE` has changed. */
+/**
+ * Records the commands and flags in the help of the real Compose. Run it with `node` after the version of
+ * `COMPOSE` has changed.
+ */
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,6 @@
-/** The law of switches: `--flag=true` is the flag, `--flag=false` is its absence, and no other word changes. */
+/**
+ * The law of switches: `--flag=true` is the flag, `--flag=false` is its absence, and no other word changes.
+ */
 import { Command } from 'commander';
 import { expect, it } from 'vitest';
 import { acceptSwitchValues } from '../../../cli/commands/arguments/switches.ts';

@@ -1,4 +1,7 @@
-/** Kinds decide, whatever the words are. Only a row or an answer of 0.5, which has no kind, is read by its words. */
+/**
+ * Kinds decide, whatever the words are. Only a row or an answer of 0.5, which has no kind, is read by its
+ * words.
+ */
 import { expect, it } from 'vitest';
 import { ApiError } from '../../../agent/base/api-error.ts';
 import { awaitAccepted, kindOfError } from '../../../agent/between/calls/opening.ts';

@@ -1,4 +1,7 @@
-/** A service is stored with a constraint for each of its needs, and runs only on hosts that meet them (rule D10). */
+/**
+ * A service is stored with a constraint for each of its needs, and runs only on hosts that meet them
+ * (rule D10).
+ */
 
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';

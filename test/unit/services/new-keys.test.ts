@@ -1,6 +1,6 @@
 /**
- * A new specification is refused if it has a key that shoal does not apply. A service stored with such a key stays
- * usable.
+ * A new specification is refused if it has a key that shoal does not apply. A service stored with such a key
+ * stays usable.
  */
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';

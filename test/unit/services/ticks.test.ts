@@ -6,7 +6,10 @@ import { ticksAround } from '../../../protocol/model/schedules/ticks.ts';
 
 const STEP_MS = 7 * 60_000;
 
-/** Returns the ticks that become due within these hours, for a host that stays up and for one that starts at each step. */
+/**
+ * Returns the ticks that become due within these hours, for a host that stays up and for one that starts at
+ * each step.
+ */
 function due(expression: string, zone: string, from: string, hours: number): string[] {
   const schedule = { expression, zone, timeoutMs: 1 };
   const start = Date.parse(from);

@@ -1,4 +1,7 @@
-/** A failover by hand honours the fence, and a stack's failover is one incident that is kept or undone (rules D27 to D31). */
+/**
+ * A failover by hand honours the fence, and a stack's failover is one incident that is kept or undone
+ * (rules D27 to D31).
+ */
 
 import { describe, expect, it } from 'vitest';
 import type { StandbyInput } from '../../../protocol/base/contract/standby.ts';

@@ -1,4 +1,7 @@
-/** Every failover is told with the writes that it gave up, and a person accepts that or goes back (rules F9, F10). */
+/**
+ * Every failover is told with the writes that it gave up, and a person accepts that or goes back (rules F9,
+ * F10).
+ */
 
 import { describe, expect, it } from 'vitest';
 import { splitSyncWarnings } from '../../../protocol/auction/standby/together.ts';

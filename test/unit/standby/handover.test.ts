@@ -1,4 +1,7 @@
-/** One guard stands before the end of a primary's role, and advice is about the mesh after the command (rules D28, D30). */
+/**
+ * One guard stands before the end of a primary's role, and advice is about the mesh after the command
+ * (rules D28, D30).
+ */
 
 import fc from 'fast-check';
 import { expect, it } from 'vitest';

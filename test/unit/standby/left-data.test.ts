@@ -1,4 +1,7 @@
-/** A database stays on its data through mistakes in the file, and the ways back say what they cost (rules D19, D20). */
+/**
+ * A database stays on its data through mistakes in the file, and the ways back say what they cost (rules D19,
+ * D20).
+ */
 
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';

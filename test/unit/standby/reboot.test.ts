@@ -1,4 +1,7 @@
-/** An orderly shutdown loses no write and sends no alert, and one that is broken off tells its loss (rules V24 to V27, D40 to D43). */
+/**
+ * An orderly shutdown loses no write and sends no alert, and one that is broken off tells its loss (rules V24
+ * to V27, D40 to D43).
+ */
 
 import { describe, expect, it } from 'vitest';
 import { servingClaim } from '../../../protocol/auction/slots/slots.ts';

@@ -1,4 +1,6 @@
-/** A dead host's replacement is recognised, and so is the failover that a dead host prevents (rules T4, F7). */
+/**
+ * A dead host's replacement is recognised, and so is the failover that a dead host prevents (rules T4, F7).
+ */
 
 import { expect, it } from 'vitest';
 import { listRisks } from '../../../protocol/views/risks/index.ts';

@@ -1,4 +1,7 @@
-/** Operators learn when a failover would not come, would allow two writers, or when a fence would pause their tasks. */
+/**
+ * Operators learn when a failover would not come, would allow two writers, or when a fence would pause their
+ * tasks.
+ */
 import { expect, it } from 'vitest';
 import { caseSummary } from '../../../cli/base/words/whatif-words.ts';
 import { listRisks } from '../../../protocol/views/risks/index.ts';

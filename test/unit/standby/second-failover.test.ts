@@ -1,4 +1,7 @@
-/** A failover never takes a standby that is being set aside, nor one of the data that an undo has given up (rule F6). */
+/**
+ * A failover never takes a standby that is being set aside, nor one of the data that an undo has given up
+ * (rule F6).
+ */
 import { expect, it } from 'vitest';
 import type { Command } from '../../../protocol/base/input.ts';
 import { setAsideVolumes } from '../../../protocol/model/volumes/aside.ts';

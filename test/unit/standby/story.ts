@@ -43,7 +43,10 @@ export const taskAt = (host: Host) =>
 export const problemsAt = (host: Host, ...kinds: Problem['kind'][]): Problem[] =>
   listProblems(stateOf(host)).filter(({ kind }) => kinds.includes(kind));
 
-/** Lets the time pass, and returns the writers in their order. Fails if there are two, or if a container writes again after another host has. */
+/**
+ * Lets the time pass, and returns the writers in their order. Fails if there are two, or if a container
+ * writes again after another host has.
+ */
 export function watch(mesh: Mesh, ms: number, seen: string[] = []): string[] {
   for (let passed = 0; passed < ms; passed += 50) {
     runFor(mesh, 50);

@@ -1,4 +1,6 @@
-/** Operators learn the age of a standby from `whatif` and the list of volumes, and a late one is a problem. */
+/**
+ * Operators learn the age of a standby from `whatif` and the list of volumes, and a late one is a problem.
+ */
 
 import { expect, it } from 'vitest';
 import type { StandbyInput } from '../../../protocol/base/contract/standby.ts';

@@ -1,4 +1,6 @@
-/** An automatic failover never takes a standby whose data an undo has given up, but a person may (rule F7). */
+/**
+ * An automatic failover never takes a standby whose data an undo has given up, but a person may (rule F7).
+ */
 
 import { expect, it } from 'vitest';
 import { setAsideVolumes } from '../../../protocol/model/volumes/aside.ts';

@@ -1,4 +1,6 @@
-/** Docker's clients read an object, change it, and send all of it back with the version that they have read. */
+/**
+ * Docker's clients read an object, change it, and send all of it back with the version that they have read.
+ */
 
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';

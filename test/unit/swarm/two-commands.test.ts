@@ -1,4 +1,6 @@
-/** One file, deployed in turns by `docker stack deploy` and `shoal deploy`, replaces no container (rule A2). */
+/**
+ * One file, deployed in turns by `docker stack deploy` and `shoal deploy`, replaces no container (rule A2).
+ */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parseRange } from '../../../protocol/base/addresses/range.ts';

@@ -1,4 +1,7 @@
-/** A worker changes no service and no host: its own agent refuses the command, and other hosts refuse the rows. */
+/**
+ * A worker changes no service and no host: its own agent refuses the command, and other hosts refuse the
+ * rows.
+ */
 import { expect, it } from 'vitest';
 import type { Command } from '../../../protocol/base/input.ts';
 import { rowKey } from '../../../protocol/rows/records/row.ts';

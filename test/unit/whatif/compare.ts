@@ -1,4 +1,7 @@
-/** Asks `whatif` in a simulated mesh, then loses or drains the hosts, and describes both results in the same words. */
+/**
+ * Asks `whatif` in a simulated mesh, then loses or drains the hosts, and describes both results in the same
+ * words.
+ */
 
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import type { WhatIfReport } from '../../../protocol/base/contract/whatif.ts';
@@ -161,7 +164,8 @@ const KINDS: ((name: string, draw: Draw) => ServiceSpec[])[] = [
 ];
 
 /**
- * Makes a mesh with services of many kinds, and chooses the host that answers and a change. A host may be gone already.
+ * Makes a mesh with services of many kinds, and chooses the host that answers and a change. A host may be
+ * gone already.
  * `isCrowded`: all services reserve memory, about as much as the hosts have after a loss.
  */
 export function randomCase(seed: number, isCrowded = false): { mesh: Mesh; asked: Host; change: Change } {

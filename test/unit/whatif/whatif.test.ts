@@ -1,4 +1,7 @@
-/** `whatif` in virtual time. Where the simulator can carry a change out, the answer is compared with what then happens. */
+/**
+ * `whatif` in virtual time. Where the simulator can carry a change out, the answer is compared with what then
+ * happens.
+ */
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import type { WhatIfReport } from '../../../protocol/base/contract/whatif.ts';
@@ -28,7 +31,10 @@ import {
   servicesIn,
 } from './compare.ts';
 
-/** Makes three hosts of 8 GiB. The services of `first` begin on h1, since the other hosts are drained meanwhile. */
+/**
+ * Makes three hosts of 8 GiB. The services of `first` begin on h1, since the other hosts are drained
+ * meanwhile.
+ */
 function meshWith(first: ServiceSpec[], later: ServiceSpec[] = [], options: Partial<MeshOptions> = {}): Mesh {
   const mesh = readyMesh(3, { memoryBytes: 8 * GIB, ...options });
   for (const [availability, specs] of [

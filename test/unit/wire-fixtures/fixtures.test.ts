@@ -1,6 +1,6 @@
 /**
- * Neighbouring versions understand each other: today's code reads what earlier ones wrote, and what today's code writes
- * passes the checks of the earlier ones, kept apart from it.
+ * Neighbouring versions understand each other: today's code reads what earlier ones wrote, and what today's
+ * code writes passes the checks of the earlier ones, kept apart from it.
  */
 
 import { createHash } from 'node:crypto';

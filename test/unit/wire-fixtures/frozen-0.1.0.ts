@@ -1,6 +1,7 @@
 /**
- * The checks of the decoder of version 0.1.0, as a copy: what passes here can be read by an agent of that version. The
- * copy uses no code of the project, so that no later change can alter it. Unknown fields and kinds pass, as 0.1.0 keeps them.
+ * The checks of the decoder of version 0.1.0, as a copy: what passes here can be read by an agent of that
+ * version. The copy uses no code of the project, so that no later change can alter it. Unknown fields and
+ * kinds pass, as 0.1.0 keeps them.
  */
 import { Unpackr } from 'msgpackr';
 import { z } from 'zod';
@@ -144,7 +145,10 @@ export const invite = z.object({
 
 export const meta = z.object({ epoch: whole(1), seq: whole(), hlc: whole() });
 
-/** A heartbeat of version 1 has 62 bytes, and 10 more for each relayed load; 0.1.0 skips all bytes after these. */
+/**
+ * A heartbeat of version 1 has 62 bytes, and 10 more for each relayed load; 0.1.0 skips all bytes after
+ * these.
+ */
 export const isHeartbeat = (packet: Uint8Array): boolean =>
   packet.length >= 62 &&
   packet.length <= 160 &&

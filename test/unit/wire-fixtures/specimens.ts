@@ -1,4 +1,6 @@
-/** One example of everything that agents send or store, made from fixed keys: each run gives the same bytes. */
+/**
+ * One example of everything that agents send or store, made from fixed keys: each run gives the same bytes.
+ */
 import { publicKeyOf, type RawKeyPair, sha256, signerOf } from '../../../agent/base/keys/node-crypto.ts';
 import type { Message } from '../../../protocol/base/message.ts';
 import { encode } from '../../../protocol/base/wire/codec.ts';

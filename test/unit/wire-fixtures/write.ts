@@ -1,6 +1,7 @@
 /**
- * Saves the bytes that this version sends and stores, once per version: `node test/unit/wire-fixtures/write.ts`. It never
- * overwrites a file: agents in use still send these bytes and have them on their disks.
+ * Saves the bytes that this version sends and stores, once per version:
+ * `node test/unit/wire-fixtures/write.ts`. It never overwrites a file: agents in use still send these bytes
+ * and have them on their disks.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

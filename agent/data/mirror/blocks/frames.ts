@@ -1,4 +1,7 @@
-/** The messages between sender and receiver. The index file and the spool use the same format: a frame is two lengths, JSON, and data. */
+/**
+ * The messages between sender and receiver. The index file and the spool use the same format: a frame is two
+ * lengths, JSON, and data.
+ */
 import { on } from 'node:events';
 import { readSync, writeSync } from 'node:fs';
 import type { Readable, Writable } from 'node:stream';
@@ -25,7 +28,10 @@ const MESSAGES = {
   put: { path: indexPathShape, entry: indexEntryShape },
   /** The frame's data has the blocks whose checksums have changed, except holes. */
   stripe: { path: indexPathShape, stripe: integer(0, 2 ** 32), sums: text() },
-  /** Ends a sync. A time means that the sync has made a complete copy. The receiver answers with `done` once all is on its disk. */
+  /**
+   * Ends a sync. A time means that the sync has made a complete copy. The receiver answers with `done` once
+   * all is on its disk.
+   */
   end: { takenAtMs: nullable(integer()) },
   done: {},
   failed: { why: text(10_000) },

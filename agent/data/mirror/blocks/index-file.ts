@@ -44,7 +44,10 @@ export function readIndex(home: string, number: number): MirrorIndex {
   }
 }
 
-/** Reads all files of the copy. The index has no stamps, so the sender reads all of its files too, but sends no block twice. */
+/**
+ * Reads all files of the copy. The index has no stamps, so the sender reads all of its files too, but sends
+ * no block twice.
+ */
 export async function rebuildIndex(home: string): Promise<MirrorIndex> {
   const source = {
     folder: mirrorDataPath(home),

@@ -1,4 +1,7 @@
-/** The journal of a standby: new blocks wait here until their copy is complete (rule M2). A record is a block's checksum, its length, and its data. */
+/**
+ * The journal of a standby: new blocks wait here until their copy is complete (rule M2). A record is a
+ * block's checksum, its length, and its data.
+ */
 import { closeSync, constants, fstatSync, fsyncSync, openSync, rmSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { mirrorDataPath, mirrorJournalFile } from '../paths.ts';
@@ -60,7 +63,10 @@ export class MirrorJournal {
   }
 }
 
-/** Updates the folder from copy `number - 1` to copy `number`. Can be repeated after an interruption at any point. */
+/**
+ * Updates the folder from copy `number - 1` to copy `number`. Can be repeated after an interruption at any
+ * point.
+ */
 export async function applyJournal(home: string, number: number): Promise<void> {
   const unlock = await lockMirror(home, 'patch');
   try {
@@ -71,8 +77,8 @@ export async function applyJournal(home: string, number: number): Promise<void> 
 }
 
 /**
- * Yields after each change. The changes come from comparing the two indexes, not from the order of arrival: a repeated
- * write could otherwise go through a link that a later change has made.
+ * Yields after each change. The changes come from comparing the two indexes, not from the order of arrival: a
+ * repeated write could otherwise go through a link that a later change has made.
  */
 export function* applyJournalInSteps(home: string, number: number): Generator<void> {
   const [tree, wanted] = [readIndex(home, number - 1), readIndex(home, number)];

@@ -96,7 +96,10 @@ const stats = Buffer.alloc(256);
 const fields = new Uint32Array(stats.buffer, stats.byteOffset, 64);
 const wide = (at: number): number => fields[at]! + fields[at + 1]! * 2 ** 32;
 
-/** Returns the stamp of a regular file without hard links, or null. This takes half the time of `lstatSync`, which builds 18 values. */
+/**
+ * Returns the stamp of a regular file without hard links, or null. This takes half the time of `lstatSync`,
+ * which builds 18 values.
+ */
 export function fastFileStamp(folder: number, name: string): string | null {
   scratch[scratch.write(name, 'latin1')] = 0;
   if (c.statx(SYS_STATX, folder, scratch, AT_SYMLINK_NOFOLLOW, STAMP_FIELDS, stats) !== 0) return null;
@@ -105,7 +108,10 @@ export function fastFileStamp(folder: number, name: string): string | null {
   return `${wide(8)}:${wide(10)}:${wide(24)}${String(fields[26]).padStart(9, '0')}`;
 }
 
-/** Opens a file without a name on the folder's file system. The kernel deletes the file when this process ends. */
+/**
+ * Opens a file without a name on the folder's file system. The kernel deletes the file when this process
+ * ends.
+ */
 export const openTempFile = (folder: string): number => openSync(folder, O_TMPFILE | constants.O_RDWR, 0o600);
 
 /** Makes `to` share the blocks of `from`. Throws if the file system has no reflinks. */
@@ -123,7 +129,9 @@ export function nextData(fd: number, from: number): number {
 export const punchHole = (fd: number, at: number, length: number): boolean =>
   c.fallocate(fd, PUNCH_HOLE_KEEP_SIZE, at, length) === 0;
 
-/** Writes a file's dirty pages. The next write through a memory map then faults, which moves the file's ctime. */
+/**
+ * Writes a file's dirty pages. The next write through a memory map then faults, which moves the file's ctime.
+ */
 export const flushDirtyPages = (fd: number): void =>
   void checked(c.syncRange(fd, 0, 0, WRITE_AND_WAIT), 'sync');
 
@@ -145,7 +153,10 @@ export function tryLock(fd: number): boolean {
 export interface Extent {
   from: number;
   to: number;
-  /** place on the disk minus place in the file; null if the place does not identify the data, as with compression */
+  /**
+   * place on the disk minus place in the file; null if the place does not identify the data, as with
+   * compression
+   */
   shift: bigint | null;
 }
 

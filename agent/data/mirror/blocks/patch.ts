@@ -23,9 +23,15 @@ import { pathOnDisk } from './scan.ts';
 import { type ChangedBlock, HOLE_CHECKSUM, STRIPE_BYTES, ZERO_BLOCK } from './sums.ts';
 import { type IndexChange, type IndexEntry, type MirrorIndex, parentOf } from './tree.ts';
 
-/** Like tar, an agent without root keeps modes but not owners. It must also make an entry writable before it changes it. */
+/**
+ * Like tar, an agent without root keeps modes but not owners. It must also make an entry writable before it
+ * changes it.
+ */
 export const IS_ROOT = process.getuid?.() === 0;
-/** Beyond this many entries, syncing the whole file system is faster, although that also writes the data of other programs. */
+/**
+ * Beyond this many entries, syncing the whole file system is faster, although that also writes the data of
+ * other programs.
+ */
 const MAX_SINGLE_SYNCS = 100;
 const WRITE_BEHIND_BYTES = 8 * STRIPE_BYTES;
 
@@ -65,7 +71,10 @@ export class MirrorPatcher {
     } else if (entry.kind !== 'link') setAttributes(this.place(path), entry);
   }
 
-  /** Returns when all changes are on the disk. `wasSynced`: the folder was flushed before, so only this patcher's changes need it. */
+  /**
+   * Returns when all changes are on the disk. `wasSynced`: the folder was flushed before, so only this
+   * patcher's changes need it.
+   */
   sync(wasSynced: boolean): void {
     this.closeFile();
     for (const path of this.touched) {

@@ -1,4 +1,6 @@
-/** The receiving end of a mirror. Its agent keeps the catalog, which alone says whether a copy is complete. */
+/**
+ * The receiving end of a mirror. Its agent keeps the catalog, which alone says whether a copy is complete.
+ */
 import { statfsSync, statSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
 import { firstLineOf } from '../../../base/system/error-text.ts';
@@ -31,7 +33,10 @@ export interface MirrorTarget {
 
 export interface ReceiverOptions {
   targets: MirrorTarget[];
-  /** If true, a complete copy stays intact until the next one is complete (rule M2). Otherwise it is patched in place. */
+  /**
+   * If true, a complete copy stays intact until the next one is complete (rule M2). Otherwise it is patched
+   * in place.
+   */
   hasJournal: boolean;
   /** The disk must have room for the copy so many times. Default: 1. */
   roomFactor?: number;
@@ -42,7 +47,10 @@ export interface ReceiverOptions {
 export interface CatalogWriter {
   /** Comes before the first change of a sync. Throws to refuse the sync. */
   begin(): Promise<void>;
-  /** Marks the next copies of all targets as complete, in one step (rule M3). Their numbers are one higher, or 1. */
+  /**
+   * Marks the next copies of all targets as complete, in one step (rule M3). Their numbers are one higher, or
+   * 1.
+   */
   commit(takenAtMs: number): Promise<void>;
 }
 

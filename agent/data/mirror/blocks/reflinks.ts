@@ -1,6 +1,6 @@
 /**
- * Reflinks of large files, on file systems that have them. A reflink keeps a file's data of one moment without reading it,
- * and two reflinks show by their extents which blocks were written in between.
+ * Reflinks of large files, on file systems that have them. A reflink keeps a file's data of one moment
+ * without reading it, and two reflinks show by their extents which blocks were written in between.
  */
 import { closeSync, fstatSync } from 'node:fs';
 import { codeOf, type Extent, extentsOf, makeReflink, openTempFile } from './linux.ts';

@@ -1,4 +1,7 @@
-/** Lists and describes the entries of a folder, as tar does: without sockets, and without following symbolic links. */
+/**
+ * Lists and describes the entries of a folder, as tar does: without sockets, and without following symbolic
+ * links.
+ */
 import {
   type BigIntStats,
   closeSync,
@@ -36,7 +39,10 @@ export function entryTypeOf(place: Buffer, stats: BigIntStats): EntryType | null
   return type === constants.S_IFSOCK ? null : { kind: 'node', target: `${type}:${stats.rdev}` };
 }
 
-/** Lists the names in a folder, except files whose stamp matches the index. Sets `isUnchanged` on the folder's nodes in the index. */
+/**
+ * Lists the names in a folder, except files whose stamp matches the index. Sets `isUnchanged` on the folder's
+ * nodes in the index.
+ */
 function changedNames(place: Buffer, known: IndexNode['children'], onEntry?: () => void): string[] {
   const names = readdirSync(place, 'latin1');
   if (!known) return names;
@@ -54,8 +60,8 @@ function changedNames(place: Buffer, known: IndexNode['children'], onEntry?: () 
 }
 
 /**
- * Lists each folder before its entries, and leaves out the unchanged files of `index`. `onGone` hears of entries that vanish meanwhile;
- * `onEntry` may throw to end the scan.
+ * Lists each folder before its entries, and leaves out the unchanged files of `index`. `onGone` hears of
+ * entries that vanish meanwhile; `onEntry` may throw to end the scan.
  */
 export function scanFolder(
   folder: string,

@@ -74,7 +74,9 @@ export class MirrorSender {
     this.frames = framesFrom(link);
   }
 
-  /** Gets the indexes of the copies, and returns the size of the volumes. Throws if the receiver has no room. */
+  /**
+   * Gets the indexes of the copies, and returns the size of the volumes. Throws if the receiver has no room.
+   */
   async open(): Promise<number> {
     const bytes = this.options.folders.map((folder) => scannedBytes(scanFolder(folder, ignore).values()));
     this.batch.add({ kind: 'sizes', bytes });
@@ -93,7 +95,9 @@ export class MirrorSender {
     return bytes.reduce((sum, one) => sum + one, 0);
   }
 
-  /** Sends what has changed. `isStill`: nothing writes to the folders. Returns how long the scan took, in ms. */
+  /**
+   * Sends what has changed. `isStill`: nothing writes to the folders. Returns how long the scan took, in ms.
+   */
   async send(isStill: boolean): Promise<number> {
     const onGone = isStill ? refuseGone : ignore;
     const began = performance.now();
@@ -104,7 +108,10 @@ export class MirrorSender {
     return lookMs;
   }
 
-  /** Spools the changes locally while the tasks are frozen, without using the network (rule M5). Returns false if that takes too long. */
+  /**
+   * Spools the changes locally while the tasks are frozen, without using the network (rule M5). Returns false
+   * if that takes too long.
+   */
   capture(limitMs: number): boolean {
     const deadline = performance.now() + limitMs;
     const checkTime = (): void => {
@@ -136,7 +143,9 @@ export class MirrorSender {
     }
   }
 
-  /** Sends what was captured, and waits until the receiver has it on its disk. Returns all bytes sent so far. */
+  /**
+   * Sends what was captured, and waits until the receiver has it on its disk. Returns all bytes sent so far.
+   */
   async end(takenAtMs: number | null): Promise<number> {
     await this.write(this.batch.take());
     if (this.spool !== undefined) for (const piece of readChunks(this.spool)) await this.write(piece);
@@ -176,7 +185,9 @@ export class MirrorSender {
     }
   }
 
-  /** Reports progress. Also yields, so that this process notices a failed receiver or the loss of its agent. */
+  /**
+   * Reports progress. Also yields, so that this process notices a failed receiver or the loss of its agent.
+   */
   private async tell(): Promise<void> {
     this.toldAt = performance.now();
     this.onProgress({ ...this.progress });

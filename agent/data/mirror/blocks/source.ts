@@ -61,7 +61,10 @@ export interface SyncStep {
   later?: Iterable<SyncStep>;
 }
 
-/** ext4, xfs, btrfs and f2fs move a file's ctime at the first write to a clean page of a memory map. tmpfs does not. */
+/**
+ * ext4, xfs, btrfs and f2fs move a file's ctime at the first write to a clean page of a memory map. tmpfs
+ * does not.
+ */
 const WITH_STAMPS = [0xef53, 0x5846_5342, 0x9123_683e, 0xf2f5_2010];
 /** A younger ctime proves nothing: clocks are coarse, and a write may still be under way (rule M1). */
 const SETTLED_MS = 2_000;
@@ -81,7 +84,10 @@ export const openSyncSource = (folder: string, tree: MirrorIndex): SyncSource =>
 /** Device numbers change between boots, so a folder is identified by its inode and its birth time. */
 const identityOf = ({ ino, birthtimeNs }: BigIntStats): string => `${ino}:${birthtimeNs}`;
 
-/** Refuses an empty folder that has taken the place of the one with the data, as when a disk is not mounted (rule M7). */
+/**
+ * Refuses an empty folder that has taken the place of the one with the data, as when a disk is not mounted
+ * (rule M7).
+ */
 export function refuseEmptySource({ folder, tree }: SyncSource): void {
   const { origin } = tree.top.entry;
   if (origin === '' || origin === identityOf(lstatSync(folder, { bigint: true }))) return;
@@ -96,7 +102,10 @@ export function isEntryChanged({ tree }: SyncSource, path: string, found: Scanne
   return !known || !isSameType(known, found) || known.stamp !== found.stamp;
 }
 
-/** `onGone` is called for entries that have vanished or changed type since the scan. The copy keeps its old version of them. */
+/**
+ * `onGone` is called for entries that have vanished or changed type since the scan. The copy keeps its old
+ * version of them.
+ */
 export function* syncSteps(
   source: SyncSource,
   found: ReadonlyMap<string, ScannedEntry>,
@@ -190,7 +199,8 @@ function* reflinkSteps(
   reflink: number,
 ): Generator<SyncStep> {
   const written = reflinks.writtenSince(file.path, reflink, file.size);
-  // A reflink shares no page cache with its file, and a disk serves many scattered reads at once far faster than one by one.
+  // A reflink shares no page cache with its file, and a disk serves many scattered reads at once far faster
+  // than one by one.
   for (const block of [...(written ?? [])].slice(0, MAX_READ_AHEAD))
     startReadahead(reflink, block * BLOCK_BYTES, BLOCK_BYTES);
   yield* stripeSteps(tree, file, reflink, written);

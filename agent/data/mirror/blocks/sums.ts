@@ -1,4 +1,7 @@
-/** Files are compared in blocks, and read and sent in stripes of 16 blocks. The sums of a stripe are one string. */
+/**
+ * Files are compared in blocks, and read and sent in stripes of 16 blocks. The sums of a stripe are one
+ * string.
+ */
 import { createCipheriv, randomBytes } from 'node:crypto';
 
 export const BLOCK_BYTES = 65_536;
@@ -14,8 +17,8 @@ const IV = Buffer.alloc(12);
 export const newChecksumKey = (): string => randomBytes(16).toString('hex');
 
 /**
- * Returns 96 bits of the block's GMAC, which is several times faster than SHA-256. No container can read the mirror's
- * key, so none can make two blocks with one sum.
+ * Returns 96 bits of the block's GMAC, which is several times faster than SHA-256. No container can read the
+ * mirror's key, so none can make two blocks with one sum.
  */
 export function blockChecksum(key: Buffer, block: Buffer): string {
   const cipher = createCipheriv('aes-128-gcm', key, IV).setAAD(block);

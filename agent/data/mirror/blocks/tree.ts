@@ -1,6 +1,6 @@
 /**
- * The index of a copy: its entries, and the sums of their blocks. Both hosts keep it by applying the same changes.
- * A path is '' for the top folder and else like '/a/b', with one character for each byte.
+ * The index of a copy: its entries, and the sums of their blocks. Both hosts keep it by applying the same
+ * changes. A path is '' for the top folder and else like '/a/b', with one character for each byte.
  */
 import { integer, list, object, oneOf, pair, text } from '../../../../protocol/base/wire/shape.ts';
 import { blocksInStripe, CHECKSUM_CHARS, type ChangedBlock, changedBlocks, STRIPE_BYTES } from './sums.ts';
@@ -20,7 +20,9 @@ export const indexEntryShape = object({
   mtime: text(30),
   /** names, and values in base64 */
   xattrs: list(pair(text(255), text(90_000)), 10_000),
-  /** While the source shows this stamp, the entry is unchanged (rule M1). '': the entry must be read again. */
+  /**
+   * While the source shows this stamp, the entry is unchanged (rule M1). '': the entry must be read again.
+   */
   stamp: text(100),
   /** identifies the source's top folder, if that has data (rule M7) */
   origin: text(100),
@@ -87,8 +89,8 @@ export class MirrorIndex {
   }
 
   /**
-   * Returns the blocks that the change alters. Throws unless its path leads through folders of the index alone, so
-   * that no sender can write outside the copy (rule M8).
+   * Returns the blocks that the change alters. Throws unless its path leads through folders of the index
+   * alone, so that no sender can write outside the copy (rule M8).
    */
   apply(change: IndexChange): ChangedBlock[] {
     const { path } = change;
@@ -146,7 +148,10 @@ export class MirrorIndex {
     }
   }
 
-  /** Yields the removal of each entry that `wanted` lacks or has with another type. The caller applies each removal before it takes the next. */
+  /**
+   * Yields the removal of each entry that `wanted` lacks or has with another type. The caller applies each
+   * removal before it takes the next.
+   */
   *removals(wanted: (path: string) => EntryType | undefined): Generator<IndexChange> {
     for (const [path, { entry }] of this.walk(({ isUnchanged }) => !isUnchanged)) {
       const isStale = !isSameType(entry, wanted(path)) || (entry.kind === 'link' && !this.get(entry.target));

@@ -83,7 +83,10 @@ async function lendersOf(lookup: Lookup, { VolumesFrom }: MountOptions): Promise
   return found.filter((one) => one !== null);
 }
 
-/** True if `docker rm -v` of this container could delete a kept volume of another one. Containers of older agents have no label. */
+/**
+ * True if `docker rm -v` of this container could delete a kept volume of another one. Containers of older
+ * agents have no label.
+ */
 export const borrowsKeptVolume = ({ Config, HostConfig }: InspectedMounts): boolean =>
   (HostConfig.VolumesFrom ?? []).length > 0 && Config.Labels?.[BORROWS_VOLUME_LABEL] !== 'false';
 
@@ -94,7 +97,10 @@ async function borrowsLabel(lookup: Lookup, options: MountOptions): Promise<Labe
   return lenders.length > 0 ? { [BORROWS_VOLUME_LABEL]: String(hasData) } : {};
 }
 
-/** Lists the paths at which a container has a named volume, a bind mount, a tmpfs or a volume of another container. */
+/**
+ * Lists the paths at which a container has a named volume, a bind mount, a tmpfs or a volume of another
+ * container.
+ */
 async function takenPaths(lookup: Lookup, options: MountOptions): Promise<string[]> {
   const { Mounts, Tmpfs } = options;
   const others = await lendersOf(lookup, options);
@@ -111,12 +117,21 @@ async function takenPaths(lookup: Lookup, options: MountOptions): Promise<string
 const folderOf = ({ Mounts }: InspectedMounts, volume: string): string | undefined =>
   Mounts?.find(({ Name }) => Name === volume)?.Source;
 
-/** Matches an environment variable of the official Redis and Valkey images. These start the server if the command begins with an option or a config file. */
+/**
+ * Matches an environment variable of the official Redis and Valkey images. These start the server if the
+ * command begins with an option or a config file.
+ */
 const OF_REDIS_IMAGE = /^(?:REDIS|VALKEY)_(?:VERSION|DOWNLOAD_URL)=/;
-/** Only the command can rule out snapshots. A config file is not read, so it counts as having Redis's defaults. */
+/**
+ * Only the command can rule out snapshots. A config file is not read, so it counts as having Redis's
+ * defaults.
+ */
 const NO_SNAPSHOTS = /--sentinel\b|--save(?!\s+['"]?\d)/;
 
-/** By default, Redis writes its first snapshot only after an hour, or when it stops. So a drain must not wait to see the file. */
+/**
+ * By default, Redis writes its first snapshot only after an hour, or when it stops. So a drain must not wait
+ * to see the file.
+ */
 function rdbOf(found: InspectedMounts, path: string, volume: string): Pick<AnonymousVolume, 'hasRdb'> {
   const { Entrypoint, Cmd, Env, WorkingDir = '' } = found.Config;
   const command = [...(Entrypoint ?? []), ...(Cmd ?? [])].join(' ');
@@ -131,7 +146,10 @@ function rdbOf(found: InspectedMounts, path: string, volume: string): Pick<Anony
 
 const HISTORY_FILE = /^\.\w+_history$/;
 
-/** True if the folder has only history files and empty folders. A database's volume may be its user's home, where shells and clients leave their history while the data is in a mount below. */
+/**
+ * True if the folder has only history files and empty folders. A database's volume may be its user's home,
+ * where shells and clients leave their history while the data is in a mount below.
+ */
 function hasOnlyHistory(folder: string): boolean {
   const entries = readdirSync(folder, { withFileTypes: true });
   return entries.every((entry) =>
@@ -148,7 +166,10 @@ function holdsOf(found: InspectedMounts, path: string, volume: string): Pick<Ano
   return { holds: emptyFolderFlag(folder).isEmpty ? 'nothing' : 'files' };
 }
 
-/** Lists the anonymous volumes of one of our containers. Containers of older agents have no label, so their image is asked. */
+/**
+ * Lists the anonymous volumes of one of our containers. Containers of older agents have no label, so their
+ * image is asked.
+ */
 export async function listAnonymousVolumes(
   lookup: Lookup,
   found: InspectedMounts,
@@ -175,7 +196,10 @@ export async function listAnonymousVolumes(
 const pathsIn = (label: string | undefined): Record<string, unknown> | null =>
   tryOr(null, () => (label === undefined ? null : Object(JSON.parse(label))));
 
-/** Tells for each path at which a new container gets an anonymous volume whether that outlives updates. Null: the image is missing. */
+/**
+ * Tells for each path at which a new container gets an anonymous volume whether that outlives updates. Null:
+ * the image is missing.
+ */
 async function anonymousPaths(
   lookup: Lookup,
   image: string,
@@ -239,7 +263,10 @@ export async function withAnonymousVolumes(lookup: Lookup, plan: ContainerPlan):
   };
 }
 
-/** Lists the volumes of the Compose container that the task replaces. Throws StartBlocked while that container writes them. */
+/**
+ * Lists the volumes of the Compose container that the task replaces. Throws StartBlocked while that container
+ * writes them.
+ */
 async function ofCompose(
   { connection, callMs }: Lookup,
   { compose }: AnonymousVolumePlan,

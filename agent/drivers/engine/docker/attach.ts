@@ -1,4 +1,7 @@
-/** Starts the container of a one-off command with its caller attached, so that input and output pass as exact bytes. */
+/**
+ * Starts the container of a one-off command with its caller attached, so that input and output pass as exact
+ * bytes.
+ */
 import type { Duplex } from 'node:stream';
 import { json } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
@@ -23,7 +26,10 @@ interface Parts {
   timing: EngineTiming;
 }
 
-/** Adds to the body of Docker's create call. Engines before 23.0 ignore `ConsoleSize`, and get the size after the start. */
+/**
+ * Adds to the body of Docker's create call. Engines before 23.0 ignore `ConsoleSize`, and get the size after
+ * the start.
+ */
 export const withAttachOptions = (
   body: Record<string, unknown>,
   { size }: AttachedClient,
@@ -66,7 +72,8 @@ export async function startAttached(
 
   try {
     const output = bufferContainerOutput(await attach({ stdout: '1', stderr: '1' }), isRunning);
-    // Input has its own connection. Otherwise a write to a command that has ended would cut off the rest of its output.
+    // Input has its own connection. Otherwise a write to a command that has ended would cut off the rest of
+    // its output.
     const kill = [process.execPath, KILL, JSON.stringify(target), id];
     const input = OpenStdin ? await killOnBrokenStdin(await attach({ stdin: '1' }), kill) : null;
     over.signal.addEventListener('abort', () => {

@@ -17,8 +17,8 @@ export interface FrozenCgroups {
 }
 
 /**
- * The guard thaws the groups when its input ends, as when the agent dies, and after some seconds, in case the agent
- * hangs. Arguments: the seconds, and the groups' files.
+ * The guard thaws the groups when its input ends, as when the agent dies, and after some seconds, in case the
+ * agent hangs. Arguments: the seconds, and the groups' files.
  */
 const GUARD = `trap '' HUP INT TERM; seconds=$1; shift
 thaw() { for file; do case $file in *.state) echo THAWED;; *) echo 0;; esac >"$file"; done; }
@@ -64,7 +64,10 @@ function set(file: string, isToFreeze: boolean): boolean {
   }
 }
 
-/** Resolves when all cgroups are frozen, or after `limitMs`: a process that waits for a slow disk cannot be frozen. */
+/**
+ * Resolves when all cgroups are frozen, or after `limitMs`: a process that waits for a slow disk cannot be
+ * frozen.
+ */
 export async function freezeCgroups(files: readonly string[], limitMs: number): Promise<FrozenCgroups> {
   if (files.length === 0) return { sinceMs: Date.now(), thaw: () => true };
   const seconds = String(Math.ceil(limitMs / 1_000) + 1);

@@ -1,4 +1,6 @@
-/** Reads the counters of a container from its cgroup and /proc, with cgroup v1 or v2 and either cgroup driver. */
+/**
+ * Reads the counters of a container from its cgroup and /proc, with cgroup v1 or v2 and either cgroup driver.
+ */
 import { type ContainerCounters, readKernelFile, readTraffic, sumTraffic } from '../counters.ts';
 import type { MainProcess } from './main-process.ts';
 
@@ -8,8 +10,9 @@ const numberIn = (text: string, pattern = /^(\d+)/): number | null => {
 };
 
 /**
- * Null if the process is not in the container's cgroup, or if that cannot be read. The container has then ended, or the agent sees
- * another machine or namespace than the engine. `root` is the folder with `proc` and `sys`.
+ * Null if the process is not in the container's cgroup, or if that cannot be read. The container has then
+ * ended, or the agent sees another machine or namespace than the engine. `root` is the folder with `proc` and
+ * `sys`.
  */
 export function readCgroup(id: string, main: MainProcess, root = ''): ContainerCounters | null {
   const groups = parseCgroupPaths(id, readKernelFile(`${root}/proc/${main.pid}/cgroup`));
@@ -34,15 +37,18 @@ export function readCgroup(id: string, main: MainProcess, root = ''): ContainerC
 }
 
 /**
- * Returns the page cache that the kernel can drop, from the figures of `memory.stat`. A file that was read twice is on the active list.
- * Shared memory, tmpfs and locked pages are on neither list. In cgroup v1, only the totals include the groups further down.
+ * Returns the page cache that the kernel can drop, from the figures of `memory.stat`. A file that was read
+ * twice is on the active list. Shared memory, tmpfs and locked pages are on neither list. In cgroup v1, only
+ * the totals include the groups further down.
  */
 export function reclaimableCache(stat: (key: string) => number | null): number {
   const bytesOn = (list: string): number => stat(`total_${list}`) || stat(list) || 0;
   return bytesOn('active_file') + bytesOn('inactive_file');
 }
 
-/** The container's group for each controller; that of v2 is ''. The drivers name it `ID` or `docker-ID.scope`. */
+/**
+ * The container's group for each controller; that of v2 is ''. The drivers name it `ID` or `docker-ID.scope`.
+ */
 export function parseCgroupPaths(id: string, lines: string): Map<string, string> {
   const groups = new Map<string, string>();
   for (const [, controllers = '', path = ''] of lines.matchAll(/^\d+:([^:]*):(.*)$/gm)) {

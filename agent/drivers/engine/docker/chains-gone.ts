@@ -8,10 +8,16 @@ import { type DockerApi, DockerFailed, getField } from './connection.ts';
 const ASK_MS = 2_000;
 
 const GONE = "Docker's own firewall chains are gone";
-/** Matches the networks that work without Docker's chains: `host`, `none`, and the overlay network, whose rules the agent maintains. */
+/**
+ * Matches the networks that work without Docker's chains: `host`, `none`, and the overlay network, whose
+ * rules the agent maintains.
+ */
 const WITHOUT_CHAINS = /^(?:shoal(?:-[\d.]+)?|host|none)$/;
 
-/** Names the containers of Docker's list that need its chains: those on its own bridges, and those whose ports it publishes. */
+/**
+ * Names the containers of Docker's list that need its chains: those on its own bridges, and those whose ports
+ * it publishes.
+ */
 export function containersNeedingChains(listed: unknown): string[] {
   const needsChains = (container: unknown): boolean =>
     Object.keys(Object(getField(getField(container, 'NetworkSettings'), 'Networks'))).some(
@@ -38,7 +44,9 @@ async function remedyOf(connection: DockerApi): Promise<string> {
 export const lostChainsError = async (connection: DockerApi): Promise<string> =>
   `${GONE}, so it cannot publish ports or create networks: ${await remedyOf(connection)}`;
 
-/** Says what is broken now. `isDropping`: Docker's policy to drop forwarded packets has outlasted its chains. */
+/**
+ * Says what is broken now. `isDropping`: Docker's policy to drop forwarded packets has outlasted its chains.
+ */
 export async function describeLostChains(connection: DockerApi, isDropping: boolean): Promise<string> {
   if (isDropping)
     return `${GONE}; its policy still drops forwarded packets, so any container here may be unable to make or receive connections: ${await remedyOf(connection)}`;
@@ -52,7 +60,10 @@ export async function describeLostChains(connection: DockerApi, isDropping: bool
   return `${GONE}; ${harm}: ${await remedyOf(connection)}`;
 }
 
-/** Explains a start or a new network that failed because the chains are gone. Docker itself prints a whole command and no advice. */
+/**
+ * Explains a start or a new network that failed because the chains are gone. Docker itself prints a whole
+ * command and no advice.
+ */
 export async function explainLostChains(connection: DockerApi, err: unknown): Promise<unknown> {
   const said = err instanceof DockerFailed && IPTABLES_CHAIN_ERROR.exec(err.message)?.[0];
   if (!said) return err;

@@ -21,7 +21,10 @@ export interface EngineRequest {
   body?: object;
   /** sent as it is, instead of `body` */
   tar?: Readable;
-  /** use a new connection: an engine that is shutting down answers on old connections but accepts no new connections */
+  /**
+   * use a new connection: an engine that is shutting down answers on old connections but accepts no new
+   * connections
+   */
   isFresh?: boolean;
   /** login for the registry that the engine will ask */
   login?: object | null;
@@ -29,7 +32,10 @@ export interface EngineRequest {
 
 export type EngineCall = Method | EngineRequest;
 
-/** Options for a method that creates something. dockerode would otherwise repeat the whole body, passwords included, in the URL. */
+/**
+ * Options for a method that creates something. dockerode would otherwise repeat the whole body, passwords
+ * included, in the URL.
+ */
 export const dockerodeOptions = <Body extends object>(body: Body, query: EngineRequest['query'] = {}): Body =>
   ({ _body: body, _query: defined(query) }) as Body;
 
@@ -53,11 +59,17 @@ export class EngineRefused extends Error {
 }
 
 export interface DockerClient {
-  /** Returns the result of a dockerode method, or the body of a plain request: parsed JSON, text, or null if it is empty. */
+  /**
+   * Returns the result of a dockerode method, or the body of a plain request: parsed JSON, text, or null if
+   * it is empty.
+   */
   ask(call: EngineCall, signal: AbortSignal): Promise<unknown>;
   /** The answer as a stream. */
   stream(call: EngineCall, signal: AbortSignal): Promise<IncomingMessage>;
-  /** For commands in containers: afterwards the connection carries the command's input and output instead of HTTP. */
+  /**
+   * For commands in containers: afterwards the connection carries the command's input and output instead of
+   * HTTP.
+   */
   hijack(call: EngineCall, signal: AbortSignal): Promise<Duplex>;
   /** Closes all connections except hijacked connections, which their users close. */
   close(): void;
@@ -70,7 +82,10 @@ export function openDockerClient(endpoint: DockerAddress): DockerClient {
   const Agent = endpoint.certificates === undefined ? PlainAgent : TlsAgent;
   const agents = [new Agent({ keepAlive: true, keepAliveMsecs: 15_000 }), new Agent()] as const;
   const [kept, single] = [modemOf(endpoint, agents[0]), modemOf(endpoint, agents[1])];
-  /** version of the API for our calls; read again after each failed call, since the engine may have been replaced */
+  /**
+   * version of the API for our calls; read again after each failed call, since the engine may have been
+   * replaced
+   */
   let version: string | undefined;
 
   async function dial(modem: Modem, dialled: ModemRequest, signal: AbortSignal): Promise<IncomingMessage> {
@@ -89,7 +104,10 @@ export function openDockerClient(endpoint: DockerAddress): DockerClient {
     return answer ? spokenVersion(answer.resume().headers['api-version']) : '';
   }
 
-  /** Every answer is taken as a stream and then given to `read`, since the modem never notices a body that breaks off. */
+  /**
+   * Every answer is taken as a stream and then given to `read`, since the modem never notices a body that
+   * breaks off.
+   */
   function run<T>(
     call: EngineCall,
     signal: AbortSignal,
@@ -120,7 +138,10 @@ export function createDockerode(answer: (dialled: ModemRequest) => Promise<unkno
   return new Docker({ modem: { dial } } as Docker.DockerOptions);
 }
 
-/** Sets every option explicitly, so that variables such as DOCKER_HOST cannot redirect the agent to another engine. */
+/**
+ * Sets every option explicitly, so that variables such as DOCKER_HOST cannot redirect the agent to another
+ * engine.
+ */
 function modemOf({ socketPath, host, port, certificates }: DockerAddress, agent: PlainAgent): Modem {
   const protocol = certificates === undefined ? 'http' : 'https';
   const { ca, cert, key } = certificates === undefined ? {} : readCertificates(certificates);
@@ -178,7 +199,10 @@ const send = (modem: Modem, dialled: ModemRequest, abortSignal: AbortSignal): Pr
     );
   });
 
-/** Converts the modem's error to `EngineRefused`, without the status that the modem puts before the engine's message. */
+/**
+ * Converts the modem's error to `EngineRefused`, without the status that the modem puts before the engine's
+ * message.
+ */
 function refusalIn(error: Error & { statusCode?: number }): Error {
   const words = error.message.replace(/^\(HTTP code \d+\) unexpected - /, '').trim();
   return error.statusCode === undefined ? error : new EngineRefused(words, error.statusCode);

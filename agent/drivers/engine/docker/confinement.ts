@@ -8,7 +8,10 @@ import { type DockerApi, DockerFailed, getField, stringField } from './connectio
 
 type Bind = Extract<SpecMount, { Type: 'bind' }>;
 
-/** Reads Docker's `/info`. With `userns-remap` the engine's folder is named by the ids of its root, as `100000.100000`. */
+/**
+ * Reads Docker's `/info`. With `userns-remap` the engine's folder is named by the ids of its root, as
+ * `100000.100000`.
+ */
 export function parseConfinement(info: unknown): EngineConfinement {
   const options = [getField(info, 'SecurityOptions')].flat().map((one) => String(one).split(',', 1)[0]);
   const root = stringField(info, 'DockerRootDir') ?? '';
@@ -57,7 +60,11 @@ function bindText({ Source, Target, ReadOnly, BindOptions }: Bind, label: string
   return `${Source}:${Target}:${words.join(',')}`;
 }
 
-/** Moves configs, secrets and the bind mounts with `z` or `Z` to `Binds`, since Docker sets SELinux labels only there. A missing source stays in `Mounts`: there Docker refuses it, while `Binds` would create an empty folder. */
+/**
+ * Moves configs, secrets and the bind mounts with `z` or `Z` to `Binds`, since Docker sets SELinux labels
+ * only there. A missing source stays in `Mounts`: there Docker refuses it, while `Binds` would create an
+ * empty folder.
+ */
 export function withSelinuxLabels(plan: ContainerPlan, { hasSelinux }: EngineConfinement): ContainerPlan {
   if (!hasSelinux) return plan;
   const files = new Set(plan.files?.map(({ target }) => target));
@@ -73,7 +80,10 @@ export function withSelinuxLabels(plan: ContainerPlan, { hasSelinux }: EngineCon
 export const snapMountError = (path: string): string =>
   `Docker from snap cannot mount ${path}, since a snap sees only parts of the host: install Docker from packages instead (apt-get install docker.io). \`snap remove docker\` deletes the snap's volumes, so save them first`;
 
-/** Explains the error of a start if it names one of these paths and the engine is a snap. Other errors are returned unchanged. */
+/**
+ * Explains the error of a start if it names one of these paths and the engine is a snap. Other errors are
+ * returned unchanged.
+ */
 export async function explainSnapError(
   connection: DockerApi,
   error: unknown,

@@ -22,12 +22,15 @@ export class DockerFailed extends Error {
 
 export interface DockerApi {
   /**
-   * Returns one parsed answer, or throws CallFailed after `ms`. `what` completes the message "the engine did not ... in 10 s".
+   * Returns one parsed answer, or throws CallFailed after `ms`. `what` completes the message "the engine did
+   * not ... in 10 s".
    */
   call<T = unknown>(what: string, ms: number, request: EngineCall): Promise<T>;
   /** Like `call`, for streamed answers: the timeout covers only the headers, and `signal` ends the stream. */
   open(what: string, ms: number, signal: AbortSignal, request: EngineCall): Promise<IncomingMessage>;
-  /** Returns the raw connection, for the input and output of a command. The timeout covers only the upgrade. */
+  /**
+   * Returns the raw connection, for the input and output of a command. The timeout covers only the upgrade.
+   */
   hijack(what: string, ms: number, request: EngineCall): Promise<Duplex>;
   /** Ends all calls and streams. */
   close(): void;
@@ -61,8 +64,8 @@ export function connectDocker(target: DockerTarget): DockerApi {
       reject(toDockerFailed(err, target));
     };
     const cancel = (): void => fail(new DockerFailed(`the call to ${what} was cancelled`));
-    // If this process was stalled, the answer may be unread in the socket. Let the event loop read once more before
-    // timing out.
+    // If this process was stalled, the answer may be unread in the socket. Let the event loop read once more
+    // before timing out.
     const giveUp = (): void => void setImmediate(() => setImmediate(() => fail(timeOut(what, ms))));
     const timer = setTimeout(giveUp, Math.min(ms, MAX_TIMER_MS));
     signal?.addEventListener('abort', cancel);

@@ -25,7 +25,10 @@ export async function dockerCopy(
   return { ...OUTPUT_ONLY_SESSION, output: asStdout(tar), close: () => over.abort() };
 }
 
-/** Returns the id of one of our containers. Rejects with one line if there is none, or if it lacks the path to read. */
+/**
+ * Returns the id of one of our containers. Rejects with one line if there is none, or if it lacks the path to
+ * read.
+ */
 export async function findContainerForCopy(
   connection: DockerApi,
   observer: DockerObserver,
@@ -70,7 +73,10 @@ async function look(
   };
 }
 
-/** Sends the archive. The engine answers after it has unpacked everything, or earlier if it refuses; then it reads no further. */
+/**
+ * Sends the archive. The engine answers after it has unpacked everything, or earlier if it refuses; then it
+ * reads no further.
+ */
 function writing(connection: DockerApi, archive: string, path: string): ExecSession {
   const tar = new PassThrough();
   const over = new AbortController();

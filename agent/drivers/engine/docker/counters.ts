@@ -1,4 +1,7 @@
-/** Reads the counters of running containers from their cgroups. Docker's stats cost far more CPU time, and are only the fallback. */
+/**
+ * Reads the counters of running containers from their cgroups. Docker's stats cost far more CPU time, and are
+ * only the fallback.
+ */
 import type { Engine } from '../contract.ts';
 import type { ContainerCounters } from '../counters.ts';
 import { readCgroup } from './cgroup.ts';

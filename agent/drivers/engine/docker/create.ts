@@ -2,18 +2,21 @@ import type { ContainerPlan } from '../../../../protocol/base/engine.ts';
 import type { Labels } from '../owner.ts';
 
 /**
- * Names of one or two labels (`db`, `db.shop`) are first tried with the search domains, because other resolvers of the container
- * may know them too. Docker's own networks do not get this option: their resolver would then answer "no data" for every short
- * name, and programs without search domains, such as nginx, would find no service.
+ * Names of one or two labels (`db`, `db.shop`) are first tried with the search domains, because other
+ * resolvers of the container may know them too. Docker's own networks do not get this option: their resolver
+ * would then answer "no data" for every short name, and programs without search domains, such as nginx, would
+ * find no service.
  */
 const MESH_FIRST = 'ndots:2';
 
-/** No container has this name. A link to it makes Docker's resolver pass the linked name on to the mesh's DNS. */
+/**
+ * No container has this name. A link to it makes Docker's resolver pass the linked name on to the mesh's DNS.
+ */
 export const DUMMY_CONTAINER = 'shoal.nobody';
 
 /**
- * The plan as the body of Docker's create call. Values that the plan leaves out come from the image and the engine. shoal's own
- * values are written last, so that no option of a service can replace them.
+ * The plan as the body of Docker's create call. Values that the plan leaves out come from the image and the
+ * engine. shoal's own values are written last, so that no option of a service can replace them.
  */
 export function containerCreateBody(plan: ContainerPlan, labels: Labels): Record<string, unknown> {
   const keys = plan.ports.map(({ target, protocol }) => `${target}/${protocol}`);
@@ -33,7 +36,8 @@ export function containerCreateBody(plan: ContainerPlan, labels: Labels): Record
     ...(plan.attach?.mac && { MacAddress: plan.attach.mac }),
     HostConfig: {
       ...HostConfig,
-      // The agent decides about restarts (rule C11). An engine that restarts containers would work against it.
+      // The agent decides about restarts (rule C11). An engine that restarts containers would work against
+      // it.
       RestartPolicy: { Name: 'no' },
       PortBindings: portBindings(plan, HostConfig?.['PortBindings']),
       NetworkMode: plan.attach?.network ?? HostConfig?.['NetworkMode'],
@@ -58,8 +62,8 @@ function attachment({ attach }: ContainerPlan): Record<string, unknown> | undefi
 type Bindings = Record<string, { HostIp?: string; HostPort: string }[]>;
 
 /**
- * A container port may be published several times. With an empty HostPort the engine chooses the number. `bound`
- * has the ports that are published on specific host addresses only.
+ * A container port may be published several times. With an empty HostPort the engine chooses the number.
+ * `bound` has the ports that are published on specific host addresses only.
  */
 function portBindings({ ports }: ContainerPlan, bound: unknown): Bindings {
   const narrow = Object(bound) as Bindings;

@@ -1,4 +1,6 @@
-/** Starts a program so that it outlives the agent: as a process, or as a container if the agent runs in one. */
+/**
+ * Starts a program so that it outlives the agent: as a process, or as a container if the agent runs in one.
+ */
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -31,8 +33,8 @@ export async function launchDetached(
 }
 
 /**
- * Returns the container of this engine that the agent runs in, or null. Docker mounts /etc/hostname from a folder
- * that is named after the container's id.
+ * Returns the container of this engine that the agent runs in, or null. Docker mounts /etc/hostname from a
+ * folder that is named after the container's id.
  */
 export async function findAgentContainer(
   connection: DockerApi,

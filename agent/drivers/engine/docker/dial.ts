@@ -61,8 +61,8 @@ export const dialWithoutDocker: DialEngine = () =>
   );
 
 /**
- * Pipes a client to an engine and back. A half-close by the client reaches the engine, and output continues after
- * it.
+ * Pipes a client to an engine and back. A half-close by the client reaches the engine, and output continues
+ * after it.
  */
 export function splice(client: Duplex, engine: Duplex): void {
   client.pipe(engine).pipe(client);

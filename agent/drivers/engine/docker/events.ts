@@ -11,12 +11,15 @@ export interface DockerEvent {
   signal?: number;
 }
 
-/** A pause is listed because it makes a container with a health check unhealthy, and Docker reports that in no other way. */
+/**
+ * A pause is listed because it makes a container with a health check unhealthy, and Docker reports that in no
+ * other way.
+ */
 const ACTIONS = ['start', 'kill', 'die', 'destroy', 'health_status', 'oom', 'pause', 'unpause', 'rename'];
 
 /**
- * Opens the engine's event stream. After the stream ends, events may be missing. Events that arrived since the last
- * read are yielded as one batch; unreadable lines are skipped.
+ * Opens the engine's event stream. After the stream ends, events may be missing. Events that arrived since
+ * the last read are yielded as one batch; unreadable lines are skipped.
  */
 export async function openDockerEvents(
   connection: DockerApi,
@@ -50,7 +53,10 @@ async function* untilItBreaks(stream: AsyncIterable<unknown>): AsyncIterable<unk
   }
 }
 
-/** Parses a line: the action is "die" or "health_status: healthy", and the name is one of the actor's attributes. */
+/**
+ * Parses a line: the action is "die" or "health_status: healthy", and the name is one of the actor's
+ * attributes.
+ */
 export function parseDockerEvent(line: string): DockerEvent | null {
   try {
     const event: {

@@ -11,7 +11,9 @@ import type { DockerObserver } from './observe.ts';
 /** Docker knows the exit code only a moment after the output has ended, so poll up to this many times. */
 const CODE_LOOKS = 40;
 const CODE_PAUSE_MS = 50;
-/** The terminal accepts its size only a moment after the command has started, so try up to this many times. */
+/**
+ * The terminal accepts its size only a moment after the command has started, so try up to this many times.
+ */
 const SIZE_TRIES = 10;
 const SIZE_PAUSE_MS = 20;
 
@@ -63,8 +65,8 @@ function sessionOf(
   timing: EngineTiming,
 ): ExecSession {
   let resized = Promise.resolve();
-  // A broken connection already fails the output below. A later error, when nothing reads the output, must not end
-  // the agent.
+  // A broken connection already fails the output below. A later error, when nothing reads the output, must
+  // not end the agent.
   socket.on('error', () => undefined);
   let code: number | null = null;
   const output = explainExecFailure(
@@ -137,8 +139,8 @@ const PREFIX = 'OCI runtime exec failed: ';
 const RUNTIME_WORDS = /^OCI runtime exec failed: (?:exec failed: )?(?:unable to start container process: )?/;
 
 /**
- * If a command cannot start, its only output is the runtime's error text. This function replaces that text by a
- * plain sentence, and passes the matching exit code to `found`.
+ * If a command cannot start, its only output is the runtime's error text. This function replaces that text by
+ * a plain sentence, and passes the matching exit code to `found`.
  */
 async function* explainExecFailure(
   output: AsyncIterable<ExecOutput>,

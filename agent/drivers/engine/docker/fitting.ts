@@ -1,4 +1,7 @@
-/** Compares a stopped container with those parts of its plan that can change within one version of its service (rule C70). */
+/**
+ * Compares a stopped container with those parts of its plan that can change within one version of its service
+ * (rule C70).
+ */
 import { posix } from 'node:path';
 import type { ContainerPlan } from '../../../../protocol/base/engine.ts';
 import { JOINED_CONTAINERS_LABEL } from '../../../../protocol/base/formats/labels.ts';

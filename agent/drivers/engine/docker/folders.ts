@@ -1,4 +1,7 @@
-/** Labels a container with the files and folders that it gets, and finds those that were replaced since (rule D25). */
+/**
+ * Labels a container with the files and folders that it gets, and finds those that were replaced since
+ * (rule D25).
+ */
 
 import { statSync } from 'node:fs';
 import type { BindMountFindings, BindMountPlan, StaleBindMount } from '../../../../protocol/base/engine.ts';
@@ -17,13 +20,20 @@ import { findAgentContainer } from './detached.ts';
 import type { StartContext } from './start.ts';
 
 interface Inspected {
-  /** used instead of the start time, since a program may write before the time that Docker records as its start */
+  /**
+   * used instead of the start time, since a program may write before the time that Docker records as its
+   * start
+   */
   Created: string;
   State: { Pid: number };
   Mounts: { Source: string; Destination: string }[];
 }
 
-/** Identifies the files and folders that a container would mount now. `mountpoints` has the folders of the volumes that bind a path. While another container uses such a volume, Docker mounts the folder that the path referred to when that container started. */
+/**
+ * Identifies the files and folders that a container would mount now. `mountpoints` has the folders of the
+ * volumes that bind a path. While another container uses such a volume, Docker mounts the folder that the
+ * path referred to when that container started.
+ */
 export function identifyBindSources(
   book: BindMountLedger,
   folders: readonly BindMountPlan[],
@@ -41,7 +51,10 @@ export function identifyBindSources(
 export const bindMountsLabel = (mounted: readonly BindSource[]): Labels =>
   mounted.length > 0 ? { [MOUNTED_FOLDERS_LABEL]: JSON.stringify(mounted) } : {};
 
-/** True if the container has a file that nobody has written since it was first mounted, so that no data is lost with it. */
+/**
+ * True if the container has a file that nobody has written since it was first mounted, so that no data is
+ * lost with it.
+ */
 async function hasUnwrittenFile(
   { connection, timing }: StartContext,
   container: string,
@@ -59,7 +72,10 @@ async function hasUnwrittenFile(
   return stamp ? stamp === fileChangeStamp(stats) : stats.mtimeMs < Date.parse(found.Created);
 }
 
-/** Finds the mounts of these paths, and the containers whose bind sources have changed. Containers of older agents have no label, and are skipped. */
+/**
+ * Finds the mounts of these paths, and the containers whose bind sources have changed. Containers of older
+ * agents have no label, and are skipped.
+ */
 async function findFolders(
   starter: StartContext,
   paths: readonly string[],

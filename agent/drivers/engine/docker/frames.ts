@@ -12,9 +12,9 @@ const ENGINE_ERROR = 3;
 type Frame = Pick<ExecOutput, 'stream'> & { bytes: Buffer };
 
 /**
- * Splits a stream into frames: one byte for the stream, three zero bytes, four for the length, then the output.
- * Rejects with one line if the engine reports an error of its own, or if the answer ends within a frame. The log of
- * a container with a terminal has no frames: there each line counts as a frame.
+ * Splits a stream into frames: one byte for the stream, three zero bytes, four for the length, then the
+ * output. Rejects with one line if the engine reports an error of its own, or if the answer ends within a
+ * frame. The log of a container with a terminal has no frames: there each line counts as a frame.
  */
 export async function* demuxStream(stream: AsyncIterable<Buffer>): AsyncIterable<Frame> {
   let data: Buffer = Buffer.alloc(0);
@@ -43,7 +43,10 @@ function endOfFirst(data: Buffer, isFramed: boolean): number {
 /** Docker stores a longer line in pieces of this size. */
 const PIECE_BYTES = 16 * 1024;
 
-/** Each piece of a long line begins with the time of the first piece, and only this time shows where a piece ends. */
+/**
+ * Each piece of a long line begins with the time of the first piece, and only this time shows where a piece
+ * ends.
+ */
 function endOfUnframed(data: Buffer): number {
   const end = data.indexOf('\n') + 1;
   const line = end > 0 ? data.subarray(0, end) : data;

@@ -32,13 +32,22 @@ interface Listed {
 export interface DockerFreezer {
   freeze(volume: string, means?: FreezeMethod): Promise<VolumeFreeze>;
   freezeWriters(volumes: readonly string[], limitMs: number): Promise<BriefFreeze | null>;
-  /** Pauses a container because this host has no lease for its volume, or unpauses it. Neither the end of a copy nor the watchdog ends that pause (rule F8). */
+  /**
+   * Pauses a container because this host has no lease for its volume, or unpauses it. Neither the end of a
+   * copy nor the watchdog ends that pause (rule F8).
+   */
   fence(name: string, isFrozen: boolean): Promise<void>;
   /** throws StartBlocked if one of these volumes is being copied */
   refuse(volumes: readonly VolumePlan[]): void;
-  /** Registers a start that is under way. A freeze waits for it, since the engine does not list its container yet. */
+  /**
+   * Registers a start that is under way. A freeze waits for it, since the engine does not list its container
+   * yet.
+   */
   during<T>(volumes: readonly VolumePlan[] | undefined, start: Promise<T>): Promise<T>;
-  /** Call this before an exec, which the runtime refuses in a frozen container. Waits for a brief freeze, and delays the next one. */
+  /**
+   * Call this before an exec, which the runtime refuses in a frozen container. Waits for a brief freeze, and
+   * delays the next one.
+   */
   beforeExec(): Promise<void>;
   /** marks a container that was stopped for a copy */
   mark(container: ObservedContainer): ObservedContainer;
@@ -77,7 +86,9 @@ interface Freezer extends Parts {
 }
 
 const RETRY_MS = 500;
-/** A brief freeze waits this long after an exec, since Docker does not report when the command has started. */
+/**
+ * A brief freeze waits this long after an exec, since Docker does not report when the command has started.
+ */
 const EXEC_MS = 1_000;
 const WATCHDOG = fileURLToPath(new URL('./watchdog.ts', import.meta.url));
 
@@ -220,7 +231,10 @@ const startsWith = ({ starts }: Freezer, volumes: readonly string[]): Promise<un
     [...starts].flatMap(([start, names]) => (names.some((name) => volumes.includes(name)) ? start : [])),
   );
 
-/** Freezes the writers by their cgroups. Docker does not learn of this, so health checks keep their schedule (rule M6). */
+/**
+ * Freezes the writers by their cgroups. Docker does not learn of this, so health checks keep their schedule
+ * (rule M6).
+ */
 async function freezeWriters(
   freezer: Freezer,
   volumes: readonly string[],
@@ -288,7 +302,10 @@ async function groupOf({ connection, timing, observer }: Freezer, user: Listed) 
   return { id: user.Id, health, file: findFreezerFile(user.Id, State.Pid) };
 }
 
-/** Returns those of the volumes that the container uses. For a pause only written volumes count, for a stop all mounted ones. */
+/**
+ * Returns those of the volumes that the container uses. For a pause only written volumes count, for a stop
+ * all mounted ones.
+ */
 const usedBy = ({ Mounts }: Listed, volumes: readonly string[], means: FreezeMethod): string[] =>
   volumes.filter((volume) =>
     Mounts.some(
@@ -320,7 +337,10 @@ async function usersOf(freezer: Freezer, volumes: readonly string[], means: Free
 
 const nameOf = ({ Names, Id }: Listed): string => (Names[0] ?? Id).replace(/^\//, '');
 
-/** Pauses a container, or stops it as `docker stop` does: by its stop signal, and by KILL after its grace period. */
+/**
+ * Pauses a container, or stops it as `docker stop` does: by its stop signal, and by KILL after its grace
+ * period.
+ */
 async function hold(freezer: Freezer, user: Listed, means: FreezeMethod): Promise<void> {
   const { observer, list, halted } = freezer;
   const { health, stopGraceMs = DEFAULT_GRACE_MS } = await observer.ours(nameOf(user));

@@ -1,6 +1,6 @@
 /**
- * The list of containers that are paused or stopped for a copy. The next agent reads the list, and so does the
- * watchdog once this agent no longer touches the file (rule D21).
+ * The list of containers that are paused or stopped for a copy. The next agent reads the list, and so does
+ * the watchdog once this agent no longer touches the file (rule D21).
  */
 import { readFileSync, rmSync, utimesSync } from 'node:fs';
 import { writeStateFile } from '../../../base/state-file.ts';

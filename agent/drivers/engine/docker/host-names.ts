@@ -1,9 +1,9 @@
 /**
  * Docker's resolver answers with the hostname of every container on the network, even of other stacks, and no
  * setting turns that off. So each new container gets links for the names that the mesh knows
- * (`protocol/network/dns/reserved-names.ts`); Docker's resolver forwards linked names to the mesh's DNS. Links cannot be
- * added later. So before a container with a new hostname starts, the running containers get firewall rules that
- * redirect queries for that name to the mesh's DNS.
+ * (`protocol/network/dns/reserved-names.ts`); Docker's resolver forwards linked names to the mesh's DNS.
+ * Links cannot be added later. So before a container with a new hostname starts, the running containers get
+ * firewall rules that redirect queries for that name to the mesh's DNS.
  */
 
 import type { ContainerPlan } from '../../../../protocol/base/engine.ts';
@@ -21,8 +21,8 @@ const TIMEOUT_MS = 5_000;
 /** Most `nsenter` processes at once. One start may need a process for every container of the host. */
 const AT_ONCE = 4;
 /**
- * Most pairs of container and name that are remembered. At the limit the cache is cleared, and the rules are set
- * again.
+ * Most pairs of container and name that are remembered. At the limit the cache is cleared, and the rules are
+ * set again.
  */
 const MAX_KNOWN = 10_000;
 
@@ -32,8 +32,8 @@ interface Running {
 }
 
 /**
- * Sets the rules for the host name of a container that is about to start. Resolves when they are set, or when that takes too
- * long.
+ * Sets the rules for the host name of a container that is about to start. Resolves when they are set, or when
+ * that takes too long.
  */
 export type RedirectHostname = (plan: ContainerPlan) => Promise<void>;
 
@@ -68,7 +68,10 @@ export function createHostnameRedirector(connection: DockerApi): RedirectHostnam
   };
 }
 
-/** Restores the rules of a restarted container, which has lost them. It needs them for all hostnames that are newer than its links. */
+/**
+ * Restores the rules of a restarted container, which has lost them. It needs them for all hostnames that are
+ * newer than its links.
+ */
 export async function redirectNewerHostnames(
   connection: DockerApi,
   plan: ContainerPlan,
@@ -98,14 +101,20 @@ async function networksOf(connection: DockerApi, id: string): Promise<Running['N
 const load = (namespace: string, rules: string) =>
   execTool('nsenter', [`--net=${namespace}`, 'sh', '-c', LOAD_RULES_COMMAND], rules);
 
-/** Loads nftables rules from stdin and sets `route_localnet`. Without that setting the kernel would not deliver the answers to a socket on the loopback device. */
+/**
+ * Loads nftables rules from stdin and sets `route_localnet`. Without that setting the kernel would not
+ * deliver the answers to a socket on the loopback device.
+ */
 export const LOAD_RULES_COMMAND = 'nft -f - && echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet';
 
 /** Position of the question's name in a UDP packet. nftables compares at most 16 bytes at once. */
 const NAME_AT = 8 + 12;
 const COMPARED_BYTES = 16;
 
-/** Returns the nftables rules for a name. Undefined if the text is not a DNS name, since no query can contain it. */
+/**
+ * Returns the nftables rules for a name. Undefined if the text is not a DNS name, since no query can contain
+ * it.
+ */
 export const hostnameRedirectRules = (name: string, resolver: string): string | undefined =>
   encodeName(name) &&
   dnsRedirectRules(`shoal_${Buffer.from(name, 'latin1').toString('hex')}`, [name], resolver);
@@ -119,7 +128,10 @@ function matchOf(wire: Uint8Array): string {
   return matches.join(' ');
 }
 
-/** Returns an nftables table that sends a container's queries for these names to `resolver` instead of Docker's resolver. */
+/**
+ * Returns an nftables table that sends a container's queries for these names to `resolver` instead of
+ * Docker's resolver.
+ */
 export function dnsRedirectRules(tableName: string, names: readonly string[], resolver: string): string {
   const rules = names
     .map(encodeName)

@@ -37,7 +37,10 @@ async function imageLayers(connection: DockerApi, image: string, ms: number): Pr
   return Array.isArray(layers) ? layers : [];
 }
 
-/** Most images whose layers are listed. The newest come first, since the next build most likely shares their layers. */
+/**
+ * Most images whose layers are listed. The newest come first, since the next build most likely shares their
+ * layers.
+ */
 const MAX_IMAGES = 200;
 
 async function layerChains(connection: DockerApi, ms: number): Promise<string[]> {
@@ -61,7 +64,10 @@ const saveImage = (
 ): Promise<AsyncIterable<Uint8Array>> =>
   connection.open(`save image ${image}`, MAX_TIMER_MS, signal, (docker) => docker.getImage(image).get());
 
-/** The containerd image store accepts an archive that lacks layers. Such an image is removed again, since it cannot run or be passed on. */
+/**
+ * The containerd image store accepts an archive that lacks layers. Such an image is removed again, since it
+ * cannot run or be passed on.
+ */
 async function loadImage(connection: DockerApi, image: string, data: Readable, ms: number): Promise<void> {
   const info = await connection.call('return its system info', ms, (docker) => docker.info());
   const said = await loadArchive(connection, data);
@@ -87,8 +93,8 @@ async function expectAllLayers(connection: DockerApi, image: string): Promise<vo
 }
 
 /**
- * Loads an archive and returns the engine's output, one JSON text a line. The engine answers with status 200 and
- * reports errors only in that output.
+ * Loads an archive and returns the engine's output, one JSON text a line. The engine answers with status 200
+ * and reports errors only in that output.
  */
 async function loadArchive(connection: DockerApi, data: Readable): Promise<string> {
   const over = new AbortController();

@@ -1,4 +1,7 @@
-/** Finds out whether an image has files below a path. Docker's API shows an image's files only through a container. */
+/**
+ * Finds out whether an image has files below a path. Docker's API shows an image's files only through a
+ * container.
+ */
 
 import { tarSplitter } from '../../../../protocol/base/formats/tar.ts';
 import { isScratchPath } from '../../../../protocol/model/volumes/anonymous.ts';
@@ -26,7 +29,8 @@ export async function isKeptVolumePath(
   const key = `${image} ${path}`;
   if (known.answers.has(key)) return known.answers.get(key);
   if (known.answers.size >= MAX_ANSWERS) known.answers.clear();
-  // All probe containers of a host have the same name and run one at a time, so each removes the one that a killed agent has left.
+  // All probe containers of a host have the same name and run one at a time, so each removes the one that a
+  // killed agent has left.
   const answer = known.last
     .then(async () => !(await hasFiles(connection, `shoal-probe-${owner.host}`, image, path)))
     .catch(() => {
@@ -39,7 +43,10 @@ export async function isKeptVolumePath(
   return answer;
 }
 
-/** Reads the path in a container that never starts. The tmpfs keeps Docker from copying the files into a volume, and is not mounted yet. */
+/**
+ * Reads the path in a container that never starts. The tmpfs keeps Docker from copying the files into a
+ * volume, and is not mounted yet.
+ */
 async function hasFiles(connection: DockerApi, name: string, image: string, path: string): Promise<boolean> {
   const remove = () => removeContainer(connection, { id: name, name }, CALL_MS);
   const over = new AbortController();

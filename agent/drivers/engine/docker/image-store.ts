@@ -14,7 +14,9 @@ export interface ImageStore {
   /** Finds an image by a name or its id; null if there is none. */
   find(image: string): Promise<NamedImage | null>;
   tag(id: string, name: string): Promise<void>;
-  /** Removes the names and then the image. Never forces, so the engine refuses if a container has the image. */
+  /**
+   * Removes the names and then the image. Never forces, so the engine refuses if a container has the image.
+   */
   remove(image: NamedImage): Promise<void>;
 }
 

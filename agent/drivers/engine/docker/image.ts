@@ -4,7 +4,10 @@ import { isImageId } from '../../../../protocol/base/formats/image-name.ts';
 import { matchesPlatform } from '../../../../protocol/base/formats/platform.ts';
 import { type DockerApi, DockerFailed, nullIf404, stringField } from './connection.ts';
 
-/** Whether the text is an image reference. References become parts of request paths, so only Docker's alphabet is allowed. */
+/**
+ * Whether the text is an image reference. References become parts of request paths, so only Docker's alphabet
+ * is allowed.
+ */
 export const isImageReference = (image: string): boolean =>
   /^[a-zA-Z0-9][\w.:/@-]{0,400}$/.test(image) && !image.includes('..') && !image.includes('//');
 
@@ -20,15 +23,17 @@ interface Image {
   } | null;
 }
 
-/** How long an image's description is reused after a pull, so that containers that start together share it. */
+/**
+ * How long an image's description is reused after a pull, so that containers that start together share it.
+ */
 export const PULLED_IMAGE_CACHE_MS = 5_000;
 export const IMAGE_INFO_CACHE_MS = 30_000;
 /** The latest answers of each engine, by the reference and the id of the image. */
 const answers = new WeakMap<DockerApi, Map<string, { at: number; image: Promise<Image | null> }>>();
 
 /**
- * Describes an image, or returns null if it is missing. The containerd image store needs twenty times as long for that as for
- * a container, so a caller may accept an answer that is up to `maxAgeMs` old.
+ * Describes an image, or returns null if it is missing. The containerd image store needs twenty times as long
+ * for that as for a container, so a caller may accept an answer that is up to `maxAgeMs` old.
  */
 export function inspectImage(
   connection: DockerApi,
@@ -54,8 +59,8 @@ export function inspectImage(
 }
 
 /**
- * Makes an image present. It pulls only if the image is missing, unless the policy says otherwise. Throws the engine's reason in
- * one line.
+ * Makes an image present. It pulls only if the image is missing, unless the policy says otherwise. Throws the
+ * engine's reason in one line.
  */
 export async function ensureImage(
   connection: DockerApi,

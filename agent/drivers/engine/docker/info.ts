@@ -52,8 +52,8 @@ export async function readEngineTraits(connection: DockerApi, callMs: number): P
 }
 
 /**
- * Returns an id that changes with every start of the engine: the id of the default bridge network, which each start
- * recreates. Without that network the id changes with each boot of the machine.
+ * Returns an id that changes with every start of the engine: the id of the default bridge network, which each
+ * start recreates. Without that network the id changes with each boot of the machine.
  */
 export async function readEngineStartId(connection: DockerApi, callMs: number): Promise<string> {
   const ask = (what: string, call: EngineCall) => connection.call(what, callMs, call);

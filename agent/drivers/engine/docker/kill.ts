@@ -1,4 +1,7 @@
-/** A small program that kills a container whose input broke, see `input-guard.ts`. Arguments: the engine's address as JSON, and the id. */
+/**
+ * A small program that kills a container whose input broke, see `input-guard.ts`. Arguments: the engine's
+ * address as JSON, and the id.
+ */
 import { retry } from '../../../base/waiting.ts';
 import { ENGINE_TIMING } from '../timing.ts';
 import { connectDocker, isStatus } from './connection.ts';

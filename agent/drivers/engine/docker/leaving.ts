@@ -1,7 +1,7 @@
 /**
- * Detects that the engine is shutting down. During shutdown the engine first stops its containers. Meanwhile it
- * answers on existing connections, and reports each stop as if the container had exited by itself. But it accepts
- * no new connections, or systemd queues them for the next engine.
+ * Detects that the engine is shutting down. During shutdown the engine first stops its containers. Meanwhile
+ * it answers on existing connections, and reports each stop as if the container had exited by itself. But it
+ * accepts no new connections, or systemd queues them for the next engine.
  */
 import { settledWithin } from '../../../base/waiting.ts';
 import type { EngineTiming } from '../timing.ts';

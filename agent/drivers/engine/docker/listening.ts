@@ -12,9 +12,15 @@ import type { DockerObserver } from './observe.ts';
 const CALL_MS = 10_000;
 /** A read of fewer bytes is the last one, since the kernel fills a page with whole lines for each read. */
 const MIN_FULL_BYTES = 4_096 - 256;
-/** How long a table is reused while the number of sockets is unchanged. A program may close one socket and open another. */
+/**
+ * How long a table is reused while the number of sockets is unchanged. A program may close one socket and
+ * open another.
+ */
 const MAX_TABLE_AGE_MS = 5_000;
-/** How long a table is reused while the process still holds all its sockets. That check can err: a process also holds sockets that the kernel no longer counts, such as a connection that was reset. */
+/**
+ * How long a table is reused while the process still holds all its sockets. That check can err: a process
+ * also holds sockets that the kernel no longer counts, such as a connection that was reset.
+ */
 const MAX_HELD_AGE_MS = 120_000;
 
 const LISTENER = /^ *\d+: ([\dA-F]+):([\dA-F]{4}) \S+ 0A /gm;
@@ -37,8 +43,8 @@ export function parseListeningPorts(tables: string): number[] {
 }
 
 /**
- * Reads the listening sockets of a table, which come first. Each read beyond them takes milliseconds, even one that only
- * finds the end, since the kernel walks the hash table of the whole machine.
+ * Reads the listening sockets of a table, which come first. Each read beyond them takes milliseconds, even
+ * one that only finds the end, since the kernel walks the hash table of the whole machine.
  */
 async function readListeners(path: string): Promise<string> {
   const file = await open(path);
@@ -54,7 +60,10 @@ async function readListeners(path: string): Promise<string> {
   }
 }
 
-/** True if the table has all `count` sockets and the process still holds them, so that there can be no new one. */
+/**
+ * True if the table has all `count` sockets and the process still holds them, so that there can be no new
+ * one.
+ */
 function holdsAll(folder: string, table: string, count: number): boolean {
   const sockets = [...table.matchAll(SOCKET)];
   if (sockets.length !== count) return false;

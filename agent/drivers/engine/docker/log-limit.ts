@@ -14,11 +14,16 @@ type Body = Record<string, unknown>;
 export interface DefaultLogLimit {
   /** Returns the body with a limit for the container's log, if it needs one. */
   limit(body: Body): Promise<Body>;
-  /** Reads the engine's settings ahead of their use. Each restart of the engine may change them. Never rejects. */
+  /**
+   * Reads the engine's settings ahead of their use. Each restart of the engine may change them. Never
+   * rejects.
+   */
   learn(): Promise<unknown>;
 }
 
-/** Merges the settings as Docker does. Other drivers than `json-file` rotate by themselves or keep no files. */
+/**
+ * Merges the settings as Docker does. Other drivers than `json-file` rotate by themselves or keep no files.
+ */
 function limited(body: Body, defaults: LogConfig): Body {
   const HostConfig = Object(body['HostConfig']);
   const asked: LogConfig = HostConfig.LogConfig ?? {};
@@ -32,7 +37,10 @@ function limited(body: Body, defaults: LogConfig): Body {
 const create = (connection: DockerApi, name: string, body: Body, ms: number): Promise<{ id: string }> =>
   connection.call(`create ${name}`, ms, (docker) => docker.createContainer(dockerodeOptions(body, { name })));
 
-/** The engine shows its default log options only in a container. So one with this `name` is created, and never started. */
+/**
+ * The engine shows its default log options only in a container. So one with this `name` is created, and never
+ * started.
+ */
 export function defaultLogLimit(connection: DockerApi, name: string, ms: number): DefaultLogLimit {
   let defaults: Promise<LogConfig> | undefined;
   const remove = () => removeContainer(connection, { id: name, name }, ms).catch(() => undefined);

@@ -77,8 +77,8 @@ async function unreadable(connection: DockerApi, id: string, callMs: number): Pr
 }
 
 /**
- * Time at the beginning of each line: `2026-01-31T12:00:00.123456789Z `. The log driver `local` uses the host's time zone, as in
- * `+05:30`.
+ * Time at the beginning of each line: `2026-01-31T12:00:00.123456789Z `. The log driver `local` uses the
+ * host's time zone, as in `+05:30`.
  */
 const STAMP = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(\.\d{1,9})?(Z|[+-]\d\d:\d\d) /;
 const STAMP_BYTES = 36;

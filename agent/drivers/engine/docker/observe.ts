@@ -189,7 +189,10 @@ export function dockerObserver(
   };
 }
 
-/** True if the container was sent its stop signal or SIGTERM. Other signals, such as HUP, only ask a program to reload. */
+/**
+ * True if the container was sent its stop signal or SIGTERM. Other signals, such as HUP, only ask a program
+ * to reload.
+ */
 const hasStopSignal = ({ Config }: Inspected, sent: ReadonlySet<number> | undefined): boolean =>
   sent !== undefined && [Config.StopSignal, 'SIGTERM'].some((name) => sent.has(signalNumber(name)));
 
@@ -224,7 +227,10 @@ export function fromInspected(found: Inspected, oomSeen: boolean): ObservedConta
   };
 }
 
-/** Returns the health check without the start period and interval that shoal 0.7 added to the containers of an update. */
+/**
+ * Returns the health check without the start period and interval that shoal 0.7 added to the containers of an
+ * update.
+ */
 export function originalHealthcheck(check: Healthcheck, labels: Labels | null): Healthcheck {
   const period = Number(labels?.[GIVEN_START_PERIOD_LABEL]);
   if (!Number.isInteger(period)) return check;
@@ -232,7 +238,10 @@ export function originalHealthcheck(check: Healthcheck, labels: Labels | null): 
   return period > 0 ? { ...others, StartPeriod: period } : others;
 }
 
-/** Reads a container from the list alone. `Status` reads like "Up 3 minutes (unhealthy)" or "Exited (137) 2 seconds ago". */
+/**
+ * Reads a container from the list alone. `Status` reads like "Up 3 minutes (unhealthy)" or "Exited (137) 2
+ * seconds ago".
+ */
 function fromListed(listed: Listed): ObservedContainer {
   const container: ObservedContainer = {
     id: listed.Id,
@@ -265,13 +274,13 @@ function healthOf(status: string | undefined): ObservedContainer['health'] {
 const CANNOT_RUN = 126;
 
 /**
- * Output of the last failed health check. Paused and ended containers are unhealthy too, although their last check may have
- * succeeded.
+ * Output of the last failed health check. Paused and ended containers are unhealthy too, although their last
+ * check may have succeeded.
  */
 function probeOf(health: Health | undefined, hasEnded: boolean): string | undefined {
   const { ExitCode = 0 } = health?.Log?.at(-1) ?? {};
-  // A check that was killed or could not start most likely ran while its container was exiting, so use the previous
-  // check.
+  // A check that was killed or could not start most likely ran while its container was exiting, so use the
+  // previous check.
   const isCutShort = hasEnded && (ExitCode < 0 || ExitCode >= CANNOT_RUN);
   const last = health?.Log?.at(isCutShort ? -2 : -1);
   return health?.Status === 'unhealthy' && last && last.ExitCode !== 0
@@ -290,8 +299,8 @@ function publishedPorts(found: Inspected): ObservedPort[] {
 }
 
 /**
- * Docker may choose a different port for each host address, and lists them in changing order. So sort, and take the
- * first IPv4 binding.
+ * Docker may choose a different port for each host address, and lists them in changing order. So sort, and
+ * take the first IPv4 binding.
  */
 function portsIn(bindings: Bindings): ObservedPort[] {
   return Object.entries(bindings ?? {}).flatMap(([key, bound]) => {

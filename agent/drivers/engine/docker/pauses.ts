@@ -13,8 +13,8 @@ export interface PrePauseHealth {
 }
 
 /**
- * Docker reports a paused container as unhealthy, until the first check after the pause. The agent would replace its task, so the
- * health from before the pause counts until then.
+ * Docker reports a paused container as unhealthy, until the first check after the pause. The agent would
+ * replace its task, so the health from before the pause counts until then.
  */
 export function trackPrePauseHealth(): PrePauseHealth {
   const known = new Map<string, { health: Health; endedAt: number }>();

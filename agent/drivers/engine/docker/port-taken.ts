@@ -7,12 +7,15 @@ interface Listed {
   Ports: { PublicPort?: number }[];
 }
 
-/** Timeout for looking up the container that uses a port. Kept short, so that the next start attempt is not delayed. */
+/**
+ * Timeout for looking up the container that uses a port. Kept short, so that the next start attempt is not
+ * delayed.
+ */
 const ASK_MS = 2_000;
 
 /**
- * Explains a start that failed because a port is in use. Docker hides the port number in a long line; this message
- * names the port first, then the container or program that uses it.
+ * Explains a start that failed because a port is in use. Docker hides the port number in a long line; this
+ * message names the port first, then the container or program that uses it.
  */
 export async function explainPortTaken(
   connection: DockerApi,
@@ -30,8 +33,8 @@ export async function explainPortTaken(
 }
 
 /**
- * Name of the container that publishes the port. Containers on the host's own network are not found: they count as programs of
- * this machine.
+ * Name of the container that publishes the port. Containers on the host's own network are not found: they
+ * count as programs of this machine.
  */
 export async function findPortPublisher(
   connection: DockerApi,

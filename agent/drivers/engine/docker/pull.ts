@@ -33,8 +33,8 @@ export type TrackImageArrival = (
 ) => Promise<void>;
 
 /**
- * Returns a function that lets the engine pull an image. It throws the engine's reason in one line. A pull may take days while
- * data arrives.
+ * Returns a function that lets the engine pull an image. It throws the engine's reason in one line. A pull
+ * may take days while data arrives.
  */
 export function createPuller(
   connection: DockerApi,
@@ -43,8 +43,8 @@ export function createPuller(
   watchArrival?: TrackImageArrival,
 ): (image: string, platform?: string) => Promise<void> {
   /**
-   * counts the progress of all pulls together: the engine downloads only a few layers at once, so a pull may wait
-   * for other pulls
+   * counts the progress of all pulls together: the engine downloads only a few layers at once, so a pull may
+   * wait for other pulls
    */
   let moves = 0;
 
@@ -95,8 +95,8 @@ interface Watch {
 }
 
 /**
- * Gives up a pull if no data arrives for a while and the registry does not answer either. If the registry answers,
- * the pull may be queued behind other pulls, and gets more time.
+ * Gives up a pull if no data arrives for a while and the registry does not answer either. If the registry
+ * answers, the pull may be queued behind other pulls, and gets more time.
  */
 function watchSilence(
   image: string,
@@ -131,7 +131,8 @@ function watchSilence(
 
 interface Progress {
   /**
-   * Returns whether there was progress. A pull that fails later still has status 200, so an error line is thrown as the reason.
+   * Returns whether there was progress. A pull that fails later still has status 200, so an error line is
+   * thrown as the reason.
    */
   read(chunk: string): boolean;
   /** Throws if the last line is incomplete. */

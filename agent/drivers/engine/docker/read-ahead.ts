@@ -1,4 +1,8 @@
-/** Reads a container's output at the pace of its reader, but buffers the rest in memory once the container exits. While the output of an exited container is unread, Docker does not report the exit, and may drop the last bytes. */
+/**
+ * Reads a container's output at the pace of its reader, but buffers the rest in memory once the container
+ * exits. While the output of an exited container is unread, Docker does not report the exit, and may drop the
+ * last bytes.
+ */
 import { type Duplex, PassThrough, type Readable } from 'node:stream';
 import { delay, settledWithin } from '../../../base/waiting.ts';
 

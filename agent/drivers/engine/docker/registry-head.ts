@@ -1,6 +1,6 @@
 /**
- * Asks a registry for the digest of a tag by a HEAD request. Docker Hub does not count that as a pull, but it counts the
- * engine's lookup, which gets the manifest.
+ * Asks a registry for the digest of a tag by a HEAD request. Docker Hub does not count that as a pull, but it
+ * counts the engine's lookup, which gets the manifest.
  */
 import { request as httpRequest, type IncomingHttpHeaders } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
@@ -27,7 +27,10 @@ interface Answer {
   body: string;
 }
 
-/** The manifest types that the engine accepts. With other types, a registry may return another manifest, and so another digest. */
+/**
+ * The manifest types that the engine accepts. With other types, a registry may return another manifest, and
+ * so another digest.
+ */
 const MANIFESTS = [
   'application/vnd.docker.distribution.manifest.v2+json',
   'application/vnd.docker.distribution.manifest.list.v2+json',
@@ -39,7 +42,10 @@ const MANIFESTS = [
 export const registryServerOf = (image: string): string =>
   imageRegistry(familiarImage(image)) ?? 'registry-1.docker.io';
 
-/** Returns the digest. Throws CallFailed with the registry's status if it refuses, and another error if it is not reached. */
+/**
+ * Returns the digest. Throws CallFailed with the registry's status if it refuses, and another error if it is
+ * not reached.
+ */
 export async function fetchTagDigest(image: string, visit: RegistryOptions): Promise<string> {
   const { fromImage, tag } = repositoryAndTag(familiarImage(image));
   const registry = imageRegistry(fromImage);
@@ -70,7 +76,9 @@ const REFUSALS: Readonly<Record<number, string>> = {
 const refusal = ({ status }: Answer): DockerFailed =>
   new DockerFailed(REFUSALS[status] ?? `its registry answered ${status}`, status);
 
-/** Answers a registry's challenge with the value of an Authorization header; null if there is none to give. */
+/**
+ * Answers a registry's challenge with the value of an Authorization header; null if there is none to give.
+ */
 async function authorize(challenge: string, path: string, visit: RegistryOptions): Promise<string | null> {
   const { login } = visit;
   const pair = Buffer.from(`${login?.username}:${login?.password}`).toString('base64');

@@ -1,6 +1,6 @@
 /**
- * Reads the logins that `docker login` has stored for the agent's user. Docker's engine stores none: the client sends the login
- * with each pull. Logins change and expire, so they are read for each pull.
+ * Reads the logins that `docker login` has stored for the agent's user. Docker's engine stores none: the
+ * client sends the login with each pull. Logins change and expire, so they are read for each pull.
  */
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
@@ -26,8 +26,9 @@ export interface LoginLookup {
 }
 
 /**
- * Words that registries use if a login is missing or not sufficient. The containerd image store drops the registry's code, so
- * ECR's refusal says only that the token has expired. An expired certificate is no refusal.
+ * Words that registries use if a login is missing or not sufficient. The containerd image store drops the
+ * registry's code, so ECR's refusal says only that the token has expired. An expired certificate is no
+ * refusal.
  */
 const DENIED =
   /denied|unauthorized|forbidden|authentication required|authorization failed|no basic auth|incorrect username or password|token (has |is )?expired/i;
@@ -43,7 +44,9 @@ const HELPER_MS = 10_000;
 /** Finds the login that `shoal login` has stored for all hosts, by the name of the registry. */
 export type StoredLogins = (registry: string) => string | null;
 
-/** Finds the login for an image. This host's `docker login` takes precedence over the mesh's `shoal login`. */
+/**
+ * Finds the login for an image. This host's `docker login` takes precedence over the mesh's `shoal login`.
+ */
 export async function findLogin(image: string, stored: StoredLogins = () => null): Promise<LoginLookup> {
   const own = await ownLogin(image);
   if (own.login) return own;
@@ -55,7 +58,10 @@ export async function findLogin(image: string, stored: StoredLogins = () => null
   return { login, note: `with the login from \`shoal login ${name}\`, which may have expired` };
 }
 
-/** Tries a refused request once more without the login: with an expired login, registries refuse even public images. */
+/**
+ * Tries a refused request once more without the login: with an expired login, registries refuse even public
+ * images.
+ */
 export async function retryWithoutLogin<T>(
   search: LoginLookup,
   ask: (search: LoginLookup) => Promise<T>,
@@ -113,7 +119,10 @@ function inFile(auths: unknown, registry: string): DockerAuthConfig | null {
   return { serveraddress: registry, username, password, identitytoken, registrytoken };
 }
 
-/** Asks a credential helper of Docker: it reads the registry from its input and writes the login to its output. */
+/**
+ * Asks a credential helper of Docker: it reads the registry from its input and writes the login to its
+ * output.
+ */
 async function askHelper(helper: string, registry: string): Promise<DockerAuthConfig | null> {
   const { promise, resolve, reject } = Promise.withResolvers<string>();
   // Helpers have their own files in the home folder, and services may start without HOME.

@@ -1,4 +1,7 @@
-/** Finds out how the engine reaches a registry, so that the agent's own requests keep to the engine's settings. */
+/**
+ * Finds out how the engine reaches a registry, so that the agent's own requests keep to the engine's
+ * settings.
+ */
 import { BlockList, isIP } from 'node:net';
 import { familiarImage, imageRegistry } from '../../../../protocol/base/formats/image-name.ts';
 import { type ResolvedAddress, resolveHostname } from '../../../base/system/resolve-hostname.ts';

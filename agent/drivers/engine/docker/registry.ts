@@ -12,7 +12,10 @@ export interface RegistryImage {
   description?: unknown;
 }
 
-/** Returns what the registry has for the image; Docker Hub counts that as a pull. Throws one line if there is no answer. */
+/**
+ * Returns what the registry has for the image; Docker Hub counts that as a pull. Throws one line if there is
+ * no answer.
+ */
 export async function askRegistry(
   connection: DockerApi,
   image: string,

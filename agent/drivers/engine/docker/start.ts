@@ -56,8 +56,8 @@ const LOOKS = 5;
 const LOOK_PAUSE_MS = 1_000;
 
 /**
- * Creates and starts a container, or adopts a running container with the same name and claim. On failure it throws
- * one line and leaves nothing behind. Between the steps it asks `unwanted` whether to stop.
+ * Creates and starts a container, or adopts a running container with the same name and claim. On failure it
+ * throws one line and leaves nothing behind. Between the steps it asks `unwanted` whether to stop.
  */
 export async function startDockerContainer(
   starter: StartContext,
@@ -74,7 +74,10 @@ export async function startDockerContainer(
   );
 }
 
-/** Checks and provides what the container mounts. Returns the plan with its anonymous volumes, and the sources of its bind mounts. */
+/**
+ * Checks and provides what the container mounts. Returns the plan with its anonymous volumes, and the sources
+ * of its bind mounts.
+ */
 async function prepare(starter: StartContext, plan: ContainerPlan, labels: Labels) {
   starter.freezes.refuse(plan.volumes ?? []);
   await assertOptionsSupported(starter.connection, plan, starter.timing.callMs);
@@ -89,7 +92,10 @@ async function prepare(starter: StartContext, plan: ContainerPlan, labels: Label
   return { whole, mounted };
 }
 
-/** Starts a stopped container again. Docker resolves volumes and paths at each start, so the container gets data that was restored or replaced meanwhile. */
+/**
+ * Starts a stopped container again. Docker resolves volumes and paths at each start, so the container gets
+ * data that was restored or replaced meanwhile.
+ */
 async function startKept(
   starter: StartContext,
   plan: ContainerPlan,
@@ -204,8 +210,8 @@ async function startCreated(starter: StartContext, plan: ContainerPlan, id: stri
 const isUnanswered = (err: unknown): boolean => err instanceof DockerFailed && err.status === 0;
 
 /**
- * Looks several times for a container with this name; null if there is none. While the engine creates a container, perhaps for an
- * earlier agent, the name is taken but the engine shows no container.
+ * Looks several times for a container with this name; null if there is none. While the engine creates a
+ * container, perhaps for an earlier agent, the name is taken but the engine shows no container.
  */
 async function appears(
   observer: DockerObserver,

@@ -6,8 +6,9 @@ import { type DockerApi, DockerFailed, nullIf404 } from './connection.ts';
 import type { DockerObserver } from './observe.ts';
 
 /**
- * Tries once to stop and remove a container, or only to stop it if it is to stay. Returns if no container with this name and
- * claim is left. Throws one line if the caller must try again. Containers that are not ours are left alone.
+ * Tries once to stop and remove a container, or only to stop it if it is to stay. Returns if no container
+ * with this name and claim is left. Throws one line if the caller must try again. Containers that are not
+ * ours are left alone.
  */
 export async function stopDockerContainer(
   connection: DockerApi,
@@ -58,7 +59,10 @@ async function signalStop(
   );
 }
 
-/** Kills all processes of a frozen container. Docker alone kills only the first process and then thaws the container, so the others could still acknowledge a write. */
+/**
+ * Kills all processes of a frozen container. Docker alone kills only the first process and then thaws the
+ * container, so the others could still acknowledge a write.
+ */
 async function killFrozen(connection: DockerApi, { id, name }: Target, timing: EngineTiming): Promise<void> {
   const { State } = await connection.call<{ State: { Pid: number } }>(
     `show container ${name}`,
@@ -71,7 +75,11 @@ async function killFrozen(connection: DockerApi, { id, name }: Target, timing: E
   );
 }
 
-/** Kills and removes a container with its anonymous volumes, except those that are kept (rule D18). It may be gone already. Docker deletes an anonymous volume with the last container that has it, so a container that has one by `volumes_from` is removed without its volumes. */
+/**
+ * Kills and removes a container with its anonymous volumes, except those that are kept (rule D18). It may be
+ * gone already. Docker deletes an anonymous volume with the last container that has it, so a container that
+ * has one by `volumes_from` is removed without its volumes.
+ */
 export async function removeContainer(
   connection: DockerApi,
   { id, name, unnamed = [], borrowsData }: Target & Pick<ObservedContainer, 'unnamed' | 'borrowsData'>,
@@ -84,7 +92,8 @@ export async function removeContainer(
         .remove({ force: '1', v: borrowsData || unnamed.some(({ isKept }) => isKept) ? '0' : '1' }),
     )
     .catch(nullIf404);
-  // Docker leaves a volume that was mounted by its name. It refuses the removal if the next container uses the volume.
+  // Docker leaves a volume that was mounted by its name. It refuses the removal if the next container uses
+  // the volume.
   for (const { volume } of unnamed.filter(({ isKept }) => !isKept))
     await connection
       .call(`remove volume ${volume}`, ms, (docker) => docker.getVolume(volume).remove())

@@ -1,6 +1,6 @@
 /**
- * Resolves tags to digests (rule N4). The agent's own HEAD request shows whether a tag has moved. The engine is asked
- * about a new digest, for its platforms, and whenever the HEAD request gives no digest.
+ * Resolves tags to digests (rule N4). The agent's own HEAD request shows whether a tag has moved. The engine
+ * is asked about a new digest, for its platforms, and whenever the HEAD request gives no digest.
  */
 
 import { digestOf, imageRepository } from '../../../../protocol/base/formats/image-name.ts';
@@ -21,7 +21,10 @@ import {
 } from './registry-login.ts';
 import { createRegistryRouter, type RegistryRouter } from './registry-route.ts';
 
-/** Where this host's image of a tag came from. `untold`: unknown, as the containerd image store does not distinguish `pulled` from `local`. */
+/**
+ * Where this host's image of a tag came from. `untold`: unknown, as the containerd image store does not
+ * distinguish `pulled` from `local`.
+ */
 type Origin = 'absent' | 'pulled' | 'local' | 'untold';
 
 interface Reader {
@@ -138,7 +141,10 @@ async function ask(reader: Reader, lookup: Lookup, search: LoginLookup): Promise
   return found;
 }
 
-/** Notes the result of a HEAD request in `lookup`. It gives up early without a connection, since the engine may have one. */
+/**
+ * Notes the result of a HEAD request in `lookup`. It gives up early without a connection, since the engine
+ * may have one.
+ */
 async function tryHead(reader: Reader, lookup: Lookup, { login }: LoginLookup): Promise<void> {
   const { routes, timing, restsUntil } = reader;
   const { image, server } = lookup;
@@ -170,7 +176,11 @@ async function tryHead(reader: Reader, lookup: Lookup, { login }: LoginLookup): 
   else await ended;
 }
 
-/** Asks the engine about an image. Without DNS each lookup blocks Docker 20.10 for 10 s or more, and the agent would consider the engine down. So a registry that the agent has not reached gets one lookup at a time until it answers, and after a slow failure only lookups that are needed. */
+/**
+ * Asks the engine about an image. Without DNS each lookup blocks Docker 20.10 for 10 s or more, and the agent
+ * would consider the engine down. So a registry that the agent has not reached gets one lookup at a time
+ * until it answers, and after a slow failure only lookups that are needed.
+ */
 async function askEngine(reader: Reader, lookup: Lookup, search: LoginLookup): Promise<RegistryImage> {
   const { connection, timing, ahead, restsUntil } = reader;
   const { image, server, isNeeded, signal } = lookup;

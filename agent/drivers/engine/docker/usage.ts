@@ -30,7 +30,10 @@ const amount = (of: unknown, ...path: string[]): number => {
   return typeof value === 'number' && Number.isFinite(value) ? value : 0;
 };
 
-/** Calculates CPU time like `docker stats`. Memory is lower than there, since Docker counts the active page cache. */
+/**
+ * Calculates CPU time like `docker stats`. Memory is lower than there, since Docker counts the active page
+ * cache.
+ */
 export function usageFromStats(stats: unknown): Omit<ContainerUsage, 'container'> {
   const busy =
     amount(stats, 'cpu_stats', 'cpu_usage', 'total_usage') -

@@ -23,8 +23,9 @@ import { type DockerApi, DockerFailed, getField, isStatus, nullIf404 } from './c
 import { removeContainer } from './stop.ts';
 
 /**
- * Makes sure that the container's volumes exist. Docker would silently create a missing volume, and a database
- * would start empty, as when the disk with its data is not mounted (rule D2). Returns the folders of the volumes that bind a path, by that path.
+ * Makes sure that the container's volumes exist. Docker would silently create a missing volume, and a
+ * database would start empty, as when the disk with its data is not mounted (rule D2). Returns the folders of
+ * the volumes that bind a path, by that path.
  */
 export async function ensureVolumes(
   connection: DockerApi,
@@ -76,7 +77,10 @@ function create(connection: DockerApi, { name, labels, made }: NewVolume, ms: nu
   });
 }
 
-/** Returns options that protect a set-aside volume from `docker volume prune`, which skips volumes with options. They bind-mount the volume's own folder, which changes nothing else (rule F5). */
+/**
+ * Returns options that protect a set-aside volume from `docker volume prune`, which skips volumes with
+ * options. They bind-mount the volume's own folder, which changes nothing else (rule F5).
+ */
 async function againstPrune(
   connection: DockerApi,
   name: string,
@@ -97,8 +101,8 @@ const isPlain = ({ Driver, Options, Mountpoint }: Inspected): boolean =>
   Driver === 'local' && (Object.keys(Options ?? {}).length === 0 || Options?.['device'] === Mountpoint);
 
 /**
- * Returns the folder of a volume, and creates the volume if needed. Throws for a volume with its own driver or
- * options, whose files are elsewhere.
+ * Returns the folder of a volume, and creates the volume if needed. Throws for a volume with its own driver
+ * or options, whose files are elsewhere.
  */
 export async function dockerVolumeFolder(
   connection: DockerApi,
@@ -145,7 +149,10 @@ interface Parts {
   book: BindMountLedger;
 }
 
-/** Lists the named volumes that exist, even if shoal did not create them. A path whose file system is not mounted counts as missing. */
+/**
+ * Lists the named volumes that exist, even if shoal did not create them. A path whose file system is not
+ * mounted counts as missing.
+ */
 export async function listDockerVolumes(
   { connection, timing, book }: Parts,
   names: readonly string[],
@@ -223,8 +230,8 @@ interface User {
 }
 
 /**
- * Removes the ended containers that shoal keeps for their logs, since Docker deletes no volume that a container mounts. Removes none
- * if another container keeps the volume anyway.
+ * Removes the ended containers that shoal keeps for their logs, since Docker deletes no volume that a
+ * container mounts. Removes none if another container keeps the volume anyway.
  */
 async function removeEnded(
   connection: DockerApi,

@@ -38,8 +38,8 @@ export async function watchDocker(
   while (!closing.aborted) {
     const reason = await session(connection, owner, { ...hooks, up }, timing, closing);
     if (closing.aborted) return;
-    // Report each new reason: a broken call gives a vague reason, and the next call finds no engine and gives a
-    // clear reason.
+    // Report each new reason: a broken call gives a vague reason, and the next call finds no engine and gives
+    // a clear reason.
     if (reason !== told) hooks.down(reason);
     told = reason;
     await delay(pause.next(), closing);
@@ -77,8 +77,8 @@ async function session(
 }
 
 /**
- * Follows events until their stream ends. Rejects if the engine is shutting down, or does not answer a ping or a
- * list.
+ * Follows events until their stream ends. Rejects if the engine is shutting down, or does not answer a ping
+ * or a list.
  */
 async function follow(
   connection: DockerApi,
@@ -106,8 +106,8 @@ async function follow(
 }
 
 /**
- * Passes events on. A container may have exited or turned unhealthy only because the engine is shutting down. In
- * that case the event is dropped, and the next engine's inventory reports the container.
+ * Passes events on. A container may have exited or turned unhealthy only because the engine is shutting down.
+ * In that case the event is dropped, and the next engine's inventory reports the container.
  */
 async function readEvents(events: AsyncIterable<DockerEvent[]>, hooks: DockerWatchHooks): Promise<void> {
   for await (const together of events) {

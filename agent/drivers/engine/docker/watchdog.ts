@@ -1,4 +1,8 @@
-/** The watchdog: a small program that resumes containers if the agent dies while it copies their volume (rule D21). Arguments: the agent's list of frozen containers, and the engine's address as JSON. Ends when the list is gone. */
+/**
+ * The watchdog: a small program that resumes containers if the agent dies while it copies their volume
+ * (rule D21). Arguments: the agent's list of frozen containers, and the engine's address as JSON. Ends when
+ * the list is gone.
+ */
 
 import { statSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';

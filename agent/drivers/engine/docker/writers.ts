@@ -50,7 +50,10 @@ async function describe(
   return volumeWriterFromLabels(name, given?.Config.Image ?? Image, Labels ?? {}, volumes);
 }
 
-/** Runs a start, unless another writer blocks it. Starts that are under way count as writers, since the engine does not list them yet. */
+/**
+ * Runs a start, unless another writer blocks it. Starts that are under way count as writers, since the engine
+ * does not list them yet.
+ */
 export function createSoleWriterGuard(connection: DockerApi, ms: number) {
   const underWay = new Set<VolumeWriter>();
   return async <T>(plan: ContainerPlan, start: () => Promise<T>): Promise<T> => {

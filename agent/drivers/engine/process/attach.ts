@@ -8,7 +8,10 @@ import { mergeStdoutStderr } from './exec.ts';
 import { processFilePaths } from './state.ts';
 import type { SupervisedProcess } from './supervise.ts';
 
-/** Copies to the log and to the agent. Once the agent is gone it copies only to the log, so that the command can go on. */
+/**
+ * Copies to the log and to the agent. Once the agent is gone it copies only to the log, so that the command
+ * can go on.
+ */
 const RELAY = 'tee -a "$0" || exec cat >>"$0"';
 
 export interface StdioPipes {

@@ -11,9 +11,13 @@ const STREAMS: StreamName[] = ['stdout', 'stderr'];
 const LOG_BYTES = 8 * 1024 * 1024;
 /** Raw output of this size is deleted once it is in the log and nothing new has come for a while. */
 const RAW_BYTES = 4 * 1024 * 1024;
-/** How long the process must have been idle. Output that it writes while the file is truncated would be lost. */
+/**
+ * How long the process must have been idle. Output that it writes while the file is truncated would be lost.
+ */
 const PAUSE_MS = 40;
-/** At this size the raw output is deleted even if the process is still writing, and a few lines may be lost. */
+/**
+ * At this size the raw output is deleted even if the process is still writing, and a few lines may be lost.
+ */
 const MAX_RAW_BYTES = 256 * 1024 * 1024;
 const CHUNK_BYTES = 256 * 1024;
 const CHUNKS_AT_ONCE = 16;
@@ -21,9 +25,9 @@ const CHUNKS_AT_ONCE = 16;
 const UNWATCHED_MS = 1_000;
 
 /**
- * Turns a container's raw output into its log, with lines `MS o TEXT` or `MS e TEXT` (`O` and `E` if the line goes on).
- * Processes write to files, so that a dead or slow agent never blocks them.
- * A line's timestamp is the file's modification time.
+ * Turns a container's raw output into its log, with lines `MS o TEXT` or `MS e TEXT` (`O` and `E` if the line
+ * goes on). Processes write to files, so that a dead or slow agent never blocks them. A line's timestamp is
+ * the file's modification time.
  */
 export interface OutputCollector {
   /** adds to the log what was written so far */
@@ -162,7 +166,10 @@ async function frame(source: Source, log: string, last: boolean): Promise<{ any:
   }
 }
 
-/** Empties a raw file that is completely in the log. It is synchronous because the process may write at any time. */
+/**
+ * Empties a raw file that is completely in the log. It is synchronous because the process may write at any
+ * time.
+ */
 function dropFramed(raw: FileHandle, source: Source): void {
   if (source.read < RAW_BYTES || source.splitter.pendingBytes() > 0) return;
   const { size, mtimeMs } = fstatSync(raw.fd);

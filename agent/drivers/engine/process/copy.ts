@@ -6,7 +6,9 @@ import type { ExecSession } from '../exec.ts';
 import { processExec } from './exec.ts';
 import type { SupervisedProcess } from './supervise.ts';
 
-/** Copies files with `tar`, with the rights of the container's user. Processes share the files of the host. */
+/**
+ * Copies files with `tar`, with the rights of the container's user. Processes share the files of the host.
+ */
 export async function processCopy(
   container: SupervisedProcess,
   { action, path }: CopyOptions,

@@ -1,6 +1,9 @@
 import type { ProcessRecord } from './state.ts';
 
-/** Returns the address of a process's port. Processes share the host's network, so only its declared ports are accepted (rule A13). */
+/**
+ * Returns the address of a process's port. Processes share the host's network, so only its declared ports are
+ * accepted (rule A13).
+ */
 export function processEndpoint(
   { name, ports, exitCode }: ProcessRecord,
   port: number,

@@ -10,12 +10,15 @@ import type { SupervisedProcess } from './supervise.ts';
 export const NO_TTY_ERROR =
   'the process engine has no terminals: omit -t (containers of a Docker engine have them)';
 
-/** Looks the command up in its own PATH. Like a shell it ends with 127 if there is none, and with 126 if it is no program. */
+/**
+ * Looks the command up in its own PATH. Like a shell it ends with 127 if there is none, and with 126 if it is
+ * no program.
+ */
 const BEGIN = ['-c', `${RESET_OOM_SCORE_SH}; exec "$@"`, 'sh'];
 
 /**
- * Runs a command with the environment, folder and user of a container's process. The command and its children are killed when
- * that process ends or the caller closes the session. Throws one line if it cannot start.
+ * Runs a command with the environment, folder and user of a container's process. The command and its children
+ * are killed when that process ends or the caller closes the session. Throws one line if it cannot start.
  */
 export async function processExec(container: SupervisedProcess, options: ExecOptions): Promise<ExecSession> {
   const { stored, ended, observed } = container;

@@ -1,4 +1,6 @@
-/** Freezes a volume while its files are copied, by pausing or stopping the processes that use it (rule D21). */
+/**
+ * Freezes a volume while its files are copied, by pausing or stopping the processes that use it (rule D21).
+ */
 import { spawn } from 'node:child_process';
 import type { ContainerPlan, ObservedContainer } from '../../../../protocol/base/engine.ts';
 import {
@@ -89,7 +91,10 @@ export function createProcessFreezer(host: ProcessTable): ProcessFreezer {
   };
 }
 
-/** Pauses a process, and returns the function that resumes it. A shell resumes the process if its pipe closes, as when the agent dies. */
+/**
+ * Pauses a process, and returns the function that resumes it. A shell resumes the process if its pipe closes,
+ * as when the agent dies.
+ */
 function pause(user: SupervisedProcess): () => void {
   const script = `read -r line || kill -s CONT -- -${user.stored.pid}`;
   const watchdog = spawn('sh', ['-c', script], { detached: true, stdio: ['pipe', 'ignore', 'ignore'] });
@@ -101,7 +106,10 @@ function pause(user: SupervisedProcess): () => void {
   };
 }
 
-/** Resumes a process that this or an earlier agent had paused for a copy. SIGCONT does not affect a running process. */
+/**
+ * Resumes a process that this or an earlier agent had paused for a copy. SIGCONT does not affect a running
+ * process.
+ */
 export const resumeProcess = (container: SupervisedProcess): void => signalContainer(container, 'SIGCONT');
 
 export function signalContainer({ stored, observed }: SupervisedProcess, signal: NodeJS.Signals): void {

@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 
 /**
- * Whether the process with this pid was started as `instance`, according to its command line. This works even if
- * the agent died before it could store the pid and start time.
+ * Whether the process with this pid was started as `instance`, according to its command line. This works even
+ * if the agent died before it could store the pid and start time.
  */
 export function isProcessAlive(pid: number, instance: string): boolean {
   return commandLine(pid).includes(instance);
@@ -30,8 +30,8 @@ export function signalGroup(pid: number, signal: NodeJS.Signals | number): void 
 }
 
 /**
- * Kills the rest of a process group whose leader has exited. The kernel does not reuse the leader's pid while the
- * group has members. So if another process has that pid now, the group is empty.
+ * Kills the rest of a process group whose leader has exited. The kernel does not reuse the leader's pid while
+ * the group has members. So if another process has that pid now, the group is empty.
  */
 export function killOrphanedGroup(pid: number): void {
   if (commandLine(pid) === '') signalGroup(pid, 'SIGKILL');

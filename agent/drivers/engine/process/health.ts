@@ -24,9 +24,9 @@ export function healthcheckCommand(check: Healthcheck | undefined): string[] | n
 }
 
 /**
- * Runs health checks like Docker. The first check runs after one interval. Failures in the start period do not
- * count until one check has succeeded. After `Retries` failures in a row the container is unhealthy. Ends with
- * `over`.
+ * Runs health checks like Docker. The first check runs after one interval. Failures in the start period do
+ * not count until one check has succeeded. After `Retries` failures in a row the container is unhealthy. Ends
+ * with `over`.
  */
 export async function superviseHealth(
   stored: ProcessRecord,
@@ -68,7 +68,10 @@ const OUTPUT_BYTES = 4_096;
 /** A process that the check has left behind may hold its output open, so wait only this long. */
 const OUTPUT_MS = 200;
 
-/** Null if the command ended with 0 in time, else its output. A command that takes too long is killed with its children. */
+/**
+ * Null if the command ended with 0 in time, else its output. A command that takes too long is killed with its
+ * children.
+ */
 function probe(
   stored: ProcessRecord,
   command: string[],

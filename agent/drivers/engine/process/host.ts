@@ -70,8 +70,8 @@ function watch(
 }
 
 /**
- * Starts a process, or adopts a running process with the same name and claim. On failure it throws one line and
- * leaves nothing behind.
+ * Starts a process, or adopts a running process with the same name and claim. On failure it throws one line
+ * and leaves nothing behind.
  */
 export async function startProcess(
   host: ProcessTable,
@@ -154,8 +154,8 @@ export async function stopProcess(host: ProcessTable, { name, claim, graceMs, ke
 }
 
 /**
- * Sends the stop signal to the whole process group, and SIGKILL after the grace period. Throws if the process still
- * lives.
+ * Sends the stop signal to the whole process group, and SIGKILL after the grace period. Throws if the process
+ * still lives.
  */
 export async function endProcess(
   { stored, ended, check }: SupervisedProcess,

@@ -7,7 +7,10 @@ import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
 
 const VERSION = '1';
 
-/** Creates the engine's folder if it is missing, and returns the facts about this host. Throws if the folder cannot be used. */
+/**
+ * Creates the engine's folder if it is missing, and returns the facts about this host. Throws if the folder
+ * cannot be used.
+ */
 export function processEngineInfo(dir: string): EngineInfo {
   mkdirSync(dir, { recursive: true, mode: 0o700 });
   return {

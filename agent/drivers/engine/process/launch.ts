@@ -14,7 +14,10 @@ import {
   writeProcessRecord,
 } from './state.ts';
 
-/** Creates the container's folder and starts its process. If it fails, it throws one line and leaves nothing behind. */
+/**
+ * Creates the container's folder and starts its process. If it fails, it throws one line and leaves nothing
+ * behind.
+ */
 export async function launchProcess(
   folder: string,
   plan: ContainerPlan,

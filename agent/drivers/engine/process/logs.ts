@@ -6,14 +6,19 @@ import type { OutputCollector } from './collect.ts';
 import { processFilePaths } from './state.ts';
 
 const CHUNK_BYTES = 256 * 1024;
-/** Longest line of the log file. It includes a timestamp, and each invalid UTF-8 byte takes three bytes there. */
+/**
+ * Longest line of the log file. It includes a timestamp, and each invalid UTF-8 byte takes three bytes there.
+ */
 const FRAME_BYTES = 4 * MAX_LINE_BYTES;
 
 interface StampedLine extends Omit<EngineLogLine, 'at'> {
   atMs: number;
 }
 
-/** Output of a container from its log. With `follow` it continues until the container has ended or the signal aborts. */
+/**
+ * Output of a container from its log. With `follow` it continues until the container has ended or the signal
+ * aborts.
+ */
 export async function* processLogs(
   folder: string,
   collector: OutputCollector,

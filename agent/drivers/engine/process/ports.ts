@@ -5,7 +5,10 @@ import { portHolderText } from '../../../base/system/port-holder.ts';
 
 type Protocol = PortPlan['protocol'];
 
-/** Published ports of this engine's containers. They are listed here because a process may take a while until it listens. */
+/**
+ * Published ports of this engine's containers. They are listed here because a process may take a while until
+ * it listens.
+ */
 export interface PortAllocator {
   /** replaces each 0 by a free number; throws one line if a number is taken */
   take(ports: PortPlan[]): Promise<PortPlan[]>;

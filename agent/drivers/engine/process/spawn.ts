@@ -8,9 +8,9 @@ import { type ProcessRecord, processFilePaths } from './state.ts';
 
 /**
  * Wrapper script around the command. The shell writes its pid and then the exit code to a file, so that both
- * outlive the agent. A stop signals the whole process group, so the shell must survive the signal to write the
- * code. At the end the shell kills all processes that the command has left behind. The shell's own messages
- * ("Terminated") are kept out of the container's output.
+ * outlive the agent. A stop signals the whole process group, so the shell must survive the signal to write
+ * the code. At the end the shell kills all processes that the command has left behind. The shell's own
+ * messages ("Terminated") are kept out of the container's output.
  */
 const WRAPPER = [
   RESET_OOM_SCORE_SH,
@@ -22,7 +22,9 @@ const WRAPPER = [
   'kill -KILL 0',
 ].join('\n');
 
-/** Environment of the container: a few variables of the agent, those of the plan, and the ports to listen on. */
+/**
+ * Environment of the container: a few variables of the agent, those of the plan, and the ports to listen on.
+ */
 export function processEnvironment(plan: ContainerPlan, ports: PortPlan[]): Record<string, string> {
   const env: Record<string, string> = {};
   for (const name of ['PATH', 'HOME', 'USER', 'LANG', 'TZ']) {
@@ -41,7 +43,9 @@ export function processEnvironment(plan: ContainerPlan, ports: PortPlan[]): Reco
   return env;
 }
 
-/** The command and its arguments, with the full path of the program. Throws one line if there is no command. */
+/**
+ * The command and its arguments, with the full path of the program. Throws one line if there is no command.
+ */
 export function resolveCommand(
   plan: ContainerPlan,
   env: Record<string, string>,

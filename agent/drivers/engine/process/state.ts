@@ -6,7 +6,9 @@ import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
 import { writeStateFile } from '../../../base/state-file.ts';
 import type { Labels } from '../owner.ts';
 
-/** The data of a container that the next agent needs. It is stored in `state.json` in the container's folder. */
+/**
+ * The data of a container that the next agent needs. It is stored in `state.json` in the container's folder.
+ */
 export interface ProcessRecord {
   name: string;
   /** random text in the process's command line, to recognise the process even if its pid is reused */

@@ -10,8 +10,8 @@ import { processLogs } from './logs.ts';
 import { type ProcessRecord, readProcessStatus, writeProcessRecord } from './state.ts';
 
 /**
- * Exit code for a process that recorded no exit code. Only SIGKILL or a crash or shutdown of the machine can cause
- * that.
+ * Exit code for a process that recorded no exit code. Only SIGKILL or a crash or shutdown of the machine can
+ * cause that.
  */
 const KILLED = 137;
 
@@ -25,13 +25,19 @@ export interface SupervisedProcess {
   described(): Promise<ObservedContainer>;
   /** settles when the process has ended */
   ended: Promise<void>;
-  /** polls an adopted process, which sends no exit event; returns true if the process lives and must be polled again */
+  /**
+   * polls an adopted process, which sends no exit event; returns true if the process lives and must be polled
+   * again
+   */
   check(): boolean;
   /** stops watching; the process continues */
   close(): void;
 }
 
-/** `child` is null for a process that an earlier agent started. `changed` is called whenever the state or health changes. */
+/**
+ * `child` is null for a process that an earlier agent started. `changed` is called whenever the state or
+ * health changes.
+ */
 export function superviseProcess(
   folder: string,
   stored: ProcessRecord,
@@ -56,7 +62,10 @@ export function superviseProcess(
     changed();
   }
 
-  /** Saves the state. If that fails, for example because the disk is full, the next agent learns it from the process itself. */
+  /**
+   * Saves the state. If that fails, for example because the disk is full, the next agent learns it from the
+   * process itself.
+   */
   function save(): void {
     try {
       writeProcessRecord(folder, stored);

@@ -1,4 +1,6 @@
-/** Volumes of the built-in engine are folders. Its processes see the files of the host, so nothing is mounted. */
+/**
+ * Volumes of the built-in engine are folders. Its processes see the files of the host, so nothing is mounted.
+ */
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ContainerPlan } from '../../../../protocol/base/engine.ts';
@@ -13,7 +15,10 @@ import { emptyFolderFlag, ensureFolder, isPathMissing } from '../folders.ts';
 import { missingPathError } from '../missing-volume.ts';
 import { prepareVolumeFolder } from '../replace-folder.ts';
 
-/** Returns the folder of a volume. `.volumes` cannot clash with a container's folder, since no container's name begins with a dot. */
+/**
+ * Returns the folder of a volume. `.volumes` cannot clash with a container's folder, since no container's
+ * name begins with a dot.
+ */
 export const processVolumePath = (root: string, name: string): string =>
   isBindPath(name) ? name : join(root, '.volumes', name);
 

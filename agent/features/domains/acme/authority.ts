@@ -33,7 +33,10 @@ export interface AcmeOrderRequest {
 export interface AcmeHooks {
   /** stores the address of a new order */
   onOrdered(url: string): Promise<void>;
-  /** gives the value of a DNS challenge to the zone, or an HTTP token to the proxies, and waits until it is served */
+  /**
+   * gives the value of a DNS challenge to the zone, or an HTTP token to the proxies, and waits until it is
+   * served
+   */
   publish(value: string): Promise<void>;
   /** removes that value, if the zone has it */
   withdraw(value: string): Promise<void>;
@@ -41,7 +44,10 @@ export interface AcmeHooks {
   check(): void | Promise<void>;
 }
 
-/** Returns the chain of the new certificate. Throws an `AcmeRefusal`, an `AcmeRateLimit`, or the error that interrupted the attempt. */
+/**
+ * Returns the chain of the new certificate. Throws an `AcmeRefusal`, an `AcmeRateLimit`, or the error that
+ * interrupted the attempt.
+ */
 export async function obtainCertificate(orderRequest: AcmeOrderRequest, steps: AcmeHooks): Promise<string> {
   const client = await logIn(orderRequest);
   const url = orderRequest.order.url ?? (await placeOrder(client, orderRequest.name, steps));
@@ -99,7 +105,10 @@ async function placeOrder(
   return url;
 }
 
-/** Removes the TXT records of an order. Their values follow from the token and the account, so any host can compute them (rule E6). */
+/**
+ * Removes the TXT records of an order. Their values follow from the token and the account, so any host can
+ * compute them (rule E6).
+ */
 async function withdrawChallenges(
   client: acme.Client,
   order: acme.Order,

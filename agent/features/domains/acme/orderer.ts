@@ -1,4 +1,7 @@
-/** Orders the certificates that the core finds due on this host, one at a time. Each step is stored first, so any host can go on (rule E6). */
+/**
+ * Orders the certificates that the core finds due on this host, one at a time. Each step is stored first, so
+ * any host can go on (rule E6).
+ */
 
 import { createPublicKey, generateKeyPairSync, hash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -60,7 +63,9 @@ const PROXIES_MS = 10_000;
 /** Longest wait for the name servers of a zone. */
 const PUBLISHED_MS = 120_000;
 const MAX_WRITES = 10;
-/** Pause between attempts to pin the proxy image, while some proxies run another image than the tested one. */
+/**
+ * Pause between attempts to pin the proxy image, while some proxies run another image than the tested one.
+ */
 const PIN_MS = 10_000;
 
 export interface CertificateOrderer {
@@ -145,7 +150,10 @@ async function storeSafely(orderer: CertificateOrderer, write: (at: number) => C
   throw new Error('no other host has confirmed that it stored the certificate order');
 }
 
-/** Returns the key of the mesh's account, which is made with the first order, and again if a removed host has it. */
+/**
+ * Returns the key of the mesh's account, which is made with the first order, and again if a removed host has
+ * it.
+ */
 async function accountKeyOf(orderer: CertificateOrderer): Promise<string> {
   const { read } = orderer.loop;
   const held = read((state) =>
@@ -189,14 +197,20 @@ const newOrder = (authority: string): AcmeOrder => ({
   replaces: undefined,
 });
 
-/** Returns the open order, or a new one. If a removed host knows the order's key, the order gets a new key but keeps its pauses. */
+/**
+ * Returns the open order, or a new one. If a removed host knows the order's key, the order gets a new key but
+ * keeps its pauses.
+ */
 export function nextCertificateOrder(state: State, name: string): AcmeOrder {
   const held = acmeOrderOf(state, name);
   if (!held) return newOrder(domainSettings(state).authority);
   return isExposedToRemoved(state, 'order', name) ? { ...held, key: newAcmeKey(), url: null } : held;
 }
 
-/** Returns the order with one more try, unless a postponed try goes on. Only the account that made an order can continue it. */
+/**
+ * Returns the order with one more try, unless a postponed try goes on. Only the account that made an order
+ * can continue it.
+ */
 function begun(order: AcmeOrder, account: string): AcmeOrder {
   const url = order.account === account ? order.url : null;
   const tries = order.challenge?.isPostponed ? order.tries : order.tries + 1;

@@ -1,10 +1,15 @@
-/** Runs one order in its own thread. The ACME library takes over 10 MB, which are freed when the thread ends. */
+/**
+ * Runs one order in its own thread. The ACME library takes over 10 MB, which are freed when the thread ends.
+ */
 import { on } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import type { AcmeHooks, AcmeOrderRequest } from './authority.ts';
 import { AcmeRateLimit, AcmeRefusal } from './problem.ts';
 
-/** The thread waits for an answer to each of the first four kinds. Any other kind is the thread's last message. */
+/**
+ * The thread waits for an answer to each of the first four kinds. Any other kind is the thread's last
+ * message.
+ */
 export type FromAcmeWorker =
   | { kind: 'check' }
   | { kind: 'ordered'; url: string }
@@ -14,7 +19,10 @@ export type FromAcmeWorker =
   | { kind: 'refused'; text: string }
   | { kind: 'limited'; text: string; until: number };
 
-/** Returns the chain of the new certificate. Throws an `AcmeRefusal`, an `AcmeRateLimit`, an error of `steps`, or the error that interrupted the attempt. */
+/**
+ * Returns the chain of the new certificate. Throws an `AcmeRefusal`, an `AcmeRateLimit`, an error of `steps`,
+ * or the error that interrupted the attempt.
+ */
 export async function obtainInThread(
   request: AcmeOrderRequest,
   steps: AcmeHooks,

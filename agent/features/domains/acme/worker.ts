@@ -1,4 +1,7 @@
-/** The thread of one order, see `thread.ts`. Any error other than a refusal or rate limit of the CA ends the thread. */
+/**
+ * The thread of one order, see `thread.ts`. Any error other than a refusal or rate limit of the CA ends the
+ * thread.
+ */
 import { once } from 'node:events';
 import { parentPort, workerData } from 'node:worker_threads';
 import { obtainCertificate } from './authority.ts';

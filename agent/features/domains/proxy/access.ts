@@ -54,10 +54,16 @@ const AMBIGUOUS = [
   String.raw`%(?:u|[\da-f])[\da-f]`,
 ];
 
-/** Some versions of Caddy expand placeholders in the text that they compare, and would read `/{/../admin/}` as `/`. */
+/**
+ * Some versions of Caddy expand placeholders in the text that they compare, and would read `/{/../admin/}` as
+ * `/`.
+ */
 const HAS_BRACE = { vars_regexp: { '{http.request.uri}': { pattern: '(?i)^[^?]*%7B' } } };
 
-/** A request needs the rule if it meets one of these matchers. Caddy's own path matchers would clean the path first. */
+/**
+ * A request needs the rule if it meets one of these matchers. Caddy's own path matchers would clean the path
+ * first.
+ */
 function privatePaths({ only, except }: AccessRule): object[] {
   const unlessOpen = except.length > 0 ? { not: [openPaths(except)] } : {};
   if (!only) return [unlessOpen];
@@ -87,7 +93,8 @@ function passwords({ users }: ProxyAccessRule): object[] {
 
 function asking({ ask, asked, headers: names }: ProxyAccessRule, setting: CaddyContext): object[] {
   if (!ask || !asked) return [];
-  // Caddy 2.6 would set a header that the answer lacks to the placeholder's own text, while a variable stays empty.
+  // Caddy 2.6 would set a header that the answer lacks to the placeholder's own text, while a variable stays
+  // empty.
   const copies = names.flatMap((name) => {
     const known = name.toLowerCase().replace(/(^|-)./g, (one) => one.toUpperCase());
     const set = { handler: 'headers', request: { set: { [name]: ['{http.vars.asked}'] } } };

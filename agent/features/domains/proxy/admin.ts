@@ -1,4 +1,7 @@
-/** Caddy's admin API. It listens on a socket in a folder that only root can enter, since it shows the keys of certificates (rule E8). */
+/**
+ * Caddy's admin API. It listens on a socket in a folder that only root can enter, since it shows the keys of
+ * certificates (rule E8).
+ */
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { askHttp } from '../request.ts';
@@ -17,7 +20,10 @@ const ERRORS = 'http.log.error';
 const PROXYING = 'http.handlers.reverse_proxy';
 export const REQUESTS_FILE = 'requests.log';
 
-/** Caddy drops these parts of a `Location`, except for the groups. What is left is its origin and the plain words of its path. */
+/**
+ * Caddy drops these parts of a `Location`, except for the groups. What is left is its origin and the plain
+ * words of its path.
+ */
 const IDS_AND_SECRETS = [
   // the user and the password
   '^((?:[\\w+.-]+:)?//)(?:[^/?#]*@)?([^/?#;]*)',
@@ -27,7 +33,10 @@ const IDS_AND_SECRETS = [
   '(?:[^/?#;]*[^/?#;A-Za-z._-]|[^/?#;]+[A-Z]|[^/?#;]{16})[^/?#;]*/?',
 ].join('|');
 
-/** One short line for each request: no client, no header of the request, and of the path only its first three parts (rule E11). */
+/**
+ * One short line for each request: no client, no header of the request, and of the path only its first three
+ * parts (rule E11).
+ */
 const requestLog = (id: string): object => ({
   include: [ACCESS],
   sampling: LOG_SAMPLING,

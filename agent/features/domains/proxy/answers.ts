@@ -34,8 +34,8 @@ export const ERROR_PAGES = [
 ];
 
 /**
- * The connection to a lost host is silent for over a second, and is then reset (rule L11) or times out. A task that dies of a request
- * closes its connection in the ordinary way, or resets it at once.
+ * The connection to a lost host is silent for over a second, and is then reset (rule L11) or times out. A
+ * task that dies of a request closes its connection in the ordinary way, or resets it at once.
  */
 const LOST_WITH_HOST = {
   ...regexpMatcher(MESSAGE, 'connection reset|connection timed out|no route to host'),
@@ -47,7 +47,10 @@ const failing = (status_code: number | string): object => ({ handler: 'error', s
 
 export const RETHROW_HANDLER = failing(STATUS);
 
-/** Wraps a `reverse_proxy`, so that a GET whose host was lost gets one more try. The route `first` may take a request instead. */
+/**
+ * Wraps a `reverse_proxy`, so that a GET whose host was lost gets one more try. The route `first` may take a
+ * request instead.
+ */
 export const withLostHostRetry = (first: object, proxy: object): object => ({
   handler: 'subroute',
   routes: [first, { handle: [proxy] }],

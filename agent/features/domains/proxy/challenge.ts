@@ -1,6 +1,7 @@
 /**
- * Answers the CA's HTTP challenges (rule E6). Caddy asks its agent about each token. One that is not shoal's is an ordinary
- * request, so an application can order its own certificate. Without the agent Caddy answers every token, so renewals go on.
+ * Answers the CA's HTTP challenges (rule E6). Caddy asks its agent about each token. One that is not shoal's
+ * is an ordinary request, so an application can order its own certificate. Without the agent Caddy answers
+ * every token, so renewals go on.
  */
 
 import { existsSync, rmSync } from 'node:fs';
@@ -43,7 +44,9 @@ export function challengeRoutes({ sites, thumbprint }: ProxyPlan): object[] {
 
 type Challenges = Pick<ProxyPlan, 'thumbprint' | 'tokens' | 'answersAllTokens'>;
 
-/** Returns the function that gives the agent's socket its tokens. A plan without an account closes the socket. */
+/**
+ * Returns the function that gives the agent's socket its tokens. A plan without an account closes the socket.
+ */
 export function createChallengeServer(folder: string): (plan: Challenges) => void {
   const path = join(folder, SOCKET);
   let server: Server | undefined;

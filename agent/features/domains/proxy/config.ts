@@ -10,9 +10,15 @@ import { type CaddyContext, type CaddySettings, upstreamHandlers } from './upstr
 
 /** Every proxy answers this path with its mesh's id, which shows whether an address leads to this mesh. */
 export const MESH_ID_PATH = '/.well-known/shoal-mesh';
-/** Header of that answer if the request came through a proxy that the mesh does not trust: its address, and the scheme it used. */
+/**
+ * Header of that answer if the request came through a proxy that the mesh does not trust: its address, and
+ * the scheme it used.
+ */
 export const UNTRUSTED_PROXY_HEADER = 'shoal-untrusted-proxy';
-/** Every proxy answers this path whatever the request's host name: with 200, or with 503 while its host shuts down. */
+/**
+ * Every proxy answers this path whatever the request's host name: with 200, or with 503 while its host shuts
+ * down.
+ */
 const HEALTH_PATH = '/.well-known/shoal-health';
 
 /** The part `apps` of Caddy's configuration. */
@@ -62,8 +68,8 @@ export function caddyApps(plan: ProxyPlan, given: CaddySettings): object {
 }
 
 /**
- * A domain that is `waiting` for its first certificate gets a placeholder from Caddy's internal CA. Otherwise a CDN could
- * not pass the challenge on by HTTPS.
+ * A domain that is `waiting` for its first certificate gets a placeholder from Caddy's internal CA. Otherwise
+ * a CDN could not pass the challenge on by HTTPS.
  */
 function tlsApps(load_pem: object[], waiting: string[]): object {
   // With OCSP stapling, each new configuration would wait for the CA's servers.
@@ -100,7 +106,10 @@ const redirect = (origin: string): object => ({
 
 const NOT_FOUND = staticResponse(404, 'No service is configured for this domain and path.\n');
 
-/** Caddy allows 16 KiB since 2.11.5, which large sign-in cookies exceed. Its former 1 MiB let visitors use up its memory. */
+/**
+ * Caddy allows 16 KiB since 2.11.5, which large sign-in cookies exceed. Its former 1 MiB let visitors use up
+ * its memory.
+ */
 const MAX_HEADER_BYTES = 128 * 1024;
 const NO_TIMEOUT = -1;
 
@@ -123,7 +132,8 @@ const serverOf = (
   routes: object[],
 ): object => ({
   listen: [`:${port}`],
-  // Strict: the client is the last untrusted address of `X-Forwarded-For`, since clients may forge earlier ones.
+  // Strict: the client is the last untrusted address of `X-Forwarded-For`, since clients may forge earlier
+  // ones.
   ...(trusted.length > 0 &&
     isRecent && { trusted_proxies: { source: 'static', ranges: trusted }, trusted_proxies_strict: 1 }),
   automatic_https: { disable: true },
@@ -140,7 +150,9 @@ const UNTRUSTED = staticResponse(
   `This request came through a proxy at ${SENDER} that terminates TLS and is not trusted: see \`shoal domain set --trusted-proxies\`.\n`,
 );
 
-/** Answers for an HTTPS route on port 80. A client that has used HTTPS already would be redirected for ever. */
+/**
+ * Answers for an HTTPS route on port 80. A client that has used HTTPS already would be redirected for ever.
+ */
 function withoutTls({ handle, hasCertificate }: Entry, { trusted }: CaddyContext): object {
   const served = { match: [{ ...WAS_HTTPS, remote_ip: { ranges: trusted } }], handle };
   const toHttps = hasCertificate
@@ -153,7 +165,9 @@ function withoutTls({ handle, hasCertificate }: Entry, { trusted }: CaddyContext
   ]);
 }
 
-/** Adds the fields that `requests.ts` counts to a request's log line. Only the answer of a task has `waited`. */
+/**
+ * Adds the fields that `requests.ts` counts to a request's log line. Only the answer of a task has `waited`.
+ */
 const logged = (domain: string): object[] =>
   Object.entries({
     domain,
@@ -171,7 +185,10 @@ interface Entry {
   hasCertificate: boolean;
 }
 
-/** The entries catch every request for the site's name. Otherwise a later site, which lacks its access rules, could serve the request. */
+/**
+ * The entries catch every request for the site's name. Otherwise a later site, which lacks its access rules,
+ * could serve the request.
+ */
 function entriesOf(site: ProxySite, sites: ProxySite[], setting: CaddyContext): Entry[] {
   const host = [site.name, `${site.name}.`];
   const entryOf = (owner: ProxySite, path: string, handlers: object[]): Entry => ({
@@ -187,7 +204,10 @@ function entriesOf(site: ProxySite, sites: ProxySite[], setting: CaddyContext): 
   return site.routes.some(({ path }) => path === '') ? entries : [...entries, entryOf(site, '', [NOT_FOUND])];
 }
 
-/** Caddy's `strip_path_prefix` also merges slashes, so it only gets the spellings that have to be cleaned first. */
+/**
+ * Caddy's `strip_path_prefix` also merges slashes, so it only gets the spellings that have to be cleaned
+ * first.
+ */
 function stripping(path: string): object[] {
   const prefix = `(?i)^${path.replace(/[.+]/g, '\\$&')}`;
   const isLiteral = {
@@ -214,14 +234,20 @@ const TEXT_TYPES = [
   'image/svg+xml',
 ].flatMap((type) => [type, `${type};*`]);
 
-/** Caddy appends `-gzip` to the ETag of a compressed answer, but removes it only from a single strong `If-None-Match`. */
+/**
+ * Caddy appends `-gzip` to the ETag of a compressed answer, but removes it only from a single strong
+ * `If-None-Match`.
+ */
 const WITHOUT_SUFFIX = [{ search: '-gzip"', replace: '"' }];
 const TASK_ETAGS = {
   handler: 'headers',
   request: { replace: { 'If-Match': WITHOUT_SUFFIX, 'If-None-Match': WITHOUT_SUFFIX } },
 };
 
-/** Caddy holds back the headers until the body begins, whatever its type, and these clients wait for the headers. */
+/**
+ * Caddy holds back the headers until the body begins, whatever its type, and these clients wait for the
+ * headers.
+ */
 const STREAMS = [
   { header: { Accept: ['*text/event-stream*'] } },
   { header: { 'Content-Type': ['application/grpc*'] } },
@@ -231,7 +257,10 @@ const STREAMS = [
 const WHOLE_TEXT = { status_code: [200], headers: { 'Content-Type': TEXT_TYPES } };
 const ENCODE = { handler: 'encode', encodings: { gzip: {} }, match: WHOLE_TEXT };
 
-/** The routes of Caddy for the proxy option `compress`. Clients decode the same bytes, and their conditions mean the same. */
+/**
+ * The routes of Caddy for the proxy option `compress`. Clients decode the same bytes, and their conditions
+ * mean the same.
+ */
 const COMPRESSION_ROUTES = [{ handle: [TASK_ETAGS] }, { match: [{ not: STREAMS }], handle: [ENCODE] }];
 
 function handlersOf(route: ProxyRoute, setting: CaddyContext): object[] {

@@ -1,4 +1,7 @@
-/** The socket by which Caddy reaches the published console. The first visitor starts the console's process, which ends when it is idle. */
+/**
+ * The socket by which Caddy reaches the published console. The first visitor starts the console's process,
+ * which ends when it is idle.
+ */
 import { type ChildProcess, type ForkOptions, fork } from 'node:child_process';
 import { existsSync, rmSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
@@ -10,8 +13,8 @@ const PROGRAM = new URL('../../../../cli/console/server/published.ts', import.me
 const OPTIONS: ForkOptions = { execArgv: [], cwd: '/', stdio: 'ignore' };
 
 /**
- * Returns the function that opens the socket for an access rule, and closes it for null. Another rule ends all sessions. `api`: the path
- * of the agent's socket.
+ * Returns the function that opens the socket for an access rule, and closes it for null. Another rule ends
+ * all sessions. `api`: the path of the agent's socket.
  */
 export function createConsoleServer(
   folder: string,

@@ -1,4 +1,7 @@
-/** Runs Caddy in a container on the network of this host. The container is no task, so it stays on a drained host. */
+/**
+ * Runs Caddy in a container on the network of this host. The container is no task, so it stays on a drained
+ * host.
+ */
 
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -91,8 +94,8 @@ export async function removeCaddy({ docker, name, folder }: CaddyContainer): Pro
 }
 
 /**
- * Throws if another program uses a proxy port. Caddy would share the port with a program that allows sharing, such
- * as another Caddy, and take half of that program's clients (rule E1).
+ * Throws if another program uses a proxy port. Caddy would share the port with a program that allows sharing,
+ * such as another Caddy, and take half of that program's clients (rule E1).
  */
 async function checkPorts(docker: DockerApi): Promise<void> {
   const held = openPortReservations(
@@ -111,7 +114,8 @@ const bodyOf = ({ folder }: CaddyContainer, Image: string): Record<string, unkno
   Entrypoint: ['caddy'],
   Cmd: ['run', '--config', `${CADDY_MOUNT}/${INITIAL_CONFIG_FILE}`],
   User: '0',
-  // Caddy's heap is small, so Go would collect garbage many times a second. Collecting half as often saves up to a tenth of its time.
+  // Caddy's heap is small, so Go would collect garbage many times a second. Collecting half as often saves up
+  // to a tenth of its time.
   Env: ['XDG_CONFIG_HOME=/data', 'XDG_DATA_HOME=/data', 'GOGC=200'],
   Labels: { [PROXY_CONTAINER_LABEL]: 'true' },
   HostConfig: {

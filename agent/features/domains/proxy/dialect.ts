@@ -1,6 +1,6 @@
 /**
- * Caddy refuses a configuration with a key that it does not know, and the tag of an image does not tell its version.
- * So the agent offers the newest dialect first, and an older one after such a refusal.
+ * Caddy refuses a configuration with a key that it does not know, and the tag of an image does not tell its
+ * version. So the agent offers the newest dialect first, and an older one after such a refusal.
  */
 import { errorText } from '../../../base/system/error-text.ts';
 
@@ -8,7 +8,9 @@ import { errorText } from '../../../base/system/error-text.ts';
 export type CaddyDialect = '2.11.5' | '2.8' | '2.6';
 export const NEWEST_CADDY_DIALECT: CaddyDialect = '2.11.5';
 
-/** For each dialect: the names that it has added, and the dialect for a Caddy that complains of one of them. */
+/**
+ * For each dialect: the names that it has added, and the dialect for a Caddy that complains of one of them.
+ */
 const FALLBACKS: Partial<Record<CaddyDialect, { added: RegExp; older: CaddyDialect }>> = {
   '2.11.5': { added: /(read|write)_idle_timeout|expected_(underscore|dot)_headers/, older: '2.8' },
   '2.8': { added: /stream_close_delay|trusted_proxies|log_append|client_ip/, older: '2.6' },

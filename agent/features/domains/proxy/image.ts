@@ -1,6 +1,6 @@
 /**
- * Pulls the proxy's image, and checks that the image runs Caddy. Otherwise one mistyped image name would stop the
- * proxies of all hosts at once.
+ * Pulls the proxy's image, and checks that the image runs Caddy. Otherwise one mistyped image name would stop
+ * the proxies of all hosts at once.
  */
 
 import { errorText } from '../../../base/system/error-text.ts';
@@ -25,8 +25,8 @@ interface Try {
 }
 
 /**
- * Returns a function that tells whether an image is ready, and pulls the image in the background. That function
- * throws the error of the last failed attempt.
+ * Returns a function that tells whether an image is ready, and pulls the image in the background. That
+ * function throws the error of the last failed attempt.
  */
 export function caddyImageFetcher(place: CaddyContainer): (image: string) => Promise<boolean> {
   let last: Try | undefined;

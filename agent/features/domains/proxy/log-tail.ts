@@ -3,7 +3,10 @@ import { type FileHandle, open, stat } from 'node:fs/promises';
 
 const CHUNK_BYTES = 65_536;
 
-/** Returns a function that passes each new line to `take`. Lines that were there at its first call come with `isOld`. Calls must not overlap. */
+/**
+ * Returns a function that passes each new line to `take`. Lines that were there at its first call come with
+ * `isOld`. Calls must not overlap.
+ */
 export function createLogTail(path: string, take: (line: string, isOld: boolean) => void) {
   let file: { handle: FileHandle; inode: number; position: number } | null = null;
   let [rest, isOld] = ['', true];

@@ -1,4 +1,7 @@
-/** Keeps the proxy of this host at the core's plan. The proxy runs while the mesh has domains, also when the agent is away. */
+/**
+ * Keeps the proxy of this host at the core's plan. The proxy runs while the mesh has domains, also when the
+ * agent is away.
+ */
 
 import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -26,7 +29,9 @@ import { type CaddyContainer, removeCaddy, runningCaddyImage, startCaddy } from 
 import { type CaddyDialect, NEWEST_CADDY_DIALECT, negotiateDialect } from './dialect.ts';
 import { caddyImageFetcher, lastCaddyImage } from './image.ts';
 
-/** A change of the rows arrives at the proxy within this time. The first domain of a mesh may take a second. */
+/**
+ * A change of the rows arrives at the proxy within this time. The first domain of a mesh may take a second.
+ */
 const LOOK_MS = 250;
 /** Caddy is asked this often whether it still runs. */
 const CHECK_MS = 2_000;
@@ -36,7 +41,10 @@ const RULE_MS = 5_000;
 export interface ProxyStatus extends ProxyReport {
   /** image that the proxy runs or is about to run */
   image: string | undefined;
-  /** domains that Caddy has; `isServed`: false while a domain lacks its certificate; `serial`: of that certificate */
+  /**
+   * domains that Caddy has; `isServed`: false while a domain lacks its certificate; `serial`: of that
+   * certificate
+   */
   sites: { name: string; isServed: boolean; serial: string | undefined }[];
 }
 
@@ -67,7 +75,10 @@ interface Caddy {
   dialect: CaddyDialect;
   /** the plan that Caddy has; null: it does not run */
   loaded: ProxyPlan | null;
-  /** the marks of the access rules in force: those of the last plan that no running Caddy contradicts; undefined: not known yet */
+  /**
+   * the marks of the access rules in force: those of the last plan that no running Caddy contradicts;
+   * undefined: not known yet
+   */
   locks?: number[];
   /** image of the container that runs; undefined: not asked yet */
   image: string | null | undefined;
@@ -237,7 +248,8 @@ async function bring(caddy: Caddy, plan: ProxyPlan): Promise<void> {
   if (id === null) caddy.loaded = null;
   if (id === null && !isSilent) caddy.locks = plan.locks;
   caddy.image = id === null ? null : (caddy.image ?? (await runningCaddyImage(place)));
-  // Configure the running Caddy first: the pull of a new image may take long, or fail. A Caddy that has never served is replaced without waiting for this host's turn.
+  // Configure the running Caddy first: the pull of a new image may take long, or fail. A Caddy that has never
+  // served is replaced without waiting for this host's turn.
   const serves =
     id !== null &&
     (await configure(caddy, plan, id).then(
@@ -275,9 +287,15 @@ async function configure(caddy: Caddy, plan: ProxyPlan, present: string | null):
   caddy.locks = plan.locks;
 }
 
-/** A Caddy whose admin API is silent may be replaced after this many requests. A few mean nothing, since they may fail because of the agent. */
+/**
+ * A Caddy whose admin API is silent may be replaced after this many requests. A few mean nothing, since they
+ * may fail because of the agent.
+ */
 export const MAX_ADMIN_SILENCES = 5;
-/** A Caddy that is only slow gets about ten minutes. A new one would be just as slow, and the ports would be closed meanwhile. */
+/**
+ * A Caddy that is only slow gets about ten minutes. A new one would be just as slow, and the ports would be
+ * closed meanwhile.
+ */
 const MAX_SLOW_SILENCES = 20;
 const VISIT_MS = 10_000;
 

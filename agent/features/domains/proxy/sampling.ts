@@ -1,7 +1,15 @@
-/** Logging a request costs Caddy a quarter of its time, so under load its logger keeps only a sample (rule E11). A log line does not say how many requests it stands for, so this file repeats the logger's counting. A sampling window begins with the first request after the last window. Server errors are counted in separate windows, and so is each configuration. */
+/**
+ * Logging a request costs Caddy a quarter of its time, so under load its logger keeps only a sample
+ * (rule E11). A log line does not say how many requests it stands for, so this file repeats the logger's
+ * counting. A sampling window begins with the first request after the last window. Server errors are counted
+ * in separate windows, and so is each configuration.
+ */
 
 const EXACT_LINES = 200;
-/** Beyond `EXACT_LINES`, one request in this many is logged. The number shares no factor with the 32 pools that take requests in turn. */
+/**
+ * Beyond `EXACT_LINES`, one request in this many is logged. The number shares no factor with the 32 pools
+ * that take requests in turn.
+ */
 const STEP = 17;
 const WINDOW_SECONDS = 1;
 const FORGET_SECONDS = 60;
@@ -65,7 +73,11 @@ const MAX_CHANCE = 1e-6;
 /** Beyond this many requests, the earlier ones count half. */
 const MAX_USUAL = 2_000;
 
-/** Beside a busy domain, the fair sample has few requests of a quiet one, although the log has all its errors. The returned function takes every line. It returns true within a run of errors that the domain's usual errors and the sampling cannot explain. */
+/**
+ * Beside a busy domain, the fair sample has few requests of a quiet one, although the log has all its errors.
+ * The returned function takes every line. It returns true within a run of errors that the domain's usual
+ * errors and the sampling cannot explain.
+ */
 export function createOutageDetector(): (domain: string, status: number, weight: number) => boolean {
   const domains = new Map<string, { good: number; failed: number; run: number }>();
   return (domain, status, weight) => {
@@ -77,7 +89,8 @@ export function createOutageDetector(): (domain: string, status: number, weight:
     const isOutage = seen.run >= MIN_RUN && shareOfLines ** seen.run < MAX_CHANCE;
     if (isError) return isOutage;
     const kept = seen.good + seen.failed > MAX_USUAL ? 0.5 : 1;
-    // An outage adds only one to the usual errors, since good answers of old tasks interrupt it during an update.
+    // An outage adds only one to the usual errors, since good answers of old tasks interrupt it during an
+    // update.
     seen.failed = kept * seen.failed + (isOutage ? 1 : seen.run);
     seen.good = kept * seen.good + weight;
     seen.run = 0;

@@ -14,7 +14,10 @@ export interface CaddySettings {
 }
 
 export interface CaddyContext extends CaddySettings, Pick<ProxyPlan, 'trusted' | 'rules' | 'keptHeaders'> {
-  /** false for a Caddy before 2.8, which counts no requests, may close WebSockets at a reload, and cannot find the client in `X-Forwarded-For` */
+  /**
+   * false for a Caddy before 2.8, which counts no requests, may close WebSockets at a reload, and cannot find
+   * the client in `X-Forwarded-For`
+   */
   isRecent: boolean;
 }
 
@@ -22,10 +25,11 @@ export interface CaddyContext extends CaddySettings, Pick<ProxyPlan, 'trusted' |
 const GRPC = { header: { 'Content-Type': ['application/grpc', 'application/grpc+*'] } };
 
 /**
- * Sets `{second}` to the last digit of the Unix time. Requests go to another local address each second, so Caddy
- * opens new connections, which the kernel routes to the current tasks. Otherwise Caddy would keep using its
- * connections to a task that is about to stop (rule E5). The addresses repeat every ten seconds, so a connection
- * whose request ends after a multiple of that may be reused, and bring a few more requests to an unhealthy task.
+ * Sets `{second}` to the last digit of the Unix time. Requests go to another local address each second, so
+ * Caddy opens new connections, which the kernel routes to the current tasks. Otherwise Caddy would keep using
+ * its connections to a task that is about to stop (rule E5). The addresses repeat every ten seconds, so a
+ * connection whose request ends after a multiple of that may be reused, and bring a few more requests to an
+ * unhealthy task.
  */
 export const CLOCK_DIGIT_HANDLER = {
   handler: 'map',
@@ -36,9 +40,13 @@ export const CLOCK_DIGIT_HANDLER = {
 
 type Upstream = ProxyUpstreams | { isConsole: true };
 
-/** Each port of a backend has its own connection pool, so even a single client's requests are spread over the tasks. */
+/**
+ * Each port of a backend has its own connection pool, so even a single client's requests are spread over the
+ * tasks.
+ */
 function dialsOf(to: Upstream, isGrpc: boolean): string[] {
-  // A stream outlasts the change of addresses, so gRPC keeps one, and the kernel ends its connections instead (rule E26).
+  // A stream outlasts the change of addresses, so gRPC keeps one, and the kernel ends its connections instead
+  // (rule E26).
   const digit = isGrpc ? '0' : '{second}';
   const ports = isGrpc ? GRPC_PORTS : BACKEND_PORTS;
   if ('isConsole' in to) return [`unix/${CADDY_MOUNT}/${CONSOLE_SOCKET}`];
@@ -47,12 +55,15 @@ function dialsOf(to: Upstream, isGrpc: boolean): string[] {
 }
 
 /**
- * Caddy repeats a dropped GET on each idle connection of its pool. A backend therefore has many pools with one idle
- * connection each (rule E21). The other kinds of upstream have a single pool for each task.
+ * Caddy repeats a dropped GET on each idle connection of its pool. A backend therefore has many pools with
+ * one idle connection each (rule E21). The other kinds of upstream have a single pool for each task.
  */
 const idlePerPool = (to: Upstream): number => ('prefix' in to && !('slots' in to) ? 1 : 256);
 
-/** Tasks get one address and the real host name, as without a proxy in front. CDNs pass on whatever a client writes there. */
+/**
+ * Tasks get one address and the real host name, as without a proxy in front. CDNs pass on whatever a client
+ * writes there.
+ */
 const forwarded = ({ trusted, isRecent }: CaddyContext): object =>
   trusted.length === 0
     ? {}
@@ -84,7 +95,8 @@ export const proxyTo = (
     selection_policy: cookie ? { policy: 'cookie', name: cookie } : { policy: 'round_robin' },
     try_duration: '15s',
     try_interval: '250ms',
-    // This matches nothing. By default, Caddy would also repeat a GET that a task has received, and may have died of.
+    // This matches nothing. By default, Caddy would also repeat a GET that a task has received, and may have
+    // died of.
     retry_match: [{ not: [{}] }],
   },
   transport: {

@@ -69,7 +69,10 @@ export async function readAccess(zone: string, given: NewZone): Promise<ZoneAcce
 /** `record_quota` is null if the account has one quota for all its zones. */
 type Usage = { record_usage: number; record_quota: number | null };
 
-/** Throws if the zone has no room for this many more records. If Cloudflare does not tell its quota, the change is tried. */
+/**
+ * Throws if the zone has no room for this many more records. If Cloudflare does not tell its quota, the
+ * change is tried.
+ */
 async function checkRoom({ name, server, key }: UnsealedZone, more: number): Promise<void> {
   const reply = await call<Usage>(`${server}/dns_records/usage`, key).catch((error) => {
     if (error.retryAfterMs) throw error;

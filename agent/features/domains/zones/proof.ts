@@ -53,7 +53,10 @@ export async function removeTxtRecord(zone: UnsealedZone, text: TxtRecord): Prom
 
 export class RecordNotServed extends Error {}
 
-/** Adds the value beside those that the name has, and waits until the zone's name servers give it. Otherwise removes it again. */
+/**
+ * Adds the value beside those that the name has, and waits until the zone's name servers give it. Otherwise
+ * removes it again.
+ */
 export async function publishTxtRecord(
   zone: UnsealedZone,
   text: TxtRecord,
@@ -83,8 +86,9 @@ export async function publishTxtRecord(
 const MAX_DELAY_FACTOR = 8;
 
 /**
- * Returns how long a challenge must stand before the CA is asked. With anycast this host sees only the nearest site of each
- * name server, while the CA asks from several places. Each refusal of the order doubles the time.
+ * Returns how long a challenge must stand before the CA is asked. With anycast this host sees only the
+ * nearest site of each name server, while the CA asks from several places. Each refusal of the order doubles
+ * the time.
  */
 export const propagationMs = (delayMs: number, refusals: number): number =>
   delayMs * Math.min(2 ** refusals, MAX_DELAY_FACTOR);
@@ -94,7 +98,11 @@ export const challengeRecord = (name: string, value: string): TxtRecord => ({
   value,
 });
 
-/** Chooses the challenge for a name in a zone. If only a wildcard DNS record answers the name, a challenge record below the name would hide it (RFC 4592). The result is then `wildcard` (order a wildcard certificate instead), or `hidden` if the name is itself a wildcard. */
+/**
+ * Chooses the challenge for a name in a zone. If only a wildcard DNS record answers the name, a challenge
+ * record below the name would hide it (RFC 4592). The result is then `wildcard` (order a wildcard certificate
+ * instead), or `hidden` if the name is itself a wildcard.
+ */
 export async function chooseChallenge(
   zone: UnsealedZone,
   name: string,

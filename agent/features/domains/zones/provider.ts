@@ -1,4 +1,7 @@
-/** A provider reads and changes the records of one zone. To add one, write its file here, and a line in `PROVIDERS`. */
+/**
+ * A provider reads and changes the records of one zone. To add one, write its file here, and a line in
+ * `PROVIDERS`.
+ */
 import type { NewZone } from '../../../../protocol/base/contract/zones.ts';
 import type { PublicZoneSettings } from '../../../../protocol/model/objects/types/dns-zone.ts';
 import {
@@ -23,7 +26,9 @@ export type ZoneAccess = Pick<PublicZoneSettings, 'server' | 'key'>;
 
 /** What the file of each provider exports. */
 interface ProviderModule {
-  /** Checks what `shoal domains zone add` was given, and returns the server and the key as they are stored. */
+  /**
+   * Checks what `shoal domains zone add` was given, and returns the server and the key as they are stored.
+   */
   readAccess(zone: string, given: NewZone): Promise<ZoneAccess>;
   open(zone: UnsealedZone): DnsProvider;
 }

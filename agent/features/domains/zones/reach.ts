@@ -1,4 +1,7 @@
-/** The call `reach`: a host tests which public addresses of the mesh's hosts answer with the mesh's id (rule E13). */
+/**
+ * The call `reach`: a host tests which public addresses of the mesh's hosts answer with the mesh's id
+ * (rule E13).
+ */
 
 import { list, object, text } from '../../../../protocol/base/wire/shape.ts';
 import { dnsFitnessByAddress } from '../../../../protocol/network/domains/zones/hosts.ts';

@@ -81,8 +81,8 @@ function deletion({ name, type, value }: DnsRecord): Buffer {
 }
 
 /**
- * Names the right that a refused update lacks. BIND answers such an update with REFUSED, and Knot with BADKEY, although
- * it knows the key: every change follows a query that the same key has signed.
+ * Names the right that a refused update lacks. BIND answers such an update with REFUSED, and Knot with
+ * BADKEY, although it knows the key: every change follows a query that the same key has signed.
  */
 function explainRefusal(error: Error, { server }: UnsealedZone, { add, remove }: DnsChange): Error {
   const code = /\((BADKEY|REFUSED)\)$/.exec(error.message)?.[1];

@@ -49,7 +49,10 @@ function targetOf(state: State, name: string) {
   return { zone: open, addresses: addresses.sort(), mesh: state.identity.mesh };
 }
 
-/** `shown`: the records that the operator has agreed to lose. Without it, nothing is changed. Throws a one-line error. */
+/**
+ * `shown`: the records that the operator has agreed to lose. Without it, nothing is changed. Throws a
+ * one-line error.
+ */
 export async function takeOverDnsRecords(
   { loop }: Core,
   name: string,

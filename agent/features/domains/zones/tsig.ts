@@ -19,7 +19,9 @@ function withCount(message: Buffer, change: number): Buffer {
   return copy;
 }
 
-/** Splits an answer into what is signed and the fields of its last record. Null: that record is no signature. */
+/**
+ * Splits an answer into what is signed and the fields of its last record. Null: that record is no signature.
+ */
 function signatureOf(message: Buffer): { signed: Buffer; time: Buffer; mac: Buffer; rest: Buffer } | null {
   let [at, last] = [HEADER_BYTES, 0];
   for (let left = message.readUInt16BE(4); left > 0; left--, at += question.decode.bytes)
@@ -40,7 +42,10 @@ function signatureOf(message: Buffer): { signed: Buffer; time: Buffer; mac: Buff
   };
 }
 
-/** `key`: `ALGORITHM:NAME:SECRET`. `whyWrong` returns null for an answer that the holder of the key has signed. */
+/**
+ * `key`: `ALGORITHM:NAME:SECRET`. `whyWrong` returns null for an answer that the holder of the key has
+ * signed.
+ */
 export function signTsig(
   key: string,
   message: Buffer,

@@ -14,7 +14,10 @@ const ENTRY_BYTES = 4096;
 const GZIP = /^1f8b08/;
 const ZSTD = /^(28b52ffd|5.2a4d18)/;
 const COMPRESSED = [GZIP, ZSTD, /^425a68/, /^fd377a585a00/];
-/** Types of tar entries: files, long names and global headers; then links, devices, folders and the archive's end. */
+/**
+ * Types of tar entries: files, long names and global headers; then links, devices, folders and the archive's
+ * end.
+ */
 const WITH_CONTENT = ['0', '7', 'L', 'K', 'g'];
 const WITHOUT_CONTENT = ['1', '2', '3', '4', '5', '6', '\0'];
 
@@ -36,7 +39,10 @@ export async function* decompressLayer(file: SpooledFile): ByteStream {
   }
 }
 
-/** True if every reader of tar files finds this size in the headers. A sparse file is larger on disk than it says. */
+/**
+ * True if every reader of tar files finds this size in the headers. A sparse file is larger on disk than it
+ * says.
+ */
 function hasPlainSize(headers: Uint8Array, size: number): boolean {
   const fields = [headers, headers.subarray(-BLOCK)].map((header) => latin1(header.subarray(124, 136)));
   if (!fields.every((field) => /^ *[0-7]*[ \0]*$/.test(field))) return false;
@@ -88,7 +94,10 @@ function entryCounter(copiedFor: HardLinkCost): (bytes: Uint8Array) => Created {
   };
 }
 
-/** `count` gets the bytes of each piece of the tar and what they need on disk, and may throw to stop the reading. */
+/**
+ * `count` gets the bytes of each piece of the tar and what they need on disk, and may throw to stop the
+ * reading.
+ */
 export async function measureLayer(
   file: SpooledFile,
   copiedFor: HardLinkCost,

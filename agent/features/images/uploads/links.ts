@@ -1,4 +1,7 @@
-/** Counts the room for hard links. An overlay file system copies a file of a lower layer before it links to it. */
+/**
+ * Counts the room for hard links. An overlay file system copies a file of a lower layer before it links to
+ * it.
+ */
 import { hash } from 'node:crypto';
 import { readTarText } from '../../../../protocol/base/formats/tar.ts';
 
@@ -21,7 +24,10 @@ function entryOf(headers: Uint8Array) {
   };
 }
 
-/** Returns a function that starts an image's next layer. A link out of that layer counts as the largest file below it. */
+/**
+ * Returns a function that starts an image's next layer. A link out of that layer counts as the largest file
+ * below it.
+ */
 export function createHardLinkCounter(): () => HardLinkCost {
   const keyOf = (path: string): string => hash('sha256', path, 'base64');
   let largest = 0;

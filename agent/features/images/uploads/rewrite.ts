@@ -1,6 +1,7 @@
 /**
- * Makes a new archive from a deployer's (rule A12). It has one name, the configuration with the digest in that name, and every layer
- * of that configuration. So Docker takes no layer from another image unless the deployer has the same bytes.
+ * Makes a new archive from a deployer's (rule A12). It has one name, the configuration with the digest in
+ * that name, and every layer of that configuration. So Docker takes no layer from another image unless the
+ * deployer has the same bytes.
  */
 import { buffer } from 'node:stream/consumers';
 import { z } from 'zod';
@@ -37,7 +38,10 @@ interface Image {
 
 const manifestShape = z.tuple([z.object({ Config: z.string(), Layers: z.array(z.string()).nullable() })]);
 const digests = z.array(z.string().regex(/^sha256:[0-9a-f]{64}$/)).max(MAX_LAYERS);
-/** Docker reads keys in any case, so another spelling of a key could give it other layers than the checked ones. */
+/**
+ * Docker reads keys in any case, so another spelling of a key could give it other layers than the checked
+ * ones.
+ */
 const configShape = z
   .looseObject({ rootfs: z.strictObject({ type: z.literal('layers'), diff_ids: digests }) })
   .refine((config) => Object.keys(config).filter((key) => key.toUpperCase() === 'ROOTFS').length === 1);

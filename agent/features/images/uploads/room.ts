@@ -1,11 +1,17 @@
-/** Keeps uploads from causing disk pressure, at which other stacks would lose their old images (rules A12, N22). */
+/**
+ * Keeps uploads from causing disk pressure, at which other stacks would lose their old images (rules A12,
+ * N22).
+ */
 import type { Tunables } from '../../../../protocol/base/config.ts';
 import type { DiskSpace } from '../../../../protocol/base/load.ts';
 import { diskPressureOf } from '../../../../protocol/reconcile/images/removal.ts';
 
 /** Announces bytes that will be written to the disk. Throws a one-line error if there is no room for them. */
 export type ReserveBytes = (bytes: number) => void;
-/** Measures the disks and runs one step of an upload. A step must not wait for the sender, or the measurement would grow old. */
+/**
+ * Measures the disks and runs one step of an upload. A step must not wait for the sender, or the measurement
+ * would grow old.
+ */
 export type WithDiskRoom = <T>(step: (reserve: ReserveBytes) => Promise<T>) => Promise<T>;
 export type MeasureDisks = () => Promise<{ disks: DiskSpace[]; tunables: Tunables }>;
 

@@ -21,7 +21,10 @@ const LOOK_MS = 50;
 
 const attachBody = z.strictObject({ size: terminalSizeShape.optional() });
 
-/** Returns the host that is about to start the command, if there is one yet. Throws once it is too late to attach. */
+/**
+ * Returns the host that is about to start the command, if there is one yet. Throws once it is too late to
+ * attach.
+ */
 function starterOf(state: State, id: string): HostId | undefined {
   const service = state.services.get(id);
   const holder = service?.slots[0] && viewSlot(state, service, service.slots[0]).holder;

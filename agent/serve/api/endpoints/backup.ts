@@ -1,4 +1,7 @@
-/** Returns a backup as one document: the desired state, and every row that this host stores. Also restores networks, objects and the homes of volumes. */
+/**
+ * Returns a backup as one document: the desired state, and every row that this host stores. Also restores
+ * networks, objects and the homes of volumes.
+ */
 
 import { z } from 'zod';
 import type { Backup } from '../../../../protocol/base/contract/api.ts';

@@ -87,7 +87,10 @@ export const backupEndpoints = {
 export const planMeshBackupSetup = (request: ApiRequest<BackupContext & Core>) =>
   beginMeshBackupSetup(memberOf(request), request.body);
 
-/** Returns the state of the latest request for a backup: a line about its progress, its failure, or its result. */
+/**
+ * Returns the state of the latest request for a backup: a line about its progress, its failure, or its
+ * result.
+ */
 function outcomeOf(
   state: State,
   { name, id }: BackupPlan,

@@ -1,4 +1,7 @@
-/** The endpoint of `shoal compose down`: checks everything first, then stops the services, waits for their end, and removes them. */
+/**
+ * The endpoint of `shoal compose down`: checks everything first, then stops the services, waits for their
+ * end, and removes them.
+ */
 import { z } from 'zod';
 import { silentHostsWithTasks } from '../../../../protocol/auction/start-order/stopping.ts';
 import type { DownPlan } from '../../../../protocol/base/contract/stacks.ts';

@@ -1,4 +1,7 @@
-/** Has all hosts test the published ports and domains of services. A fault that several hosts find is reported once. */
+/**
+ * Has all hosts test the published ports and domains of services. A fault that several hosts find is reported
+ * once.
+ */
 
 import { faultLines } from '../../../../protocol/base/formats/domains.ts';
 import { hostName, liveHosts } from '../../../../protocol/membership/verdict/view.ts';

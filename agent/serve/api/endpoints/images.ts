@@ -82,7 +82,10 @@ async function fitOf(
   });
 }
 
-/** Returns null for an admin's own name, whose archive goes to Docker as it is. Refuses what a deployer may not send (rule A12). */
+/**
+ * Returns null for an admin's own name, whose archive goes to Docker as it is. Refuses what a deployer may
+ * not send (rule A12).
+ */
 function uploadsFor(request: ApiRequest<Parts>, image: string): ImageUploads | null {
   const user = restrictedUser(request.caller.user);
   if (user) orFail(refuseImageUpload(user, image));
@@ -115,7 +118,8 @@ export const imageEndpoints = {
     const { engine, images } = memberOf(request);
     const image = request.params['image'] ?? '';
     const user = restrictedUser(request.caller.user);
-    // Tell a deployer which name to use instead of refusing, since a refusal would be recorded as an event at each deploy.
+    // Tell a deployer which name to use instead of refusing, since a refusal would be recorded as an event at
+    // each deploy.
     if (user && isStackOfUser(user, request.query.get('stack')) && !parseUploadName(image))
       return { data: { isHere: false, needsUploadName: true } };
     const uploads = uploadsFor(request, image);
@@ -126,7 +130,8 @@ export const imageEndpoints = {
       return { data: { isHere, isPullDenied: await isPullDenied(engine, image) } };
     if (isHere) return { data: { isHere, chains: [] } };
     const chains = uploads ? uploads.chains(engine, image) : engine.layerChains();
-    // Only the containerd image store has a root of its own. A deployer's archive is completed before Docker gets it.
+    // Only the containerd image store has a root of its own. A deployer's archive is completed before Docker
+    // gets it.
     const needsOci = !uploads && readState(request, ({ local }) => local.engine?.imagesRoot !== undefined);
     return { data: { isHere, chains: await chains.catch(engineDown), ...(needsOci && { needsOci }) } };
   },

@@ -1,4 +1,7 @@
-/** Collects all endpoint groups. The compiler names each route of protocol/base/contract/routes.ts that has no handler here. */
+/**
+ * Collects all endpoint groups. The compiler names each route of protocol/base/contract/routes.ts that has no
+ * handler here.
+ */
 
 import type { ApiRouteWith } from '../../../../protocol/base/contract/routes.ts';
 import type { PlannedOperation } from '../../../between/operations/registry.ts';
@@ -140,7 +143,9 @@ interface Upgraded {
   lost(why: string): string;
 }
 
-/** Endpoints that upgrade the connection to a two-way stream: exec, copy, and transfers of volumes and images. */
+/**
+ * Endpoints that upgrade the connection to a two-way stream: exec, copy, and transfers of volumes and images.
+ */
 export const UPGRADE_HANDLERS = {
   'POST /exec': {
     begin: beginExec,

@@ -53,7 +53,10 @@ function chosenOn(state: State, names: string, host: string | null): TaskSelecti
   );
 }
 
-/** Limits the selection to the user's stacks: naming a whole host gives only those tasks. Each search is checked again, since a name may come to mean another service. */
+/**
+ * Limits the selection to the user's stacks: naming a whole host gives only those tasks. Each search is
+ * checked again, since a name may come to mean another service.
+ */
 function ofUser(user: User | undefined, chosen: TaskSelection[] | Failure): TaskSelection[] | Failure {
   if (!user || isFailure(chosen)) return chosen;
   const own = chosen.filter(({ service }) => isStackOfUser(user, service.stack));

@@ -72,7 +72,10 @@ export function planVolumeMove(
   };
 }
 
-/** The host that has the data runs the move, since only that host can tell that no task writes to the volume any more. */
+/**
+ * The host that has the data runs the move, since only that host can tell that no task writes to the volume
+ * any more.
+ */
 async function beginMove(request: ApiRequest<MoveParts>, options: MoveRequest): Promise<MoveSession> {
   const member = memberOf(request);
   const { hostId, name } = readState(request, (state) => {

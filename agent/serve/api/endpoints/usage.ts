@@ -1,4 +1,7 @@
-/** Collects the current CPU and memory usage of hosts and tasks, and the requests for domains, from all hosts that answer. */
+/**
+ * Collects the current CPU and memory usage of hosts and tasks, and the requests for domains, from all hosts
+ * that answer.
+ */
 
 import { taskName } from '../../../../protocol/auction/slots/task-name.ts';
 import type { UsageInfo } from '../../../../protocol/base/contract/api.ts';

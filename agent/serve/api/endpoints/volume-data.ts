@@ -86,7 +86,8 @@ export async function beginVolumeData(request: ApiRequest<Parts>): Promise<ExecS
           isThere: true,
           isImplied: true,
         });
-      // A tar does not tell the moment of its data. The files are in place, so a refusal must not fail the restore.
+      // A tar does not tell the moment of its data. The files are in place, so a refusal must not fail the
+      // restore.
       if (code === 0 && found.role === 'operator')
         await runCommand(request, { command: 'volumeRestored', volume, since: 0 })
           .then(() => runCommand(request, { command: 'renewBackups', restored: [volume] }))
@@ -96,7 +97,10 @@ export async function beginVolumeData(request: ApiRequest<Parts>): Promise<ExecS
   };
 }
 
-/** True for the only copy of a volume that a task has created. `shoal restore` reports such a volume until its files are restored (rule D22). */
+/**
+ * True for the only copy of a volume that a task has created. `shoal restore` reports such a volume until its
+ * files are restored (rule D22).
+ */
 const beganEmpty = (state: State, volume: string): boolean =>
   homeWithData(state, volume) === null &&
   copyHostsOf(state, volume).length <= 1 &&

@@ -188,7 +188,10 @@ async function decide(
   return { ...answer, data: { ...volume, notes: [...notes, ...goingBack()] } };
 }
 
-/** Call this before a command. Call the returned function after the command, to get a note if tasks now use an older copy. */
+/**
+ * Call this before a command. Call the returned function after the command, to get a note if tasks now use an
+ * older copy.
+ */
 function beforeChange(request: ApiRequest, name: string): () => string[] {
   const notes = readState(request, (state) => olderCopyNotes(state, volumeInfo(state, name)));
   return () => {
@@ -212,7 +215,10 @@ const look = (
 ): Promise<HostAnswer<FoundVolume[]>[]> =>
   askVolumes(member, hosts, isMeasured ? MEASURE_MS : LOOK_MS, names, { isMeasured });
 
-/** Marks the copies that their hosts have lost, and adds the times of standbys, and sizes if the client asks for them. Hosts that do not answer add nothing. */
+/**
+ * Marks the copies that their hosts have lost, and adds the times of standbys, and sizes if the client asks
+ * for them. Hosts that do not answer add nothing.
+ */
 export async function withLiveDetails(
   request: ApiRequest<VolumeParts>,
   listed: VolumeInfo[],
@@ -274,7 +280,8 @@ type Copies = VolumeInfo['copies'];
 function copiesToRemove(request: ApiRequest, { name, copies }: VolumeInfo): Copies {
   const host = request.query.get('host');
   if (host === null) {
-    // A host that is out of the mesh never answers again, so its copy would block the deletion even after `volume forget`.
+    // A host that is out of the mesh never answers again, so its copy would block the deletion even after
+    // `volume forget`.
     const counted = readState(request, (state) => copyHostsOf(state, name));
     return copies.filter(
       ({ state, hostId, isUsed }) => state !== 'left' || isUsed || counted.includes(hostId),

@@ -52,7 +52,8 @@ export const zoneEndpoints = {
       refuse('write the name of the zone, such as example.com, with xn-- for non-ASCII characters');
     const { verifyNewZone: triedZone } = await import('../../../features/domains/zones/add.ts');
     const value = await triedZone(name, given).catch(refuse);
-    // A new object is encrypted with a new key, so the old zone key in it would no longer count as exposed (rule S2).
+    // A new object is encrypted with a new key, so the old zone key in it would no longer count as exposed
+    // (rule S2).
     const exposed = readState(request, (state) => objectsExposedToRemoved(state, publicZoneType));
     const readers = exposed.find((one) => one.value?.key === value.key)?.hosts.join(', ');
     if (readers)

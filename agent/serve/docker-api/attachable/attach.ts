@@ -1,4 +1,7 @@
-/** Puts plain containers on attachable networks: `docker run --network`, `docker network connect` and `disconnect` (rule A4). Such a container, which is not a task, is called a guest. */
+/**
+ * Puts plain containers on attachable networks: `docker run --network`, `docker network connect` and
+ * `disconnect` (rule A4). Such a container, which is not a task, is called a guest.
+ */
 
 import { isIP } from 'node:net';
 import { addressIn, ipBlockOf } from '../../../../protocol/base/addresses/range.ts';
@@ -68,8 +71,8 @@ async function setGuest(
 }
 
 /**
- * Describes a guest's endpoint on the host's bridge. Aliases stay out of it, since the engine would answer them to containers of all
- * networks. `dns`: empty if this host runs no DNS for containers.
+ * Describes a guest's endpoint on the host's bridge. Aliases stay out of it, since the engine would answer
+ * them to containers of all networks. `dns`: empty if this host runs no DNS for containers.
  */
 const placeAt = (request: DockerRequest, address: string) =>
   readSwarm(request, (state) => {
@@ -83,7 +86,10 @@ const placeAt = (request: DockerRequest, address: string) =>
     };
   });
 
-/** Finds the overlay networks among the names and ids of a create call. A network of the engine with the same name takes precedence. */
+/**
+ * Finds the overlay networks among the names and ids of a create call. A network of the engine with the same
+ * name takes precedence.
+ */
 async function overlaysAmong(request: DockerRequest, wanted: unknown[]): Promise<Map<string, SwarmNetwork>> {
   const all = request.host.member?.loop.read(swarmNetworks) ?? [];
   const found = new Map<string, SwarmNetwork>();

@@ -1,4 +1,7 @@
-/** Follows what happens to guests outside this API: their engine restarts and removes them, and services come to their networks. */
+/**
+ * Follows what happens to guests outside this API: their engine restarts and removes them, and services come
+ * to their networks.
+ */
 import { ownGuests } from '../../../../protocol/network/overlay/guests.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
 import type { Log } from '../../../base/system/log.ts';

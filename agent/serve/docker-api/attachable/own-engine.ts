@@ -32,7 +32,10 @@ export const inspectLocal = (local: LocalEngine, name: string): Promise<PlainCon
 
 let last: Promise<unknown> = Promise.resolve();
 
-/** Changes guests one after the other. Otherwise a guest whose container is still being created would count as gone. */
+/**
+ * Changes guests one after the other. Otherwise a guest whose container is still being created would count as
+ * gone.
+ */
 export function inGuestQueue<T>(step: () => Promise<T>): Promise<T> {
   const done = last.then(step);
   last = done.catch(() => undefined);

@@ -19,7 +19,10 @@ import { withShortTimeout } from '../system.ts';
 import { connectToNetwork, disconnectFromNetwork, handleContainerCreate } from './attach.ts';
 import { configureGuests } from './wiring.ts';
 
-/** Lists the running containers on a network. The list is empty while no engine answers, since stacks can be deployed without one. */
+/**
+ * Lists the running containers on a network. The list is empty while no engine answers, since stacks can be
+ * deployed without one.
+ */
 function containersOn(request: DockerRequest, id: string) {
   const query = new URLSearchParams({ filters: JSON.stringify({ network: [id] }) });
   return queryFleetContainers({ ...withShortTimeout(request), query }).catch(() => []);

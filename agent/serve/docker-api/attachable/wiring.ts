@@ -1,4 +1,8 @@
-/** Gives running guests what their engine cannot. They get routes to the mesh if another of their networks has the default route. They get the mesh's DNS names if they were connected after their creation, when their resolvers were fixed. */
+/**
+ * Gives running guests what their engine cannot. They get routes to the mesh if another of their networks has
+ * the default route. They get the mesh's DNS names if they were connected after their creation, when their
+ * resolvers were fixed.
+ */
 
 import { addressIn, ipBlockOf, rangeCidr } from '../../../../protocol/base/addresses/range.ts';
 import type { State } from '../../../../protocol/base/state.ts';
@@ -34,7 +38,10 @@ function wiringsOf(state: State): Wiring[] {
 /** The last wiring of each guest, by address, with the id of the endpoint, which is new after each start. */
 const wired = new Map<string, string>();
 
-/** Wires each guest that has started or whose names have changed, or `only` the container with this id. Throws the first fault. */
+/**
+ * Wires each guest that has started or whose names have changed, or `only` the container with this id. Throws
+ * the first fault.
+ */
 export async function configureGuests(
   local: LocalEngine,
   only?: string,

@@ -14,7 +14,9 @@ import {
   markEngineLate,
 } from './engines.ts';
 
-/** Timeouts for an engine that is not skipped as late. Measuring the sizes of containers takes much longer. */
+/**
+ * Timeouts for an engine that is not skipped as late. Measuring the sizes of containers takes much longer.
+ */
 const ANSWER_MS = 10_000;
 const MEASURE_MS = 120_000;
 
@@ -22,11 +24,11 @@ const MEASURE_MS = 120_000;
 export type EngineQuery = <T>(host: HostEngine, path: string, form: z.ZodType<T>) => Promise<T>;
 
 /**
- * Makes the function that asks engines and skips the late ones. A late engine is skipped only after another engine
- * has answered. Otherwise a busy last host could list nothing. An engine that has answered its ping is awaited
- * until another engine has a result, since engines block requests for a container while they start it. This host's
- * engine is always awaited once it has answered its ping: `docker compose` must not act on a list without the local
- * containers.
+ * Makes the function that asks engines and skips the late ones. A late engine is skipped only after another
+ * engine has answered. Otherwise a busy last host could list nothing. An engine that has answered its ping is
+ * awaited until another engine has a result, since engines block requests for a container while they start
+ * it. This host's engine is always awaited once it has answered its ping: `docker compose` must not act on a
+ * list without the local containers.
  */
 export function createEngineQuery(request: DockerRequest): EngineQuery {
   const isMeasuring = flagOf(request, 'size');
@@ -73,7 +75,9 @@ export function createEngineQuery(request: DockerRequest): EngineQuery {
 
 export const isNotFound = (error: unknown): boolean => error instanceof DockerError && error.status === 404;
 
-/** Says why a host's containers are missing. A host without Docker has no containers, so it gets no warning. */
+/**
+ * Says why a host's containers are missing. A host without Docker has no containers, so it gets no warning.
+ */
 export function hostEngineWarnings({ name }: HostEngine, error: unknown): string[] {
   if (error instanceof NoDocker) return [];
   const why = oneLineOf(error);

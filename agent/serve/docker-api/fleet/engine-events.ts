@@ -1,4 +1,7 @@
-/** Follows the events of all engines. Hosts that join or return are followed from where their events broke off. */
+/**
+ * Follows the events of all engines. Hosts that join or return are followed from where their events broke
+ * off.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import { settledWithin } from '../../../base/waiting.ts';
@@ -89,7 +92,9 @@ const eventForm = z.looseObject({
   Actor: z.looseObject({ Attributes: z.record(z.string(), z.string()).nullish() }),
 });
 
-/** Adds the host's name to an event. The time is copied as text, since a number would lose its last digits. */
+/**
+ * Adds the host's name to an event. The time is copied as text, since a number would lose its last digits.
+ */
 function withHost(given: string, { name }: HostEngine): { line: string; nanos: bigint } {
   const nanos = BigInt(/"timeNano":(\d{1,20})/.exec(given)?.[1] ?? 0);
   const { timeNano, ...event } = eventForm.parse(JSON.parse(given));

@@ -31,12 +31,15 @@ const AWAY: Partial<Record<HostState, string>> = {
   left: 'it has left the mesh',
 };
 
-/** Timeout for connecting to a host's engine, and for the engine's answer to a request that goes to several hosts. */
+/**
+ * Timeout for connecting to a host's engine, and for the engine's answer to a request that goes to several
+ * hosts.
+ */
 export const ENGINE_TIMEOUT_MS = 1_800;
 export const ENGINE_LATE_TEXT = timeoutError(ENGINE_TIMEOUT_MS).message;
 /**
- * One docker command makes several requests. A host that timed out is skipped for this long, so that only the first
- * request waits.
+ * One docker command makes several requests. A host that timed out is skipped for this long, so that only the
+ * first request waits.
  */
 const LEFT_OUT_MS = 2_000;
 const lateHosts = new Set<HostId>();
@@ -74,8 +77,8 @@ const whyAway = ({ loop }: CallerContext, id: HostId): string | undefined =>
   AWAY[loop.read((state) => hostState(state, id))];
 
 /**
- * Aborts the stream when its host is away. The connection to a stalled agent stays open, so a client would wait for
- * ever.
+ * Aborts the stream when its host is away. The connection to a stalled agent stays open, so a client would
+ * wait for ever.
  */
 function endWhenAway(member: CallerContext, id: HostId, stream: CallStream): void {
   let wasAway = false;

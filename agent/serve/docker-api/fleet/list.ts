@@ -23,7 +23,10 @@ export async function listContainers(request: DockerRequest): Promise<DockerRepl
   return request.host.member ? { body: await queryFleetContainers(request) } : passToEngine(request);
 }
 
-/** Lists the containers that the request's query asks for. Engines do not know overlay networks, so that filter is applied here. */
+/**
+ * Lists the containers that the request's query asks for. Engines do not know overlay networks, so that
+ * filter is applied here.
+ */
 export async function queryFleetContainers(
   request: DockerRequest,
 ): Promise<(Container & NetworkedContainer)[]> {
@@ -74,7 +77,10 @@ async function listOfAll(request: DockerRequest): Promise<Container[]> {
 const limitOf = ({ query }: DockerRequest): number | undefined =>
   Math.max(0, Number(query.get('limit'))) || undefined;
 
-/** A container that the filter `before` or `since` names. Only its own engine knows it, so other hosts compare times. */
+/**
+ * A container that the filter `before` or `since` names. Only its own engine knows it, so other hosts compare
+ * times.
+ */
 interface Bound {
   filter: string;
   host: HostEngine;

@@ -17,24 +17,30 @@ export interface EngineLocation {
 /** Ids of this length, which `docker ps` prints, are unique in the mesh. */
 const SHORT_ID = 12;
 /**
- * While hosts do not answer, a shorter word is not taken as an id prefix: `db` may be a container's name on such a
- * host.
+ * While hosts do not answer, a shorter word is not taken as an id prefix: `db` may be a container's name on
+ * such a host.
  */
 const MIN_SAFE_ID = 4;
 /** Other hosts are asked only if this host's engine has not found the container within this time. */
 const HEAD_START_MS = 100;
 const REMEMBERED = 20_000;
-/** Caches the host of each short id that was seen. Containers never move, so no other host needs to be asked. */
+/**
+ * Caches the host of each short id that was seen. Containers never move, so no other host needs to be asked.
+ */
 const seen = new Map<string, HostEngine>();
 
 export function cacheContainerHost(id: string, host: HostEngine): void {
   const short = id.slice(0, SHORT_ID);
-  // Replace a host that is away: a host that has lost its identity returns with a new id and the same containers.
+  // Replace a host that is away: a host that has lost its identity returns with a new id and the same
+  // containers.
   if (!seen.has(short) || seen.get(short)?.isAway?.()) seen.set(short, host);
   if (seen.size > REMEMBERED) seen.delete(seen.keys().next().value ?? '');
 }
 
-/** `wanted` is `HOST/NAME`, a name, an id or an id prefix. For a name, a container of this host takes precedence. */
+/**
+ * `wanted` is `HOST/NAME`, a name, an id or an id prefix. For a name, a container of this host takes
+ * precedence.
+ */
 export async function locateObject(
   request: DockerRequest,
   kind: EngineObjectKind,

@@ -1,4 +1,6 @@
-/** Shows a container on its overlay networks. Its engine knows only the host's bridge, which carries them all. */
+/**
+ * Shows a container on its overlay networks. Its engine knows only the host's bridge, which carries them all.
+ */
 
 import { SERVICE_ID_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { State } from '../../../../protocol/base/state.ts';

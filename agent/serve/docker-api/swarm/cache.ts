@@ -1,6 +1,6 @@
 /**
- * Caches lists and their JSON between requests. A waiting docker command polls five times a second, and dashboards
- * poll for ever.
+ * Caches lists and their JSON between requests. A waiting docker command polls five times a second, and
+ * dashboards poll for ever.
  */
 
 import type { State } from '../../../../protocol/base/state.ts';

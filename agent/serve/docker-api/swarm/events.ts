@@ -13,7 +13,9 @@ interface Span {
   signal: AbortSignal;
 }
 
-/** Writes events in order of time. Unless `untilMs` has passed already, it goes on until the signal aborts. */
+/**
+ * Writes events in order of time. Unless `untilMs` has passed already, it goes on until the signal aborts.
+ */
 export async function streamSwarmEvents(
   { host: { member } }: Pick<DockerRequest, 'host'>,
   { sinceMs = Date.now(), untilMs = Number.POSITIVE_INFINITY, signal }: Span,

@@ -87,8 +87,8 @@ function routesOf(kind: SwarmFileKind): DockerRoutes {
 }
 
 /**
- * Adds a config's content. Docker's API cannot represent a folder that is deployed with a service, so a folder has
- * no content.
+ * Adds a config's content. Docker's API cannot represent a folder that is deployed with a service, so a
+ * folder has no content.
  */
 function withData(request: DockerRequest, file: SwarmFile): object {
   const content = readSwarm(request, (state) =>

@@ -20,7 +20,10 @@ export async function readSwarmBody(
   throw new DockerError(400, 'request body: expected a JSON object');
 }
 
-/** Checks the body, and refuses by name any of Docker's `keys` that `check` does not read. `advice` follows that name. */
+/**
+ * Checks the body, and refuses by name any of Docker's `keys` that `check` does not read. `advice` follows
+ * that name.
+ */
 export async function checkedBody<T>(
   request: DockerRequest,
   keys: DockerBodyKeys,

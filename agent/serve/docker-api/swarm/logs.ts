@@ -50,8 +50,8 @@ function logQueryOf(request: DockerRequest, task: SwarmTask | undefined): LogQue
 }
 
 /**
- * Formats a log line. The docker command stops at a line without a task, so a notice about a silent host gets slot
- * 0, which no service has.
+ * Formats a log line. The docker command stops at a line without a task, so a notice about a silent host gets
+ * slot 0, which no service has.
  */
 function textOf(request: DockerRequest, { id }: Service, given: LogLine): string {
   const { ids, at, line, stream, isPartial } = given;

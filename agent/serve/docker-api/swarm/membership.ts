@@ -42,7 +42,10 @@ import {
   swarmClusterInfo,
 } from './settings.ts';
 
-/** Accepts an address of this host, which scripts for Swarm often pass. An address behind NAT needs `shoal agent --advertise`. */
+/**
+ * Accepts an address of this host, which scripts for Swarm often pass. An address behind NAT needs
+ * `shoal agent --advertise`.
+ */
 const ownAddress: Validator<string> = (value, path) => {
   const given = text()(value, path);
   const address = isIP(given) ? given : given.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');

@@ -1,4 +1,6 @@
-/** The routes of `docker network`. Overlay networks belong to the mesh, and all other networks to the engine. */
+/**
+ * The routes of `docker network`. Overlay networks belong to the mesh, and all other networks to the engine.
+ */
 
 import { rangeCidr } from '../../../../protocol/base/addresses/range.ts';
 import {
@@ -64,8 +66,8 @@ async function list(request: DockerRequest): Promise<DockerReply | undefined> {
 }
 
 /**
- * Lists the engine's networks. The list is empty while the engine is down, since stacks can be deployed without the
- * engine.
+ * Lists the engine's networks. The list is empty while the engine is down, since stacks can be deployed
+ * without the engine.
  */
 const localNetworks = (request: DockerRequest, query = new URLSearchParams()): Promise<SwarmNetwork[]> =>
   askEngine<SwarmNetwork[]>(withShortTimeout(request), `/networks?${query}`).catch((error) => {
@@ -73,7 +75,10 @@ const localNetworks = (request: DockerRequest, query = new URLSearchParams()): P
     return [];
   });
 
-/** Finds the overlay network that the path names. A network name on the engine takes precedence over an id prefix. */
+/**
+ * Finds the overlay network that the path names. A network name on the engine takes precedence over an id
+ * prefix.
+ */
 export async function meshNetwork(request: DockerRequest): Promise<SwarmNetwork | undefined> {
   const wanted = idParam(request);
   const scope = request.query.get('scope');
@@ -123,7 +128,10 @@ function checkSubnets(request: DockerRequest, pools: { Subnet?: string | undefin
 
 const MTU_OPTION = 'com.docker.network.driver.mtu';
 
-/** Checks the option for the MTU. Containers have one interface for all networks, so a network cannot have its own. */
+/**
+ * Checks the option for the MTU. Containers have one interface for all networks, so a network cannot have its
+ * own.
+ */
 function mtuWarning(request: DockerRequest, given: string | undefined): string {
   if (given === undefined) return '';
   if (!/^\d{1,5}$/.test(given))

@@ -57,8 +57,8 @@ function noteLookup(member: Core, image: string, found: TagLookup): void {
 }
 
 /**
- * Returns a client's failed lookup of this image, once. Docker's clients only warn after it, and send the bare tag, which
- * looks like `--no-resolve-image`.
+ * Returns a client's failed lookup of this image, once. Docker's clients only warn after it, and send the
+ * bare tag, which looks like `--no-resolve-image`.
  */
 export function takeFailedTagLookup(member: Core, image: string): TagLookups | undefined {
   const found = failures.get(member)?.get(familiarImage(image));
@@ -67,7 +67,10 @@ export function takeFailedTagLookup(member: Core, image: string): TagLookups | u
 }
 
 export const REGISTRY_ROUTES: DockerRoutes = {
-  /** An engine waits half a minute for a silent registry, and knows no logins of the mesh. So the agent looks the tag up. */
+  /**
+   * An engine waits half a minute for a silent registry, and knows no logins of the mesh. So the agent looks
+   * the tag up.
+   */
   'GET /distribution/*name/json': forAdmins(async (request) => {
     const image = request.params['name'] ?? '';
     const fault = imageNameFault(image);

@@ -98,8 +98,8 @@ function changedSpec(request: DockerRequest, held: Service, body: Record<string,
 }
 
 /**
- * True if the update only removes the image's digest. Docker's clients resolve digests themselves, so a client that
- * removes the digest asks for the newest image of the tag.
+ * True if the update only removes the image's digest. Docker's clients resolve digests themselves, so a
+ * client that removes the digest asks for the newest image of the tag.
  */
 const dropsDigest = (held: ServiceSpec, spec: ServiceSpec): boolean =>
   digestOf(specImage(held)) !== null &&

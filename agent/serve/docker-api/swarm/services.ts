@@ -17,8 +17,8 @@ export const allServices = (request: DockerRequest): Service[] =>
   readSwarm(request, (state) => [...state.services.values()].sort((a, b) => (a.id < b.id ? -1 : 1)));
 
 /**
- * Shortest id prefix. Ids begin with the time, so all begin alike, and a short unknown name must not match as a
- * prefix.
+ * Shortest id prefix. Ids begin with the time, so all begin alike, and a short unknown name must not match as
+ * a prefix.
  */
 const MIN_ID = 4;
 

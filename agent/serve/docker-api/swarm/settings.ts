@@ -47,7 +47,10 @@ export const onlyValueShape =
   (value) =>
     value === usual ? value : undefined;
 
-/** Checks the labels before `swarm init` makes the mesh. Otherwise a wrong label would leave a mesh without its settings. */
+/**
+ * Checks the labels before `swarm init` makes the mesh. Otherwise a wrong label would leave a mesh without
+ * its settings.
+ */
 const swarmLabels: Validator<Labels> = (value, path) => {
   const labels = labelsShape(value, path);
   for (const [key, label] of Object.entries(labels)) {
@@ -75,7 +78,8 @@ export const clusterSpecShape = object({
       HeartbeatTick: count,
     }),
   ),
-  // Libraries send Swarm's defaults without being asked. Other values would be promises that the mesh does not keep.
+  // Libraries send Swarm's defaults without being asked. Other values would be promises that the mesh does
+  // not keep.
   Dispatcher: optional(object({ HeartbeatPeriod: onlyValueShape(5e9) })),
   CAConfig: optional(object({ NodeCertExpiry: onlyValueShape(90 * 24 * 3_600e9) })),
 });
@@ -123,15 +127,16 @@ const tokens = new WeakMap<
 
 async function joinToken(request: DockerRequest, role: HostRole): Promise<string> {
   const member = swarmMember(request);
-  // Containers get no token: socket proxies allow every GET, and rotating a leaked token does not remove a host
-  // that has joined.
+  // Containers get no token: socket proxies allow every GET, and rotating a leaked token does not remove a
+  // host that has joined.
   if (request.isMounted || request.caller.right !== 'admin') return '';
   const held = tokens.get(member)?.[role];
   const isFresh = held && Math.abs(Date.now() - held.at) < TOKEN_MS;
   if (isFresh && !readSwarm(request, (state) => isInviteRevoked(state, held.note))) return held.text;
   const made = { at: Date.now(), ...request.host.invite({ role }) };
   tokens.set(member, { ...tokens.get(member), [role]: made });
-  // Reading the swarm must work with a full disk or a wrong clock too. Members judge a token without its record.
+  // Reading the swarm must work with a full disk or a wrong clock too. Members judge a token without its
+  // record.
   await swarmCommand(request, { command: 'recordInvite', invite: { ...made.note, isToken: true } }).catch(
     () => {},
   );

@@ -1,4 +1,6 @@
-/** Takes the backup that an update needs first, and shows the command that restores such a backup (rule G14). */
+/**
+ * Takes the backup that an update needs first, and shows the command that restores such a backup (rule G14).
+ */
 import type { RestoreOffer } from '../../../../protocol/base/contract/backups.ts';
 import type { ServiceChange } from '../../../../protocol/base/contract/spec.ts';
 import { sendAfterBackup } from '../../../base/words/backup-first.ts';

@@ -17,7 +17,10 @@ export const useVersions = ({ id, version, wentBack }: ServiceInfo) =>
     wentBack,
   ]);
 
-/** Keeps the service as it was when the dialog opened. A change names that version, so the agent refuses it after another change (rule R4). */
+/**
+ * Keeps the service as it was when the dialog opened. A change names that version, so the agent refuses it
+ * after another change (rule R4).
+ */
 export function useChange(live: ServiceInfo) {
   const [read, setRead] = useState(live);
   const history = useVersions(read);

@@ -1,4 +1,7 @@
-/** Follows each change to its end, by the rules of the command line. Following goes on while another screen is open. */
+/**
+ * Follows each change to its end, by the rules of the command line. Following goes on while another screen is
+ * open.
+ */
 
 import { signal } from '@preact/signals';
 import type {
@@ -48,7 +51,10 @@ export function dismiss(id: string): void {
   outcomes.value = new Map([...outcomes.value].filter(([other]) => other !== id));
 }
 
-/** Shows a new change, and returns a function that updates it. That function returns false once the change was dismissed or replaced by a later one. */
+/**
+ * Shows a new change, and returns a function that updates it. That function returns false once the change was
+ * dismissed or replaced by a later one.
+ */
 function begin(id: string, title: string, notes: string[]) {
   let shown: Outcome = { title, state: 'waiting', lines: [], notes, at: Date.now() };
   outcomes.value = new Map(outcomes.value).set(id, shown);
@@ -74,7 +80,10 @@ export async function earlierProblems(ids: readonly string[]): Promise<WaitScope
   return { before: looks.flatMap((one) => one?.services ?? []) };
 }
 
-/** Makes a new version of a service with `send`, and follows it. Returns once the change is made, or throws its refusal. */
+/**
+ * Makes a new version of a service with `send`, and follows it. Returns once the change is made, or throws
+ * its refusal.
+ */
 export async function runRelease(
   id: string,
   title: string,
@@ -162,7 +171,10 @@ async function follow(
   }
 }
 
-/** Asks again for a while, since the console may be changing to another host. Returns the last error if none answers. */
+/**
+ * Asks again for a while, since the console may be changing to another host. Returns the last error if none
+ * answers.
+ */
 async function wantedOf(result: DeployResult): Promise<DeployedService | string> {
   for (const end = performance.now() + DEFAULT_WAIT_TIMEOUT_MS; ; await pause()) {
     try {
@@ -174,7 +186,10 @@ async function wantedOf(result: DeployResult): Promise<DeployedService | string>
   }
 }
 
-/** Fetches a service and its tasks. Null if no host answers, or if the answering host has not received the change yet, so its tasks prove nothing. */
+/**
+ * Fetches a service and its tasks. Null if no host answers, or if the answering host has not received the
+ * change yet, so its tasks prove nothing.
+ */
 async function look(id: string, leastVersion: number): Promise<WaitSnapshot | null> {
   try {
     const { data: service } = await call('GET /services/:service', {
@@ -216,7 +231,10 @@ function showEnd(show: Show, wanted: DeployedService[], standings: ServiceProgre
 
 const restartTask = ({ name }: TaskInfo) => call('POST /tasks/:task/restart', { params: { task: name } });
 
-/** Restarts the tasks one after the other, as `shoal restart` does. Returns once the first has begun, or throws its refusal. */
+/**
+ * Restarts the tasks one after the other, as `shoal restart` does. Returns once the first has begun, or
+ * throws its refusal.
+ */
 export async function restartTasks(title: string, tasks: readonly TaskInfo[]): Promise<void> {
   const [first] = tasks;
   if (!first) return;
@@ -250,7 +268,10 @@ async function followRestarts(
   void follow([{ id, service, result: 'unchanged', changed: [] }], showOutcome, limits, 0);
 }
 
-/** Retries a restart that is held back, since the task's host may not have heard yet that the previous task is back. */
+/**
+ * Retries a restart that is held back, since the task's host may not have heard yet that the previous task is
+ * back.
+ */
 async function restartWhenAllowed(task: TaskInfo, tell: (why: string) => void): Promise<unknown> {
   for (const end = performance.now() + DEFAULT_WAIT_TIMEOUT_MS; ; await pause()) {
     try {

@@ -1,4 +1,6 @@
-/** Everything that screens may ask of the mesh. Errors have the agent's one line as `message`, and its `code`. */
+/**
+ * Everything that screens may ask of the mesh. Errors have the agent's one line as `message`, and its `code`.
+ */
 import type { ApiEnvelope, ApiRoutes, ExecRequest } from '../../../../protocol/base/contract/api.ts';
 import { API_ROUTES } from '../../../../protocol/base/contract/routes.ts';
 import type { CallRoute, Input, Request, StreamRoute } from '../../messages.ts';
@@ -25,7 +27,10 @@ export const call = <R extends CallRoute>(
   input: InputOf<R> = {},
 ): Promise<ApiEnvelope<ApiRoutes[R]['out']>> => ask({ type: 'call', route, input }, isChange(route));
 
-/** Returns the function that closes the stream. A switch to another host ends the stream with an error, but an operation keeps running. */
+/**
+ * Returns the function that closes the stream. A switch to another host ends the stream with an error, but an
+ * operation keeps running.
+ */
 export function stream<R extends StreamRoute>(
   route: R,
   input: InputOf<R>,

@@ -83,7 +83,10 @@ function send(message: ToServer): void {
   }
 }
 
-/** Sends a request, and returns a function that sends its control messages. After `close` the receiver gets nothing more. */
+/**
+ * Sends a request, and returns a function that sends its control messages. After `close` the receiver gets
+ * nothing more.
+ */
 export function sendRequest(
   request: Request,
   receiver: Receiver,

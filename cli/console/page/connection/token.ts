@@ -1,4 +1,6 @@
-/** Keeps the token in the storage of this origin. A cookie would also go to every other port of this machine. */
+/**
+ * Keeps the token in the storage of this origin. A cookie would also go to every other port of this machine.
+ */
 const KEY = 'shoal-console-token';
 
 export const keepToken = (token: string): void => localStorage.setItem(KEY, token);

@@ -1,4 +1,7 @@
-/** All addresses of the console. They are in the URL fragment, so the server has one page and every view can be bookmarked. */
+/**
+ * All addresses of the console. They are in the URL fragment, so the server has one page and every view can
+ * be bookmarked.
+ */
 import { signal } from '@preact/signals';
 import { SCREENS, type ScreenProps } from './screens.ts';
 

@@ -134,7 +134,10 @@ const everything = ({ hosts, services, tasks, volumes, domains, files }: MeshSta
   })),
 ];
 
-/** Finds the names in the mesh that match the typed text. Every word must occur in the name or the kind. An exact match comes first, then names that begin with the text. */
+/**
+ * Finds the names in the mesh that match the typed text. Every word must occur in the name or the kind. An
+ * exact match comes first, then names that begin with the text.
+ */
 function matchesOf(mesh: MeshState, typed: string): Match[] {
   const text = typed.trim().toLowerCase();
   const words = text.split(/\s+/);

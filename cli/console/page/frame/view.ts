@@ -25,7 +25,10 @@ export function isOwnStack(stack: string | null | undefined): boolean {
   return !user || isStackOfUser(user, stack);
 }
 
-/** All buttons of a stack's, service's or task's screen change that stack, and those of other screens need an admin. */
+/**
+ * All buttons of a stack's, service's or task's screen change that stack, and those of other screens need an
+ * admin.
+ */
 function stackOfScreen(): string | null | undefined {
   const { screen, name } = address.value;
   if (screen === 'stacks') return name || null;

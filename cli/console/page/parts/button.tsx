@@ -9,7 +9,10 @@ import { Icon, type IconName } from './icon.tsx';
 type ButtonProps = ComponentProps<'button'> & {
   kind?: 'primary' | 'danger' | 'quiet' | undefined;
   icon?: IconName;
-  /** The button changes the mesh, so it is disabled in a read-only console and without a host. `admin`: also for a deployer of the stack. */
+  /**
+   * The button changes the mesh, so it is disabled in a read-only console and without a host. `admin`: also
+   * for a deployer of the stack.
+   */
   changes?: boolean | 'admin';
 };
 

@@ -13,7 +13,10 @@ interface DialogProps {
   children?: ComponentChildren;
 }
 
-/** The dialog is open for as long as it is mounted. The focus begins in its first field, and returns to the opener. */
+/**
+ * The dialog is open for as long as it is mounted. The focus begins in its first field, and returns to the
+ * opener.
+ */
 export function Dialog({ title, onClose, isWide, children }: DialogProps) {
   const element = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => {
@@ -49,7 +52,9 @@ interface ConfirmProps extends DialogProps {
   isReady?: boolean;
 }
 
-/** The children say what will happen. The dialog closes once `run` has succeeded, and else shows its error. */
+/**
+ * The children say what will happen. The dialog closes once `run` has succeeded, and else shows its error.
+ */
 export function Confirm({ verb, command, run, isDanger, isReady = true, children, ...dialog }: ConfirmProps) {
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState('');

@@ -1,4 +1,7 @@
-/** The buttons that fail a stack over, and keep or undo that. Each asks first, with the cost that the agent has computed. */
+/**
+ * The buttons that fail a stack over, and keep or undo that. Each asks first, with the cost that the agent
+ * has computed.
+ */
 import { useState } from 'preact/hooks';
 import type { FailoverSubcommand } from '../../../../protocol/base/contract/failovers.ts';
 import { call } from '../connection/index.ts';

@@ -1,4 +1,6 @@
-/** Icons on a grid of 16 by 16. Each tone has a shape of its own, so that no state is told by colour alone. */
+/**
+ * Icons on a grid of 16 by 16. Each tone has a shape of its own, so that no state is told by colour alone.
+ */
 
 const RING = 'M8 1.75a6.25 6.25 0 1 0 0 12.5a6.25 6.25 0 0 0 0-12.5';
 

@@ -76,7 +76,9 @@ function scheduleTone(
   return ['idle', lastResult ? 'scheduled, last run succeeded' : 'scheduled, no run yet'];
 }
 
-/** `tasks`: those of the service. `silent`: names of the hosts that are not heard, whose tasks may have ended. */
+/**
+ * `tasks`: those of the service. `silent`: names of the hosts that are not heard, whose tasks may have ended.
+ */
 export function serviceTone(
   service: ServiceInfo,
   tasks: readonly TaskInfo[],

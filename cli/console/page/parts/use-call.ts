@@ -10,8 +10,8 @@ interface Answer<T> {
 }
 
 /**
- * Calls again when `input` or `deps` change, and when the link returns. The last data stays meanwhile, unless `input` has
- * changed. With null as `input` nothing is called.
+ * Calls again when `input` or `deps` change, and when the link returns. The last data stays meanwhile, unless
+ * `input` has changed. With null as `input` nothing is called.
  */
 export function useCall<R extends CallRoute>(
   route: R,

@@ -39,7 +39,10 @@ interface Deciding {
   specs: ServiceSpec[];
 }
 
-/** Returns the deploy with the data folders' label on each service, and with volume findings adjusted so that no task moves to another host. */
+/**
+ * Returns the deploy with the data folders' label on each service, and with volume findings adjusted so that
+ * no task moves to another host.
+ */
 export function withDataFolders(state: State, command: Deploy): Deploy | Failure {
   const specs = specsChangedBy(state, command);
   // The deploy itself says what is wrong with a specification.
@@ -68,7 +71,10 @@ function withList(spec: ServiceSpec, paths: string[]): ServiceSpec {
   return withSpecLabels(spec, { [DATA_FOLDERS_LABEL]: paths.length > 0 ? JSON.stringify(paths) : undefined });
 }
 
-/** A path stays listed when its mount is gone, since a rollback may bring the mount back. A one-off command has the paths of its service. */
+/**
+ * A path stays listed when its mount is gone, since a rollback may bring the mount back. A one-off command
+ * has the paths of its service.
+ */
 function heldFoldersOf(state: State, { Name, Labels }: ServiceSpec): string[] {
   const held = serviceNamed(state, Labels?.[ONE_OFF_LABEL] ?? Name);
   return [held?.spec, held?.next?.spec].flatMap((spec) => (spec ? dataFoldersOf(spec) : []));
@@ -87,7 +93,10 @@ function newFoldersOf(deciding: Deciding, spec: ServiceSpec): string[] {
   return paths.filter((path) => holdsData(deciding, path) && isPlaceable(path));
 }
 
-/** True if the service comes back to data that the mesh knows. If it can't reach that data, the deploy is refused. */
+/**
+ * True if the service comes back to data that the mesh knows. If it can't reach that data, the deploy is
+ * refused.
+ */
 function returnsToData({ state, command }: Deciding, path: string, spec: ServiceSpec): boolean {
   const isMarked = dataFoldersOf(spec).includes(path);
   if (isMarked && command.exact) return true;
@@ -97,7 +106,10 @@ function returnsToData({ state, command }: Deciding, path: string, spec: Service
   return home !== null && (isMarked || isOnlyUser) && !runsElsewhere;
 }
 
-/** True if this system path holds data. Otherwise `./data` of a project in `/usr/local/src` would have two writers in an update. */
+/**
+ * True if this system path holds data. Otherwise `./data` of a project in `/usr/local/src` would have two
+ * writers in an update.
+ */
 function holdsData({ state, command, specs }: Deciding, path: string): boolean {
   if (volumeHome(state, path) !== null || specs.some((spec) => dataFoldersOf(spec).includes(path)))
     return true;
@@ -118,8 +130,8 @@ const isEmptyEverywhere = ({ volumes }: Deploy, path: string): boolean =>
   Boolean(volumes?.found[path]?.length && hostsWithData(volumes, path).length === 0);
 
 /**
- * Lists the hosts that could be the home of the path without moving a task. Readers count, since they follow the
- * writer. Once the path is a volume, only `joining` matters, the service that is to write it as well.
+ * Lists the hosts that could be the home of the path without moving a task. Readers count, since they follow
+ * the writer. Once the path is a volume, only `joining` matters, the service that is to write it as well.
  */
 function hostsFor(deciding: Deciding, path: string, joining?: ServiceSpec): HostId[] {
   const { state, specs } = deciding;
@@ -177,8 +189,8 @@ function hostsOfData(deciding: Deciding, spec: ServiceSpec): HostId[] {
 }
 
 /**
- * Several hosts may have a system path, and the search for volumes would ask which one counts. That is the host of its
- * running tasks, or any suitable one if it is empty everywhere.
+ * Several hosts may have a system path, and the search for volumes would ask which one counts. That is the
+ * host of its running tasks, or any suitable one if it is empty everywhere.
  */
 function findingsFor(deciding: Deciding, volumes: VolumeFindings, listed: string[]): VolumeFindings {
   const { state, command } = deciding;
@@ -196,8 +208,8 @@ function findingsFor(deciding: Deciding, volumes: VolumeFindings, listed: string
 }
 
 /**
- * Call this before a deploy is written. The function that it returns makes the host of the running tasks the home of
- * each newly listed path. The usual choice would prefer the deploying host.
+ * Call this before a deploy is written. The function that it returns makes the host of the running tasks the
+ * home of each newly listed path. The usual choice would prefer the deploying host.
  */
 export function prepareFolderHomes(state: State, { services, volumes }: Deploy): () => void {
   const paths = new Set(services.filter((spec) => !isGlobal(spec)).flatMap(dataFoldersOf));

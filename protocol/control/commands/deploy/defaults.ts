@@ -1,4 +1,7 @@
-/** Decides which jobs a deploy repeats for their bind mounts (rule C67), and stores which defaults a service follows (rule C68). */
+/**
+ * Decides which jobs a deploy repeats for their bind mounts (rule C67), and stores which defaults a service
+ * follows (rule C68).
+ */
 
 import { isAnyJob, isAwaitedJob } from '../../../auction/jobs/former-runs.ts';
 import { runningClaims } from '../../../auction/slots/slots.ts';
@@ -32,7 +35,10 @@ function actionOf(held: Service): string {
   return [shortName(held), Command, Args].join(' ');
 }
 
-/** Splits `reset_db`, `resetDb` and `resetdb` into two words, like `reset-db`. Version 0.5 read them as one word, and a job that it has repeated is still repeated. */
+/**
+ * Splits `reset_db`, `resetDb` and `resetdb` into two words, like `reset-db`. Version 0.5 read them as one
+ * word, and a job that it has repeated is still repeated.
+ */
 function seemsToReset(action: string, runs: LegacyDefaults['runs']): boolean {
   const words = action.replace(/_|(?<=[a-z])(?=[A-Z])|db/g, ' ');
   return DATA_RESET_PATTERN.test(action) || (runs !== 'repeated' && DATA_RESET_PATTERN.test(words));
@@ -55,7 +61,11 @@ function keptOf(state: State, { checkout = {} }: Deploy, held: Service, given: S
   return remainingDefaults(former, given);
 }
 
-/** Decides whether a finished service runs again, for `runs: always` or because a bind mount may hold new work. `braked` means no, since the job may destroy data. `barred` means no, since only an admin may run it again. */
+/**
+ * Decides whether a finished service runs again, for `runs: always` or because a bind mount may hold new
+ * work. `braked` means no, since the job may destroy data. `barred` means no, since only an admin may run it
+ * again.
+ */
 export function decideRerun(
   state: State,
   command: Deploy,
@@ -77,7 +87,11 @@ export function decideRerun(
   return runs === undefined || (runs === 'repeated' && isAdmin) ? due : 'no';
 }
 
-/** Keeps the stored value of the label that lets a service finish (set by `shoal compose up`), where this deploy may not change how the service restarts. Only a file that asks for restarts removes the label, or a finished import would begin to loop. */
+/**
+ * Keeps the stored value of the label that lets a service finish (set by `shoal compose up`), where this
+ * deploy may not change how the service restarts. Only a file that asks for restarts removes the label, or a
+ * finished import would begin to loop.
+ */
 export function withStoredRestartLabel(
   state: State,
   command: Deploy,
@@ -100,7 +114,10 @@ function keptAfter(state: State, command: Deploy, held: Service | undefined, giv
   return command.edit && !held.kept ? undefined : keptOf(state, command, held, given);
 }
 
-/** Stores which older defaults a service keeps, and adds a note for each new one. `given` is the specification as the client has sent it. */
+/**
+ * Stores which older defaults a service keeps, and adds a note for each new one. `given` is the specification
+ * as the client has sent it.
+ */
 export function storeKeptDefaults(
   state: State,
   command: Deploy,

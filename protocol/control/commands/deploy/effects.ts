@@ -45,7 +45,10 @@ function isOnlyMovedTag(state: State, held: Service, { spec, writtenImage }: Cha
   return sameValue(withImage(spec, former).TaskTemplate, held.spec.TaskTemplate);
 }
 
-/** Call this before the change is written. The function that it returns takes the results, which begin with those of `steps`. */
+/**
+ * Call this before the change is written. The function that it returns takes the results, which begin with
+ * those of `steps`.
+ */
 export function prepareDeployEffects(state: State, command: Deploy, steps: readonly ChangeStep[]) {
   const found = steps.map((step) => {
     const { held, spec } = step;

@@ -1,4 +1,7 @@
-/** Records the volumes that a stack creates for a deployer or with `--expires`, and renews its expiry (rules A8, A9). */
+/**
+ * Records the volumes that a stack creates for a deployer or with `--expires`, and renews its expiry
+ * (rules A8, A9).
+ */
 
 import type { DeployResult } from '../../../base/contract/results.ts';
 import { restrictedUser } from '../../../base/formats/rights.ts';
@@ -42,7 +45,10 @@ export function storeStackVolumes(state: State, stack: string, { volumes, expiry
   else saveObject(state, createdVolumesType, stack, value);
 }
 
-/** A restore or an operator has chosen this volume's data. So it leaves the record of the stack that created it, and that stack no longer expires. */
+/**
+ * A restore or an operator has chosen this volume's data. So it leaves the record of the stack that created
+ * it, and that stack no longer expires.
+ */
 function keepStackOf(state: State, volume: string): void {
   for (const { name, value } of loadObjects(state, createdVolumesType))
     if (value?.volumes.some((source) => isOfSource(source, volume)))

@@ -1,4 +1,7 @@
-/** Gives the anonymous volumes of Compose's containers to the slots that replace them, so that these start on this host (rule D17). */
+/**
+ * Gives the anonymous volumes of Compose's containers to the slots that replace them, so that these start on
+ * this host (rule D17).
+ */
 
 import { registerService } from '../../../auction/start-order/dependency-status.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';

@@ -1,4 +1,7 @@
-/** Keeps a deploy from running a job again for a config or secret whose content the job already had, or that a command has set (rule D11). */
+/**
+ * Keeps a deploy from running a job again for a config or secret whose content the job already had, or that a
+ * command has set (rule D11).
+ */
 
 import { jobKeepsOldFiles, specForNextRun, withCurrentFiles } from '../../../auction/jobs/job-files.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
@@ -16,7 +19,10 @@ import { groupsToWrite } from '../../change/spec-rows.ts';
 import type { ChangeStep } from '../../guards/change.ts';
 import { fileKey } from '../objects/new-files.ts';
 
-/** A job keeps the versions of its files, unless it runs again for another reason. `complete` turns a specification into what is stored. */
+/**
+ * A job keeps the versions of its files, unless it runs again for another reason. `complete` turns a
+ * specification into what is stored.
+ */
 export function chooseJobFileVersions<T extends ChangeStep>(
   state: State,
   command: Deploy,
@@ -33,7 +39,9 @@ export function chooseJobFileVersions<T extends ChangeStep>(
   return complete(specForNextRun(state, held, given));
 }
 
-/** `shoal run`, a clone and a restore copy a job's specification, which names the versions of its last run. */
+/**
+ * `shoal run`, a clone and a restore copy a job's specification, which names the versions of its last run.
+ */
 function forFirstRun(state: State, { exact }: Deploy, spec: ServiceSpec): ServiceSpec {
   const original = serviceNamed(state, spec.Labels?.[ONE_OFF_LABEL] ?? '');
   if (original) return specForNextRun(state, original, spec);
@@ -50,7 +58,8 @@ function withHeldFiles(
     const before = fileUses(held.spec).find((one) => fileKey(one) === fileKey(use));
     if (!before) return use.id;
     const sent = files.find((file) => fileKey(file) === fileKey(use));
-    // An edit names another version only for a file that `docker stack deploy` has sent ahead, or in a rollback.
+    // An edit names another version only for a file that `docker stack deploy` has sent ahead, or in a
+    // rollback.
     const isSet = !sent && !edit && readFileVersion(state.table, use.id)?.stack === null;
     return isSet || hasFileContent(state, before.id, sent ?? readFileContent(state, use.id))
       ? before.id

@@ -1,4 +1,6 @@
-/** Records which paths of this host a deploy has copied, and whether its containers here mount them (rule D6). */
+/**
+ * Records which paths of this host a deploy has copied, and whether its containers here mount them (rule D6).
+ */
 
 import { isDeployJob } from '../../../auction/jobs/former-runs.ts';
 import type { CopiedPath, DirectMountStatus } from '../../../base/contract/local-files.ts';
@@ -26,7 +28,10 @@ import { serviceTasks } from '../../../views/queries/tasks.ts';
 import type { ChangeStep } from '../../guards/change.ts';
 import { fileKey } from '../objects/new-files.ts';
 
-/** Tells whether tasks mount `folder` itself rather than a copy. `folder` is a path of the client that this host sees too. */
+/**
+ * Tells whether tasks mount `folder` itself rather than a copy. `folder` is a path of the client that this
+ * host sees too.
+ */
 export function liveFolderStatus(state: State, folder: CopiedPath): DirectMountStatus {
   const services = [...state.services.values()].filter(({ spec }) => clonedFrom(spec) === undefined);
   const users = services.flatMap((service) => {
@@ -45,7 +50,10 @@ export function liveFolderStatus(state: State, folder: CopiedPath): DirectMountS
   return { folder, isLive, isSeenByAll };
 }
 
-/** Only an admin may choose paths. An unchanged file from elsewhere keeps its origin, so that its path is still watched. */
+/**
+ * Only an admin may choose paths. An unchanged file from elsewhere keeps its origin, so that its path is
+ * still watched.
+ */
 function originsAfter(state: State, command: Deploy, { held, spec }: ChangeStep): FileOrigin[] {
   const { files = [], liveFolders = [], copiedPaths = [] } = restrictedUser(command.user) ? {} : command;
   const before = held ? fileOriginsOf(state.table, held) : [];
@@ -82,7 +90,10 @@ function hasLostPath(state: State, { liveFolders = [] }: Deploy, held: Service, 
   });
 }
 
-/** True if the deploy switches between mounting a path of this host and mounting its copy, and a container still has the old kind. Containers of 0.5 stay. */
+/**
+ * True if the deploy switches between mounting a path of this host and mounting its copy, and a container
+ * still has the old kind. Containers of 0.5 stay.
+ */
 function switchesMount(state: State, command: Deploy, held: Service, spec: ServiceSpec): boolean {
   const { liveFolders = [], copiedPaths = [] } = command;
   const before = storedFileOrigins(state.table, held.id) ?? [];
@@ -112,7 +123,8 @@ export function bindToCopyNotes(state: State, command: Deploy, step: ChangeStep)
   );
   const copied = fileUses(step.spec).flatMap(({ name }) => (mounted.includes(name) ? [] : name));
   const lost = before.filter(({ name, isMounted }) => isMounted && copied.includes(name));
-  // The deploy's own output lists the copied paths. This note omits them, so that the command line can print one note for all services.
+  // The deploy's own output lists the copied paths. This note omits them, so that the command line can print
+  // one note for all services.
   return [...new Set(lost.map(({ host }) => hostName(state, host)))].map(
     (host) =>
       `${step.spec.Name}: new containers get a copy of the read-only project paths, and no longer see changes on ${host}: \`shoal compose up\` on that host mounts the paths again`,

@@ -1,4 +1,6 @@
-/** Keeps a task from getting an empty folder in place of files that exist on the client's machine (rule D6). */
+/**
+ * Keeps a task from getting an empty folder in place of files that exist on the client's machine (rule D6).
+ */
 
 import { emptyCandidate } from '../../../auction/candidates/candidates.ts';
 import { specifiedSlots } from '../../../auction/slots/slots.ts';
@@ -44,7 +46,10 @@ interface Use {
   file: ComparedLocalFile;
 }
 
-/** Returns the notes for the operator, or refuses. A deploy that is refused for another reason gets no notes, and gives that reason itself. */
+/**
+ * Returns the notes for the operator, or refuses. A deploy that is refused for another reason gets no notes,
+ * and gives that reason itself.
+ */
 export function checkLocalFiles(
   before: State,
   command: Deploy,
@@ -71,7 +76,10 @@ export function checkLocalFiles(
   );
 }
 
-/** Returns a refusal, a note, or null if the task gets the client's files. `written`: all paths that the deploy writes. */
+/**
+ * Returns a refusal, a note, or null if the task gets the client's files. `written`: all paths that the
+ * deploy writes.
+ */
 function judge(use: Use, written: readonly string[]): Failure | string | null {
   const { spec } = use.service;
   if (volumeSources(spec).includes(use.file.path)) return isGlobal(spec) ? onEachHost(use) : atHome(use);
@@ -101,8 +109,8 @@ function besideWriter(use: Use, home: HostId): Failure | string | null {
 const MAX_NAMED = 3;
 
 /**
- * Refuses if a service gets a new read-only mount, and a host on which it will run lacks some of the client's files
- * in it. Files that a service writes count only if the mount replaces a copy of them.
+ * Refuses if a service gets a new read-only mount, and a host on which it will run lacks some of the client's
+ * files in it. Files that a service writes count only if the mount replaces a copy of them.
  */
 function missingFiles(uses: readonly Use[], written: readonly string[]): Failure | null {
   const [use] = uses;
@@ -142,7 +150,10 @@ function missingFiles(uses: readonly Use[], written: readonly string[]): Failure
   return null;
 }
 
-/** Lists the hosts on which a service may mount a path for reading. `holders`: the hosts that have files there. */
+/**
+ * Lists the hosts on which a service may mount a path for reading. `holders`: the hosts that have files
+ * there.
+ */
 function hostsOfReader(use: Use, holders: readonly HostId[]): HostId[] {
   const { after, service } = use;
   if (isGlobal(service.spec)) return specifiedSlots(after, service).map(slotIndex);
@@ -199,7 +210,10 @@ function atHome(use: Use): Failure | string | null {
   );
 }
 
-/** Judges a folder of a global service. A path outside of the project, such as /var/lib/agent, means each host's own folder. */
+/**
+ * Judges a folder of a global service. A path outside of the project, such as /var/lib/agent, means each
+ * host's own folder.
+ */
 function onEachHost(use: Use): Failure | string | null {
   const { before, after, service, file } = use;
   if (!file.isOfProject && !file.isFile) return null;
@@ -213,7 +227,10 @@ function onEachHost(use: Use): Failure | string | null {
   return refusal(use, namesOf(use, without), `copy it to ${file.path} on each host`);
 }
 
-/** Judges a path that shoal never creates. Hosts without it take no task, but a host with an empty folder would. */
+/**
+ * Judges a path that shoal never creates. Hosts without it take no task, but a host with an empty folder
+ * would.
+ */
 function whereItExists(use: Use): Failure | string | null {
   const { file } = use;
   if (!file.isOfProject) return null;

@@ -23,7 +23,10 @@ export function servicesLeftOut(state: State, { stack, alsoInFile, services }: D
   );
 }
 
-/** Shares the volumes that a deploy of the whole file would share. Replicas that have their own volumes keep them (rule D9). */
+/**
+ * Shares the volumes that a deploy of the whole file would share. Replicas that have their own volumes keep
+ * them (rule D9).
+ */
 export function shareVolumesAsInFile(
   state: State,
   { sharedVolumes = [] }: Deploy,
@@ -54,7 +57,10 @@ const stackBackupOf = (spec: ServiceSpec): string | undefined =>
     .filter(({ volume }) => volume === undefined)
     .map(commonSettingsKey)[0];
 
-/** Every service has the settings of its stack's backup, so a change in only some would take no effect, or would skip their commands. */
+/**
+ * Every service has the settings of its stack's backup, so a change in only some would take no effect, or
+ * would skip their commands.
+ */
 function refuseNewBackup(state: State, stack: string, steps: readonly ChangeStep[]): Failure | null {
   const present = stackServices(state, stack).map(({ spec }) => stackBackupOf(spec));
   if (steps.every(({ spec }) => present.includes(stackBackupOf(spec)))) return null;

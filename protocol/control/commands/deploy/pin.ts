@@ -1,6 +1,6 @@
 /**
- * Pins a service to the digest that the registry has for its tag at the time of the deploy (rules N4, N5). Otherwise hosts
- * would run different releases once the tag moves.
+ * Pins a service to the digest that the registry has for its tag at the time of the deploy (rules N4, N5).
+ * Otherwise hosts would run different releases once the tag moves.
  */
 
 import { runningClaims } from '../../../auction/slots/slots.ts';
@@ -15,8 +15,8 @@ import { digestSourceService, type TagLookups } from '../../../views/queries/tag
 interface Settled {
   spec: ServiceSpec;
   /**
-   * digest to store beside the specification, if the containers run it already: a changed specification would replace
-   * them
+   * digest to store beside the specification, if the containers run it already: a changed specification would
+   * replace them
    */
   pin: string | null;
   /** one line for the operator */
@@ -24,7 +24,8 @@ interface Settled {
 }
 
 /**
- * Adds the digest of its tag to a specification. If the tag was not looked up, the service keeps its present digest.
+ * Adds the digest of its tag to a specification. If the tag was not looked up, the service keeps its present
+ * digest.
  */
 export function pinImageDigest(
   state: State,

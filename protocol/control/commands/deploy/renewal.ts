@@ -26,7 +26,10 @@ import type { WritingCommand } from '../execute.ts';
 import { storeAllowDowntime } from '../services/downtime.ts';
 import { decideRerun } from './defaults.ts';
 
-/** Warns that a pruned service is gone while a new release, which may replace it or do without it, still waits. */
+/**
+ * Warns that a pruned service is gone while a new release, which may replace it or do without it, still
+ * waits.
+ */
 export function pruneDowntimeNotes(state: State, results: readonly DeployResult[], since: Hlc): string[] {
   const waiting = results.find(({ id }) =>
     nextReleaseOf(state.table, id)?.awaits.some((one) => one.since >= since),
@@ -37,7 +40,9 @@ export function pruneDowntimeNotes(state: State, results: readonly DeployResult[
   ];
 }
 
-/** Forces new containers if a task has failed for good, so that it runs again although the file is unchanged. */
+/**
+ * Forces new containers if a task has failed for good, so that it runs again although the file is unchanged.
+ */
 export function withFailedRerun(state: State, held: Service | undefined, spec: ServiceSpec): ServiceSpec {
   if (!held) return spec;
   const slots = slotsWhenStarted(state, held);
@@ -46,14 +51,19 @@ export function withFailedRerun(state: State, held: Service | undefined, spec: S
   return hasFailedTask(state, held) || isPutBack ? withNewContainers(state, held, spec) : spec;
 }
 
-/** True if the update has stopped, and exit code 0 is no longer a failure. The version then gets a fresh try. */
+/**
+ * True if the update has stopped, and exit code 0 is no longer a failure. The version then gets a fresh try.
+ */
 function mayFinishNow(state: State, held: Service, spec: ServiceSpec): boolean {
   if (held.spec.Labels?.[DONE_ON_EXIT_LABEL] || !spec.Labels?.[DONE_ON_EXIT_LABEL] || held.next?.spec)
     return false;
   return updateInfo(state, held, viewsOf(state, held)).update === 'paused';
 }
 
-/** True if a task has finished for lack of `restart`, and the file now has that key. `always` changes nothing in the task template. */
+/**
+ * True if a task has finished for lack of `restart`, and the file now has that key. `always` changes nothing
+ * in the task template.
+ */
 function isRevived(state: State, { services }: Deploy, held: Service, spec: ServiceSpec): boolean {
   if (!held.spec.Labels?.[DONE_ON_EXIT_LABEL] || spec.Labels?.[DONE_ON_EXIT_LABEL]) return false;
   if (!services.find(({ Name }) => Name === spec.Name)?.TaskTemplate.RestartPolicy) return false;
@@ -89,7 +99,10 @@ const WHY_SKIPPED = {
     'a failure could roll back a service that only an admin may change: have an admin deploy it, or remove `failure_action: rollback` from it and from the services that restart with it',
 };
 
-/** Names each job that is not run again, although its bind mount may hold new work. `results` begin with those of `steps`. */
+/**
+ * Names each job that is not run again, although its bind mount may hold new work. `results` begin with those
+ * of `steps`.
+ */
 export function noteSkippedJobs(
   state: State,
   command: Deploy,

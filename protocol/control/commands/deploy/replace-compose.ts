@@ -1,4 +1,7 @@
-/** Checks, before anything stops, that a deploy starts on all the data of the Compose project that it replaces (rule D17). */
+/**
+ * Checks, before anything stops, that a deploy starts on all the data of the Compose project that it replaces
+ * (rule D17).
+ */
 
 import { runningClaims } from '../../../auction/slots/slots.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
@@ -108,7 +111,10 @@ const scratchNotes = (containers: readonly ComposeContainer[], scratch: readonly
       ),
   );
 
-/** Lists the system paths in the project's folder, since the client sends no `checkout` with a replacement (rule D6). */
+/**
+ * Lists the system paths in the project's folder, since the client sends no `checkout` with a replacement
+ * (rule D6).
+ */
 function checkoutOf(containers: readonly ComposeContainer[]): Record<string, string> {
   const paths = containers.flatMap(({ data, folder }) =>
     data.map(({ source }) => source).filter((path) => folder && isSystemPath(path) && isWithin(path, folder)),
@@ -116,7 +122,10 @@ function checkoutOf(containers: readonly ComposeContainer[]): Record<string, str
   return Object.fromEntries(paths.map((path) => [path, path]));
 }
 
-/** The copy that the project uses is the data, whatever other hosts have. The project's containers will have stopped. */
+/**
+ * The copy that the project uses is the data, whatever other hosts have. The project's containers will have
+ * stopped.
+ */
 function findingsAfter(
   { self }: State,
   { found, writers = [], ...rest }: VolumeFindings = { found: {}, silent: [] },

@@ -1,6 +1,7 @@
 /**
- * `docker stack deploy` and `shoal deploy` write one compose file in different forms. A service of a stack keeps each stored part
- * that means the same as the given one. Otherwise a switch between the commands would replace containers (rule A2).
+ * `docker stack deploy` and `shoal deploy` write one compose file in different forms. A service of a stack
+ * keeps each stored part that means the same as the given one. Otherwise a switch between the commands would
+ * replace containers (rule A2).
  */
 
 import type { PortConfig, ServiceSpec } from '../../../base/contract/spec.ts';
@@ -108,7 +109,10 @@ export function withStoredPlatforms(held: ServiceSpec, given: ServiceSpec): Serv
 const engineChosenOf = (spec: ServiceSpec): PortConfig[] =>
   portsOf(spec).filter(({ PublishMode, PublishedPort }) => PublishMode === 'host' && !PublishedPort);
 
-/** Earlier versions did not record which numbers they had chosen for Docker's client, which always writes `Privileges`. */
+/**
+ * Earlier versions did not record which numbers they had chosen for Docker's client, which always writes
+ * `Privileges`.
+ */
 const meshChosenOf = (spec: ServiceSpec): PortConfig[] =>
   portsOf(spec).filter(
     (port) =>
@@ -121,15 +125,16 @@ const meshChosenOf = (spec: ServiceSpec): PortConfig[] =>
 const nameOf = ({ TargetPort, Protocol = 'tcp' }: PortConfig): string => `${TargetPort}/${Protocol}`;
 
 /**
- * A port without a number gets one on every host from Docker's client, and one on each task's host from `shoal deploy`.
- * Such a port stays as the first command has published it.
+ * A port without a number gets one on every host from Docker's client, and one on each task's host from
+ * `shoal deploy`. Such a port stays as the first command has published it.
  */
 export function withStoredPorts(
   held: ServiceSpec,
   given: ServiceSpec,
   isOfDocker: boolean,
 ): { spec: ServiceSpec; notes: string[] } {
-  // `docker stack deploy` always writes `Privileges`, so a service with them may have asked for the host mode.
+  // `docker stack deploy` always writes `Privileges`, so a service with them may have asked for the host
+  // mode.
   const isSwitch = isOfOneStack(held, given) && !(isOfDocker && containerOf(held)['Privileges']);
   const [wantedOf, keptOf] = isOfDocker ? [chosenPortsOf, engineChosenOf] : [engineChosenOf, meshChosenOf];
   const isGiven = (port: PortConfig): boolean =>

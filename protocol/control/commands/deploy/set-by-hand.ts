@@ -7,7 +7,10 @@ import { newestVersion } from '../../../model/objects/files/versions.ts';
 import type { ChangeStep } from '../../guards/change.ts';
 import { fileKey, type PreparedFiles } from '../objects/new-files.ts';
 
-/** Returns the notes of each service, in the order of `steps`. Call this before the files of the deploy are written. */
+/**
+ * Returns the notes of each service, in the order of `steps`. Call this before the files of the deploy are
+ * written.
+ */
 export function overwrittenFileNotes(
   { table }: State,
   files: readonly StoredFileContent[],

@@ -81,7 +81,9 @@ function writeLabels(state: State, id: string, changes: LabelChanges): void {
   for (const [group, value] of changes) writeAtStamp(state, 'node', id, group, { value });
 }
 
-/** Writes only the labels that differ, so that changes on other hosts survive (rule R2). Returns their groups. */
+/**
+ * Writes only the labels that differ, so that changes on other hosts survive (rule R2). Returns their groups.
+ */
 function replaceLabels(state: State, id: string, wanted: Labels): string[] | Failure {
   const changes = beginLabelEdit(state, labelsOf(state, id), wanted);
   if (isFailure(changes)) return changes;

@@ -75,7 +75,8 @@ function removeOne(state: State, host: HostId): string[] {
     else writeHome(state, volume, null, false);
   }
   revokeHostKey(state, host);
-  // The host's own record goes, so this row keeps its name for messages about its volumes, and its addresses (rule E27).
+  // The host's own record goes, so this row keeps its name for messages about its volumes, and its addresses
+  // (rule E27).
   writeAtStamp(state, 'node', host, 'removed', {
     ...hostRemovalBody(state.table, host),
     value: name,

@@ -56,7 +56,10 @@ function isPublicWith(state: State, host: HostId, label = ''): boolean {
   return [address, publicAddress, ...(readPublicAddresses(label) ?? [])].some(isPublicIpv4);
 }
 
-/** Warns if the new site has hosts that were reached through a tunnel. This is no refusal, since the hosts may have moved to one network. */
+/**
+ * Warns if the new site has hosts that were reached through a tunnel. This is no refusal, since the hosts may
+ * have moved to one network.
+ */
 function lostTunnelNotes(state: State, host: HostId, site: string): string[] {
   const isBehindNat = publicIpOf(state, host) === undefined;
   const hasTunnel = (other: HostId) =>

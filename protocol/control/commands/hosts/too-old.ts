@@ -28,7 +28,10 @@ export function refuseIfHostTooOld(state: State, command: Command): Failure | nu
   return refuseWhileTooOld(state, 'services cannot be changed');
 }
 
-/** A new value of a config or secret replaces the containers that use it. No container uses the other files, such as logins. */
+/**
+ * A new value of a config or secret replaces the containers that use it. No container uses the other files,
+ * such as logins.
+ */
 function changesServices(command: Command): boolean {
   if (command.command === 'setFile') return ['config', 'secret'].includes(command.file.kind);
   return CHANGES.has(command.command);

@@ -1,4 +1,7 @@
-/** Creates or changes a config or secret for a Docker client. New content goes to all services that use the file. */
+/**
+ * Creates or changes a config or secret for a Docker client. New content goes to all services that use the
+ * file.
+ */
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { Command } from '../../../base/input.ts';

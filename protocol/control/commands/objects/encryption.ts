@@ -34,7 +34,8 @@ export function setEncryption(state: State, name: string, value: unknown): Failu
 }
 
 function refuseOn(state: State): Failure | null {
-  // `init` and `join` give the command before this host's network starts, and have looked for WireGuard themselves.
+  // `init` and `join` give the command before this host's network starts, and have looked for WireGuard
+  // themselves.
   const { members, unable } = encryptionProgress(state);
   const isEntering =
     state.config.network && isHostJoining(state, state.self) && (members.length === 1 || hasSites(state));

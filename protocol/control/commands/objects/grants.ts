@@ -139,7 +139,10 @@ export function grantToStack(state: State, stack: string, typed: readonly Grant[
   return { stack, grants, notes };
 }
 
-/** A private path that its service has dropped stays closed only through its grant (rule E17). Returns notes on the paths that open without the `ended` grants, or a refusal. */
+/**
+ * A private path that its service has dropped stays closed only through its grant (rule E17). Returns notes
+ * on the paths that open without the `ended` grants, or a refusal.
+ */
 function openedBy(state: State, ended: readonly Grant[]): string[] | Failure {
   const keys = ended.filter(({ kind }) => kind === 'domain').map(bareGrantName);
   const names = keys.map((key) => key.replace(/\/.*/, ''));

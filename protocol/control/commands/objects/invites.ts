@@ -7,7 +7,10 @@ import { notFound } from '../../../model/services/find.ts';
 import { knownInvites, listInvites } from '../../invites/list.ts';
 import { recordInvite, revokeInvite } from '../../invites/records.ts';
 
-/** An invite to remove is given by its id, or by the details in its text, since older versions did not record their invites. */
+/**
+ * An invite to remove is given by its id, or by the details in its text, since older versions did not record
+ * their invites.
+ */
 export type InviteCommand =
   | { command: 'recordInvite'; invite: InviteRecord }
   | { command: 'removeInvites'; invites: (string | InviteRecord)[] };

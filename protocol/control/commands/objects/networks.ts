@@ -29,7 +29,10 @@ export function createMeshNetwork(state: State, wanted: NetworkInput): Failure |
   return null;
 }
 
-/** Removes the networks that an operator has created from the service's label of attachable networks. Such a network has that setting itself (rule A2). */
+/**
+ * Removes the networks that an operator has created from the service's label of attachable networks. Such a
+ * network has that setting itself (rule A2).
+ */
 export function trimAttachableLabel(state: State, spec: ServiceSpec): ServiceSpec {
   const { [ATTACHABLE_LABEL]: given, ...others } = spec.Labels ?? {};
   if (given === undefined) return spec;

@@ -1,4 +1,7 @@
-/** Checks the files of a command, and chooses the versions that they become. Nothing is written before the whole command is checked. */
+/**
+ * Checks the files of a command, and chooses the versions that they become. Nothing is written before the
+ * whole command is checked.
+ */
 
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { FileKind } from '../../../base/contract/files.ts';

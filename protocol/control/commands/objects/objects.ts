@@ -1,4 +1,7 @@
-/** Stores and removes objects of the types that need no checks besides those of their declaration, and the setting for encryption. */
+/**
+ * Stores and removes objects of the types that need no checks besides those of their declaration, and the
+ * setting for encryption.
+ */
 
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
@@ -13,7 +16,10 @@ import { meshUserType } from '../../../model/objects/types/user.ts';
 import { isFailure, notFound } from '../../../model/services/find.ts';
 import { setEncryption } from './encryption.ts';
 
-/** Services depend on files and networks, and Docker's clients on the version of the settings, so these have their own commands. */
+/**
+ * Services depend on files and networks, and Docker's clients on the version of the settings, so these have
+ * their own commands.
+ */
 function findType(word: string): ObjectType | Failure {
   const type = objectTypeNamed(word);
   if (!type)

@@ -1,4 +1,7 @@
-/** Refuses new content of a shared secret or config that a failed update would keep from some of its services (rule C75). Otherwise a broker would get a new password while its clients keep the old one. */
+/**
+ * Refuses new content of a shared secret or config that a failed update would keep from some of its services
+ * (rule C75). Otherwise a broker would get a new password while its clients keep the old one.
+ */
 
 import { viewsOf } from '../../../auction/updates/watch.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
@@ -18,7 +21,9 @@ import { updateOutcome } from '../../../views/queries/update-outcome.ts';
 import type { ChangeStep } from '../../guards/change.ts';
 import { fileKey } from './new-files.ts';
 
-/** Services whose contents differ already are no reason to refuse, since the new content may be the repair. */
+/**
+ * Services whose contents differ already are no reason to refuse, since the new content may be the repair.
+ */
 export function refuseSplitFileContent(
   state: State,
   file: StoredFileContent,

@@ -27,7 +27,10 @@ import { publicZoneOf } from '../../../network/domains/zones/zone.ts';
 import { overlappingMount, whyAdminOnly } from '../../users/host-access.ts';
 import { prepareUserDomainRules } from './user-domains.ts';
 
-/** Matches top-level folders, home folders and their hidden folders, and folders from which the system, Docker or shoal run programs. */
+/**
+ * Matches top-level folders, home folders and their hidden folders, and folders from which the system, Docker
+ * or shoal run programs.
+ */
 const OF_SYSTEM =
   /^\/[^/]*$|^\/(?:s?bin|boot|dev|etc|lib\w*|nix|proc|root|run|snap|sys|usr|var\/(?!www\/)[^/]+|opt\/(?:shoal|containerd|cni))(?:\/|$)|^\/home\/[^/]+(?:$|\/\.)/;
 const REMOVALS_KEPT = 100;

@@ -17,8 +17,8 @@ import { beginCommandWrites, withSpecLabels } from '../../../model/services/writ
 import { applyChange } from '../../change/apply.ts';
 
 /**
- * Sets the rule in force: that of the file, or else that of `shoal expose`. The rule and its routes leave the labels of the
- * containers, since hosts that are too old read those, and a rollback would change them.
+ * Sets the rule in force: that of the file, or else that of `shoal expose`. The rule and its routes leave the
+ * labels of the containers, since hosts that are too old read those, and a rollback would change them.
  */
 export function withEffectiveAccessRule(
   held: ServiceSpec | undefined,
@@ -49,7 +49,10 @@ export function withEffectiveAccessRule(
   return withSpecLabels({ ...given, TaskTemplate }, moved);
 }
 
-/** Hides the routes that the other side of a partition, or a host that is too old, has written for a service with a rule. Called once a second. */
+/**
+ * Hides the routes that the other side of a partition, or a host that is too old, has written for a service
+ * with a rule. Called once a second.
+ */
 export function hideProtectedRoutes(state: State): void {
   const open = [...state.services.values()].filter(
     ({ id, spec }) => accessRuleText(spec) !== undefined && hasOrdinaryRouteLabel(state.table, id),

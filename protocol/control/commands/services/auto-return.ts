@@ -109,7 +109,9 @@ function failedUpdate(state: State, service: Service): RollbackCause | null {
   return because(why ?? `${service.name} did not become healthy`);
 }
 
-/** True if an operator's later command has left a service without the image that the update was to give it. */
+/**
+ * True if an operator's later command has left a service without the image that the update was to give it.
+ */
 function isWithdrawn(state: State, service: Service): boolean {
   const { auto, next, spec } = service;
   if (!auto?.tried.some((digest) => auto.image.endsWith(digest))) return false;

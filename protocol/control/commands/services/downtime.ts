@@ -19,7 +19,10 @@ function hasPendingStops(state: State, service: Service): boolean {
   return surplus.some((slot) => entriesOf(state.table, 'claim', slot).some(({ body }) => hasWon(body)));
 }
 
-/** Call this after the command's other writes. A service at rest gets no row, since the user may have no right to change it. */
+/**
+ * Call this after the command's other writes. A service at rest gets no row, since the user may have no right
+ * to change it.
+ */
 export function storeAllowDowntime(state: State, id: string): void {
   const service = readService(state.table, id);
   if (service && hasDisruptionBudget(service) && hasPendingStops(state, service))

@@ -43,7 +43,10 @@ import { withDefaultPort } from '../deploy/default-port.ts';
 const optionsText = (all: ReturnType<typeof readProxyOptions>): string | undefined =>
   all.map(({ option, route }) => `${option}=${route}`).join(', ') || undefined;
 
-/** Removes the routes of `shoal expose` for which `isGone` is true, and adds the routes in `added` with these options. */
+/**
+ * Removes the routes of `shoal expose` for which `isGone` is true, and adds the routes in `added` with these
+ * options.
+ */
 function withRoutes(
   spec: ServiceSpec,
   isGone: (route: DomainRoute) => boolean,
@@ -84,7 +87,9 @@ const inFile = (route: DomainRoute, { name }: Service): Failure =>
     `${route.name}${route.path} is set in the label ${DOMAINS_LABEL} of ${name}: change it in the compose file, and deploy again`,
   );
 
-/** Returns the only port that the tasks listen on, if a route would otherwise fall back to a closed port 80. */
+/**
+ * Returns the only port that the tasks listen on, if a route would otherwise fall back to a closed port 80.
+ */
 function foundPort(state: State, service: Service): number | undefined {
   const { spec } = service;
   const isNamed =

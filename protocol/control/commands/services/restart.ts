@@ -1,4 +1,7 @@
-/** Restarts one task of this host, in its container or in a new one. `gates/make-way.ts` decides whether a replaced one stops first. */
+/**
+ * Restarts one task of this host, in its container or in a new one. `gates/make-way.ts` decides whether a
+ * replaced one stops first.
+ */
 
 import type { ClaimWork } from '../../../auction/claims/work.ts';
 import { ownClaim } from '../../../auction/claims/write.ts';
@@ -19,7 +22,10 @@ import { restartWithoutFailure } from '../../../reconcile/containers/resume.ts';
 import { replaceContainer } from '../../../reconcile/containers/work.ts';
 import { awaitedTaskInfo } from '../../../views/queries/update.ts';
 
-/** The refusal of an agent that has not adopted its containers yet. The asking host waits until that start is over. */
+/**
+ * The refusal of an agent that has not adopted its containers yet. The asking host waits until that start is
+ * over.
+ */
 const STILL_STARTING = failure(
   'BUSY',
   'its agent is still starting: try again in a few seconds',

@@ -29,8 +29,8 @@ import { hasPendingStackRollback } from './stack-rollback.ts';
 import { recordRollbackEvent, refuseStaleVersion, singleServiceResult } from './update.ts';
 
 /**
- * Returns a service to the version before its last change, past those whose update has failed, or to version `to` of its
- * history. A second rollback undoes the first one, which is then the last change.
+ * Returns a service to the version before its last change, past those whose update has failed, or to version
+ * `to` of its history. A second rollback undoes the first one, which is then the last change.
  */
 export function rollbackService(
   state: State,

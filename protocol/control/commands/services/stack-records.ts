@@ -34,7 +34,10 @@ export const latestVersionNumber = (state: State, id: string): number =>
 const onlyStarts = ({ result, changeList = [] }: DeployResult): boolean =>
   result === 'unchanged' || (changeList.length === 1 && changeList[0]?.kind === 'started');
 
-/** Call this before a command. Returns the function that records it afterwards, if it is the deploy of a stack. */
+/**
+ * Call this before a command. Returns the function that records it afterwards, if it is the deploy of a
+ * stack.
+ */
 export function prepareDeployRecord(state: State, command: Command): (answer: unknown) => void {
   if (command.command !== 'deploy' || command.stack === null || command.exact) return () => undefined;
   const { stack, plannedAt, caller = null } = command;
@@ -61,7 +64,9 @@ export function prepareDeployRecord(state: State, command: Command): (answer: un
   };
 }
 
-/** Only the deploys that can be rolled back keep the earlier settings. A full row loses its oldest deploys. */
+/**
+ * Only the deploys that can be rolled back keep the earlier settings. A full row loses its oldest deploys.
+ */
 function putDeploys(state: State, stack: string, deploys: readonly StoredDeploy[]): void {
   const brief = deploys.map((one) => ({
     ...one,
@@ -77,7 +82,10 @@ function putDeploys(state: State, stack: string, deploys: readonly StoredDeploy[
   deleteObject(state, stackDeploysType, stack);
 }
 
-/** Returns a checksum that is equal for deploys that ask for the same containers, including image digests and file versions. */
+/**
+ * Returns a checksum that is equal for deploys that ask for the same containers, including image digests and
+ * file versions.
+ */
 function sumOf({ table }: State, results: readonly DeployResult[]): string {
   const made = results.flatMap(({ id }) => {
     const service = readService(table, id);
@@ -87,7 +95,10 @@ function sumOf({ table }: State, results: readonly DeployResult[]): string {
   return hashOf(made);
 }
 
-/** Returns a checksum of the service's settings, including those that a rollback does not restore. The label with the image's name is left out, since it may keep the later value. */
+/**
+ * Returns a checksum of the service's settings, including those that a rollback does not restore. The label
+ * with the image's name is left out, since it may keep the later value.
+ */
 function settingsSum({ table }: State, held: Service): string {
   const service = readService(table, held.id) ?? held;
   const spec = service.next?.spec ?? service.spec;
@@ -160,7 +171,10 @@ function lastSum(state: State, stack: string): string | undefined {
   return first && changesOnlySettings(first) ? `${first.sum}.${first.number}` : first?.sum;
 }
 
-/** Keeps the file of the deploy before as well, if both fit into one row. All tries of one file count as one deploy, and a failed file is skipped. */
+/**
+ * Keeps the file of the deploy before as well, if both fit into one row. All tries of one file count as one
+ * deploy, and a failed file is skipped.
+ */
 function putFile(state: State, stack: string, text: string, deployer: string | undefined) {
   const members = stackServices(state, stack);
   const file = {
@@ -181,7 +195,10 @@ function putFile(state: State, stack: string, text: string, deployer: string | u
   return fault && saveObject(state, stackFileType, stack, file);
 }
 
-/** Call this after a rollback of the stack, with the versions that it leaves. `firstDeploy`: it has taken back a series. */
+/**
+ * Call this after a rollback of the stack, with the versions that it leaves. `firstDeploy`: it has taken back
+ * a series.
+ */
 export function recordStackRollback(
   state: State,
   stack: string,

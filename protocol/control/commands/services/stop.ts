@@ -85,7 +85,8 @@ function setStopped(
     stop === STOP_MODES.removed
       ? service.spec.Labels?.[STOPPED_LABEL] !== stop
       : isStopped(service) !== isStop;
-  // While a host is away, write the label even if it is unchanged. That host may have accepted the opposite command, which would otherwise win.
+  // While a host is away, write the label even if it is unchanged. That host may have accepted the opposite
+  // command, which would otherwise win.
   const written = isEverybodyAlive(state) ? services.filter(isChanged) : services;
   const labels = { [STOPPED_LABEL]: stop };
   const applied = applyChange(state, {
@@ -136,14 +137,20 @@ const updateNotes = (state: State, services: readonly Service[]): string[] =>
         `the update of ${one.name} ${startsOldVersion(state, one) ? 'has failed, so the old' : 'is not complete, and only the new'} version will run when you start the service again: \`shoal rollback ${one.name}\` undoes the update`,
     );
 
-/** True if a task has gone back already (rule D8), or the last version that worked takes the place of a failed one (rule C75). */
+/**
+ * True if a task has gone back already (rule D8), or the last version that worked takes the place of a failed
+ * one (rule C75).
+ */
 function startsOldVersion(state: State, service: Service): boolean {
   if (hasRolledBackSlot(state, service)) return true;
   const { updateFailure, hasData } = updateOutcome(state, service);
   return updateFailure !== undefined && !hasData && !service.fallback?.isUnproven;
 }
 
-/** Docker prunes a volume without options once no container has it, and `system prune` removes ended containers first. */
+/**
+ * Docker prunes a volume without options once no container has it, and `system prune` removes ended
+ * containers first.
+ */
 function pruneNotes(state: State, services: readonly Service[]): string[] {
   const made = services.flatMap(({ spec }) =>
     volumeDrivers(spec).flatMap(([name, how]) => (how ? name : [])),

@@ -34,7 +34,10 @@ const failoversOf = (state: State, stack: string): FailoverWithAside[] =>
     .filter((one) => stackOfFailover(state, one) === stack)
     .sort((a, b) => b.stamp - a.stamp);
 
-/** Leaves out the files that a restore has replaced, and a standby from after the last failover, which may be a last copy (rule F6). */
+/**
+ * Leaves out the files that a restore has replaced, and a standby from after the last failover, which may be
+ * a last copy (rule F6).
+ */
 function leftBehind(state: State, failovers: FailoverWithAside[]): SetAsideVolume[] {
   return setAsideVolumes(state).filter(({ of, kind, at, isGone }) => {
     if (isGone || kind === 'restore' || !failovers.some(({ volume }) => volume === of)) return false;
@@ -44,7 +47,9 @@ function leftBehind(state: State, failovers: FailoverWithAside[]): SetAsideVolum
   });
 }
 
-/** Describes the writes in these set-aside volumes: one time span for each failover or undo, the oldest first. */
+/**
+ * Describes the writes in these set-aside volumes: one time span for each failover or undo, the oldest first.
+ */
 function writesIn(asides: readonly SetAsideVolume[], failovers: readonly FailoverWithAside[]): string[] {
   const own = failovers.filter(({ aside }) => asides.some(({ name }) => name === aside?.name));
   const spans = [...Map.groupBy(own, ({ stamp }) => stamp).values()].map(describeLostWrites);

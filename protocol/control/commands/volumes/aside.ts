@@ -1,4 +1,7 @@
-/** Carries out the decisions about data that a failover or a restore has given up: to accept that, or to go back to it (rule F10). */
+/**
+ * Carries out the decisions about data that a failover or a restore has given up: to accept that, or to go
+ * back to it (rule F10).
+ */
 
 import { whyCannotRunAll } from '../../../auction/placement/volume-users.ts';
 import { doesFenceHold, writeFailovers } from '../../../auction/standby/fail-over.ts';
@@ -83,7 +86,10 @@ export function whyNotRevertible(
   return whyCannotRunAll(state, host, users);
 }
 
-/** Makes a set-aside volume the data of its original again, by a failover. So the present data is set aside in turn. */
+/**
+ * Makes a set-aside volume the data of its original again, by a failover. So the present data is set aside in
+ * turn.
+ */
 export function revertToSetAside(
   state: State,
   name: string,
@@ -137,7 +143,10 @@ function wayOut(state: State, { of, host }: SetAsideVolume): string {
   return `first give ${of} a working primary; ${advice}`;
 }
 
-/** Fails over to set-aside volumes of one host, and closes the earlier failovers. The fence holds here too (rule D31). */
+/**
+ * Fails over to set-aside volumes of one host, and closes the earlier failovers. The fence holds here too
+ * (rule D31).
+ */
 export function failOverToSetAside(
   state: State,
   all: readonly SetAsideVolume[],

@@ -1,4 +1,7 @@
-/** Plans the failover of a stack: which standbys become the data, which paused primaries resume, and what that costs (rules D29, D30). */
+/**
+ * Plans the failover of a stack: which standbys become the data, which paused primaries resume, and what that
+ * costs (rules D29, D30).
+ */
 
 import {
   hasStandby,
@@ -33,7 +36,10 @@ import {
   standbysOf,
 } from '../../../model/volumes/standbys.ts';
 
-/** What happens to one set of volumes. `volume` stands for the set; `isResume`: `host` is its primary, and lifts its fence. */
+/**
+ * What happens to one set of volumes. `volume` stands for the set; `isResume`: `host` is its primary, and
+ * lifts its fence.
+ */
 interface FailoverStep {
   volume: string;
   volumes: string[];
@@ -44,7 +50,10 @@ interface FailoverStep {
 
 const distinct = (texts: string[]): string[] => [...new Set(texts)];
 
-/** A volume that was added lately may have no standby yet, and a restored one may have left the lost primary. Neither can stand for its set. */
+/**
+ * A volume that was added lately may have no standby yet, and a restored one may have left the lost primary.
+ * Neither can stand for its set.
+ */
 function mainVolume(state: State, { volumes }: VolumeSet): string {
   const copied = volumes.filter((volume) => standbysOf(state, volume).length > 0);
   return copied.find((volume) => isPrimaryAway(state, volume)) ?? copied[0] ?? volumes[0] ?? '';
@@ -53,14 +62,20 @@ function mainVolume(state: State, { volumes }: VolumeSet): string {
 const isPrimaryAway = (state: State, volume: string): boolean =>
   !liveHosts(state).includes(volumeHome(state, volume) ?? state.self);
 
-/** Only the primary knows whether it has its lease. The other hosts on its side infer that from the hosts that they reach. */
+/**
+ * Only the primary knows whether it has its lease. The other hosts on its side infer that from the hosts that
+ * they reach.
+ */
 function isPaused(state: State, volume: string): boolean {
   if (volumeHome(state, volume) === state.self) return !hasLease(state, volume);
   const isHeirAway = fenceSuccessors(state, volume).some((host) => !liveHosts(state).includes(host));
   return isHeirAway && !isPrimaryAway(state, volume) && !seesLiveMajority(state);
 }
 
-/** `wanted`: the host that the operator has named. `chosen`: the host of an earlier set, since a stack should stay together. */
+/**
+ * `wanted`: the host that the operator has named. `chosen`: the host of an earlier set, since a stack should
+ * stay together.
+ */
 function stepFor(state: State, set: VolumeSet, wanted?: HostId, chosen?: HostId): FailoverStep | Failure {
   const { volumes } = set;
   const volume = mainVolume(state, set);
@@ -81,7 +96,10 @@ function stepFor(state: State, set: VolumeSet, wanted?: HostId, chosen?: HostId)
   return refusal ?? { volume, volumes, host, isResume: false, danger: whyForceIsNeeded(state, set, host) };
 }
 
-/** Chooses the sets whose primary is away or paused. Only if there are none, it chooses those whose tasks fail on a live primary. */
+/**
+ * Chooses the sets whose primary is away or paused. Only if there are none, it chooses those whose tasks fail
+ * on a live primary.
+ */
 function setsInNeed(state: State, sets: VolumeSet[]): VolumeSet[] {
   const stuck = sets.filter((set) => {
     const volume = mainVolume(state, set);
@@ -92,7 +110,10 @@ function setsInNeed(state: State, sets: VolumeSet[]): VolumeSet[] {
   return failing.length > 0 ? failing : sets;
 }
 
-/** Returns the span of writes that a failover would lose. The row of a current standby only bounds its age, so its host's answer is preferred, as in `shoal volume ls`. */
+/**
+ * Returns the span of writes that a failover would lose. The row of a current standby only bounds its age, so
+ * its host's answer is preferred, as in `shoal volume ls`.
+ */
 function lossWith(state: State, standby: KnownStandby, takenAt: number | undefined): number {
   if (takenAt === undefined || !standby.isCurrent || standby.isFinal) return standby.lostMs;
   return Math.max(1, standbyAgeMs(state, { from: standby.from, takenAt }));
@@ -149,7 +170,10 @@ function notesOf(state: State, stack: string, steps: FailoverStep[]): string[] {
   return notes;
 }
 
-/** A set that cannot fail over does not hold the others back, unless the operator has named a host without its standby. */
+/**
+ * A set that cannot fail over does not hold the others back, unless the operator has named a host without its
+ * standby.
+ */
 export function planFailover(
   state: State,
   stack: string,

@@ -120,8 +120,9 @@ export function bestMoveTarget(state: State, volume: string): HostId | Failure {
 }
 
 /**
- * The host with the data alone decides on the move, after its tasks have ended and the target has all files. So the home is always
- * a complete copy, even if the move is interrupted (rule D14). `by`: the host that took the command.
+ * The host with the data alone decides on the move, after its tasks have ended and the target has all files.
+ * So the home is always a complete copy, even if the move is interrupted (rule D14). `by`: the host that took
+ * the command.
  */
 export function moveVolumes(
   state: State,
@@ -146,7 +147,10 @@ export function moveVolumes(
   return null;
 }
 
-/** True while this host starts a container whose data has moved away. The source of a move keeps its volumes frozen until then. */
+/**
+ * True while this host starts a container whose data has moved away. The source of a move keeps its volumes
+ * frozen until then.
+ */
 export const startsTaskWithoutData = (state: State): boolean =>
   [...state.local.work.values()].some(
     ({ phase, slot }) => phase === 'starting' && whyDataElsewhere(state, state.self, slot) !== null,

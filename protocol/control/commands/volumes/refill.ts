@@ -1,4 +1,7 @@
-/** Decides which volumes of a backup are filled, and on which hosts. Data that exists is never overwritten (rule G7). */
+/**
+ * Decides which volumes of a backup are filled, and on which hosts. Data that exists is never overwritten
+ * (rule G7).
+ */
 
 import { emptyCandidate } from '../../../auction/candidates/candidates.ts';
 import {
@@ -49,8 +52,9 @@ export interface RestoreFindings {
 }
 
 /**
- * `former`: the lost host whose copy is given up. `isSeen` is false if the host does not answer. `isUnknown`: the mesh has no record of
- * these files. `choose`: only hosts that have other files suit, so a person must choose between those files and the backup.
+ * `former`: the lost host whose copy is given up. `isSeen` is false if the host does not answer. `isUnknown`:
+ * the mesh has no record of these files. `choose`: only hosts that have other files suit, so a person must
+ * choose between those files and the backup.
  */
 export type RestoreDecision =
   | { action: 'fill'; host: HostId; former?: HostId }
@@ -64,7 +68,10 @@ export interface RestoredHostLabels {
   set: Record<string, string>;
 }
 
-/** Plans on a copy of the state, which has the services of `specs` too. Returns one decision for each volume. With `labels`, each service needs a host too. */
+/**
+ * Plans on a copy of the state, which has the services of `specs` too. Returns one decision for each volume.
+ * With `labels`, each service needs a host too.
+ */
 export function planVolumeRestore(
   state: State,
   specs: ServiceSpec[],
@@ -91,7 +98,8 @@ export function planVolumeRestore(
       `each host has its own ${everywhere} now: restore it under another name, with \`shoal volume restore ${everywhere} --at latest --as NAME\``,
     );
   const choices = (at: number): number => feasibleRestoreHosts(after, volumes[at]!.name).length;
-  // The volume with the fewest hosts comes first. Otherwise two volumes that a third ties together could get different hosts.
+  // The volume with the fewest hosts comes first. Otherwise two volumes that a third ties together could get
+  // different hosts.
   for (let open = openOf(plan); open.length > 0; open = openOf(plan)) {
     const [at = 0] = open.toSorted((a, b) => choices(a) - choices(b));
     plan[at] = place(state, after, volumes[at]!.name, neighboursOf(volumes[at]!, volumes), findings);
@@ -126,7 +134,10 @@ function homeWithData(state: State, volume: string): HostId | null {
   return home === null || isLostHomeMarker(home) ? null : home;
 }
 
-/** True if the mesh knows this copy. An interrupted restore has recorded its copy, and the restore of an outer bind mount has also brought the files of the inner ones. */
+/**
+ * True if the mesh knows this copy. An interrupted restore has recorded its copy, and the restore of an outer
+ * bind mount has also brought the files of the inner ones.
+ */
 const isRecorded = (
   state: State,
   volume: string,
@@ -138,7 +149,10 @@ const isRecorded = (
     .filter((name) => name === volume || (isBindPath(name) && isWithin(volume, name)))
     .some((name) => volumeHome(state, name) === host || copyHostsOf(state, name).includes(host));
 
-/** Decides for a volume whose data the mesh still has. Returns null if there is no such data, so that the volume needs a host. */
+/**
+ * Decides for a volume whose data the mesh still has. Returns null if there is no such data, so that the
+ * volume needs a host.
+ */
 function presentOf(
   state: State,
   volume: string,
@@ -193,7 +207,10 @@ function refuseUnplaced(state: State, specs: readonly ServiceSpec[]): Failure | 
   return null;
 }
 
-/** `neighbours`: the volumes that lay on one host with this one. They stay together unless constraints part them (rule D35). */
+/**
+ * `neighbours`: the volumes that lay on one host with this one. They stay together unless constraints part
+ * them (rule D35).
+ */
 function place(
   state: State,
   after: State,

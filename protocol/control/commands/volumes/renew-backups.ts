@@ -1,4 +1,7 @@
-/** Requests a backup of volumes that have returned to older data, so that the newest backup has their present data (rule G12). */
+/**
+ * Requests a backup of volumes that have returned to older data, so that the newest backup has their present
+ * data (rule G12).
+ */
 
 import type { State } from '../../../base/state.ts';
 import { whyBackupsPaused } from '../../../model/objects/mesh-backup.ts';

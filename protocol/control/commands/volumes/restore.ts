@@ -1,4 +1,7 @@
-/** Writes what a backup knows beside specifications: lost volumes (rule D22), successions (rule D16), and finished jobs (rule D36). */
+/**
+ * Writes what a backup knows beside specifications: lost volumes (rule D22), successions (rule D16), and
+ * finished jobs (rule D36).
+ */
 
 import { writeSuccessClaim } from '../../../auction/jobs/finished.ts';
 import { wantedClaims } from '../../../auction/slots/rollout-rows.ts';
@@ -32,7 +35,10 @@ export function recordRestore(state: State, restored: Extract<Command, { command
   return recordVolumeRewinds(state, [restored]);
 }
 
-/** Call this in the batch that creates the services. Otherwise both would start on one volume, as services of one file. */
+/**
+ * Call this in the batch that creates the services. Otherwise both would start on one volume, as services of
+ * one file.
+ */
 export function restoreSuccessions(state: State, succeeds: Readonly<Record<string, string[]>> = {}): void {
   for (const [name, former] of Object.entries(succeeds)) {
     const id = serviceIdOf(state.table, name);
@@ -41,7 +47,10 @@ export function restoreSuccessions(state: State, succeeds: Readonly<Record<strin
   }
 }
 
-/** The restored data has what these jobs wrote. A release that waits for one of them is newer than that data, so it must not start. */
+/**
+ * The restored data has what these jobs wrote. A release that waits for one of them is newer than that data,
+ * so it must not start.
+ */
 export function settleRestoredJobs(
   state: State,
   { stack, jobs, endedAt }: Extract<Command, { command: 'settleRestore' }>,

@@ -1,4 +1,7 @@
-/** Says where the volumes that no task uses can go when their host is retired, and which data stays on it (rule D14). */
+/**
+ * Says where the volumes that no task uses can go when their host is retired, and which data stays on it
+ * (rule D14).
+ */
 
 import { candidatesOf } from '../../../auction/candidates/candidates.ts';
 import { canRunGroup } from '../../../auction/filters/feasible.ts';
@@ -24,7 +27,10 @@ import {
   volumeUsers,
 } from '../../../model/volumes/of-slot.ts';
 
-/** Lists the host's volumes that belong to a service but that no task uses, because the service was scaled down. */
+/**
+ * Lists the host's volumes that belong to a service but that no task uses, because the service was scaled
+ * down.
+ */
 export const idleVolumesAt = (state: State, host: HostId): string[] =>
   volumesHomedAt(state, host).filter((volume) => {
     const users = volumeUsers(state, volume);
@@ -63,7 +69,9 @@ export function hostForIdleVolume(state: State, volume: string, from: HostId): H
   return hosts.find((host) => !ofReplicas.some((name) => volumeHome(state, name) === host)) ?? hosts[0];
 }
 
-/** Names the data that would go with this host, one line for each volume. The last host keeps its data anyway. */
+/**
+ * Names the data that would go with this host, one line for each volume. The last host keeps its data anyway.
+ */
 export function describeDataLeftBehind(state: State, host: HostId): string[] {
   if (presentHosts(state).every((one) => one === host)) return [];
   const inUse = volumesHomedAt(state, host).flatMap((volume) => {

@@ -81,7 +81,9 @@ export function useVolumeCopy(
   return null;
 }
 
-/** Call this before tasks get the copy of `next`, or an empty volume, since that may lack the work of jobs. */
+/**
+ * Call this before tasks get the copy of `next`, or an empty volume, since that may lack the work of jobs.
+ */
 function noteSwitch(state: State, volume: string, next: HostId | undefined): void {
   recordLostJobWork(state, [
     { volume, since: next === undefined ? 0 : copyCurrentUntil(state, volume, next) },

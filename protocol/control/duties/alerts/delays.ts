@@ -14,7 +14,9 @@ import type { Incident, IncidentProblem } from './journal.ts';
 export const ALERT_GROUPING_MS = 1_500;
 /** An incident is over after this time without its problems. */
 export const RESOLVE_AFTER_MS = 20_000;
-/** A problem that returns within this time is flapping, and is over only once it has been gone for as long. */
+/**
+ * A problem that returns within this time is flapping, and is over only once it has been gone for as long.
+ */
 export const FLAPPING_MS = 15 * 60_000;
 
 const KILLED_AGENT_MS = 4_000;
@@ -28,7 +30,10 @@ export function alertDelayMs(state: State, problem: Problem): Millis {
   return PROBLEM_KINDS[problem.kind].delayS * 1_000;
 }
 
-/** Each return of this problem is the failure of another version, so it is reported each time and never counts as flapping. */
+/**
+ * Each return of this problem is the failure of another version, so it is reported each time and never counts
+ * as flapping.
+ */
 export const alertsOnEachReturn = ({ kind }: Problem): boolean => kind === 'rolled-back';
 
 type About = Pick<IncidentProblem, 'key' | 'kind' | 'subject'>;
@@ -42,14 +47,20 @@ export function isSubjectRemoved(state: State, member: About): boolean {
   );
 }
 
-/** True if only a majority of the hosts may resolve this problem. A minority may be cut off together with the failed host, which the others then still cannot reach. */
+/**
+ * True if only a majority of the hosts may resolve this problem. A minority may be cut off together with the
+ * failed host, which the others then still cannot reach.
+ */
 export const needsMajorityToResolve = (
   state: State,
   incident: Incident | undefined,
   member: About,
 ): boolean => member.kind === 'host-failed' && !incident?.isOfMinority && !isSubjectRemoved(state, member);
 
-/** True if a problem that is not listed any more may only be hidden: its host is away, or its service is trying again. */
+/**
+ * True if a problem that is not listed any more may only be hidden: its host is away, or its service is
+ * trying again.
+ */
 export function mayStillPersist(state: State, incident: Incident, member: IncidentProblem): boolean {
   if (isSubjectRemoved(state, member)) return false;
   if (needsMajorityToResolve(state, incident, member) && !seesLiveMajority(state)) return true;

@@ -7,7 +7,10 @@ export const isEffect = (problem: Problem): boolean => causalRoleOf(problem) ===
 
 export const rootCauseKey = ({ key, causedBy }: Problem): string => causedBy ?? key;
 
-/** The new tasks of a stopped update go on failing. The update's own problem gets critical once nothing serves. */
+/**
+ * The new tasks of a stopped update go on failing. The update's own problem gets critical once nothing
+ * serves.
+ */
 export const isCausedByStoppedUpdate = (problem: Problem, cause: Problem): boolean =>
   causalRoleOf(cause) === 'update' && problem.key === `tasks:${problemSubjectId(cause)}`;
 

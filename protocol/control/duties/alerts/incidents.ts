@@ -1,4 +1,7 @@
-/** Opens and ends incidents as problems come and go, and writes their messages into the journal (rules U5, U6). */
+/**
+ * Opens and ends incidents as problems come and go, and writes their messages into the journal (rules U5,
+ * U6).
+ */
 
 import type { Fix, Problem } from '../../../base/contract/problems.ts';
 import { withoutRedundantFixes } from '../../../base/formats/problem-groups.ts';
@@ -40,7 +43,10 @@ import { isDueForAlert, type ProblemSightings, problemSteadyMs } from './sightin
 const EFFECTS_MS = 30_000;
 /** Problems that would be due within this time are reported together with one that is due now. */
 const TOGETHER_MS = 6_000;
-/** The shortest and longest wait for the tasks of a lost host to settle. In between, they have settled once none is moving. */
+/**
+ * The shortest and longest wait for the tasks of a lost host to settle. In between, they have settled once
+ * none is moving.
+ */
 const SETTLED_MS = [15_000, 300_000] as const;
 /** If more incidents than this begin at once, they are reported as one. */
 const MAX_AT_ONCE = 5;
@@ -95,7 +101,9 @@ export function nextAlertJournal(
   return trimJournal(look.journal);
 }
 
-/** An effect that has become a problem of its own, such as a crash loop, is no longer part of its incident. */
+/**
+ * An effect that has become a problem of its own, such as a crash loop, is no longer part of its incident.
+ */
 function problemOf({ sightings }: Look, member: IncidentProblem): Problem | undefined {
   const problem = member.isOver ? undefined : sightings.troubles.get(member.key);
   return problem && (member.isCause || isEffect(problem) || problem.kind === member.kind)
@@ -124,7 +132,10 @@ const memberOf = ({ state }: Look, problem: Problem, isCause: boolean): Incident
   by: state.self,
 });
 
-/** Adds a problem to an incident. Returns false if the row is full. The problem is then reported once others are over. */
+/**
+ * Adds a problem to an incident. Returns false if the row is full. The problem is then reported once others
+ * are over.
+ */
 function add(look: Look, incident: Incident, problem: Problem, isCause: boolean): boolean {
   const member = memberOf(look, problem, isCause);
   const open = look.journal.incidents.filter((one) => one.endedAt === null && one !== incident);
@@ -137,7 +148,8 @@ function add(look: Look, incident: Incident, problem: Problem, isCause: boolean)
 /** Adds a late effect to the incident of its cause, without a message. */
 function joinsIncident(look: Look, open: Incident[], problem: Problem): boolean {
   const { state, sightings } = look;
-  // Failing tasks may have a fault of their own, so they never join another service's incident without a message.
+  // Failing tasks may have a fault of their own, so they never join another service's incident without a
+  // message.
   const onlyWaits = isEffect(problem) || causalRoleOf(problem) === 'update';
   function isCause(member: IncidentProblem): boolean {
     const cause = member.isCause && problemOf(look, member);
@@ -153,7 +165,10 @@ function joinsIncident(look: Look, open: Incident[], problem: Problem): boolean 
   return incident !== undefined && add(look, incident, problem, false);
 }
 
-/** Reports an open incident again if its cause has got worse, if the tasks of its lost hosts have settled, or if it is over. */
+/**
+ * Reports an open incident again if its cause has got worse, if the tasks of its lost hosts have settled, or
+ * if it is over.
+ */
 function followUp(look: Look, incident: Incident): void {
   const { state, sightings } = look;
   // A cause that returns while its effects are still healing is no new incident.
@@ -174,7 +189,8 @@ function followUp(look: Look, incident: Incident): void {
     const isGraver = problem.severity === 'critical' && member.severity !== 'critical';
     const isOther = problem.kind !== member.kind && !isEffect(problem) && problem.kind !== 'host-silent';
     const isAgain = sightings.wasGone.delete(calmKey) && alertsOnEachReturn(problem);
-    // A former primary corrects the span of lost writes once it has examined its files. That is reported even while the incident flaps.
+    // A former primary corrects the span of lost writes once it has examined its files. That is reported even
+    // while the incident flaps.
     const isOtherLoss =
       ['taken-over', 'set-aside'].includes(problem.kind) && line(problem.text) !== member.text;
     if (!isGraver && !isOtherLoss && (incident.isFlapping || !(isOther || isAgain))) continue;
@@ -196,7 +212,10 @@ const tasksOf = (problems: Problem[]): string =>
     12,
   );
 
-/** True at most once in an incident: when its lost hosts' tasks have settled in a different state than was reported. */
+/**
+ * True at most once in an incident: when its lost hosts' tasks have settled in a different state than was
+ * reported.
+ */
 function hasSettled(look: Look, incident: Incident): boolean {
   const { state, sightings } = look;
   const lost = lostIn(presentIn(look, incident));

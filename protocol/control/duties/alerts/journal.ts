@@ -1,4 +1,7 @@
-/** The memory of alerts: the incidents, and the last messages about them. Each target works through these messages by itself. */
+/**
+ * The memory of alerts: the incidents, and the last messages about them. Each target works through these
+ * messages by itself.
+ */
 import type { Problem, ProblemKind } from '../../../base/contract/problems.ts';
 import { encode } from '../../../base/wire/codec.ts';
 import {
@@ -29,7 +32,10 @@ const about = {
   command: text(MAX_ALERT_LINE),
 };
 
-/** `isCause` is false for a problem that another one has caused. `by` is the host that has reported it, which only 0.5 reads. */
+/**
+ * `isCause` is false for a problem that another one has caused. `by` is the host that has reported it, which
+ * only 0.5 reads.
+ */
 const member = object({ ...about, isCause: flag, isOver: flag, by: text(80) });
 export type IncidentProblem = ReturnType<typeof member>;
 
@@ -79,7 +85,11 @@ export type AlertJournal = ReturnType<typeof shape>;
 
 export const alertMessageId = ({ incident, number }: JournalMessage): string => `${incident}-${number}`;
 
-/** Merges the journals of both sides of a partition (rule U8). The minority has reported the other hosts as away, although they were healthy. So those messages are dropped, unless they are sent already. The incident stays, and its end is sent to the targets that got them. */
+/**
+ * Merges the journals of both sides of a partition (rule U8). The minority has reported the other hosts as
+ * away, although they were healthy. So those messages are dropped, unless they are sent already. The incident
+ * stays, and its end is sent to the targets that got them.
+ */
 function unite(later: AlertJournal, other: AlertJournal): AlertJournal {
   const incidents = new Map<string, Incident>();
   for (const one of [...later.incidents, ...other.incidents])
@@ -99,7 +109,10 @@ export const ALERT_JOURNAL: DutyMemorySpec<AlertJournal> = { type: 'alerts', sha
 
 export const encodedSize = (value: unknown): number => encode(value).length;
 
-/** Drops what does not fit into the row: first the oldest of what is over, then the oldest messages and the newest incidents. */
+/**
+ * Drops what does not fit into the row: first the oldest of what is over, then the oldest messages and the
+ * newest incidents.
+ */
 export function trimJournal({ incidents, messages }: AlertJournal): AlertJournal {
   const open = new Set(incidents.flatMap(({ id, endedAt }) => (endedAt === null ? id : [])));
   const [overMessages, openMessages] = split(messages, ({ incident: id }) => open.has(id));

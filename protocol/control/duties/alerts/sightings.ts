@@ -1,4 +1,7 @@
-/** Tracks since when this host has seen each problem. A host that takes over the duty starts from zero, which only delays its messages. */
+/**
+ * Tracks since when this host has seen each problem. A host that takes over the duty starts from zero, which
+ * only delays its messages.
+ */
 import type { Problem } from '../../../base/contract/problems.ts';
 import type { State } from '../../../base/state.ts';
 import type { Millis } from '../../../base/time.ts';
@@ -8,7 +11,9 @@ import { ALERT_GROUPING_MS, alertDelayMs } from './delays.ts';
 
 /** A problem that returns within this time counts as having lasted. */
 const GAP_MS = 10_000;
-/** Without new rows or verdicts the problems are listed this often, since the list costs time in a large mesh. */
+/**
+ * Without new rows or verdicts the problems are listed this often, since the list costs time in a large mesh.
+ */
 const LIST_EVERY_MS = 3_000;
 
 interface Sighting {
@@ -64,7 +69,10 @@ export function observeProblems(state: State, sightings: ProblemSightings): void
 export const problemSteadyMs = ({ now }: State, { seen }: ProblemSightings, key: string): Millis =>
   now - (seen.get(key)?.steadySince ?? now);
 
-/** True if a present problem has lasted long enough to be reported, or will have after `aheadMs`. Never true for a muted problem (rule U9). */
+/**
+ * True if a present problem has lasted long enough to be reported, or will have after `aheadMs`. Never true
+ * for a muted problem (rule U9).
+ */
 export const isDueForAlert = (
   state: State,
   sightings: ProblemSightings,

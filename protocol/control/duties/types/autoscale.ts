@@ -1,4 +1,7 @@
-/** One host adds and removes the replicas of all services with `autoscale`, by the CPU that they use (rules U20 to U23). */
+/**
+ * One host adds and removes the replicas of all services with `autoscale`, by the CPU that they use
+ * (rules U20 to U23).
+ */
 
 import { candidatesOf } from '../../../auction/candidates/candidates.ts';
 import { whyNotMoveTarget } from '../../../auction/placement/balance.ts';
@@ -39,7 +42,10 @@ const EVERY_MS = 15_000;
 const MAX_GAP_MS = 60_000;
 /** A shorter peak is no problem, even if the service cannot grow. */
 const UNMET_MS = 300_000;
-/** The shares of the target above which a service grows, and below which it shrinks. Noise between them changes nothing. */
+/**
+ * The shares of the target above which a service grows, and below which it shrinks. Noise between them
+ * changes nothing.
+ */
 const BUSY = 1.1;
 const CALM = 0.75;
 /** Replicas that use less than this share of the target are quiet, whatever saturates their host. */
@@ -114,7 +120,10 @@ export const autoscaleDuty: Duty<DutySubject, UnmetDemand[], HostId[], LoadRepor
   },
 };
 
-/** An update keeps the count. One that has failed may last for days, so the last version that worked may grow meanwhile. */
+/**
+ * An update keeps the count. One that has failed may last for days, so the last version that worked may grow
+ * meanwhile.
+ */
 function mayGrow(state: State, service: Service, update: 'updating' | 'paused' | null): boolean {
   if (update === null || (update === 'paused' && service.next?.spec)) return true;
   return isSlotFallingBack(state, service, slotOf(service.id, service.slots.length + 1));
@@ -138,7 +147,10 @@ function neededCount(state: State, service: Autoscaled, use: number, reports: Lo
   return use > WORKING * cpus * count && hasStarvedReplica(state, service, reports) ? count + 1 : count;
 }
 
-/** Returns the demand that stays unmet. The entry keeps its text until the CPU use is back at the target, so that it is written only once. */
+/**
+ * Returns the demand that stays unmet. The entry keeps its text until the CPU use is back at the target, so
+ * that it is written only once.
+ */
 function growIfBusy(
   state: State,
   service: Autoscaled,
@@ -187,7 +199,11 @@ function scale(
 
 const MAX_NAMED_HOSTS = 3;
 
-/** Finds how many replicas a service can add without taking CPU or memory that a host cannot spare (rule U21). Simulates the auctions of the new slots, with the loads that the hosts have just reported. `why` says what the first slot without room lacks. */
+/**
+ * Finds how many replicas a service can add without taking CPU or memory that a host cannot spare (rule U21).
+ * Simulates the auctions of the new slots, with the loads that the hosts have just reported. `why` says what
+ * the first slot without room lacks.
+ */
 function roomForReplicas(
   state: State,
   service: Service,

@@ -1,4 +1,7 @@
-/** Begins the backup of a stack or volume at each tick and at an operator's request, until one has succeeded (rule G1). */
+/**
+ * Begins the backup of a stack or volume at each tick and at an operator's request, until one has succeeded
+ * (rule G1).
+ */
 
 import { shortList } from '../../../base/text/few-of.ts';
 import { shorten } from '../../../base/text/shorten.ts';

@@ -1,4 +1,7 @@
-/** Sends the messages of alerts to one target, in order, or calls a watcher. Each target has a duty of its own (rule U7). */
+/**
+ * Sends the messages of alerts to one target, in order, or calls a watcher. Each target has a duty of its own
+ * (rule U7).
+ */
 
 import type { AlertMessage } from '../../../base/contract/notify.ts';
 import { hashText } from '../../../base/random.ts';
@@ -118,7 +121,11 @@ const signOfLife = (state: State): AlertMessage => ({
   items: [],
 });
 
-/** Lists the messages that a target has yet to get. Of the messages from before it was added or resumed, it gets only those about problems that still exist. It gets the end of an incident only after its beginning, and nothing about its own failures. */
+/**
+ * Lists the messages that a target has yet to get. Of the messages from before it was added or resumed, it
+ * gets only those about problems that still exist. It gets the end of an incident only after its beginning,
+ * and nothing about its own failures.
+ */
 function waitingFor(state: State, { id, name, stamp }: Receiver, sent: Sent | null): JournalMessage[] {
   const { incidents, messages } = journalOf(state);
   const listensSince = Math.max(clampToPast(state, hlcWall(stamp)), alertPauseEndOf(state, name));
@@ -141,7 +148,10 @@ function waitingFor(state: State, { id, name, stamp }: Receiver, sent: Sent | nu
   });
 }
 
-/** Returns the state of delivery to a target, or null if there is no such target. Successful calls to a watcher are not recorded. */
+/**
+ * Returns the state of delivery to a target, or null if there is no such target. Successful calls to a
+ * watcher are not recorded.
+ */
 export function alertDeliveryStatus(
   state: State,
   name: string,
@@ -156,7 +166,11 @@ export function alertDeliveryStatus(
 /** Time for the journal to reach the neighbours. */
 const SPREAD_MS = 500;
 
-/** Holds back the message that a host is back, until the other hosts can know that its incident is over (rule U6). True if this host may have been cut off when the message was written. The others would then keep the incident open, and send nothing more. */
+/**
+ * Holds back the message that a host is back, until the other hosts can know that its incident is over
+ * (rule U6). True if this host may have been cut off when the message was written. The others would then keep
+ * the incident open, and send nothing more.
+ */
 function isRecoveryInDoubt(state: State, incidents: Incident[], told: JournalMessage): boolean {
   if (told.state !== 'resolved') return false;
   // A message may outlast its incident.

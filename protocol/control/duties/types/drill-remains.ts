@@ -19,7 +19,10 @@ const EVERY_MS = 30_000;
 
 const stackOfVolume = (name: string): string => name.split('_')[0] ?? '';
 
-/** True for a volume that still exists and that no service mounts. A mounted one is removed with the drill's services, or a person has taken it over. */
+/**
+ * True for a volume that still exists and that no service mounts. A mounted one is removed with the drill's
+ * services, or a person has taken it over.
+ */
 const isLeft = (state: State, volume: string): boolean =>
   (volumeHome(state, volume) !== null ||
     copiesOf(state, volume).some(({ row }) => !isLostHost(state, row.group))) &&

@@ -1,4 +1,7 @@
-/** Starts the drill of a stack after each tick. A failed drill is not repeated, but one whose host dies is started again (rule Q6). */
+/**
+ * Starts the drill of a stack after each tick. A failed drill is not repeated, but one whose host dies is
+ * started again (rule Q6).
+ */
 
 import { integer, object } from '../../../base/wire/shape.ts';
 import { clampToPast } from '../../../membership/verdict/past.ts';

@@ -1,4 +1,7 @@
-/** Removes a stack that has expired, deletes the volumes that it has created, and keeps the record of such volumes up to date (rule A9). */
+/**
+ * Removes a stack that has expired, deletes the volumes that it has created, and keeps the record of such
+ * volumes up to date (rule A9).
+ */
 
 import { EXTERNAL_VOLUMES_LABEL } from '../../../base/formats/labels.ts';
 import { slotService } from '../../../base/slot.ts';
@@ -44,7 +47,10 @@ type Recorded = DutySubject & CreatedVolumes & { stamp: Hlc };
 /** `of`: the time of expiry that was announced; `since`: when that happened */
 const shape = object({ of: integer(), since: integer() });
 
-/** Drops the volumes that are gone, are `external` by now, or that another stack has adopted. Adds the anonymous volumes of a stack that expires. */
+/**
+ * Drops the volumes that are gone, are `external` by now, or that another stack has adopted. Adds the
+ * anonymous volumes of a stack that expires.
+ */
 function trueVolumes(state: State, { name: stack, volumes, expiry }: Recorded): string[] {
   const ids = expiry ? stackServices(state, stack).map(({ id }) => id) : [];
   const isOfTask = (name: string): boolean =>

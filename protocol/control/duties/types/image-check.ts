@@ -1,4 +1,7 @@
-/** Asks the registry for the digest of a tag, for all services that follow it, and begins their updates (rule I1). */
+/**
+ * Asks the registry for the digest of a tag, for all services that follow it, and begins their updates
+ * (rule I1).
+ */
 
 import { digestOf } from '../../../base/formats/image-name.ts';
 import type { State } from '../../../base/state.ts';
@@ -36,7 +39,10 @@ interface Tag {
 
 export interface ImageCheckAction {
   query: TagQuery;
-  /** the stamp of each service's last change before the check, by id; a later deploy may have found a newer digest */
+  /**
+   * the stamp of each service's last change before the check, by id; a later deploy may have found a newer
+   * digest
+   */
   read: Record<string, Hlc>;
 }
 
@@ -45,7 +51,9 @@ export interface ImageCheckResult {
   platforms?: string[];
 }
 
-/** When an update to a digest is due, the next check comes early, but at least this long after the last one. */
+/**
+ * When an update to a digest is due, the next check comes early, but at least this long after the last one.
+ */
 const MIN_PAUSE_MS = 10_000;
 
 export const imageCheckDuty: Duty<Tag, LastImageCheck, ImageCheckAction, ImageCheckResult> = {

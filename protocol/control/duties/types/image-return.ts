@@ -1,4 +1,7 @@
-/** Rolls back failed automatic updates (rule I3). This duty calls nothing outside and stores nothing, so it goes on while the checks of a registry pause. */
+/**
+ * Rolls back failed automatic updates (rule I3). This duty calls nothing outside and stores nothing, so it
+ * goes on while the checks of a registry pause.
+ */
 
 import type { Service } from '../../../model/services/read.ts';
 import { canRollBackAutoUpdate, reviewAutoUpdate } from '../../commands/services/auto-return.ts';

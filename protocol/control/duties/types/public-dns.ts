@@ -1,4 +1,7 @@
-/** Keeps the records of a zone pointed at the hosts that serve (rules E12 to E14). Each action applies the changes planned from the last read, and then reads the zone again. */
+/**
+ * Keeps the records of a zone pointed at the hosts that serve (rules E12 to E14). Each action applies the
+ * changes planned from the last read, and then reads the zone again.
+ */
 
 import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';

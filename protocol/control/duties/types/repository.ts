@@ -1,4 +1,7 @@
-/** Tries new backup settings. All backups with one address share this duty, so only one host at a time creates a repository (rules U10, U11). */
+/**
+ * Tries new backup settings. All backups with one address share this duty, so only one host at a time creates
+ * a repository (rules U10, U11).
+ */
 
 import type { State } from '../../../base/state.ts';
 import { shorten } from '../../../base/text/shorten.ts';
@@ -22,7 +25,10 @@ export interface RepoTestAction extends Omit<RepositoryTestRecord, 'at' | 'error
   mayInit: boolean;
 }
 
-/** A repository that does not open is reported as a result, since a failed action would hold up the other backups with that address. */
+/**
+ * A repository that does not open is reported as a result, since a failed action would hold up the other
+ * backups with that address.
+ */
 export interface RepoTestResult {
   error: string | null;
 }
@@ -61,7 +67,8 @@ export const repositoryDuty: Duty<
       const asked = backupDemand(state, plan).request?.id ?? null;
       const mayInit = mayCreateRepository(state, plan, hosts);
       const action = { name: plan.name, id, hosts, asked, tries: tried?.tries ?? 0, mayInit };
-      // Storing a first memory keeps the duty on this host, even if another host joins while the repository is being created.
+      // Storing a first memory keeps the duty on this host, even if another host joins while the repository
+      // is being created.
       return { memory: memory ?? { worked: [], tried: [] }, action };
     }
     return null;

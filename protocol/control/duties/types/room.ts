@@ -1,4 +1,7 @@
-/** One host finds the tasks that would have no room after the loss of one more host. `problems/no-room.ts` shows them. */
+/**
+ * One host finds the tasks that would have no room after the loss of one more host. `problems/no-room.ts`
+ * shows them.
+ */
 
 import type { WhatIfReport } from '../../../base/contract/whatif.ts';
 import type { State } from '../../../base/state.ts';
@@ -23,7 +26,9 @@ import type { Duty } from '../duty.ts';
 const QUIET_MS = 15_000;
 /** The pause between two sweeps grows with the mesh, since the loss of each host is simulated. */
 const PAUSE_PER_HOST_MS = 6_000;
-/** The longest pause between sweeps, since disks fill and tasks move without any change to services or hosts. */
+/**
+ * The longest pause between sweeps, since disks fill and tasks move without any change to services or hosts.
+ */
 const MAX_MS = 3_600_000;
 
 /** `marks` change when services or hosts do. */
@@ -73,7 +78,9 @@ export const spareCapacityDuty: Duty<DutySubject, RoomShortage[], WhatIfScenario
   },
 };
 
-/** True if the service's constraints allow one host only. Its operator has chosen that, so it is no shortage. */
+/**
+ * True if the service's constraints allow one host only. Its operator has chosen that, so it is no shortage.
+ */
 function isPinned(state: State, { constraints }: Service): boolean {
   const expressions = constraints.map(parseConstraint);
   const allowed = presentHosts(state).filter((host) =>

@@ -30,7 +30,10 @@ const MIN_FAILURES = 4;
 export type DomainVisitAction =
   { signIns: SignInTarget[] } | { names: DomainToVisit[]; vantage: VisitorVantage };
 
-/** `fault` is null if all is well, and undefined if this host cannot tell. `isForAnyName`: a sign-in service admits strangers at a made-up name too. */
+/**
+ * `fault` is null if all is well, and undefined if this host cannot tell. `isForAnyName`: a sign-in service
+ * admits strangers at a made-up name too.
+ */
 export type DomainVisitResult = {
   name: string;
   fault: string | null | undefined;

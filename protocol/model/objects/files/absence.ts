@@ -13,6 +13,8 @@ export function trackAbsentHosts(state: State): void {
   if (hosts !== state.absence?.hosts) state.absence = { hosts, since: state.meta.hlc };
 }
 
-/** True if this host wrote the version after a host last came or went. Only its own stamps show that exactly. */
+/**
+ * True if this host wrote the version after a host last came or went. Only its own stamps show that exactly.
+ */
 export const isFileNewToAbsentHosts = ({ table, absence, self }: State, id: string): boolean =>
   absence !== null && hlcOfStamp(id) > absence.since && objectHeader(table, id)?.row.origin === self;

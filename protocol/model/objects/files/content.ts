@@ -52,7 +52,10 @@ export function writeFileVersion(
   }
 }
 
-/** Returns the removed hosts that know this content from an earlier version, as when a deploy brings back a file's old value. */
+/**
+ * Returns the removed hosts that know this content from an earlier version, as when a deploy brings back a
+ * file's old value.
+ */
 const removedReadersOfEqual = (state: State, kind: FileKind, name: string, bytes: Uint8Array): HostId[] =>
   fileVersionsOf(state.table, kind, name).flatMap(({ id }) => {
     const hosts = removedKeyHolders(state, id);

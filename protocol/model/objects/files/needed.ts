@@ -31,7 +31,11 @@ export function removeUnneededVersions(state: State): void {
   for (const id of ended) removeService(state, id);
 }
 
-/** Returns the versions that this host may remove. While all hosts are alive, one host removes all unneeded versions. Otherwise a service on the other side of a partition may use one, so each host removes only versions that cannot have reached that side (rule O3). */
+/**
+ * Returns the versions that this host may remove. While all hosts are alive, one host removes all unneeded
+ * versions. Otherwise a service on the other side of a partition may use one, so each host removes only
+ * versions that cannot have reached that side (rule O3).
+ */
 function endableVersions(state: State): FileVersion[] {
   trackAbsentHosts(state);
   if (!knownHosts(state).every((host) => ['alive', 'left'].includes(hostState(state, host))))
@@ -41,8 +45,8 @@ function endableVersions(state: State): FileVersion[] {
 }
 
 /**
- * Returns the versions in tasks that an update has not replaced yet. Their specification may be older than all that are kept, so
- * the stamp of their generation tells which version was the newest.
+ * Returns the versions in tasks that an update has not replaced yet. Their specification may be older than
+ * all that are kept, so the stamp of their generation tells which version was the newest.
  */
 function versionsOfOldTasks({ table }: State, { id, spec }: Service): string[] {
   const generations = new Set(
@@ -61,8 +65,8 @@ function versionsOfOldTasks({ table }: State, { id, spec }: Service): string[] {
 }
 
 /**
- * Versions that no service or task uses, and no rollback can return to. The newest version of a file without a stack
- * stays until a command removes it.
+ * Versions that no service or task uses, and no rollback can return to. The newest version of a file without
+ * a stack stays until a command removes it.
  */
 export function unneededVersions(state: State): FileVersion[] {
   const services = [...state.services.values()];

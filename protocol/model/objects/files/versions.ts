@@ -49,7 +49,10 @@ export function allFileVersions(table: Table): readonly FileVersion[] {
   return found;
 }
 
-/** Undefined if there is no such version any more. Members may write anything, so an unreadable one counts as missing. */
+/**
+ * Undefined if there is no such version any more. Members may write anything, so an unreadable one counts as
+ * missing.
+ */
 export function readFileVersion(table: Table, id: string): FileVersion | undefined {
   const about = latestEntry(table, 'service', id, FILE_GROUPS.about);
   if (!about || hasEntry(table, 'service', id, REMOVED_GROUP)) return undefined;

@@ -1,4 +1,7 @@
-/** The formats of types that are stored in versions and pieces (`../files/`). A file is bytes; a document is an encoded value. */
+/**
+ * The formats of types that are stored in versions and pieces (`../files/`). A file is bytes; a document is
+ * an encoded value.
+ */
 import type { FileKind } from '../../../base/contract/files.ts';
 import { decode, encode } from '../../../base/wire/codec.ts';
 import { FILE_GROUPS } from '../../../rows/records/object.ts';
@@ -30,7 +33,8 @@ export const documentStorageFormat: StorageFormat = {
   },
   write(state, type, name, value, namesakes) {
     fileStorageFormat.write(state, type, name, { bytes: encode(value), isFolder: false }, namesakes);
-    // No rollback needs an old document. Only the previous one stays, so that it serves while the rows of the new one arrive.
+    // No rollback needs an old document. Only the previous one stays, so that it serves while the rows of the
+    // new one arrive.
     for (const { id } of namesakes.slice(1)) removeService(state, id);
   },
 };

@@ -5,7 +5,10 @@ import type { Hlc } from '../../../base/time.ts';
 import type { Row } from '../../../rows/records/row.ts';
 import type { ObjectType } from '../type.ts';
 
-/** Identifies an object that this host stores, whether it can read the content or not. Several objects may have one name. */
+/**
+ * Identifies an object that this host stores, whether it can read the content or not. Several objects may
+ * have one name.
+ */
 export interface ObjectHeader {
   id: string;
   name: string;
@@ -17,7 +20,9 @@ export interface ObjectHeader {
 
 export interface StorageFormat {
   held(state: State, type: ObjectType): readonly ObjectHeader[];
-  /** Returns the unchecked content; undefined if a row or the key is missing. May throw for damaged content. */
+  /**
+   * Returns the unchecked content; undefined if a row or the key is missing. May throw for damaged content.
+   */
   open(state: State, type: ObjectType, held: ObjectHeader): unknown;
   /** Returns why other hosts would refuse the rows, or null. */
   misfit(state: State, type: ObjectType, name: string, value: unknown): string | null;

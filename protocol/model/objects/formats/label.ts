@@ -1,4 +1,7 @@
-/** The format of the mesh's settings: labels in rows of kind `node` under the mesh's id, which hosts of every version keep and merge. */
+/**
+ * The format of the mesh's settings: labels in rows of kind `node` under the mesh's id, which hosts of every
+ * version keep and merge.
+ */
 import { isLabelGroup, labelGroup, labelKeyOfGroup } from '../../../rows/records/label.ts';
 import { entriesOf, latestEntry } from '../../../rows/records/table.ts';
 import { rowSizeFault, writeAtStamp } from '../../../rows/records/write.ts';

@@ -1,4 +1,7 @@
-/** The format of every new type: one row of the group `Object`, and the keys if the type is sealed (rules O1, O2). */
+/**
+ * The format of every new type: one row of the group `Object`, and the keys if the type is sealed (rules O1,
+ * O2).
+ */
 
 import { decode, encode } from '../../../base/wire/codec.ts';
 import { OBJECT_GROUP } from '../../../rows/records/object.ts';
@@ -30,7 +33,8 @@ export const objectStorageFormat: StorageFormat = {
   write(state, type, name, value, namesakes) {
     // Sealed content gets a new id, and with it a new key: a former reader must not be able to read it.
     const kept = type.sealedFor ? undefined : namesakes[0]?.id;
-    // Only a new id survives a removal that this host has not heard of. The old object stays, and serves until the new one arrives.
+    // Only a new id survives a removal that this host has not heard of. The old object stays, and serves
+    // until the new one arrives.
     const id = (type.isAlwaysWritten ? undefined : kept) ?? newStampId(state);
     const bytes = encode(value);
     const key = type.sealedFor && deriveObjectKey(state, id, bytes);

@@ -1,4 +1,7 @@
-/** A copy that was in use until an operator gave it up, while its host did not answer and may have gone on writing (rule D5). */
+/**
+ * A copy that was in use until an operator gave it up, while its host did not answer and may have gone on
+ * writing (rule D5).
+ */
 import { object, text } from '../../../base/wire/shape.ts';
 import { type ObjectType, PLAIN_NAME_RULE } from '../type.ts';
 import { unixMsShape } from './shapes.ts';

@@ -8,7 +8,10 @@ import { DOMAIN_NAME_RULE } from './shapes.ts';
 export const MAX_AUTH_HEADERS = 30;
 export const MAX_EXCEPTED_PATHS = 50;
 
-/** `hash`: the bcrypt hash of the password; `headers`: the headers that a task gets from the answer of the sign-in service in `ask` */
+/**
+ * `hash`: the bcrypt hash of the password; `headers`: the headers that a task gets from the answer of the
+ * sign-in service in `ask`
+ */
 const shape = object({
   allow: list(text(50), 200),
   users: list(object({ name: text(64), hash: text(100) }), 50),
@@ -35,7 +38,10 @@ export const accessRuleType: ObjectType<StoredAccessRule> = {
   most: 100,
 };
 
-/** Attaches a rule to a name, or with `*.` to all names below one. It is not sealed, so a host without the rule still knows of it (rule E22). */
+/**
+ * Attaches a rule to a name, or with `*.` to all names below one. It is not sealed, so a host without the
+ * rule still knows of it (rule E22).
+ */
 export const domainRuleType: ObjectType<{ rule: string; except: string[] }> = {
   type: 'domain-rule',
   shape: object({ rule: text(100), except: list(text(200), MAX_EXCEPTED_PATHS) }),

@@ -1,4 +1,7 @@
-/** The last releases of a stack that had a backup before them, the oldest first, under the stack's name (rule G14). */
+/**
+ * The last releases of a stack that had a backup before them, the oldest first, under the stack's name
+ * (rule G14).
+ */
 import { flag, integer, list, object, text } from '../../../base/wire/shape.ts';
 import { type ObjectType, PLAIN_NAME_RULE } from '../type.ts';
 import { unixMsShape } from './shapes.ts';

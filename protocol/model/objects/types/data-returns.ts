@@ -1,4 +1,7 @@
-/** The times at which a person has taken a volume back to earlier data, the oldest first, under a hash of its name (rule G12). */
+/**
+ * The times at which a person has taken a volume back to earlier data, the oldest first, under a hash of its
+ * name (rule G12).
+ */
 import { list, object } from '../../../base/wire/shape.ts';
 import { type ObjectType, PLAIN_NAME_RULE } from '../type.ts';
 import { unixMsShape } from './shapes.ts';

@@ -3,7 +3,10 @@ import { flag, integer, object, oneOf, text } from '../../../base/wire/shape.ts'
 import { type ObjectType, SEALED_FOR_OPERATORS } from '../type.ts';
 import { DOMAIN_NAME_RULE, unixMsShape, urlShape } from './shapes.ts';
 
-/** `server`: `HOST:PORT`, or the zone's address in Cloudflare's API; `key`: `ALGORITHM:NAME:SECRET`, or an API token */
+/**
+ * `server`: `HOST:PORT`, or the zone's address in Cloudflare's API; `key`: `ALGORITHM:NAME:SECRET`, or an API
+ * token
+ */
 const shape = object({
   provider: oneOf('cloudflare', 'rfc2136'),
   server: urlShape,

@@ -1,4 +1,7 @@
-/** The settings for all domains that operators have set. Unset values use the defaults of this version of shoal. */
+/**
+ * The settings for all domains that operators have set. Unset values use the defaults of this version of
+ * shoal.
+ */
 import { MAX_BYTES_BY_FILE_KIND } from '../../../base/formats/files.ts';
 import { list, nullable, object, optional, text } from '../../../base/wire/shape.ts';
 import type { ObjectType } from '../type.ts';

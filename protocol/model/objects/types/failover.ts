@@ -1,4 +1,7 @@
-/** One failover of a volume, and the writes that it gave up. The object is never removed, so that nothing is reported twice (rule F10). */
+/**
+ * One failover of a volume, and the writes that it gave up. The object is never removed, so that nothing is
+ * reported twice (rule F10).
+ */
 import { flag, integer, nullable, object, optional, text } from '../../../base/wire/shape.ts';
 import { type ObjectType, PLAIN_NAME_RULE } from '../type.ts';
 import { unixMsShape } from './shapes.ts';
@@ -13,7 +16,10 @@ const shape = object({
   /** the time of the standby's data, and the time at which the former primary was lost; null: not known */
   since: nullable(unixMsShape),
   until: nullable(unixMsShape),
-  /** whether a person has accepted the lost writes, and whether also that the former primary's data stays unused */
+  /**
+   * whether a person has accepted the lost writes, and whether also that the former primary's data stays
+   * unused
+   */
   isLossAccepted: flag,
   isDataAccepted: flag,
   /** the name that `shoal failover` takes, also once the services are removed */

@@ -1,4 +1,7 @@
-/** The invites that hosts have created, and those that operators have removed. No object has the key of an invite. */
+/**
+ * The invites that hosts have created, and those that operators have removed. No object has the key of an
+ * invite.
+ */
 import { flag, integer, list, object, oneOf, optional, text } from '../../../base/wire/shape.ts';
 import { type ObjectType, PLAIN_NAME_RULE } from '../type.ts';
 
@@ -26,7 +29,10 @@ const COMMON = {
   isInBackups: false,
 } as const;
 
-/** The invites of one host, the newest last, under that host's id. They share one row, so no client can pile up rows. */
+/**
+ * The invites of one host, the newest last, under that host's id. They share one row, so no client can pile
+ * up rows.
+ */
 export const inviteListType: ObjectType<InviteRecord[]> = {
   ...COMMON,
   type: 'invite-list',

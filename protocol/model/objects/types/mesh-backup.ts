@@ -1,4 +1,7 @@
-/** The repository of the whole mesh. No file of `shoal backup` has these objects, so restoring one starts no backup into it. */
+/**
+ * The repository of the whole mesh. No file of `shoal backup` has these objects, so restoring one starts no
+ * backup into it.
+ */
 import type { MeshBackupSettings, ResticRepo } from '../../../base/contract/backups.ts';
 import { flag, integer, list, nullable, object, optional, pair, text } from '../../../base/wire/shape.ts';
 import { retentionShape } from '../../services/backups.ts';
@@ -43,7 +46,9 @@ const hold = object({
 });
 export type BackupHold = ReturnType<typeof hold>;
 
-/** The unfinished restores from other meshes. Each pauses the backups into its repositories (rules U14, D39). */
+/**
+ * The unfinished restores from other meshes. Each pauses the backups into its repositories (rules U14, D39).
+ */
 export const backupHoldType: ObjectType<BackupHold[]> = {
   ...COMMON,
   type: 'backup-hold',

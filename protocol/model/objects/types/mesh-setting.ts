@@ -1,6 +1,6 @@
 /**
- * A setting that `docker swarm update` gives the mesh (`swarm/cluster.ts`). That command replaces all of them, so a setting of shoal's
- * own needs a type of its own.
+ * A setting that `docker swarm update` gives the mesh (`swarm/cluster.ts`). That command replaces all of
+ * them, so a setting of shoal's own needs a type of its own.
  */
 
 import { text } from '../../../base/wire/shape.ts';

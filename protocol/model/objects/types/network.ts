@@ -1,4 +1,7 @@
-/** A network that an operator has created. Services need no such object, since a network is only a name that they share. Docker's clients, however, create a network before they use it. */
+/**
+ * A network that an operator has created. Services need no such object, since a network is only a name that
+ * they share. Docker's clients, however, create a network before they use it.
+ */
 import type { NetworkInput } from '../../../base/contract/backup.ts';
 import { flag, object, optional, text } from '../../../base/wire/shape.ts';
 import type { ObjectType } from '../type.ts';

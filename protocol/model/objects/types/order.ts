@@ -17,7 +17,10 @@ const shape = object({
   key: pemShape,
   /** address of the order; null: the next try makes a new one */
   url: nullable(urlShape),
-  /** the HTTP challenge of the order at `url`; `isPostponed`: the try goes on once late proxies have loaded the token */
+  /**
+   * the HTTP challenge of the order at `url`; `isPostponed`: the try goes on once late proxies have loaded
+   * the token
+   */
   challenge: optional(object({ token: text(), since: unixMsShape, isPostponed: flag })),
   /** tries that were begun, tries that the CA refused, and tries that were interrupted */
   tries: integer(),

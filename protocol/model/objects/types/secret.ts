@@ -1,4 +1,7 @@
-/** A secret is stored like a config, but encrypted. A worker reads only the versions that its tasks may need (rule S3). */
+/**
+ * A secret is stored like a config, but encrypted. A worker reads only the versions that its tasks may need
+ * (rule S3).
+ */
 
 import { MAX_BYTES_BY_FILE_KIND } from '../../../base/formats/files.ts';
 import type { HostId } from '../../../base/identity.ts';

@@ -1,4 +1,7 @@
-/** The last deploys of a stack that have changed something, the oldest first, under the stack's name (rule C51). */
+/**
+ * The last deploys of a stack that have changed something, the oldest first, under the stack's name
+ * (rule C51).
+ */
 import {
   dictionary,
   flag,
@@ -25,7 +28,10 @@ const deploy = object({
   sum: text(40),
   /** true if it has changed a service for which the deploy before had failed; hosts of 0.7 write none */
   isRepair: optional(flag),
-  /** after a rollback of this deploy: for each service id, the number of the version that the rollback has left */
+  /**
+   * after a rollback of this deploy: for each service id, the number of the version that the rollback has
+   * left
+   */
   undone: optional(dictionary(integer())),
   services: list(
     object({
@@ -39,7 +45,9 @@ const deploy = object({
       rest: list(text(300)),
       /** the kind of each entry of `rest`; hosts of 0.5 write none */
       restKinds: optional(list(text(40))),
-      /** how the service was before the deploy; hosts of 0.5 write none, and it is left out if the row is full */
+      /**
+       * how the service was before the deploy; hosts of 0.5 write none, and it is left out if the row is full
+       */
       earlier: optional(
         object({
           /** only the settings that the deploy has changed */

@@ -1,8 +1,14 @@
-/** The compose file of a stack's last deploy, under the stack's name. It has the values of variables, but of no secret. */
+/**
+ * The compose file of a stack's last deploy, under the stack's name. It has the values of variables, but of
+ * no secret.
+ */
 import { integer, list, object, optional, text } from '../../../base/wire/shape.ts';
 import { type ObjectType, PLAIN_NAME_RULE, SEALED_FOR_OPERATORS } from '../type.ts';
 
-/** `stamp`: when it was stored; `services`: those that the stack had then; `deployer`: the user who has written it, unless that is an admin */
+/**
+ * `stamp`: when it was stored; `services`: those that the stack had then; `deployer`: the user who has
+ * written it, unless that is an admin
+ */
 const file = {
   text: text(1_000_000),
   stamp: integer(),

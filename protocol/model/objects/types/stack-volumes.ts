@@ -1,4 +1,7 @@
-/** The volumes that a stack has created for a deployer or with `--expires`, and its expiry, under the stack's name (rules A8, A9). */
+/**
+ * The volumes that a stack has created for a deployer or with `--expires`, and its expiry, under the stack's
+ * name (rules A8, A9).
+ */
 import { integer, list, nullable, object, text } from '../../../base/wire/shape.ts';
 import { type ObjectType, PLAIN_NAME_RULE } from '../type.ts';
 import { unixMsShape } from './shapes.ts';

@@ -1,4 +1,7 @@
-/** Checks a worker against constraints by what operators have confirmed, since its own record can say anything (rule S3). */
+/**
+ * Checks a worker against constraints by what operators have confirmed, since its own record can say anything
+ * (rule S3).
+ */
 
 import { CONFIRMED_ATTR_PREFIX } from '../../../base/formats/labels.ts';
 import type { HostId } from '../../../base/identity.ts';
@@ -16,10 +19,16 @@ import { ENGINE_LABEL_PREFIX } from './engine-label.ts';
 import { roleRequiredBy } from './node-role.ts';
 import { attributeOf, type Constraint, type HostAttributes, isMet, parseConstraint } from './parse.ts';
 
-/** Every host has these attributes. An unconfirmed one does not even meet `!=`, or a worker would only change its name. */
+/**
+ * Every host has these attributes. An unconfirmed one does not even meet `!=`, or a worker would only change
+ * its name.
+ */
 export const UNIVERSAL_ATTRIBUTES = ['node.hostname', 'node.platform.os', 'node.platform.arch'];
 
-/** Returns the constraints that a worker meets only according to its own record. Null: even by that record, the worker does not meet all constraints. */
+/**
+ * Returns the constraints that a worker meets only according to its own record. Null: even by that record,
+ * the worker does not meet all constraints.
+ */
 export function unconfirmedConstraints(
   state: State,
   host: HostId,
@@ -45,7 +54,10 @@ export function unconfirmedConstraints(
   return all.filter((one) => !one.isDerived && (isUnknown(one.subject) || !isMet(one, described)));
 }
 
-/** A worker is a manager only by a label. Its certificate makes it a `worker`, unless labels give that role to other hosts. */
+/**
+ * A worker is a manager only by a label. Its certificate makes it a `worker`, unless labels give that role to
+ * other hosts.
+ */
 function hasRole(state: State, host: HostId, role: string): boolean {
   const isLabelled = (one: HostId): boolean => roleFromLabels(confirmedLabels(state, one)) === role;
   return isLabelled(host) || (role === 'worker' && !knownHosts(state).some(isLabelled));

@@ -15,7 +15,8 @@ export function hostAttributes(state: State, host: HostId): HostAttributes {
     host,
     name: hostName(state, host),
     labels: labelsOf(state, host),
-    // A host lists the needs that it meets at its start, before it knows whether its kernel accepts the firewall rules (rule Q2).
+    // A host lists the needs that it meets at its start, before it knows whether its kernel accepts the
+    // firewall rules (rule Q2).
     meets: body?.noOverlay === undefined ? meets : meets.filter((need) => need !== CLONES_FEATURE),
     os: body?.os ?? '',
     arch: body?.arch ?? '',
@@ -35,7 +36,8 @@ const ROLES = ['manager', 'worker'];
 function hasRole(state: State, host: HostId, role: string): boolean {
   if (labelsOf(state, host)[ROLE_LABEL] === 'worker') return role === 'worker';
   const isLabelled = (one: HostId): boolean => roleFromLabels(labelsOf(state, one)) === role;
-  // Otherwise a worker that calls itself a manager would keep the managers' tasks off all operator hosts (rule S3).
+  // Otherwise a worker that calls itself a manager would keep the managers' tasks off all operator hosts
+  // (rule S3).
   const excludesOthers = (one: HostId): boolean =>
     isLabelled(one) && (role === 'worker' || roleFromLabels(confirmedLabels(state, one)) === role);
   return ROLES.includes(role) && (isLabelled(host) || !knownHosts(state).some(excludesOthers));

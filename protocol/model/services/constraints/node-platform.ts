@@ -21,7 +21,10 @@ export const nodeArchSubject: ConstraintSubject = {
 
 const IMAGE_PLATFORMS = 'image.platforms';
 
-/** Hosts derive this constraint from the platforms of a service's image. No specification stores it (rule N23). */
+/**
+ * Hosts derive this constraint from the platforms of a service's image. No specification stores it
+ * (rule N23).
+ */
 export const platformConstraint = (platforms: readonly string[]): string =>
   `${IMAGE_PLATFORMS}==${platforms.join(', ')}`;
 

@@ -1,6 +1,6 @@
 /**
- * Parses Docker's constraint expressions: `node.hostname==x`, `node.labels.disk!=ssd`. Each subject has its own file and a place
- * in the list below.
+ * Parses Docker's constraint expressions: `node.hostname==x`, `node.labels.disk!=ssd`. Each subject has its
+ * own file and a place in the list below.
  */
 
 import { NEEDED_FEATURE_LABEL } from '../../../base/formats/labels.ts';
@@ -65,7 +65,10 @@ const FORM = /^\s*([\w.\-/]+)\s*(==|!=)\s*(.+?)\s*$/;
 const withoutCapitals = (subject: string): string =>
   subject.replace(/^(node\.labels\.|engine\.labels\.|.*$)/i, (attribute) => attribute.toLowerCase());
 
-/** All but the simplest constraints are stored with this prefix. Hosts compare that form at each deploy (rule D10). */
+/**
+ * All but the simplest constraints are stored with this prefix. Hosts compare that form at each deploy
+ * (rule D10).
+ */
 const STORED_PREFIX = `node.labels.${NEEDED_FEATURE_LABEL}==`;
 const STORED_AS_IS = /^\s*node\.(hostname|id|labels\.[\w.\-/]+)\s*(==|!=)/;
 
@@ -105,7 +108,10 @@ export const isMet = ({ read, value, operator }: Constraint, host: HostAttribute
 const findSubject = (subject: string): ConstraintSubject | undefined =>
   SUBJECTS.find((candidate) => candidate.matches(subject));
 
-/** Returns the host's value of an attribute, such as `node.labels.zone`; undefined if there is no such attribute. */
+/**
+ * Returns the host's value of an attribute, such as `node.labels.zone`; undefined if there is no such
+ * attribute.
+ */
 export function attributeOf(host: HostAttributes, attribute: string): string | undefined {
   const subject = withoutCapitals(attribute);
   return findSubject(subject)?.value(host, subject, '', true);

@@ -5,7 +5,8 @@ import type { SpecOption } from './option.ts';
 
 /**
  * Marks an image that a deploy has built and that is in no registry, so hosts get it from each other. The
- * value is the image id on the host that built it, or the digest of its configuration if a deployer has uploaded it.
+ * value is the image id on the host that built it, or the digest of its configuration if a deployer has
+ * uploaded it.
  */
 export const builtImageOption: SpecOption<string> = {
   key: `TaskTemplate.ContainerSpec.Labels.${BUILT_ID_LABEL}`,
@@ -18,7 +19,10 @@ export const builtImageOption: SpecOption<string> = {
 export const hasBuiltImage = ({ TaskTemplate }: ServiceSpec): boolean =>
   TaskTemplate.ContainerSpec.Labels?.[BUILT_ID_LABEL] !== undefined;
 
-/** Keeps the stored checksum of the build sources while the image stays the same. The deployed file may be that of `shoal stack config`, which has no `build`. */
+/**
+ * Keeps the stored checksum of the build sources while the image stays the same. The deployed file may be
+ * that of `shoal stack config`, which has no `build`.
+ */
 export function withStoredBuildSources(held: ServiceSpec, given: ServiceSpec): ServiceSpec {
   const sources = held.Labels?.[BUILD_SOURCES_LABEL];
   const isSame = held.TaskTemplate.ContainerSpec.Image === given.TaskTemplate.ContainerSpec.Image;

@@ -27,8 +27,9 @@ const check: Validator<DnsConfig> = object({
 });
 
 /**
- * Containers query the mesh's DNS, which forwards all other names to these resolvers (`network/dns/publish.ts`).
- * So service names go on working. `reconcile/containers/plan.ts` puts the search domains after the mesh's own.
+ * Containers query the mesh's DNS, which forwards all other names to these resolvers
+ * (`network/dns/publish.ts`). So service names go on working. `reconcile/containers/plan.ts` puts the search
+ * domains after the mesh's own.
  */
 export const dnsOption: SpecOption<DnsConfig> = {
   key: 'TaskTemplate.ContainerSpec.DNSConfig',

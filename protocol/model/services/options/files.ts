@@ -1,4 +1,6 @@
-/** The configs and secrets of a service. `protocol/model/files/` finds their content, and the agent mounts it. */
+/**
+ * The configs and secrets of a service. `protocol/model/files/` finds their content, and the agent mounts it.
+ */
 import { FILE_NAME_PATTERN } from '../../../base/formats/files.ts';
 import { integer, list, matching, object, optional, refine, text } from '../../../base/wire/shape.ts';
 import type { SpecOption } from './option.ts';

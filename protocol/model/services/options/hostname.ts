@@ -5,6 +5,7 @@ export const hostnameOption: SpecOption<string> = {
   key: 'TaskTemplate.ContainerSpec.Hostname',
   check: text(),
   toDocker: (Hostname) => ({ Hostname }),
-  // Docker answers a host name in DNS, and `network/dns/reserved-names.ts` cannot prevent that for a name from a template.
+  // Docker answers a host name in DNS, and `network/dns/reserved-names.ts` cannot prevent that for a name
+  // from a template.
   reach: { of: (name) => (name.includes('{{') ? 'mesh' : 'stack') },
 };

@@ -154,8 +154,8 @@ export function optionFeaturesOf(TaskTemplate: TaskTemplate): string[] {
 }
 
 /**
- * Checks all options of a new specification, and adds to `known` the parts that will be applied. Throws a ShapeError for a wrong
- * value.
+ * Checks all options of a new specification, and adds to `known` the parts that will be applied. Throws a
+ * ShapeError for a wrong value.
  */
 export function checkSpecOptions(spec: unknown, known: Record<string, unknown>): void {
   for (const { key, check } of SPEC_OPTIONS) {
@@ -214,7 +214,10 @@ export function containerOptions(spec: ServiceSpec): ContainerOptions {
   return whole;
 }
 
-/** Lists the options that a specification sets. `value` undefined: it cannot be read. An empty text counts, since it may have an effect. */
+/**
+ * Lists the options that a specification sets. `value` undefined: it cannot be read. An empty text counts,
+ * since it may have an effect.
+ */
 export function optionsSetIn(spec: ServiceSpec): { option: SpecOption<unknown>; value: unknown }[] {
   const given = stored(spec);
   const isSet = (value: unknown) =>

@@ -3,8 +3,8 @@ import { oneOf } from '../../../base/wire/shape.ts';
 import type { SpecOption } from './option.ts';
 
 /**
- * The container shares memory with the host, with other containers, or with nobody. Containers of another service can join only a
- * `shareable` one.
+ * The container shares memory with the host, with other containers, or with nobody. Containers of another
+ * service can join only a `shareable` one.
  */
 export const ipcModeOption: SpecOption<'host' | 'private' | 'shareable' | 'none'> = {
   key: `TaskTemplate.ContainerSpec.Labels.${IPC_LABEL}`,

@@ -25,8 +25,8 @@ const check: Validator<ContainerJoin[]> = (value, path) =>
     });
 
 /**
- * This option adds nothing here: `reconcile/containers/joined.ts` gives Docker the container names, since they differ
- * from host to host.
+ * This option adds nothing here: `reconcile/containers/joined.ts` gives Docker the container names, since
+ * they differ from host to host.
  */
 export const joinsOption: SpecOption<ContainerJoin[]> = {
   key: `TaskTemplate.ContainerSpec.Labels.${JOINED_SERVICES_LABEL}`,

@@ -6,8 +6,8 @@ import type { SpecMount } from './mounts.ts';
 import type { SpecOption } from './option.ts';
 
 /**
- * The container gets the mesh's socket where it mounts Docker's. Each deploy writes this label, so a service that was stored without it
- * keeps the engine's socket (rule A1).
+ * The container gets the mesh's socket where it mounts Docker's. Each deploy writes this label, so a service
+ * that was stored without it keeps the engine's socket (rule A1).
  */
 export const meshSocketOption: SpecOption<'true' | 'read-only'> = {
   key: `TaskTemplate.ContainerSpec.Labels.${MESH_SOCKET_LABEL}`,
@@ -16,7 +16,10 @@ export const meshSocketOption: SpecOption<'true' | 'read-only'> = {
   needs: 'mesh_socket',
 };
 
-/** Makes the socket read-only (rule A3). The label `shoal.mesh-socket` repeats the value `read-only`. Agents that do not know `shoal.socket` refuse that value, and so cannot store the service without its constraint. */
+/**
+ * Makes the socket read-only (rule A3). The label `shoal.mesh-socket` repeats the value `read-only`. Agents
+ * that do not know `shoal.socket` refuse that value, and so cannot store the service without its constraint.
+ */
 export const readOnlySocketOption: SpecOption<'read-only'> = {
   key: `TaskTemplate.ContainerSpec.Labels.${SOCKET_ACCESS_LABEL}`,
   check: oneOf('read-only'),

@@ -171,7 +171,10 @@ export function bindDeviceOf({ driver, options }: VolumePlan['made'] = NO_DRIVER
   return isBind && device.startsWith('/') ? cleanPath(device) : undefined;
 }
 
-/** The file or folder of the host that a mount leads to: the source of a bind mount, or the `device` of a volume. */
+/**
+ * The file or folder of the host that a mount leads to: the source of a bind mount, or the `device` of a
+ * volume.
+ */
 export const hostPathOf = (mount: SpecMount): string | undefined =>
   mount.Type === 'bind' ? mount.Source : bindDeviceOf(driverOf(mount));
 
@@ -190,7 +193,10 @@ export function mountsOfPlan({ options }: ContainerPlan): SpecMount[] {
 export const hasRemoteDriver = (made: VolumePlan['made']): boolean =>
   made !== undefined && isRemoteDriver(made.driver, made.options['type']);
 
-/** Lists paths that must already exist on the host: read-only bind mounts, system paths, and the `device` of a volume. */
+/**
+ * Lists paths that must already exist on the host: read-only bind mounts, system paths, and the `device` of a
+ * volume.
+ */
 const pathsNeededBy = (mount: SpecMount): string[] => {
   if (mount.Type === 'bind')
     return (mount.ReadOnly || isSystemPath(mount.Source)) && !hasTemplate(mount.Source) ? [mount.Source] : [];
@@ -199,7 +205,10 @@ const pathsNeededBy = (mount: SpecMount): string[] => {
 
 const NO_DRIVER = { driver: 'local', options: {} };
 
-/** Removes the driver and labels from a mount, since the agent creates a named volume with them before the container. */
+/**
+ * Removes the driver and labels from a mount, since the agent creates a named volume with them before the
+ * container.
+ */
 const withoutDriver = (mount: SpecMount): SpecMount => {
   if (mount.Type !== 'volume' || !mount.VolumeOptions || isAnonymousMount(mount)) return mount;
   const { VolumeOptions, ...rest } = mount;

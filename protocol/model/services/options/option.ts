@@ -1,7 +1,10 @@
 import type { ContainerOptions, HostRequirement } from '../../../base/engine.ts';
 import type { Validator } from '../../../base/wire/shape.ts';
 
-/** The reach of a setting. A deployer may change a `stack` setting, must leave a `mesh` setting as it is, and may not change a service with a `host` setting (rule A7). */
+/**
+ * The reach of a setting. A deployer may change a `stack` setting, must leave a `mesh` setting as it is, and
+ * may not change a service with a `host` setting (rule A7).
+ */
 export type SettingReach = 'stack' | 'mesh' | 'host';
 
 /** A key of the specification that shoal passes to the engine. */
@@ -12,10 +15,17 @@ export interface SpecOption<T> {
   check: Validator<T>;
   /** returns the part of Docker's container-create body that this value stands for */
   toDocker(value: T): ContainerOptions;
-  /** The name of the feature in the constraint with which a service that has this option is stored (`../needs.ts`). A new option needs one if hosts of the previous release would ignore the option, so that its tasks stay away from them. */
+  /**
+   * The name of the feature in the constraint with which a service that has this option is stored
+   * (`../needs.ts`). A new option needs one if hosts of the previous release would ignore the option, so that
+   * its tasks stay away from them.
+   */
   needs?: string;
   /** host requirements for this value; a host that does not meet them does not bid */
   requirements?(value: T): HostRequirement[];
-  /** Absent: `host`. `named`: the reach depends on the things that the value names, which `protocol/control/users/` checks. */
+  /**
+   * Absent: `host`. `named`: the reach depends on the things that the value names, which
+   * `protocol/control/users/` checks.
+   */
   reach?: SettingReach | 'named' | { of(value: T): SettingReach };
 }

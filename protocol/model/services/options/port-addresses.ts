@@ -11,8 +11,8 @@ const check: Validator<string> = (value, path) => {
 };
 
 /**
- * Opens published ports at some addresses of the host only. `EndpointSpec.Ports` lists these ports too, and the engine opens none
- * that it does not list.
+ * Opens published ports at some addresses of the host only. `EndpointSpec.Ports` lists these ports too, and
+ * the engine opens none that it does not list.
  */
 export const portAddressesOption: SpecOption<string> = {
   key: `TaskTemplate.ContainerSpec.Labels.${PORT_ADDRESSES_LABEL}`,

@@ -19,7 +19,10 @@ export function addressBytes(address: string | undefined): Uint8Array[] {
 export const addressRecords = (address: string | undefined, distance?: DnsDistance): ZoneRecord[] =>
   addressBytes(address).map((bytes) => ({ parts: [bytes], text: bytes.join('.'), distance }));
 
-/** Returns the addresses that outlive containers (rule L3). Undefined: this client gets those of the containers. */
+/**
+ * Returns the addresses that outlive containers (rule L3). Undefined: this client gets those of the
+ * containers.
+ */
 function lastingRecords(
   zone: MeshZone,
   subject: ServiceNameSubject,
@@ -35,7 +38,10 @@ function lastingRecords(
   });
 }
 
-/** Returns the records of tasks, preferably of this site. Cluster members must find each other, and clients all shards, so those get the tasks of all sites (rule N26). */
+/**
+ * Returns the records of tasks, preferably of this site. Cluster members must find each other, and clients
+ * all shards, so those get the tasks of all sites (rule N26).
+ */
 function taskRecords(
   zone: MeshZone,
   subject: ServiceNameSubject,

@@ -1,4 +1,7 @@
-/** AAAA: the mesh uses IPv4, so only the loopback has a record. All other names answer "no data", never "no such name". */
+/**
+ * AAAA: the mesh uses IPv4, so only the loopback has a record. All other names answer "no data", never "no
+ * such name".
+ */
 import type { RecordType } from './record-type.ts';
 
 const LOOPBACK = { parts: [Uint8Array.of(...new Uint8Array(15), 1)], text: '::1' };

@@ -1,6 +1,6 @@
 /**
- * The DNS types of our records. To add one, write a file here that exports a `RecordType`, and add its line below. A
- * question for any other type gets "no data" (RFC 2308).
+ * The DNS types of our records. To add one, write a file here that exports a `RecordType`, and add its line
+ * below. A question for any other type gets "no data" (RFC 2308).
  */
 import { aRecordType } from './a.ts';
 import { aaaaRecordType } from './aaaa.ts';

@@ -39,7 +39,10 @@ const agentRecord = (zone: MeshZone, { name, alive, agentAddress }: ZoneHost): Z
     ? record(zone, agentDnsName(`${lowerCase(name)}.hosts`), METRICS_PORT, agentAddress)
     : [];
 
-/** Makes the records of a task. The target is the task's own name, whose address suits the client as the port does. */
+/**
+ * Makes the records of a task. The target is the task's own name, whose address suits the client as the port
+ * does.
+ */
 function taskRecords(
   zone: MeshZone,
   subject: Extract<ServiceNameSubject, { kind: 'port' }>,

@@ -41,7 +41,10 @@ function newMisfit(state: State, before: AccessPolicy, after: AccessPolicy): str
   return misfitsOf(after).find((misfit) => !old.includes(misfit));
 }
 
-/** Returns the commands that attach and detach a rule, with the removals last. `value` is the rule as it will be. */
+/**
+ * Returns the commands that attach and detach a rule, with the removals last. `value` is the rule as it will
+ * be.
+ */
 export function attachRuleCommands(
   state: State,
   change: Attaching,

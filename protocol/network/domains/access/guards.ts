@@ -1,4 +1,7 @@
-/** Lists the services, domains and console that access rules protect, and which proxies have confirmed that (rule E18). */
+/**
+ * Lists the services, domains and console that access rules protect, and which proxies have confirmed that
+ * (rule E18).
+ */
 
 import type { ProtectedName } from '../../../base/contract/access.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
@@ -34,7 +37,10 @@ export interface RuleBinding extends AccessRule {
   ofDomain?: DomainAccessRule;
   /** null: the rule is missing, or this host lacks its key */
   value: StoredAccessRule | null;
-  /** changes with the rule, and with each change of its use or its routes. A host lists the marks that its proxy has. */
+  /**
+   * changes with the rule, and with each change of its use or its routes. A host lists the marks that its
+   * proxy has.
+   */
   mark: number;
 }
 
@@ -120,7 +126,10 @@ function faultOf(state: State, guard: RuleBinding): string | null {
 /** The level of 0.4, the first release that serves the routes of a service with a rule. */
 const RULES_LEVEL = 9;
 
-/** True for a live host that is too old to confirm a rule, and that finds no route to the service or console (rule E17). */
+/**
+ * True for a live host that is too old to confirm a rule, and that finds no route to the service or console
+ * (rule E17).
+ */
 function servesNothing(state: State, host: HostId, guard: RuleBinding): boolean {
   const { service, ofDomain } = guard;
   if (ofDomain || releaseLevelOf(state, host) >= RULES_LEVEL || hostState(state, host) !== 'alive')

@@ -1,4 +1,7 @@
-/** Keeps a domain private when its service is removed, if the compose file would bring it back without its rule (rule E22). */
+/**
+ * Keeps a domain private when its service is removed, if the compose file would bring it back without its
+ * rule (rule E22).
+ */
 
 import {
   type AccessRule,

@@ -27,7 +27,9 @@ export interface DomainAccessRule extends AccessRule {
 const widthOf = ({ domain }: DomainAccessRule): number =>
   Number(isWildcard(domain)) - 2 * domain.split('.').length;
 
-/** Lists the rules attached to domains. An attachment that cannot be read counts as one whose rule is missing. */
+/**
+ * Lists the rules attached to domains. An attachment that cannot be read counts as one whose rule is missing.
+ */
 export const domainAccessRules = (state: State): DomainAccessRule[] =>
   loadObjects(state, domainRuleType)
     .map(({ name, stamp, value }) => ({
@@ -45,7 +47,10 @@ export const domainCovers = (domain: string, name: string): boolean =>
 export const domainsOverlap = (domain: string, name: string): boolean =>
   domainCovers(domain, name) || wildcardOver(domain) === name;
 
-/** Lists the rules that cover a name; visitors must pass all of them. If one rule is attached twice, the narrower domain says which paths are open. */
+/**
+ * Lists the rules that cover a name; visitors must pass all of them. If one rule is attached twice, the
+ * narrower domain says which paths are open.
+ */
 export function accessRulesCovering(all: readonly DomainAccessRule[], name: string): DomainAccessRule[] {
   const over = all.filter(({ domain }) => domainCovers(domain, name)).sort((a, b) => widthOf(a) - widthOf(b));
   return over.filter((accessRule) => over.find(({ rule }) => rule === accessRule.rule) === accessRule);
@@ -68,7 +73,10 @@ export const domainAccessRulesOf = (state: State, spec: ServiceSpec): DomainAcce
 export const hasAccessRule = (state: State, spec: ServiceSpec): boolean =>
   accessRuleText(spec) !== undefined || domainAccessRulesOf(state, spec).length > 0;
 
-/** Lists the routes that are open without saying so, on a name where one of `all` has a rule. A rule with `only` counts for its paths. */
+/**
+ * Lists the routes that are open without saying so, on a name where one of `all` has a rule. A rule with
+ * `only` counts for its paths.
+ */
 export function implicitlyOpenRoutes(
   state: State,
   spec: ServiceSpec,
@@ -84,7 +92,10 @@ export function implicitlyOpenRoutes(
   return own.filter((route) => isCovered(route) && !hasDomainRule(state, route.name));
 }
 
-/** Lists the routes of `shoal domain add --access public`. They are marked by an option, which proxies of all releases ignore. */
+/**
+ * Lists the routes of `shoal domain add --access public`. They are marked by an option, which proxies of all
+ * releases ignore.
+ */
 export const explicitlyPublicRoutes = ({ Labels }: ServiceSpec): string[] =>
   readProxyOptions(Labels?.[ADDED_OPTIONS_LABEL]).flatMap(({ option, route }) =>
     option === PUBLIC_ACCESS && route ? route : [],

@@ -53,7 +53,10 @@ export function accessBypassNotes(state: State, deployed: ServiceSpec[], others:
   ];
 }
 
-/** Lists the open routes under the domains of users with `--access`. For a user created by 0.4, the rule is not attached to those domains. */
+/**
+ * Lists the open routes under the domains of users with `--access`. For a user created by 0.4, the rule is
+ * not attached to those domains.
+ */
 export function openDeployerRoutes(state: State, spec: ServiceSpec) {
   if (accessRuleText(spec) !== undefined || accessLabelOf(spec) !== undefined) return [];
   const meant = knownUsers(state).flatMap(({ name: user, access: rule, domains }) =>

@@ -27,7 +27,10 @@ export const routesAndRules = (specs: readonly ServiceSpec[]): RouteWithRule[] =
       }),
     );
 
-/** True if strangers can visit this path. `needed`: if the route has no rule of its own, only the domain's rule of this name counts. */
+/**
+ * True if strangers can visit this path. `needed`: if the route has no rule of its own, only the domain's
+ * rule of this name counts.
+ */
 export function isPathPublic(
   state: State,
   route: RouteWithRule | undefined,
@@ -40,7 +43,10 @@ export function isPathPublic(
   return !ofName.some((one) => protectsPath(one, path) && (route.lock || !needed || one.rule === needed));
 }
 
-/** Finds private paths that an open service of the same stack still serves under another of its names. That service may have the same pages. A path that it routes explicitly is open on purpose. */
+/**
+ * Finds private paths that an open service of the same stack still serves under another of its names. That
+ * service may have the same pages. A path that it routes explicitly is open on purpose.
+ */
 export function bypassablePaths(state: State, specs: readonly ServiceSpec[]) {
   const all = routesAndRules(specs);
   return all.flatMap((closed) => {

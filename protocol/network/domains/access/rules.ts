@@ -1,4 +1,6 @@
-/** Changes access rules and publishes the console. Each function returns the command, or why it is refused. */
+/**
+ * Changes access rules and publishes the console. Each function returns the command, or why it is refused.
+ */
 
 import type { AccessRuleChange, AccessRuleList } from '../../../base/contract/access.ts';
 import type { Failure } from '../../../base/contract/errors.ts';

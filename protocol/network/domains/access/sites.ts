@@ -30,7 +30,10 @@ export const leavesOpen = ({ except }: AccessRule, path: string): boolean =>
 export const protectsPath = (accessRule: AccessRule | undefined, path: string): boolean =>
   accessRule !== undefined && isInRuleScope(accessRule, path) && !leavesOpen(accessRule, path);
 
-/** Adds the paths of `only` as tasks get them after `strip-path`, since other routes to the same port lead to those pages too. */
+/**
+ * Adds the paths of `only` as tasks get them after `strip-path`, since other routes to the same port lead to
+ * those pages too.
+ */
 export function serviceRuleAt(spec: ServiceSpec, { port }: DomainRoute): AccessRule | undefined {
   const lock = accessRuleOf(spec);
   if (!lock?.only) return lock;
@@ -45,7 +48,10 @@ export function serviceRuleAt(spec: ServiceSpec, { port }: DomainRoute): AccessR
   return { ...lock, only: [...new Set([...lock.only, ...stripped])] };
 }
 
-/** Returns the route's own rule, with the paths of `only` also taken as relative to the route's path. That holds even without `strip-path`, which a deployer or a rollback can drop. */
+/**
+ * Returns the route's own rule, with the paths of `only` also taken as relative to the route's path. That
+ * holds even without `strip-path`, which a deployer or a rollback can drop.
+ */
 export function ownRuleOf({ path, lock }: Pick<ProxyRoute, 'path' | 'lock'>): AccessRule | undefined {
   if (!lock?.only || path === '') return lock;
   return { ...lock, only: lock.only.flatMap((one) => [one, path + one]) };

@@ -6,7 +6,10 @@ import { DNS_REMOVE_AFTER_MS, type DnsFitness, dnsFitnessByAddress, publicAddres
 import type { PublicAddressMemory } from './zone.ts';
 
 const HOUR_MS = 3_600_000;
-/** How long a host that has failed twice within an hour stays out of DNS. Also the first pause after the other side of a partition has undone a removal. */
+/**
+ * How long a host that has failed twice within an hour stays out of DNS. Also the first pause after the other
+ * side of a partition has undone a removal.
+ */
 const PAUSE_MS = 600_000;
 
 /** The host `by` has reached `address`, which answered with this mesh's id. */
@@ -33,7 +36,10 @@ export interface AddressEvidence {
   silentSince: Map<string, Millis>;
 }
 
-/** Lists the addresses that answer; null if no host reaches any. A host reaches its own address past any firewall, so that counts only if no other host can judge it. */
+/**
+ * Lists the addresses that answer; null if no host reaches any. A host reaches its own address past any
+ * firewall, so that counts only if no other host can judge it.
+ */
 function answering(state: State, reached: readonly ReachedAddress[], isSix: boolean): string[] | null {
   const all = reached.filter(({ address }) => address.includes(':') === isSix);
   const byOthers = all.filter(({ by, address }) => !publicAddressesOf(state, by).includes(address));
@@ -72,7 +78,9 @@ function judge(
   return verdict(isDue || isServing ? 'add' : 'keep');
 }
 
-/** The other side of a partition has written the address again, so its host lives and reaches the internet. */
+/**
+ * The other side of a partition has written the address again, so its host lives and reaches the internet.
+ */
 const isContested = (state: State, { memory: { removal } }: AddressVerdict): boolean =>
   removal !== null && Math.abs(state.wall - removal.at) < removal.pauseMs;
 

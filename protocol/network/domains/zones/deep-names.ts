@@ -1,4 +1,7 @@
-/** Cloudflare's free certificate covers a zone and the names one level below it, so its proxy fails for deeper ones. */
+/**
+ * Cloudflare's free certificate covers a zone and the names one level below it, so its proxy fails for deeper
+ * ones.
+ */
 
 import type { State } from '../../../base/state.ts';
 import { domainSettings } from '../documents.ts';

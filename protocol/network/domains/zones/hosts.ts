@@ -21,7 +21,10 @@ export const DNS_REMOVE_AFTER_MS = 15_000;
 const FITNESS = ['steady', 'fresh', 'doubted', 'broken', 'lost', 'renewing', 'drained'] as const;
 export type DnsFitness = (typeof FITNESS)[number];
 
-/** Lists the host's addresses for public DNS. A worker's unconfirmed address does not count, or it could lead visitors anywhere (rule S3). */
+/**
+ * Lists the host's addresses for public DNS. A worker's unconfirmed address does not count, or it could lead
+ * visitors anywhere (rule S3).
+ */
 export function publicAddressesOf(state: State, host: HostId): string[] {
   const label = confirmedLabels(state, host)[PUBLIC_ADDRESS_LABEL];
   if (label) return readPublicAddresses(label) ?? [];
@@ -32,7 +35,10 @@ export function publicAddressesOf(state: State, host: HostId): string[] {
 export const proxyHosts = (state: State): HostId[] =>
   presentHosts(state).filter((host) => hasProxy(state, host));
 
-/** Returns the live hosts whose proxies have another image than the mesh. The first one replaces its proxy now. */
+/**
+ * Returns the live hosts whose proxies have another image than the mesh. The first one replaces its proxy
+ * now.
+ */
 export function outdatedProxyHosts(state: State): HostId[] {
   if (!isProxyImageStored(state)) return [];
   const { image } = domainSettings(state);

@@ -1,4 +1,7 @@
-/** Compares the records of a zone with its hosts and domains, and gives the changes and the new memory (rules E12, E13). */
+/**
+ * Compares the records of a zone with its hosts and domains, and gives the changes and the new memory
+ * (rules E12, E13).
+ */
 
 import { isWildcard } from '../../../base/formats/route.ts';
 import type { State } from '../../../base/state.ts';

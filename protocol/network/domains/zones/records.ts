@@ -1,4 +1,6 @@
-/** Public DNS records: the queries that show who owns a name, and how a name server answers them (RFC 4592). */
+/**
+ * Public DNS records: the queries that show who owns a name, and how a name server answers them (RFC 4592).
+ */
 import { isWildcard } from '../../../base/formats/route.ts';
 
 export interface PublicDnsQuery {

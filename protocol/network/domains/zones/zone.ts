@@ -13,7 +13,10 @@ import { isWithinDomain } from './records.ts';
 export const MAX_ZONE_NAMES = 100;
 export const MAX_ZONE_ADDRESSES = 64;
 
-/** A zone at a DNS provider, as the subject of the duty. Its `id` is always empty, so that the duty's memory outlives a change of the provider's key. */
+/**
+ * A zone at a DNS provider, as the subject of the duty. Its `id` is always empty, so that the duty's memory
+ * outlives a change of the provider's key.
+ */
 export interface PublicZone extends DutySubject {
   objectId: string;
   /** null: this host has no key */

@@ -8,8 +8,8 @@ import { type StartGate, waitAtGate } from './gate.ts';
 const LOOK_AGAIN_MS = 250;
 
 /**
- * Lets the task of a scheduled job begin only while it is due. A late one first waits for the neighbours' rows, since
- * another host may have run it already (rule J7).
+ * Lets the task of a scheduled job begin only while it is due. A late one first waits for the neighbours'
+ * rows, since another host may have run it already (rule J7).
  */
 export const scheduleGate: StartGate = (state, { service, work }) => {
   if (!service.schedule || ownOpenRun(state, service, work.slot)) return 'go';

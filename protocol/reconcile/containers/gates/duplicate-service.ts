@@ -1,7 +1,10 @@
 import { volumeSources, writesVolumes } from '../../../model/volumes/of-slot.ts';
 import type { StartGate } from './gate.ts';
 
-/** Keeps the younger of two services with one name off the older one's volumes, also while that one restarts (rules R3, D16). */
+/**
+ * Keeps the younger of two services with one name off the older one's volumes, also while that one restarts
+ * (rules R3, D16).
+ */
 export const duplicateServiceGate: StartGate = (state, { service }) => {
   const older = state.services.get(service.conflict ?? '');
   const volume =

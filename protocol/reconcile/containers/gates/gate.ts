@@ -12,14 +12,23 @@ export interface PendingStart {
   service: Service;
   work: ClaimWork;
   claim: ClaimEntry | undefined;
-  /** the container to create; only for gates after `joinedContainersGate`, since it names the joined containers */
+  /**
+   * the container to create; only for gates after `joinedContainersGate`, since it names the joined
+   * containers
+   */
   plan(): ContainerPlan;
 }
 
-/** `wait`: the gates are asked again after the next input; its claim shows the reason. `awaited`: the same, without a change to the claim. `release`: this host gives the task up. */
+/**
+ * `wait`: the gates are asked again after the next input; its claim shows the reason. `awaited`: the same,
+ * without a change to the claim. `release`: this host gives the task up.
+ */
 export type GateVerdict = 'go' | { wait: TaskReason } | { awaited: string } | { release: TaskReason };
 
 export type StartGate = (state: State, start: PendingStart) => GateVerdict;
 
-/** A short wait, which needs no reason in the claim. A command that waits asks the host, and shows `waits for AWAITED`. */
+/**
+ * A short wait, which needs no reason in the claim. A command that waits asks the host, and shows
+ * `waits for AWAITED`.
+ */
 export const waitAtGate = (awaited: string): GateVerdict => ({ awaited });

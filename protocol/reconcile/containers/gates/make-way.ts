@@ -1,7 +1,7 @@
 /**
  * Stops containers that use a resource which a new container needs exclusively: a host port, or the volumes
- * of its slot. With `stop-first`, a restart also stops the task's own former container. All other containers run on until
- * their successor serves.
+ * of its slot. With `stop-first`, a restart also stops the task's own former container. All other containers
+ * run on until their successor serves.
  */
 
 import { hasTurnedUnhealthy } from '../../../auction/claims/unhealthy.ts';

@@ -3,8 +3,9 @@ import { isNetworkAwaited } from '../../../network/overlay/lease.ts';
 import { type StartGate, waitAtGate } from './gate.ts';
 
 /**
- * Waits for this host's overlay network and DNS. Another host's DNS would give the container addresses of containers, which its program may
- * keep for ever (rule L6). The task of a clone never starts without the overlay network, whose firewall isolates it (rule Q2).
+ * Waits for this host's overlay network and DNS. Another host's DNS would give the container addresses of
+ * containers, which its program may keep for ever (rule L6). The task of a clone never starts without the
+ * overlay network, whose firewall isolates it (rule Q2).
  */
 export const networkGate: StartGate = (state, { service, claim }) =>
   isNetworkAwaited(state) ||

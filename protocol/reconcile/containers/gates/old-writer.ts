@@ -11,13 +11,19 @@ import { type ClaimBody, isClaimActive } from '../../../rows/records/claim.ts';
 import { entriesOfService } from '../../../rows/records/table.ts';
 import { type StartGate, waitAtGate } from './gate.ts';
 
-/** After an operator has chosen this host's copy, the task waits until the writers of the other copies have ended (rule F5). */
+/**
+ * After an operator has chosen this host's copy, the task waits until the writers of the other copies have
+ * ended (rule F5).
+ */
 export const oldWriterGate: StartGate = (state, { service, work }) => {
   const busy = slotVolumes(state, service, work.slot).find(({ name }) => hasOldWriter(state, name));
   return busy ? waitAtGate(`the previous host of ${busy.name} to stop writing`) : 'go';
 };
 
-/** True while another host may still write the volume, after an operator's choice or a move that follows it at once. The wait has a limit, since that host's engine may hang. */
+/**
+ * True while another host may still write the volume, after an operator's choice or a move that follows it at
+ * once. The wait has a limit, since that host's engine may hang.
+ */
 function hasOldWriter(state: State, volume: string): boolean {
   const home = latestHomeRow(state.table, volume);
   if (home?.host !== state.self || !(home.isByOperator || home.movedFrom)) return false;

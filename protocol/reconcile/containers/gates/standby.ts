@@ -11,8 +11,8 @@ import { type StartGate, waitAtGate } from './gate.ts';
 const MAX_ERROR = 200;
 
 /**
- * True after an undo or a revert, until the live former primary has stopped its tasks and set its data aside (rule D31).
- * The wait has a limit, since that host may be unable to rename its folder.
+ * True after an undo or a revert, until the live former primary has stopped its tasks and set its data aside
+ * (rule D31). The wait has a limit, since that host may be unable to rename its folder.
  */
 function isBeingGivenUp(state: State, volume: string): boolean {
   const home = latestHomeRow(state.table, volume);
@@ -21,7 +21,10 @@ function isBeingGivenUp(state: State, volume: string): boolean {
   return Math.abs(state.wall - home.since) < stopAllowanceMs(state, volumeUsers(state, volume));
 }
 
-/** Waits after a failover until the standby is in the volume's place (rule F4), and for the lease on a fenced volume (rule F8). */
+/**
+ * Waits after a failover until the standby is in the volume's place (rule F4), and for the lease on a fenced
+ * volume (rule F8).
+ */
 export const failoverGate: StartGate = (state, { service, work }) => {
   const volumes = slotVolumes(state, service, work.slot).map(({ name }) => name);
   const volume = volumes.find((name) => mustInstallStandby(state, name));

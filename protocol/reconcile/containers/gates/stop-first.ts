@@ -44,7 +44,10 @@ function lacksRoom(state: State, { service, work, claim }: PendingStart): boolea
   return fitsOnlyAfterStop(host, taskRequest(service, work.slot));
 }
 
-/** Returns true if the new task must wait for this old one. Stalled or down hosts cannot stop anything now, so they are not waited for. */
+/**
+ * Returns true if the new task must wait for this old one. Stalled or down hosts cannot stop anything now, so
+ * they are not waited for.
+ */
 function isStillThere(state: State, entry: ClaimEntry): boolean {
   const { origin } = entry.row;
   const { run, finished } = entry.body;

@@ -8,8 +8,8 @@ import { volumeRowId } from '../../../rows/records/volume.ts';
 import { type StartGate, waitAtGate } from './gate.ts';
 
 /**
- * Waits before a task creates a volume that another host may have. After a partition, the rows about data follow those of its
- * service, and a host that leaves may still finish a start (rule D23).
+ * Waits before a task creates a volume that another host may have. After a partition, the rows about data
+ * follow those of its service, and a host that leaves may still finish a start (rule D23).
  */
 export const unknownVolumeGate: StartGate = (state, { service, work }) => {
   if (isGlobal(service.spec)) return 'go';
@@ -20,7 +20,10 @@ export const unknownVolumeGate: StartGate = (state, { service, work }) => {
   return waitAtGate('an answer from a host that may have its volume');
 };
 
-/** True if no copy is known here, but one may exist: the choice of the home has not arrived yet, the home has left, or the home or the host that chose it seems to have failed. */
+/**
+ * True if no copy is known here, but one may exist: the choice of the home has not arrived yet, the home has
+ * left, or the home or the host that chose it seems to have failed.
+ */
 function mayExistUnheard(state: State, volume: string): boolean {
   if (volumeExists(state, volume)) return false;
   const choice = latestEntry(state.table, 'volume', volumeRowId(volume), 'home');

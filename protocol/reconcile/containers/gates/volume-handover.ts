@@ -4,7 +4,11 @@ import { volumeWriterFromLabels, whyBlockedByWriter } from '../../../model/volum
 import { containerPlan } from '../plan.ts';
 import type { StartGate } from './gate.ts';
 
-/** Keeps a task off volumes that another task of this host is taking over from its old container. Between the two containers the engine lists no writer, and the other task's new container will not check for one (rule D16). */
+/**
+ * Keeps a task off volumes that another task of this host is taking over from its old container. Between the
+ * two containers the engine lists no writer, and the other task's new container will not check for one
+ * (rule D16).
+ */
 export const volumeHandoverGate: StartGate = (state, { work, plan }) => {
   for (const other of state.local.work.values()) {
     if (!other.inherited?.length || other.slot === work.slot) continue;

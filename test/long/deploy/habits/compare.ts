@@ -28,7 +28,10 @@ function seenAt(at: number, byCompose: Step[], byShoal: Step[]): Seen[] {
   return all.filter(({ compose, shoal }) => compose !== shoal);
 }
 
-/** After a lasting difference, a fixed script brings both projects into the same state again, but a generated one cannot. */
+/**
+ * After a lasting difference, a fixed script brings both projects into the same state again, but a generated
+ * one cannot.
+ */
 export function compare(byCompose: Step[], byShoal: Step[], kind: 'fixed' | 'generated'): Comparison {
   const result: Comparison = { stated: new Set(), faults: [], compared: 0 };
   for (const at of byCompose.keys()) {

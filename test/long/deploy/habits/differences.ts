@@ -1,6 +1,7 @@
 /**
- * The intended differences between `shoal compose` and Docker Compose. compose-habits.test.ts fails on any other, and on
- * one that has vanished. `npm run docs` writes the section "Commands" of docs/from-compose.md from this table.
+ * The intended differences between `shoal compose` and Docker Compose. compose-habits.test.ts fails on any
+ * other, and on one that has vanished. `npm run docs` writes the section "Commands" of docs/from-compose.md
+ * from this table.
  */
 import { type Definition, type Fact, factOf, type Step } from './steps.ts';
 

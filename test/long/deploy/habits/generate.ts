@@ -1,4 +1,7 @@
-/** Generates a project of up to three services with eight commands or edits, and writes both as a script for observe.sh. */
+/**
+ * Generates a project of up to three services with eight commands or edits, and writes both as a script for
+ * observe.sh.
+ */
 import { stringify } from 'yaml';
 import { createRandom, hash32, randomBelow } from '../../../../protocol/base/random.ts';
 

@@ -30,7 +30,10 @@ export const factOf = (step: Step | undefined, fact: Fact, service = ''): string
     .sort()
     .join(' ');
 
-/** `events` are those of one service in one step. `isRunning` has its containers so far, and is brought up to date. */
+/**
+ * `events` are those of one service in one step. `isRunning` has its containers so far, and is brought up to
+ * date.
+ */
 function addEvents(step: Step, service: string, events: string[][], isRunning: Map<string, boolean>): void {
   const count = (): number => [...isRunning.values()].filter(Boolean).length;
   const before = count();

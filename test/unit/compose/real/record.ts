@@ -1,6 +1,7 @@
 /**
- * Writes `recorded.json`: the services that `docker stack deploy` posts for the files of this folder, and of `structures/`. Run it by hand, with the docker
- * command installed: `node test/unit/compose/real/record.ts`. The engine is a small server here, which only answers and notes.
+ * Writes `recorded.json`: the services that `docker stack deploy` posts for the files of this folder, and of
+ * `structures/`. Run it by hand, with the docker command installed: `node test/unit/compose/real/record.ts`.
+ * The engine is a small server here, which only answers and notes.
  */
 import { execFile, execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -82,7 +83,10 @@ for (const file of readdirSync(here).filter((name) => name.endsWith('.yml')))
   cases[file] = await record(here, file, VARIABLES);
 write(join(here, 'recorded.json'), cases, 1);
 
-/** Only the files that are recorded already, since all would be too much. To add one, write its name with anything there. */
+/**
+ * Only the files that are recorded already, since all would be too much. To add one, write its name with
+ * anything there.
+ */
 const recorded = join(here, '../structures/recorded.json');
 const structures: typeof cases = JSON.parse(readFileSync(recorded, 'utf8')).cases;
 for (const name of Object.keys(structures)) {

@@ -1,4 +1,7 @@
-/** Translates what `docker stack deploy` posts into what shoal writes for the same, where the two differ on purpose. */
+/**
+ * Translates what `docker stack deploy` posts into what shoal writes for the same, where the two differ on
+ * purpose.
+ */
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 
 interface Attachment {

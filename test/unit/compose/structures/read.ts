@@ -1,6 +1,6 @@
 /**
- * The files of this folder have the keys and the forms of values of compose files that people run. Names and texts are made up. What
- * their authors had beside them, and in their environment, stands at the end of each.
+ * The files of this folder have the keys and the forms of values of compose files that people run. Names and
+ * texts are made up. What their authors had beside them, and in their environment, stands at the end of each.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** A host is about to stop containers because of an outdated view. They run on, and none is started beside them. */
+/**
+ * A host is about to stop containers because of an outdated view. They run on, and none is started beside
+ * them.
+ */
 import { expect, it } from 'vitest';
 import { claimsOfHost } from '../../../../protocol/membership/verdict/endpoints.ts';
 import { CLAIM_PHASE } from '../../../../protocol/rows/records/claim.ts';

@@ -1,4 +1,7 @@
-/** However a stack shares its new volumes, each is created once, and a label that comes after the deploy lets the stack start (rules D4, D6). */
+/**
+ * However a stack shares its new volumes, each is created once, and a label that comes after the deploy lets
+ * the stack start (rules D4, D6).
+ */
 
 import fc from 'fast-check';
 import { expect, it } from 'vitest';

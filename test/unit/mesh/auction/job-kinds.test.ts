@@ -1,4 +1,7 @@
-/** However a file says that a service is a job, it stays on its host while it runs, and its failure is that of a job. */
+/**
+ * However a file says that a service is a job, it stays on its host while it runs, and its failure is that of
+ * a job.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { misplacedTasks } from '../../../../protocol/auction/placement/misplaced.ts';

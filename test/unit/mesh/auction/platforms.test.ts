@@ -1,4 +1,5 @@
-// The platforms of an image limit the hosts that bid (rule N23). h3 is an arm64 host, the others are amd64 hosts.
+// The platforms of an image limit the hosts that bid (rule N23). h3 is an arm64 host, the others are amd64
+// hosts.
 
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';

@@ -1,4 +1,7 @@
-/** Files, devices and other requirements: a task goes to a host that has what it needs, and `why` names what the others lack. */
+/**
+ * Files, devices and other requirements: a task goes to a host that has what it needs, and `why` names what
+ * the others lack.
+ */
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import type { HostRequirement } from '../../../../protocol/base/engine.ts';

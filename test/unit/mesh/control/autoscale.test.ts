@@ -1,4 +1,7 @@
-/** Single cases of autoscaling, and its two aims. `test/laws/autoscale.test.ts` has the law (rules U20 to U23). */
+/**
+ * Single cases of autoscaling, and its two aims. `test/laws/autoscale.test.ts` has the law (rules U20 to
+ * U23).
+ */
 
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';

@@ -1,4 +1,7 @@
-/** Backups before automatic updates, beside the schedule and beside older hosts, in virtual time (rules G14, G15). */
+/**
+ * Backups before automatic updates, beside the schedule and beside older hosts, in virtual time (rules G14,
+ * G15).
+ */
 
 import { expect, it } from 'vitest';
 import { expiredReleaseBackups } from '../../../../agent/data/backups/displaced.ts';

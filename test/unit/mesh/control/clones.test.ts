@@ -97,7 +97,8 @@ describe('a clone', () => {
     // All are listed, since a breach that a clone has already would otherwise hide a new one.
     const open = { ...specs[0]!, EndpointSpec: APP.EndpointSpec, Networks: [{ Target: 'shop_default' }] };
     expect(isolationBreaches(open, 'try')).toEqual(['publishes a port', 'is on the network shop_default']);
-    // The check asks the clone's own container by the original's name, since an application may refuse any other.
+    // The check asks the clone's own container by the original's name, since an application may refuse any
+    // other.
     const origins = '"shoal.check-origins":"https://shop.test"';
     const text = JSON.stringify(specs);
     expect(text).toContain(origins);

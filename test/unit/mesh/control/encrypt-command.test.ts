@@ -1,4 +1,7 @@
-/** The setting for encryption is refused where it would not hold, and nothing says "encrypted" before every pair is. */
+/**
+ * The setting for encryption is refused where it would not hold, and nothing says "encrypted" before every
+ * pair is.
+ */
 import { expect, it } from 'vitest';
 import { parseRange } from '../../../../protocol/base/addresses/range.ts';
 import { ENCRYPTED_NETWORKS_LABEL } from '../../../../protocol/base/formats/labels.ts';

@@ -1,4 +1,7 @@
-/** `deploy --expires` removes a forgotten stack with the volumes that it has created, and nothing else (rule A9). */
+/**
+ * `deploy --expires` removes a forgotten stack with the volumes that it has created, and nothing else
+ * (rule A9).
+ */
 
 import { expect, it } from 'vitest';
 import type { Command } from '../../../../protocol/base/input.ts';

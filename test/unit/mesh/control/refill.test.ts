@@ -1,4 +1,7 @@
-/** A restore from a scheduled backup fills only volumes without data, on hosts where their tasks can run (rule G7). */
+/**
+ * A restore from a scheduled backup fills only volumes without data, on hosts where their tasks can run
+ * (rule G7).
+ */
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import {

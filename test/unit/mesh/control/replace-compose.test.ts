@@ -1,4 +1,7 @@
-/** Before a Compose project stops, its replacement is checked: every task must start on the data of its container (rule D17). */
+/**
+ * Before a Compose project stops, its replacement is checked: every task must start on the data of its
+ * container (rule D17).
+ */
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { DEPENDS_ON_LABEL } from '../../../../protocol/base/formats/labels.ts';

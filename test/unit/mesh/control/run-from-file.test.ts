@@ -1,4 +1,7 @@
-/** A one-off command from a compose file passes the checks of a deploy, and leaves its stack as it is (rules D13, A8). */
+/**
+ * A one-off command from a compose file passes the checks of a deploy, and leaves its stack as it is
+ * (rules D13, A8).
+ */
 import { expect, it } from 'vitest';
 import { decodeFileInput } from '../../../../agent/features/inputs/file-input.ts';
 import { oneOffDeployFromFile } from '../../../../agent/features/run/from-file.ts';

@@ -1,4 +1,7 @@
-/** The label of a site is checked as `--site` is, and the advice for a host behind NAT leads to a working mesh. */
+/**
+ * The label of a site is checked as `--site` is, and the advice for a host behind NAT leads to a working
+ * mesh.
+ */
 
 import { expect, it } from 'vitest';
 import { addressesForInvite } from '../../../../agent/features/joining/invited.ts';

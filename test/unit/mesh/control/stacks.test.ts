@@ -1,4 +1,7 @@
-/** Stacks are stopped, started and rolled back as a whole, and keep their ended containers (rules C19, C50, C51). */
+/**
+ * Stacks are stopped, started and rolled back as a whole, and keep their ended containers (rules C19, C50,
+ * C51).
+ */
 
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';

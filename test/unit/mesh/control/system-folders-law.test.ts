@@ -1,7 +1,7 @@
 /**
- * Wherever a project lies and whichever system paths it mounts, an upgrade from 0.7 and a deploy of the same files
- * replace no container and change no home. Afterwards an update keeps the project's folder with its single host
- * (rule D6).
+ * Wherever a project lies and whichever system paths it mounts, an upgrade from 0.7 and a deploy of the same
+ * files replace no container and change no home. Afterwards an update keeps the project's folder with its
+ * single host (rule D6).
  */
 
 import fc from 'fast-check';

@@ -1,4 +1,7 @@
-/** A system path that holds data keeps its host while no task runs, and other system paths tie nothing (rule D6). */
+/**
+ * A system path that holds data keeps its host while no task runs, and other system paths tie nothing
+ * (rule D6).
+ */
 
 import { expect, it } from 'vitest';
 import { DATA_FOLDERS_LABEL } from '../../../../protocol/base/formats/labels.ts';

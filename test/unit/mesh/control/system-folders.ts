@@ -20,7 +20,9 @@ interface Settings {
   Labels?: Record<string, string>;
 }
 
-/** A mount is `SOURCE`, `SOURCE:ro` or `SOURCE:TARGET`. The service has a port, so its updates start first. */
+/**
+ * A mount is `SOURCE`, `SOURCE:ro` or `SOURCE:TARGET`. The service has a port, so its updates start first.
+ */
 export function mounting(name: string, mounts: string[], settings: Settings = {}): ServiceSpec {
   const { replicas = 1, host, image = 'web:1', Labels } = settings;
   const Mounts = mounts.map((word, at) => {

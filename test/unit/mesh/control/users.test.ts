@@ -1,4 +1,7 @@
-/** Users are added and removed on all hosts, also across a partition and after an old snapshot of a store (rule A6). */
+/**
+ * Users are added and removed on all hosts, also across a partition and after an old snapshot of a store
+ * (rule A6).
+ */
 import { expect, it } from 'vitest';
 import type { NewUser } from '../../../../protocol/base/contract/users.ts';
 import type { Command } from '../../../../protocol/base/input.ts';

@@ -26,7 +26,10 @@ function figuresOf(fleet: Fleet, ...scenarios: ((fleet: Fleet, report: Report) =
   return figures;
 }
 
-/** Counts how often the core looks at what it knows of another host. A pass over all hosts does that once for each. */
+/**
+ * Counts how often the core looks at what it knows of another host. A pass over all hosts does that once for
+ * each.
+ */
 function countLooks(fleet: Fleet): () => number {
   const { membership, table } = stateOf(fleet.cores[0]);
   let looks = 0;

@@ -1,4 +1,7 @@
-/** A mesh with a site behind the simulator's router, which delays packets, refuses connections and lets in only answers. */
+/**
+ * A mesh with a site behind the simulator's router, which delays packets, refuses connections and lets in
+ * only answers.
+ */
 import { expect, it } from 'vitest';
 import { parseRange } from '../../../../protocol/base/addresses/range.ts';
 import { hostState } from '../../../../protocol/membership/verdict/view.ts';

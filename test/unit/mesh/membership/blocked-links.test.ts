@@ -1,4 +1,6 @@
-/** Heartbeats pass, and links carry nothing (rules V29 to V31). Times are seconds since the simulator's start. */
+/**
+ * Heartbeats pass, and links carry nothing (rules V29 to V31). Times are seconds since the simulator's start.
+ */
 import { expect, it } from 'vitest';
 import { parseRange } from '../../../../protocol/base/addresses/range.ts';
 import { hostOfDuty } from '../../../../protocol/control/duties/host.ts';

@@ -1,4 +1,7 @@
-/** Members judge invites by their own rows and clock (rules T10, T11). The simulator's links ask nobody, so these tests ask the core. */
+/**
+ * Members judge invites by their own rows and clock (rules T10, T11). The simulator's links ask nobody, so
+ * these tests ask the core.
+ */
 import { expect, it } from 'vitest';
 import { signAdmission } from '../../../../protocol/control/invites/admission.ts';
 import { whyNotAdmitted } from '../../../../protocol/control/invites/judge.ts';

@@ -1,4 +1,7 @@
-/** Removals that were made in ignorance of each other stop no container, and none is taken back (rules T7, T9). */
+/**
+ * Removals that were made in ignorance of each other stop no container, and none is taken back (rules T7,
+ * T9).
+ */
 import { expect, it } from 'vitest';
 import { removalDisputes, removedHostsToDial } from '../../../../protocol/gossip/removed.ts';
 import { hostState, knownHosts } from '../../../../protocol/membership/verdict/view.ts';

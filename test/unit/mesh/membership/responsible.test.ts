@@ -1,4 +1,7 @@
-/** Today's hosts choose the same host for each duty as hosts of 0.4 do (rule K5). The formulas here are those of that release. */
+/**
+ * Today's hosts choose the same host for each duty as hosts of 0.4 do (rule K5). The formulas here are those
+ * of that release.
+ */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { keepsSpareImage } from '../../../../protocol/auction/images/copies.ts';

@@ -1,4 +1,7 @@
-/** A removed host can still send messages, and may have kept an invite. None of that changes the state (rules T2, T8). */
+/**
+ * A removed host can still send messages, and may have kept an invite. None of that changes the state
+ * (rules T2, T8).
+ */
 
 import { expect, it } from 'vitest';
 import { encode } from '../../../../protocol/base/wire/codec.ts';

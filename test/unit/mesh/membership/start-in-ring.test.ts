@@ -1,4 +1,7 @@
-/** A host that starts learns from the objections of its neighbours that the hosts beyond them are alive (rule C3). */
+/**
+ * A host that starts learns from the objections of its neighbours that the hosts beyond them are alive
+ * (rule C3).
+ */
 import { expect, it } from 'vitest';
 import { hostState } from '../../../../protocol/membership/verdict/view.ts';
 import { boot, cutPower } from '../../../../sim/machine/host.ts';

@@ -1,4 +1,7 @@
-/** Services follow their tag as one release, a failed release goes back, and operators always win (rules I1 to I4). */
+/**
+ * Services follow their tag as one release, a failed release goes back, and operators always win (rules I1 to
+ * I4).
+ */
 
 import { describe, expect, it } from 'vitest';
 import type { ServiceInBackup } from '../../../../protocol/base/contract/backup.ts';

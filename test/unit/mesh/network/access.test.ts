@@ -1,4 +1,6 @@
-/** No command, merge or older host opens a service with an access rule, in virtual time (rules E17 to E20). */
+/**
+ * No command, merge or older host opens a service with an access rule, in virtual time (rules E17 to E20).
+ */
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { readRoutes } from '../../../../protocol/base/formats/route.ts';

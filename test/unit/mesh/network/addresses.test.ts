@@ -1,4 +1,7 @@
-/** An address that the name of a service has given goes on leading to that service, and names answer before tasks are healthy. */
+/**
+ * An address that the name of a service has given goes on leading to that service, and names answer before
+ * tasks are healthy.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { ipBlockOf, parseRange } from '../../../../protocol/base/addresses/range.ts';
@@ -72,7 +75,10 @@ const frontOf = (mesh: Mesh): string => containersOf(mesh.hosts, 'front')[0]!;
 const byFront = (mesh: Mesh, name: string, type?: string): string[] =>
   resolve(mesh, frontOf(mesh), name, type);
 
-/** Lists the containers to which the kernel of h1 leads these addresses. An address that is refused gives `refused`. */
+/**
+ * Lists the containers to which the kernel of h1 leads these addresses. An address that is refused gives
+ * `refused`.
+ */
 function behind(mesh: Mesh, addresses: readonly string[]): string[] {
   const host = hostOf(mesh, 1);
   const translations = vipTranslationsFor(stateOf(host), host.net.block!);

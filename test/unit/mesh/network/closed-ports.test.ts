@@ -1,4 +1,7 @@
-/** The ports of domains against those that tasks listen on, and the law that slow starts pass (rules C32, E24). */
+/**
+ * The ports of domains against those that tasks listen on, and the law that slow starts pass (rules C32,
+ * E24).
+ */
 
 import fc from 'fast-check';
 import { expect, it } from 'vitest';

@@ -1,4 +1,7 @@
-/** Ports that are open on every host: who has one, which tasks take its connections, and who cannot run such tasks. */
+/**
+ * Ports that are open on every host: who has one, which tasks take its connections, and who cannot run such
+ * tasks.
+ */
 import { describe, expect, it } from 'vitest';
 import { parseRange } from '../../../../protocol/base/addresses/range.ts';
 import type { PortConfig, ServiceSpec } from '../../../../protocol/base/contract/spec.ts';

@@ -1,4 +1,6 @@
-/** A deploy says that ports on every host answer no IPv6 clients, and a port at [::] is closed to other hosts. */
+/**
+ * A deploy says that ports on every host answer no IPv6 clients, and a port at [::] is closed to other hosts.
+ */
 import { expect, it } from 'vitest';
 import { parseRange } from '../../../../protocol/base/addresses/range.ts';
 import type { PortConfig } from '../../../../protocol/base/contract/spec.ts';

@@ -1,4 +1,7 @@
-/** A port that is open at 127.0.0.1 only takes up its number on the host, but other hosts neither ask it nor name it. */
+/**
+ * A port that is open at 127.0.0.1 only takes up its number on the host, but other hosts neither ask it nor
+ * name it.
+ */
 import { expect, it } from 'vitest';
 import { entriesOf } from '../../../../protocol/rows/records/table.ts';
 import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';

@@ -277,7 +277,10 @@ it("a stack's backup keeps its names closed in a mesh without their rule", () =>
   expect(next.served()).toEqual(['a.preview.test open']);
 });
 
-/** Restores `shop`, which had a rule on a wildcard, beside a site of `bank`. The mesh refuses the route `failing`. */
+/**
+ * Restores `shop`, which had a rule on a wildcard, beside a site of `bank`. The mesh refuses the route
+ * `failing`.
+ */
 async function restoreBeside(host: string, failing?: string) {
   const { set, deploy, tell, state } = withRules();
   set('office', { domains: [BELOW] });

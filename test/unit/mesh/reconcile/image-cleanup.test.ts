@@ -1,4 +1,6 @@
-/** The removal of images (rule N22): the agent's cleanup with a simulated mesh, and an engine that is a map. */
+/**
+ * The removal of images (rule N22): the agent's cleanup with a simulated mesh, and an engine that is a map.
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** A stack whose read-only project path lies on the first host, with a model of that path and of the agent's watch. */
+/**
+ * A stack whose read-only project path lies on the first host, with a model of that path and of the agent's
+ * watch.
+ */
 
 import { expect } from 'vitest';
 import { fileUses } from '../../../../protocol/model/files/uses.ts';

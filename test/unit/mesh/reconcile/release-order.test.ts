@@ -1,4 +1,7 @@
-/** A new release starts only after the new releases that it depends on, and the former one serves meanwhile (rule C27). */
+/**
+ * A new release starts only after the new releases that it depends on, and the former one serves meanwhile
+ * (rule C27).
+ */
 
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';

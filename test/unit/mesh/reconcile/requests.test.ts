@@ -18,7 +18,10 @@ const web = (tag: string, more: Partial<ServiceSpec> = {}): ServiceSpec => ({
 });
 const random = createRandom(1);
 
-/** Sends ten requests a second to the tasks that serve, by h2. `scans`: errors a second at paths that never worked. */
+/**
+ * Sends ten requests a second to the tasks that serve, by h2. `scans`: errors a second at paths that never
+ * worked.
+ */
 function load(mesh: Mesh, seconds: number, scans = 0): number {
   let errors = 0;
   for (let second = 0; second < seconds; second++) {

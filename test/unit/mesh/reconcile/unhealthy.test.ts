@@ -1,4 +1,6 @@
-/** Containers that fail their health check: which ones are stopped, and which ones serve (rules C53 to C55). */
+/**
+ * Containers that fail their health check: which ones are stopped, and which ones serve (rules C53 to C55).
+ */
 import { describe, expect, it } from 'vitest';
 import { viewsOf } from '../../../../protocol/auction/updates/watch.ts';
 import { parseRange } from '../../../../protocol/base/addresses/range.ts';

@@ -1,4 +1,7 @@
-/** A task does not start beside another container that writes its volume, unless they share it by design (rule D16). */
+/**
+ * A task does not start beside another container that writes its volume, unless they share it by design
+ * (rule D16).
+ */
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import type { SoleWriterPlan } from '../../../../protocol/base/engine.ts';

@@ -1,4 +1,7 @@
-/** Green means well: slow deaths, risks, changed labels, default ports, and tasks that do not listen (rules C32, C47, U9). */
+/**
+ * Green means well: slow deaths, risks, changed labels, default ports, and tasks that do not listen
+ * (rules C32, C47, U9).
+ */
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL } from '../../../../protocol/base/formats/labels.ts';

@@ -1,4 +1,6 @@
-/** Each bad release fails its deploy or is reported within two minutes, and no good one is (rules C57, C59). */
+/**
+ * Each bad release fails its deploy or is reported within two minutes, and no good one is (rules C57, C59).
+ */
 
 import { expect, it } from 'vitest';
 import { WATCH_REQUESTS_LABEL } from '../../../../protocol/base/formats/labels.ts';
@@ -53,7 +55,8 @@ it.each<[string, Release, string]>([
     }),
   );
   const { now } = shop.mesh.world;
-  // The rare path gets a request every 11 s, and needs up to twelve of them, depending on when the release begins.
+  // The rare path gets a request every 11 s, and needs up to twelve of them, depending on when the release
+  // begins.
   expect(now - (shop.firstFailureAt ?? now)).toBeLessThan(135_000);
   expect(shop.deploy(bad)).toBe(false);
   expect(shop.deploy({})).toBe(true);

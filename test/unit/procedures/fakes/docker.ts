@@ -1,4 +1,6 @@
-/** Docker's API as far as procedures use it beside the engine: the containers of Compose, and those of restic. */
+/**
+ * Docker's API as far as procedures use it beside the engine: the containers of Compose, and those of restic.
+ */
 import { Duplex, PassThrough } from 'node:stream';
 import type { EngineCall } from '../../../../agent/drivers/engine/docker/client.ts';
 import type { DockerApi } from '../../../../agent/drivers/engine/docker/connection.ts';

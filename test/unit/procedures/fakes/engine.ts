@@ -1,4 +1,7 @@
-/** A container engine whose volumes are real folders, and whose containers are entries of a map. It outlives its agents. */
+/**
+ * A container engine whose volumes are real folders, and whose containers are entries of a map. It outlives
+ * its agents.
+ */
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type FreezeMethod, StartBlocked, VolumeFrozen } from '../../../../agent/drivers/engine/contract.ts';

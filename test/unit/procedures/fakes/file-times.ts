@@ -1,4 +1,7 @@
-/** Virtual times for files. The kernel stamps them by the real clock, so an agent sees only the times that a test has given. */
+/**
+ * Virtual times for files. The kernel stamps them by the real clock, so an agent sees only the times that a
+ * test has given.
+ */
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** The life of one agent in a shared process. Code knows its agent by the async context, and a dead agent changes nothing. */
+/**
+ * The life of one agent in a shared process. Code knows its agent by the async context, and a dead agent
+ * changes nothing.
+ */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { after, type World } from '../../../../sim/world/world.ts';
 
@@ -36,7 +39,10 @@ export async function settle(): Promise<void> {
   }
 }
 
-/** Asks something outside of the agent, which answers after a virtual millisecond. `step` names a call that changes something. */
+/**
+ * Asks something outside of the agent, which answers after a virtual millisecond. `step` names a call that
+ * changes something.
+ */
 export function ask<T>(life: Life, work: () => T, step?: string): Promise<T> {
   return new Promise((resolve, reject) =>
     later(life, 1, () => {

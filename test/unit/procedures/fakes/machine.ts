@@ -1,6 +1,7 @@
 /**
- * The machine as an agent sees it: virtual time, files whose changes are steps, and tools that start no process. Code outside of
- * an agent keeps the real ones. Nothing is put back, so the test needs a process of its own.
+ * The machine as an agent sees it: virtual time, files whose changes are steps, and tools that start no
+ * process. Code outside of an agent keeps the real ones. Nothing is put back, so the test needs a process of
+ * its own.
  */
 import processes from 'node:child_process';
 import { EventEmitter } from 'node:events';

@@ -1,4 +1,7 @@
-/** The child process of a mirror, within the test's process. It sends whole files; test/engine/mirror has the real one. */
+/**
+ * The child process of a mirror, within the test's process. It sends whole files; test/engine/mirror has the
+ * real one.
+ */
 import { EventEmitter } from 'node:events';
 import { Duplex } from 'node:stream';
 import {

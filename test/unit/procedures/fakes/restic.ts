@@ -1,4 +1,7 @@
-/** The commands of restic that shoal uses, on a repository in memory. test/hosts and test/long/data have restic itself. */
+/**
+ * The commands of restic that shoal uses, on a repository in memory. test/hosts and test/long/data have
+ * restic itself.
+ */
 import { type Files, firstHalf, readFiles, writeFiles } from './files.ts';
 
 export interface Saved {
@@ -20,7 +23,9 @@ export interface Invocation {
   mounted: string;
 }
 
-/** Pauses where the container may be stopped with its work half done. Returns the exit code and the output. */
+/**
+ * Pauses where the container may be stopped with its work half done. Returns the exit code and the output.
+ */
 export function* restic(
   repository: Repository,
   { args, given, mounted }: Invocation,

@@ -53,7 +53,10 @@ export const settle = ({ bed }: Scene): Promise<unknown> => play(bed, SETTLE_MS)
 export const type = (scene: Scene, asker: Machine, line: string): Promise<boolean> =>
   give(scene, asker, `shoal ${line}`, ordersOf(line).order);
 
-/** Runs a command that chooses the data on `chosen`. A host that does not hear it writes on, which the person has not chosen. */
+/**
+ * Runs a command that chooses the data on `chosen`. A host that does not hear it writes on, which the person
+ * has not chosen.
+ */
 export async function choose(scene: Scene, asker: Machine, chosen: Machine, line: string): Promise<void> {
   const { bed, ledger, volume } = scene;
   const isDone = await type(scene, asker, line);

@@ -1,4 +1,7 @@
-/** The law of folders: a move succeeds exactly if the target has no files that a person or a task has written, and changes no such files. */
+/**
+ * The law of folders: a move succeeds exactly if the target has no files that a person or a task has written,
+ * and changes no such files.
+ */
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { startAgent } from '../../../../sim/machine/host.ts';

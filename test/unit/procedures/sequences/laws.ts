@@ -1,10 +1,12 @@
 /**
  * Runs a command, and checks the laws of data:
  * 1. A restore leaves the protection as it is, and lists the changes that a deploy would.
- * 2. For each volume, `latest` brings back no write that a person has gone back from, if another backup exists. It loses no
+ * 2. For each volume, `latest` brings back no write that a person has gone back from, if another backup
+ * exists. It loses no
  *    write that a backup of the data in use has.
  * 3. Without force, no two hosts write one volume. Every lost write lies in an announced span.
- * 4. Every advised command is accepted, and every announced failover happens. On hosts that are well, the task runs.
+ * 4. Every advised command is accepted, and every announced failover happens. On hosts that are well, the
+ * task runs.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { pathInRepository } from '../../../../agent/data/backups/layout.ts';

@@ -1,4 +1,6 @@
-/** Lets tasks and outsiders write numbers to the copies of one volume, and finds these numbers on the disks. */
+/**
+ * Lets tasks and outsiders write numbers to the copies of one volume, and finds these numbers on the disks.
+ */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { connects } from '../../../../sim/network/paths.ts';

@@ -1,4 +1,6 @@
-/** Lets every running task write numbers, and knows from the files alone which of them the data in use has. */
+/**
+ * Lets every running task write numbers, and knows from the files alone which of them the data in use has.
+ */
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { TRUE_WALL_MS } from '../../../../sim/machine/clocks.ts';
@@ -15,7 +17,9 @@ export interface Oracle {
   times: number[];
   /** the writes that the newest container has */
   present: Set<number>;
-  /** the writes that have left the data in use, and those that have returned to it; the laws empty both lists */
+  /**
+   * the writes that have left the data in use, and those that have returned to it; the laws empty both lists
+   */
   lost: number[];
   returned: number[];
   /** the writes that a person has gone back from */

@@ -1,4 +1,7 @@
-/** Reads shoal's answers as a person does: for the losses that they announce, their promises and their commands. */
+/**
+ * Reads shoal's answers as a person does: for the losses that they announce, their promises and their
+ * commands.
+ */
 import type { Order } from '../ask.ts';
 
 export type Span = [from: number, to: number];

@@ -36,8 +36,8 @@ export function meshSocketMounter(
   };
 
   /**
-   * A running container cannot mount a new socket. So if the relay has died, this kills the containers that mount
-   * its socket, and their tasks restart.
+   * A running container cannot mount a new socket. So if the relay has died, this kills the containers that
+   * mount its socket, and their tasks restart.
    */
   async function clearDead(paths: RelaySocketPaths): Promise<void> {
     if ((await faultOf(paths.mounted)) !== 'ECONNREFUSED') return;
@@ -60,7 +60,8 @@ export function meshSocketMounter(
     const isOpen = async () => !(await faultOf(paths.mounted));
     if (!(await until(isOpen, { everyMs: LOOK_MS, forMs: timing.createMs })))
       throw new DockerFailed(`the mesh's socket for containers did not open at ${paths.mounted}`);
-    // Copy the group and mode of the engine's socket, so that the same users have access, as with `group_add`.
+    // Copy the group and mode of the engine's socket, so that the same users have access, as with
+    // `group_add`.
     const { gid, mode } = statSync(engineSocket);
     chownSync(paths.mounted, -1, gid);
     chmodSync(paths.mounted, mode);

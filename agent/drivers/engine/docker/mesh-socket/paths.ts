@@ -1,4 +1,7 @@
-/** The files behind the socket that containers mount. They lie beside the agent's own socket, which no other agent shares. */
+/**
+ * The files behind the socket that containers mount. They lie beside the agent's own socket, which no other
+ * agent shares.
+ */
 import { openSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 
@@ -20,8 +23,8 @@ const MAX_ADDRESS_LENGTH = 107;
 const openFolders = new Map<string, number>();
 
 /**
- * Returns the address of a socket file. The kernel limits socket paths to 107 bytes, so a longer path goes through
- * a file descriptor of its folder.
+ * Returns the address of a socket file. The kernel limits socket paths to 107 bytes, so a longer path goes
+ * through a file descriptor of its folder.
  */
 export function unixSocketAddress(path: string): string {
   if (Buffer.byteLength(path) <= MAX_ADDRESS_LENGTH) return path;

@@ -1,8 +1,8 @@
 /**
  * A separate program, `relay.ts SOCKET AGENT`: listens on the socket that containers mount, and forwards its
- * connections to the agent. A bind mount stays tied to one inode, so a socket that each new agent recreated would
- * be dead in running containers (rule A1). The relay keeps running through upgrades, so it does not parse what it
- * relays, and imports no other file.
+ * connections to the agent. A bind mount stays tied to one inode, so a socket that each new agent recreated
+ * would be dead in running containers (rule A1). The relay keeps running through upgrades, so it does not
+ * parse what it relays, and imports no other file.
  */
 import { statSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';

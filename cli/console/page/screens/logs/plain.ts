@@ -4,7 +4,9 @@
 export const MAX_LINE_LENGTH = 4_000;
 
 const ESCAPE = '\u001b';
-/** Control sequences (colours, cursor), operating system commands (title, links), and short escape sequences. */
+/**
+ * Control sequences (colours, cursor), operating system commands (title, links), and short escape sequences.
+ */
 const SEQUENCES = new RegExp(
   `${ESCAPE}(?:\\[[0-?]*[ -/]*[@-~]|\\][^\u0007${ESCAPE}]*(?:\u0007|${ESCAPE}\\\\)|[ -/]*[0-~])`,
   'g',
@@ -22,6 +24,8 @@ export function shortened(text: string): string {
   return [...text.slice(0, MAX_LINE_LENGTH), `… (${rest} more characters)`].join('');
 }
 
-/** Returns a pattern that finds the text in any case, and that `split` keeps. Null: nothing is searched for. */
+/**
+ * Returns a pattern that finds the text in any case, and that `split` keeps. Null: nothing is searched for.
+ */
 export const patternOf = (search: string): RegExp | null =>
   search === '' ? null : new RegExp(`(${search.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')})`, 'i');

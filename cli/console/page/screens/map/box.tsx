@@ -66,7 +66,10 @@ export function HostBox({ box, isDense }: { box: Box; isDense: boolean }) {
   );
 }
 
-/** The power button, which only the hosts of `npm start` have. They exist to be killed, so it needs no confirmation. */
+/**
+ * The power button, which only the hosts of `npm start` have. They exist to be killed, so it needs no
+ * confirmation.
+ */
 function Plug({ name }: { name: string }) {
   const [error, setError] = useState('');
   const [isBusy, setBusy] = useState(false);

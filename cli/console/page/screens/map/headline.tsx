@@ -50,7 +50,10 @@ interface Said {
 
 const Since = ({ at }: { at: number }) => <span aria-hidden="true"> · {duration(now.value - at)}</span>;
 
-/** Returns why a task does not start, or '' if it is starting. The short pause after a host's loss does not count. */
+/**
+ * Returns why a task does not start, or '' if it is starting. The short pause after a host's loss does not
+ * count.
+ */
 const obstacleOf = ({ state, message, obstacle }: TaskInfo): string =>
   TASK_TONES[state] === 'busy' ? '' : (obstacle ?? message ?? '');
 
@@ -141,7 +144,9 @@ const ofOldView = ({ title }: Said): Said => ({
   detail: <>Last known: {title}</>,
 });
 
-/** True if the summary of a loss already covers this problem: it is about one of its hosts or waiting tasks. */
+/**
+ * True if the summary of a loss already covers this problem: it is about one of its hosts or waiting tasks.
+ */
 const isTold = ({ kind, subject }: Problem, { hosts, waiting }: LossSummary): boolean =>
   subject.type === 'host'
     ? hosts.includes(subject.name)

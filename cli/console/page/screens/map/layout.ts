@@ -10,7 +10,9 @@ export interface Tile {
   hue: string;
   /** the lost host from which the task has come */
   from?: string | undefined;
-  /** The tile only marks where a task of a lost host was. The task is now on this host, or nowhere if null. */
+  /**
+   * The tile only marks where a task of a lost host was. The task is now on this host, or nowhere if null.
+   */
   wentTo?: string | null;
 }
 

@@ -1,13 +1,16 @@
 /**
- * Follows the loss of a host, from its last sign of life until all of its tasks run again. All times are those of the
- * browser's clock, so the clocks of the hosts do not matter.
+ * Follows the loss of a host, from its last sign of life until all of its tasks run again. All times are
+ * those of the browser's clock, so the clocks of the hosts do not matter.
  */
 import type { AnswerFreshness, HostInfo, TaskInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { MeshState } from '../../../../../protocol/base/contract/state.ts';
 
 /** After a longer pause between two lines of the stream, the page has not seen when something happened. */
 const MAX_PAUSE_MS = 3000;
-/** In a large mesh the answering host does not observe every host. An older sign of life says nothing about the time of a loss. */
+/**
+ * In a large mesh the answering host does not observe every host. An older sign of life says nothing about
+ * the time of a loss.
+ */
 const MAX_SIGN_AGE_MS = 5000;
 
 export interface Loss {
@@ -124,7 +127,10 @@ export interface LossSummary {
   took: string | null;
 }
 
-/** Summarises the latest losses as one if they overlap in time. Otherwise one loss would show as recovered while another host's tasks still wait. */
+/**
+ * Summarises the latest losses as one if they overlap in time. Otherwise one loss would show as recovered
+ * while another host's tasks still wait.
+ */
 export function summarizeLosses(losses: Loss[]): LossSummary | null {
   const endOf = ({ end }: Loss) => end?.at ?? Number.MAX_SAFE_INTEGER;
   const told: Loss[] = [];

@@ -14,7 +14,10 @@ effect(() => {
 
 const NONE = NO_WATCH.losses;
 
-/** The list stays the same object while no host is lost, so that the stream's keep-alive lines cause no redraw. */
+/**
+ * The list stays the same object while no host is lost, so that the stream's keep-alive lines cause no
+ * redraw.
+ */
 export const losses = computed(() => (watch.value.losses.length > 0 ? watch.value.losses : NONE));
 
 export const story = computed(() => summarizeLosses(losses.value));

@@ -1,4 +1,7 @@
-/** Shows what the loss or the drain of hosts would do: as a panel of the map, and in the confirmation of a drain. */
+/**
+ * Shows what the loss or the drain of hosts would do: as a panel of the map, and in the confirmation of a
+ * drain.
+ */
 import { useMemo, useState } from 'preact/hooks';
 import type {
   Outage,

@@ -1,4 +1,7 @@
-/** The automatic updates of some services: when their tags were checked, and what becomes of the newest digests. */
+/**
+ * The automatic updates of some services: when their tags were checked, and what becomes of the newest
+ * digests.
+ */
 import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { AutoUpdateInfo } from '../../../../../protocol/base/contract/auto-update.ts';
 import { formatInterval } from '../../../../../protocol/base/formats/auto-update.ts';

@@ -22,7 +22,10 @@ import {
   useCall,
 } from '../../parts/index.ts';
 
-/** A service with more tasks is explained one task at a time, since each explanation costs the agent an auction. */
+/**
+ * A service with more tasks is explained one task at a time, since each explanation costs the agent an
+ * auction.
+ */
 const MAX_AT_ONCE = 12;
 
 export function Placement({ service, task }: { service: ServiceInfo; task: string }) {

@@ -171,7 +171,10 @@ const TaskActions = ({ task, onRestart }: Pick<TasksProps, 'onRestart'> & { task
 /** The live state does not tell when a stopping task ends. */
 const AGAIN_MS = 2_000;
 
-/** Joins the live tasks of some services with those that must be asked for: stopping ones, and on request exited ones. */
+/**
+ * Joins the live tasks of some services with those that must be asked for: stopping ones, and on request
+ * exited ones.
+ */
 function useTasks(services: readonly ServiceInfo[], all: boolean) {
   const ids = new Set(services.map(({ id }) => id));
   const live = mesh.value?.tasks.filter(({ serviceId }) => ids.has(serviceId)) ?? [];

@@ -132,7 +132,10 @@ const BACKSPACE = '\u007f';
 const INTERRUPT = '\u0003';
 const END = '\u0004';
 
-/** Edits a line as a terminal's driver would, for a shell that runs without a terminal. Returns a function that takes typed text. `echo` shows it, and `send` gets each finished line. */
+/**
+ * Edits a line as a terminal's driver would, for a shell that runs without a terminal. Returns a function
+ * that takes typed text. `echo` shows it, and `send` gets each finished line.
+ */
 function typedLines(echo: (text: string) => void, send: (line: string) => void): (typed: string) => void {
   let line: string[] = [];
   const finish = (text: string): void => {

@@ -7,7 +7,10 @@ const MAX_PAUSE_MS = 4_000;
 const STEADY_MS = 1_500;
 /** The screen is drawn at most this often, however fast lines arrive. */
 const DRAW_MS = 120;
-/** In a flood each line delays the next drawing by 2 ms, up to this limit. Otherwise drawing leaves no time to read. */
+/**
+ * In a flood each line delays the next drawing by 2 ms, up to this limit. Otherwise drawing leaves no time to
+ * read.
+ */
 const MAX_DRAW_MS = 1_000;
 
 export type Reading = { is: 'opening' | 'open' | 'ended' } | { is: 'broken'; error: Error };

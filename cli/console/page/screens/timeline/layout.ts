@@ -66,7 +66,10 @@ export function columnsOf(events: readonly EventInfo[], { fromMs, stepMs }: Axis
 const GOES = /^host\.(suspect|stalled|agent-down|failed)$/;
 const RETURNS = /^host\.(back|joined|left|removed)$/;
 
-/** Finds the outages among the events of one host. An outage may have begun before the axis, and may still last. */
+/**
+ * Finds the outages among the events of one host. An outage may have begun before the axis, and may still
+ * last.
+ */
 export function outagesOf(events: readonly EventInfo[], axis: Span, isAwayNow: boolean): Span[] {
   const outages: Span[] = [];
   const changes = events.filter(({ kind }) => GOES.test(kind) || RETURNS.test(kind));

@@ -9,7 +9,10 @@ import { markOf } from './layout.ts';
 
 const PAGE = 100;
 
-/** Splits the text of an event into what happened and who asked, which protocol/membership/verdict/mesh-event.ts puts at its end. */
+/**
+ * Splits the text of an event into what happened and who asked, which
+ * protocol/membership/verdict/mesh-event.ts puts at its end.
+ */
 function partsOf({ text, by, caller, user }: EventInfo): { what: string; who: string } {
   if (by === null) return { what: plainText(text), who: '' };
   const at = text.lastIndexOf(user ? `, by the user ${user} through ${by}` : `, by an operator on ${by}`);

@@ -1,4 +1,6 @@
-/** The backups on a schedule: the age of the last one, why a try has failed, and a button that makes one now. */
+/**
+ * The backups on a schedule: the age of the last one, why a try has failed, and a button that makes one now.
+ */
 
 import { useState } from 'preact/hooks';
 import type { BackupInfo } from '../../../../../protocol/base/contract/backups.ts';

@@ -1,4 +1,7 @@
-/** The moves that this tab has begun. They are kept outside the screen, so that one can look elsewhere meanwhile. */
+/**
+ * The moves that this tab has begun. They are kept outside the screen, so that one can look elsewhere
+ * meanwhile.
+ */
 import { signal } from '@preact/signals';
 import { stream } from '../../connection/index.ts';
 import { limitBody } from './bandwidth.tsx';

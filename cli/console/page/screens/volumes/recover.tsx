@@ -20,7 +20,10 @@ function isLost(volume: VolumeInfo): boolean {
 const isSupersededFor = ({ name }: VolumeInfo, backup: ListedBackup): boolean =>
   backup.supersededFor?.includes(name) ?? backup.isSuperseded === true;
 
-/** Of several stacks that mount the volume, the one that gave it its name counts. A service without a stack stands for itself. */
+/**
+ * Of several stacks that mount the volume, the one that gave it its name counts. A service without a stack
+ * stands for itself.
+ */
 function stackOf({ name, usedBy }: VolumeInfo): string {
   const users = (mesh.value?.services ?? []).filter((service) => usedBy.includes(service.name));
   const stacks = users.map((service) => service.stack ?? service.name).sort();

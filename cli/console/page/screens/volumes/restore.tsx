@@ -7,7 +7,10 @@ import { Button, Confirm, listed, Notice, Sentence, type Tone } from '../../part
 import { homeState } from './protection.tsx';
 import './volumes.css';
 
-/** The restores that this tab has begun, by volume. They outlive the screen, so that one can look elsewhere meanwhile. */
+/**
+ * The restores that this tab has begun, by volume. They outlive the screen, so that one can look elsewhere
+ * meanwhile.
+ */
 const restores = signal<Record<string, { tone: Tone; lines: string[] }>>({});
 
 export const isRestoring = (volume: string): boolean => restores.value[volume]?.tone === 'busy';

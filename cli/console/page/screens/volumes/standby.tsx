@@ -5,7 +5,10 @@ import { duration, now, State, useCall } from '../../parts/index.ts';
 
 const ASK_EVERY_MS = 5_000;
 
-/** Polls for the age of each standby and the last pause. Only the hosts know them, so the state stream lacks them. */
+/**
+ * Polls for the age of each standby and the last pause. Only the hosts know them, so the state stream lacks
+ * them.
+ */
 export function useStandbyDetails(volumes: readonly VolumeInfo[]): (volume: VolumeInfo) => VolumeInfo {
   const hasStandby = volumes.some(({ standby }) => standby);
   const { data } = useCall('GET /volumes', volumes.length > 0 ? {} : null, [

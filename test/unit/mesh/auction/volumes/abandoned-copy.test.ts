@@ -11,7 +11,10 @@ const DATA = { Type: 'volume', Source: 'data', Target: '/data' };
 const specWith = (Mounts: object[]) =>
   serviceSpec('db', 1, { TaskTemplate: { ContainerSpec: { Image: 'db:1', Mounts } } });
 
-/** The task runs on `first`. The host `next` has a copy too, but cannot pull the image, so no successor starts. */
+/**
+ * The task runs on `first`. The host `next` has a copy too, but cannot pull the image, so no successor
+ * starts.
+ */
 function meshWith(seed: number, mounts: object[]) {
   const mesh = readyMesh(3, { seed });
   deploy(mesh, hostOf(mesh, 1 + (seed % 3)), specWith(mounts));

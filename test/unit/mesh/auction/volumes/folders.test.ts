@@ -1,4 +1,7 @@
-/** Tasks with folders of hosts: one that is written to stays with its first host, all others bind a task to no host (rule D6). */
+/**
+ * Tasks with folders of hosts: one that is written to stays with its first host, all others bind a task to no
+ * host (rule D6).
+ */
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
 import { volumesToFind } from '../../../../../protocol/model/volumes/search.ts';

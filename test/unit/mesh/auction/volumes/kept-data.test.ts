@@ -1,4 +1,7 @@
-/** A move, a reboot or a lost host does not empty a database, and members of a quorum keep apart (rules D19, D24, C46). */
+/**
+ * A move, a reboot or a lost host does not empty a database, and members of a quorum keep apart (rules D19,
+ * D24, C46).
+ */
 
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
@@ -41,7 +44,10 @@ function started(...specs: ServiceSpec[]) {
   return { mesh, home, other: mesh.hosts.find((host) => host !== home)! };
 }
 
-/** Changes what the engine shows of the running container, as an older agent or the program would have made it. */
+/**
+ * Changes what the engine shows of the running container, as an older agent or the program would have made
+ * it.
+ */
 function show(
   mesh: Mesh,
   { engine }: Host,

@@ -1,4 +1,7 @@
-/** The readers of a folder run on its writer's host, and lose none of the files that were copied for them before (rule D6). */
+/**
+ * The readers of a folder run on its writer's host, and lose none of the files that were copied for them
+ * before (rule D6).
+ */
 import { describe, expect, it } from 'vitest';
 import { oneOffSpec } from '../../../../../agent/features/run/spec.ts';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';

@@ -1,4 +1,7 @@
-/** Volumes on file servers: one host at a time writes them, unless the service says that several may (rule D7). */
+/**
+ * Volumes on file servers: one host at a time writes them, unless the service says that several may
+ * (rule D7).
+ */
 
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';

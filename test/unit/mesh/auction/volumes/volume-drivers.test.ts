@@ -1,4 +1,6 @@
-/** Volumes with options may contain the same data under several names, so their tasks stay together (rule D7). */
+/**
+ * Volumes with options may contain the same data under several names, so their tasks stay together (rule D7).
+ */
 import { expect, it } from 'vitest';
 import { running } from '../../../../../sim/engine/engine.ts';
 import { boot, cutPower } from '../../../../../sim/machine/host.ts';

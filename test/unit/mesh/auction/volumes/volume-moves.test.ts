@@ -1,4 +1,6 @@
-/** Data moves only to a host that may run its task, and a stop for a copy is no end of the task (rule D21). */
+/**
+ * Data moves only to a host that may run its task, and a stop for a copy is no end of the task (rule D21).
+ */
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
 import { bestMoveTarget, checkVolumeMove } from '../../../../../protocol/control/commands/volumes/move.ts';

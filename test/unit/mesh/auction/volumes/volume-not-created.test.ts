@@ -1,4 +1,7 @@
-/** A host that was chosen for a new volume but cannot start the task has no data, so the task may go elsewhere (rule D4). */
+/**
+ * A host that was chosen for a new volume but cannot start the task has no data, so the task may go elsewhere
+ * (rule D4).
+ */
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
 import { listVolumes } from '../../../../../protocol/views/queries/volumes.ts';

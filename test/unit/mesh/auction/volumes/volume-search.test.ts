@@ -1,4 +1,7 @@
-/** Volumes that exist before shoal knows them, as those of `docker compose`: a task must find their data (rule D3). */
+/**
+ * Volumes that exist before shoal knows them, as those of `docker compose`: a task must find their data
+ * (rule D3).
+ */
 
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';

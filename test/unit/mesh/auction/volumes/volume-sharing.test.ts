@@ -1,4 +1,7 @@
-/** Whether replicas share a volume is settled when it is made: later services change nothing about existing data (rule D9). */
+/**
+ * Whether replicas share a volume is settled when it is made: later services change nothing about existing
+ * data (rule D9).
+ */
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
 import {
