@@ -1,6 +1,6 @@
 /**
- * One project per kind of test. `vitest run --project unit` needs nothing but Node. The others say in their README or
- * first lines what they need; where it is missing, their tests are skipped with a reason.
+ * One project per kind of test. `vitest run --project unit` needs nothing but Node. The others say in their
+ * README or first lines what they need; where it is missing, their tests are skipped with a reason.
  */
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
@@ -8,12 +8,14 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { SLOW_TOPICS, VM } from './test/topics.ts';
 
 const CORES = availableParallelism();
-/** Limits that end a test that hangs. Each is many times what a test takes, so that a busy machine fails none. */
+/**
+ * Limits that end a test that hangs. Each is many times what a test takes, so that a busy machine fails none.
+ */
 const TIMEOUTS = { testTimeout: 300_000, hookTimeout: 300_000, expect: { poll: { timeout: 60_000 } } };
 
 /**
- * Files that start first, so that short ones fill the end of a run. Vitest starts the largest files of each project
- * first, but these take longer than their size suggests.
+ * Files that start first, so that short ones fill the end of a run. Vitest starts the largest files of each
+ * project first, but these take longer than their size suggests.
  */
 const SLOW = /\/test\/(hosts\/|console\/|sim\/(rest|bank)\.|cli\/(demo|endings)\.|hostile\/)/;
 
@@ -39,11 +41,14 @@ const project = (name: string, include: string[], over: object) => ({
   test: { name, include, setupFiles: ['test/seed.ts'], ...TIMEOUTS, env: SHORT_WATCH, ...over },
 });
 
-/** Tests that compute: one file for each core. By default, vitest leaves one core free: half of a small machine. */
+/**
+ * Tests that compute: one file for each core. By default, vitest leaves one core free: half of a small
+ * machine.
+ */
 const busy = { maxWorkers: CORES, sequence: { groupOrder: 0 } };
 /**
- * Node loads the modules itself and keeps them from file to file, which takes half the time. Tests that replace a module
- * need vitest's own loader.
+ * Node loads the modules itself and keeps them from file to file, which takes half the time. Tests that
+ * replace a module need vitest's own loader.
  */
 const native = { isolate: false, experimental: { viteModuleRunner: false, nodeLoader: false } };
 const MOCKING = [
@@ -58,9 +63,15 @@ const MOCKING = [
 /** These tests replace Node's clocks and files, so they share their process with no other. */
 const PROCEDURES = ['test/unit/procedures/*.test.ts'];
 const UNIT = ['test/{unit,laws,style,script,docs}/**/*.test.ts', ...[...MOCKING, ...PROCEDURES].map((path) => `!${path}`)];
-/** Tests that wait for processes, engines and hosts. They mostly wait for timers, so it takes several to keep the cores busy. */
+/**
+ * Tests that wait for processes, engines and hosts. They mostly wait for timers, so it takes several to keep
+ * the cores busy.
+ */
 const waiting = { maxWorkers: CORES + 4, sequence: { groupOrder: 1 } };
-/** Long tests wait much of their time, so three files keep two cores busy. Each raises several hosts, so no machine runs more. */
+/**
+ * Long tests wait much of their time, so three files keep two cores busy. Each raises several hosts, so no
+ * machine runs more.
+ */
 const long = { setupFiles: ['test/seed.ts', 'test/cost.ts'], maxWorkers: 3, testTimeout: 1_800_000, hookTimeout: 1_800_000, sequence: { groupOrder: 2 } };
 /** Emulated machines need all cores, and so do dozens of agents that join at once. */
 const alone = { ...long, maxWorkers: 1, sequence: { groupOrder: 3 } };

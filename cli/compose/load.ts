@@ -166,6 +166,14 @@ const asBuilt = (services: readonly ServiceSpec[], deployed: readonly ServiceSpe
     return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec } };
   });
 
+const resolveNetworking = (project: ProjectDraft, report: Report): void => {
+  resolveShares(project, report);
+  resolvePorts(project, report);
+  dropFixedResolvers(project, report);
+  applyContainerNames(project, report);
+  applyLinks(project, report);
+};
+
 const loadTrees = (
   trees: readonly Value[],
   choice: ProjectChoice,
@@ -178,8 +186,7 @@ const loadTrees = (
   const { layers, project } = readProject(trees, choice, stack, options, report);
   const isRead = report.problems.length === 0;
   const first = startOf(choice.files[0]!.name);
-  // All services are resolved, so that a chosen one gets the same specification as in a deploy of the whole
-  // file.
+  // All services are resolved, so that a chosen one gets the same specification as in a full deploy.
   const chosen = isRead ? selectServices(project, options, first, report) : project.services;
   const home = options.env['HOME'];
   const relativeMounts = findRelativeMounts(project, stack);
@@ -195,11 +202,7 @@ const loadTrees = (
     one.written.startsWith('.') ? { ...one, path: onHost(one.path), localPath: one.path } : one,
   );
   if (!options.withoutFiles) readEnvFiles({ services: chosen }, { cwd: options.cwd, home, report });
-  resolveShares(project, report);
-  resolvePorts(project, report);
-  dropFixedResolvers(project, report);
-  applyContainerNames(project, report);
-  applyLinks(project, report);
+  resolveNetworking(project, report);
   resolveStartOrder(project, report);
   resolveSchedules(project, report);
   // Backups and drills add labels under `deploy`.
@@ -230,12 +233,8 @@ const loadTrees = (
     relativeMounts,
     onHost,
     project: { ownStack, mayBeEmpty: [...report.mayBeEmpty] },
-    externalNetworks: [...(project.networks ?? [])].flatMap(([key, { external, name }]) =>
-      external ? (name ?? key) : [],
-    ),
-    inactive: new Map(
-      [...(project.unchosen ?? [])].map(([name, [profile = '']]) => [`${stack}_${name}`, profile]),
-    ),
+    externalNetworks: externalNetworksOf(project),
+    inactive: inactiveServices(project, stack),
     notes: mergeRemarks(report, notesFor(project, chosen, report.notes)),
     reload: (more) =>
       loadTrees(trees, choice, { ...options, ...more }, { ...createReport(), refusesPipes: true }),
@@ -246,6 +245,12 @@ const loadTrees = (
     },
   };
 };
+
+const externalNetworksOf = ({ networks }: ProjectDraft): string[] =>
+  [...(networks ?? [])].flatMap(([key, { external, name }]) => (external ? (name ?? key) : []));
+
+const inactiveServices = ({ unchosen }: ProjectDraft, stack: string): Map<string, string> =>
+  new Map([...(unchosen ?? [])].map(([name, [profile = '']]) => [`${stack}_${name}`, profile]));
 
 const noServices = ({ unchosen }: ProjectDraft): string => {
   const [profile] = [...(unchosen?.values() ?? [])].flat();

@@ -65,7 +65,7 @@ function partsOf(members: string): Record<string, string> {
 }
 
 /** The routes of an interface, followed by those of the interfaces that it extends. */
-export function routesOf(name = 'Routes'): Route[] {
+export function routesOf(name = 'ApiRoutes'): Route[] {
   const text = declarationOf(name);
   const own = [...text.matchAll(ROUTE)].map(([, comment = '', route = '', members = '']) => ({
     name: route,

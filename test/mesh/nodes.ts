@@ -2,7 +2,8 @@
 
 import { connect, createServer, type Socket } from 'node:net';
 import { sha256 } from '../../agent/base/keys/node-crypto.ts';
-import { type CallStream, createMesh, type Mesh, type MeshOptions } from '../../agent/drivers/mesh/mesh.ts';
+import { type CallStream, createMesh, type Mesh } from '../../agent/drivers/mesh/mesh.ts';
+import type { MeshOptions } from '../../agent/drivers/mesh/options.ts';
 import type { AdmissionPolicy } from '../../agent/drivers/mesh/welcome.ts';
 import { freePorts } from '../../cli/demo/ports.ts';
 import type { PeerEndpoint } from '../../protocol/base/effect.ts';

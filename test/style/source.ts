@@ -11,6 +11,7 @@ export interface Source {
   text: string;
   /** `text` with spaces for comments and the insides of strings, so that a pattern matches only code */
   code: string;
+  comments: Span[];
   imports: Import[];
   exports: Export[];
   functions: FunctionSpan[];
@@ -54,8 +55,9 @@ export function sourceOf(path: string, text: string): Source {
   if (before?.text === text) return before;
   const { program, comments, errors } = parseSync(path, text);
   if (errors[0]) throw new Error(`${path}: ${errors[0].message}`);
-  const source: Source = { path, text, code: '', imports: [], exports: [], functions: [] };
-  const prose = comments.map(({ start, end }): Span => [start, end]);
+  const spans = comments.map(({ start, end }): Span => [start, end]);
+  const source: Source = { path, text, code: '', comments: spans, imports: [], exports: [], functions: [] };
+  const prose = [...spans];
   new Visitor({ ...findImports(source), ...findFunctions(source), ...findStrings(prose) }).visit(program);
   source.exports = program.body.flatMap((node) =>
     exportedBy(node).map((name) => ({ name, line: lineOf(text, node.start) })),

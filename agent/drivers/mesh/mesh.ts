@@ -5,19 +5,11 @@
 
 import type { Connection, Libp2p, Stream } from '@libp2p/interface';
 import type { PeerEndpoint } from '../../../protocol/base/effect.ts';
-import type { HostId, MeshId, SocketAddress } from '../../../protocol/base/identity.ts';
-import type { MeshCertificate } from '../../../protocol/rows/trust/certificate.ts';
-import type { Crypto } from '../../../protocol/rows/trust/crypto.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import { remoteAddress, toMultiaddr } from './address.ts';
 import { limitUnreadBytes, trackedCallStream } from './call-streams.ts';
-import {
-  closeRevokedLinks,
-  type MembershipStatus,
-  type RevocationState,
-  requireMemberLink,
-  screenNewLink,
-} from './cutoff.ts';
+import { closeRevokedLinks, type RevocationState, requireMemberLink, screenNewLink } from './cutoff.ts';
 import { ackOverdueMs, enableTcpKeepalive, isLinkDead } from './dead-links.ts';
 import { addressDialler } from './dial-address.ts';
 import {
@@ -43,7 +35,6 @@ import {
   startFlood,
 } from './gossip.ts';
 import { HANDSHAKE_PROTOCOL } from './handshake.ts';
-import type { IsMemberAliveAt } from './limits.ts';
 import {
   activeLink,
   awaitVerifiedLink,
@@ -54,6 +45,7 @@ import {
   type MeshLink,
 } from './links.ts';
 import { createLibp2pNode, listeningPort, startLibp2pNode } from './node.ts';
+import type { MeshOptions } from './options.ts';
 import { createOutbox, dropOutboxStream, enqueueMessage, type Outbox, UNICAST_PROTOCOL } from './outbox.ts';
 import { closeReplacedLink } from './replaced.ts';
 import type { PendingBulkTickets } from './second-connection.ts';
@@ -61,28 +53,6 @@ import { loadTcpInfoBinding } from './tcp-info.ts';
 import { answerHandshake, beginHandshake, type HandshakeContext } from './welcome.ts';
 
 export type { CallStream } from './frame-stream.ts';
-
-export interface MeshEvents {
-  /**
-   * A host is connected: certificates are verified, and the link works both ways. For an inbound link, `port`
-   * is the peer's source port.
-   */
-  peerUp(
-    host: HostId,
-    link: { chain: MeshCertificate[]; address: string; port: number; inbound: boolean },
-  ): void;
-  /** The last connection to a host has ended. */
-  peerDown(host: HostId): void;
-  /**
-   * A host sent a message with send(). If this returns a promise, no more is read from that host until it
-   * resolves.
-   */
-  frame(from: HostId, bytes: Uint8Array): Promise<void> | undefined;
-  /** A flooded message arrived; `from` is the neighbour that passed it on. */
-  flood(from: HostId, bytes: Uint8Array): void;
-  /** A host opened a call. */
-  call(from: HostId, stream: CallStream): void;
-}
 
 export interface Mesh {
   /** Starts listening. Throws one line when the address cannot be used. */
@@ -119,30 +89,6 @@ export interface Mesh {
   close(): Promise<void>;
   /** the port in use, once started */
   readonly address: { port: number };
-}
-
-export interface MeshOptions {
-  /** Ed25519 */
-  identity: { host: HostId; signing: { seed: Uint8Array } };
-  mesh: MeshId;
-  /** this host's own certificate first */
-  chain: MeshCertificate[];
-  crypto: Pick<Crypto, 'verify' | 'hash'>;
-  /** port 0: the system chooses */
-  listen: SocketAddress;
-  events: MeshEvents;
-  admitter?: HandshakeContext['admitter'];
-  /**
-   * returns a peer's membership; called for each call, and for all connections once a second and when the
-   * members change
-   */
-  standing?: (chain: MeshCertificate[]) => MembershipStatus;
-  lives?: IsMemberAliveAt;
-  /** Unix ms */
-  wall?: () => number;
-  /** idle timeout of on-demand links */
-  idleMs?: number;
-  log?: (line: string) => void;
 }
 
 export const CALL_PROTOCOL = '/shoal/call/1';

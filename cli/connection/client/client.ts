@@ -23,6 +23,7 @@ import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { EXEC_PROTOCOL } from '../../../protocol/base/formats/exec-frames.ts';
 import { badRequest, CommandError, ConnectionFault, messageOf, unreachable } from '../../base/failure.ts';
 import type { Io } from '../../base/io.ts';
+import { createDeadline, type Deadline } from './deadline.ts';
 import { howToStart, socketErrorReasons } from './no-agent.ts';
 import { type AgentTransport, socketTransport } from './transport.ts';
 import { createCallLimiter } from './turns.ts';
@@ -243,46 +244,7 @@ const parseAnswer = (way: AgentTransport, text: string): ApiEnvelope<unknown> =>
   return answer;
 };
 
-interface Deadline {
-  ms: number;
-  signal: AbortSignal;
-  stop(): void;
-  /** restarts the timeout with `ms` from now */
-  extend(ms: number): void;
-}
-
 const endOf = ({ signal }: Deadline, { abandon = signal }: LooseInput) => AbortSignal.any([signal, abandon]);
-
-const createDeadline = (ms: number): Deadline => {
-  const controller = new AbortController();
-  let running: object | undefined;
-  const start = (next: number): NodeJS.Timeout => {
-    const own = {};
-    running = own;
-    const judge = (): void => {
-      if (running === own) controller.abort();
-    };
-    // Read the socket before giving up: after a pause of this process (Ctrl-Z, a full pipe) the answer may
-    // wait there.
-    return setTimeout(() => setImmediate(() => setImmediate(judge)), next);
-  };
-  let timer = start(ms);
-  const stop = (): void => {
-    running = undefined;
-    clearTimeout(timer);
-  };
-  const deadline: Deadline = {
-    ms,
-    signal: controller.signal,
-    stop,
-    extend: (next) => {
-      stop();
-      deadline.ms = next;
-      timer = start(next);
-    },
-  };
-  return deadline;
-};
 
 /**
  * Yields the lines of a response. Calls `wait` before it waits for data and `heard` when data arrives, so

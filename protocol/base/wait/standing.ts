@@ -89,16 +89,13 @@ export const assessProgress = (
   // Ignore an earlier rollback if this command made no new version: the service is then as the command asked.
   const wentBack = service?.wentBack === true && (changesVersion(result.changed) || wasForward);
   const isReplaced = known > asked;
-  const isOver = ({ state, isFormer, exitCode }: TaskInfo): boolean =>
-    state === 'failed' &&
-    !isFormer &&
-    (typeof exitCode === 'number' || spec.TaskTemplate.RestartPolicy?.Condition === 'none');
   // A task that has gone back to its previous version gets the time to start, so that the command can say
   // what runs.
   const isReturning =
     progress === null && running < desired && own.length > 0 && own.every(({ state }) => state !== 'failed');
   const hasStopped = update === 'paused' && !isReturning;
-  const isLost = isReplaced || hasStopped || (wentBack && update === null) || troubled.some(isOver);
+  const hasFailedTask = troubled.some((task) => hasFailedForGood(task, spec));
+  const isLost = isReplaced || hasStopped || (wentBack && update === null) || hasFailedTask;
   const hasFormer = own.some(({ state, isFormer }) => state === 'running' && isFormer);
   const surplus = own.find(({ isSurplus }) => isSurplus);
   const isComplete =
@@ -136,6 +133,11 @@ export const assessProgress = (
       : (progress ?? restText(jobs, hasFormer, surplus)),
   };
 };
+
+const hasFailedForGood = ({ state, isFormer, exitCode }: TaskInfo, spec: DeployedService['spec']): boolean =>
+  state === 'failed' &&
+  !isFormer &&
+  (typeof exitCode === 'number' || spec.TaskTemplate.RestartPolicy?.Condition === 'none');
 
 const restText = (jobs: readonly TaskInfo[], hasFormer: boolean, surplus?: TaskInfo): string | null => {
   if (surplus) return `${surplus.name} ${surplus.message}, unless you pass --allow-downtime`;

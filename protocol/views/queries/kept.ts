@@ -10,12 +10,12 @@ import { routeKey } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
 import { aliasesOf, networksOf } from '../../model/services/attachments.ts';
 import { activeAliasesOf, activeNetworksOf } from '../../model/services/deferred.ts';
-import { versionNumbers } from '../../model/services/history.ts';
 import { specImage } from '../../model/services/image.ts';
 import { wantedAddressSpec } from '../../model/services/owners.ts';
 import { portKey, publishedAddresses } from '../../model/services/published.ts';
 import { ingressPortsOf, type Service } from '../../model/services/read.ts';
 import { specOfTask } from '../../model/services/releases.ts';
+import { versionNumbers } from '../../model/services/version-list.ts';
 import {
   routesOfReleases,
   servedPorts,

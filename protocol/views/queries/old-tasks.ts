@@ -12,8 +12,8 @@ import type { State } from '../../base/state.ts';
 import { isoText } from '../../base/time.ts';
 import { killedMessage, stopGraceWarning } from '../../base/words/old-tasks.ts';
 import { hostName } from '../../membership/verdict/view.ts';
-import { versionNumbers } from '../../model/services/history.ts';
 import { specOfTask } from '../../model/services/releases.ts';
+import { versionNumbers } from '../../model/services/version-list.ts';
 import { stopGraceOf } from '../../reconcile/containers/plan.ts';
 
 export interface StoppingContainer extends TaskStopInfo {

@@ -76,7 +76,7 @@ function routeBlocks(route: Route): Blocks {
 
 function typeBlocks(routes: readonly Route[]): Blocks {
   const names = new Set([
-    'Envelope',
+    'ApiEnvelope',
     ...routes.flatMap(({ parts }) => typesIn(Object.values(parts).join(' '))),
   ]);
   // A set also visits the entries that are added during the loop.
@@ -103,7 +103,7 @@ const introduction = (): Blocks => [
     `curl --unix-socket /run/shoal/shoal.sock http://shoal${API_PREFIX}/services`,
     `curl --unix-socket /run/shoal/shoal.sock http://shoal${API_PREFIX}/services/shop_web/scale -d '{"replicas": 3}'`,
   ),
-  `Bodies and answers are JSON. An answer has status 200 and is an ${linkTo('Envelope')}, with the result in \`data\`. ` +
+  `Bodies and answers are JSON. An answer has status 200 and is an ${linkTo('ApiEnvelope')}, with the result in \`data\`. ` +
     'Logs, events and the progress of long operations come as one JSON document a line, without an envelope. ' +
     'In a query, write `true` for a boolean. Types are written in TypeScript: `?` marks an optional key.',
 ];

@@ -7,9 +7,11 @@ import { ambient } from './ambient.ts';
 import { boundaries } from './boundaries.ts';
 import { citations } from './citations.ts';
 import { cliWings } from './cli-wings.ts';
+import { commentWidth } from './comment-width.ts';
 import { contract } from './contract.ts';
 import { coreWings } from './core-wings.ts';
 import { cycles } from './cycles.ts';
+import { exportNames } from './export-names.ts';
 import { unusedExports } from './exports.ts';
 import { filters } from './filters.ts';
 import { gates } from './gates.ts';
@@ -46,6 +48,7 @@ export const RULES: Rule[] = [
   syntax,
   plain,
   size,
+  commentWidth,
   words,
   sentences,
   labels,
@@ -55,4 +58,5 @@ export const RULES: Rule[] = [
   rulebookSize,
   registries,
   unusedExports,
+  exportNames,
 ];

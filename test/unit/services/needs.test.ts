@@ -6,9 +6,9 @@
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { publishHost } from '../../../protocol/membership/verdict/self.ts';
-import { historyOf } from '../../../protocol/model/services/history.ts';
 import { withFeatureNeeds, withoutFeatureNeeds } from '../../../protocol/model/services/needs.ts';
 import { SERVICE_GROUPS } from '../../../protocol/model/services/read.ts';
+import { historyOf } from '../../../protocol/model/services/version-list.ts';
 import { latestEntry } from '../../../protocol/rows/records/table.ts';
 import { serviceDetail } from '../../../protocol/views/queries/services.ts';
 import { placementInfo } from '../../../protocol/views/queries/why.ts';

@@ -9,7 +9,6 @@ import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { findService, isFailure } from '../../../model/services/find.ts';
 import {
-  historyOf,
   isRollback,
   type ServiceVersion,
   versionBeforeLastChange,
@@ -18,6 +17,7 @@ import {
 } from '../../../model/services/history.ts';
 import { rollbackTarget } from '../../../model/services/last-working.ts';
 import type { Service } from '../../../model/services/read.ts';
+import { historyOf } from '../../../model/services/version-list.ts';
 import { isJobOrHasEnded } from '../../../views/queries/runs-once.ts';
 import { isVersionRolledBack } from '../../../views/queries/stacks.ts';
 import { updateInfo } from '../../../views/queries/update.ts';

@@ -9,7 +9,7 @@ import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { AUTO_UPDATE_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { dryRunDeploy } from '../../../../protocol/control/commands/dry-run.ts';
-import { historyOf } from '../../../../protocol/model/services/history.ts';
+import { historyOf } from '../../../../protocol/model/services/version-list.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { servicesForBackup } from '../../../../protocol/views/queries/backup.ts';
 import { listServices } from '../../../../protocol/views/queries/services.ts';

@@ -6,7 +6,7 @@ import { PULL_POLICY_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { IMAGE_LABEL } from '../../../../protocol/base/formats/spec.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { findService, isFailure } from '../../../../protocol/model/services/find.ts';
-import { historyOf } from '../../../../protocol/model/services/history.ts';
+import { historyOf } from '../../../../protocol/model/services/version-list.ts';
 import { detailedHistory } from '../../../../protocol/views/queries/versions.ts';
 import {
   command,

@@ -5,8 +5,8 @@ import type { DeployResult, ServiceInfo } from '../../../../protocol/base/contra
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { splitClaimId } from '../../../../protocol/base/slot.ts';
 import { publishCertAndHost } from '../../../../protocol/membership/verdict/self.ts';
-import { historyOf } from '../../../../protocol/model/services/history.ts';
 import type { Service } from '../../../../protocol/model/services/read.ts';
+import { historyOf } from '../../../../protocol/model/services/version-list.ts';
 import { stewardOf } from '../../../../protocol/reconcile/containers/rollout.ts';
 import { serviceInfo } from '../../../../protocol/views/queries/services.ts';
 import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';

@@ -10,8 +10,6 @@ import {
   readSavedStack,
   stackExpiryNotes,
 } from '../../../../agent/data/restore/definition.ts';
-import type { AccessRuleChange } from '../../../../protocol/base/contract/access.ts';
-import { formatAccessRule } from '../../../../protocol/base/formats/access.ts';
 import { readRoutes } from '../../../../protocol/base/formats/route.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { hash32 } from '../../../../protocol/base/random.ts';
@@ -24,53 +22,17 @@ import { hostBody } from '../../../../protocol/membership/verdict/view.ts';
 import { beginCommandWrites, withSpecLabels } from '../../../../protocol/model/services/write.ts';
 import { accessRuleInfo, allRuleBindings } from '../../../../protocol/network/domains/access/guards.ts';
 import { nowPublicNotes } from '../../../../protocol/network/domains/access/notes.ts';
-import { listAccess, setAccessRuleCommands } from '../../../../protocol/network/domains/access/rules.ts';
-import { accessRulesOfRoute } from '../../../../protocol/network/domains/access/sites.ts';
+import { listAccess } from '../../../../protocol/network/domains/access/rules.ts';
 import { proxyPlan } from '../../../../protocol/network/domains/proxy.ts';
-import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { listDomains } from '../../../../protocol/views/queries/domains.ts';
 import { listRisks } from '../../../../protocol/views/risks/index.ts';
 import { runFor } from '../../../../sim/mesh/mesh.ts';
 import { madeUpKey } from '../../made-up-key.ts';
 import { ofKind } from '../findings.ts';
 import { CI, deploying, spec, usersMesh } from '../users.ts';
+import { BELOW, site, withRules } from './with-rules.ts';
 
-const BELOW = '*.preview.test';
 const PORT = { EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 81, PublishMode: 'host' }] } };
-
-const site = (name: string, host: string, access?: string, rest = {}) =>
-  spec(name, {}, { Labels: { 'shoal.host': host, ...(access && { 'shoal.access': access }) }, ...rest });
-
-function withRules() {
-  const world = usersMesh(2);
-  function set(name: string, change: Partial<AccessRuleChange>, user?: string): string {
-    const plan = setAccessRuleCommands(
-      world.state(),
-      { name, ...change },
-      user ? { name: user, hash: 'x' } : undefined,
-    );
-    return 'code' in plan ? plan.message : plan.commands.map((one) => world.tell(one)).join('');
-  }
-  for (const name of ['office', 'staff']) set(name, { allow: ['192.0.2.0/24'] });
-  return {
-    ...world,
-    set,
-    answer: (command: Command) => JSON.stringify(executeCommand(copyState(world.state()), command as never)),
-    down: () => JSON.stringify(planComposeDown(world.state(), 'shop', { services: null }, CI)),
-    deploy: (...services: ReturnType<typeof spec>[]) => world.tell(deploying('shop', services)),
-    served: () =>
-      proxyPlan(world.state(2))!.sites.flatMap(({ name, routes }) =>
-        routes.map(
-          (route) =>
-            `${name}${route.path} ${accessRulesOfRoute(route).map(formatAccessRule).join(' + ') || 'open'}`,
-        ),
-      ),
-    causes: () =>
-      listProblems(world.state(2))
-        .map(({ severity, cause }) => `${severity} ${cause}`)
-        .join(),
-  };
-}
 
 it('a rule from `domain add` still protects a stack that is removed and deployed again', () => {
   const { deploy, tell, answer, served } = withRules();
@@ -277,10 +239,7 @@ it("a stack's backup keeps its names closed in a mesh without their rule", () =>
   expect(next.served()).toEqual(['a.preview.test open']);
 });
 
-/**
- * Restores `shop`, which had a rule on a wildcard, beside a site of `bank`. The mesh refuses the route
- * `failing`.
- */
+/** Restores `shop`, which had a wildcard rule, beside a site of `bank`. The route `failing` is refused. */
 async function restoreBeside(host: string, failing?: string) {
   const { set, deploy, tell, state } = withRules();
   set('office', { domains: [BELOW] });
