@@ -3,7 +3,7 @@ import { API_PREFIX } from '../../../protocol/base/contract/api.ts';
 import { type Blocks, fenced, linkTo } from '../markdown.ts';
 
 export const stateStream = (): Blocks => [
-  `A client that shows the mesh needs no polling. The first ${linkTo('StateLine')} has a snapshot of hosts, services, tasks, volumes, domains, configs, secrets and [problems](#kinds-of-problems). ` +
+  `A client that shows the mesh needs no polling. The first ${linkTo('StateStreamLine')} has a snapshot of hosts, services, tasks, volumes, domains, configs, secrets and [problems](#kinds-of-problems). ` +
     'Later lines have changes: for each list, remove the entries whose `key` is in `gone`, and add or replace those in `put`. ' +
     'The stream has no specifications, and no content of configs or secrets.',
   fenced(
