@@ -32,7 +32,7 @@ it.each([
   });
   vi.useFakeTimers({ now: state().wall, toFake: ['setTimeout', 'Date', 'performance'] });
   onTestFinished(() => void vi.useRealTimers());
-  await page.release(id, 'Update', async () => ({ data: deploy(`${port}_2`), freshness: { silent: [] } }));
+  await page.runRelease(id, 'Update', async () => ({ data: deploy(`${port}_2`), freshness: { silent: [] } }));
   const shown = () => page.outcomes.value.get(id);
   while (shown().state === 'waiting') {
     await run(1);

@@ -52,7 +52,7 @@ vi.mock('../../agent/drivers/mesh/probe.ts', () => ({
   probeTcp: async (address: string, port: number) => (isOpen(address, port) ? 'open' : 'refused'),
 }));
 vi.mock('../../agent/features/domains/probe.ts', () => ({
-  async probe(endpoint: string, _: unknown, ms: number) {
+  async probeHttp(endpoint: string, _: unknown, ms: number) {
     const [address, port] = endpoint.split(':');
     if (!isOpen(address, Number(port))) return { status: 0, error: 'connection refused' };
     const { pageMs = 0 } = runAt(world, address)!.program;

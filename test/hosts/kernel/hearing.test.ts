@@ -31,8 +31,8 @@ describe.skipIf(!available().ok)('frames to a group', () => {
   });
 
   it('find the link of each container, although none has sent anything', async () => {
-    const script = `import { readLinkAddresses } from '${REPO}/agent/drivers/network/link-addresses.ts';
-      console.log(JSON.stringify([...await readLinkAddresses(new Map())].sort()));`;
+    const script = `import { readVethAddresses } from '${REPO}/agent/drivers/network/link-addresses.ts';
+      console.log(JSON.stringify([...await readVethAddresses(new Map())].sort()));`;
     expect(JSON.parse(await host.sh(`${process.execPath} --input-type=module`, script))).toEqual(LINKS);
   });
 

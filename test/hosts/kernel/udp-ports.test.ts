@@ -32,7 +32,7 @@ describe.skipIf(!available().ok)('a steady UDP client of a published port', () =
 
   /** Runs the agent's code in the host's namespace, with no program on its path. Returns the faults. */
   async function follow(entries: IngressPort[], nodeFlags = ''): Promise<string[]> {
-    const script = `const flows = (await import('${FLOWS}')).openFlows(() => {});
+    const script = `const flows = (await import('${FLOWS}')).openUdpFlowCleaner(() => {});
       await flows.follow(${JSON.stringify(entries)}, ${JSON.stringify([OLD, NEW])});
       process.stdout.write(JSON.stringify(flows.faults()), () => process.exit());`;
     return JSON.parse(

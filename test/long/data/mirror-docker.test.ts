@@ -20,9 +20,9 @@ vi.mock(import('../../../agent/drivers/engine/docker/cgroup-freezer.ts'), async 
   const real = await original();
   const { readdirSync } = await import('node:fs');
   const pids = (): number[] => readdirSync('/proc').map(Number).filter(Boolean);
-  const freezerOf = (id: string) =>
+  const findFreezerFile = (id: string) =>
     pids().reduce<string | null>((found, pid) => found ?? real.findFreezerFile(id, pid), null);
-  return { ...real, freezerOf };
+  return { ...real, findFreezerFile };
 });
 
 const without = whyNoDockerd();

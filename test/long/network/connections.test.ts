@@ -130,7 +130,7 @@ describe.skipIf(!ready.ok)('connections', () => {
   });
 
   it('cannot be ended without raw sockets, and the check of `doctor` says so', async () => {
-    const check = `import('${REPO}/agent/drivers/network/tcp-flows.ts').then((it) => it.checkTcpFlows()).then((lines) => console.log(lines.join()))`;
+    const check = `import('${REPO}/agent/drivers/network/tcp-flows.ts').then((it) => it.checkTcpCleanupSupport()).then((lines) => console.log(lines.join()))`;
     const said = async (...before: string[]) => ok(await world.bed.exec(1, [...before, NODE, '-e', check]));
     expect(await said()).toBe('');
     expect(await said('setpriv', '--bounding-set', '-net_raw')).toContain('NET_RAW');

@@ -30,14 +30,14 @@ secrets: { key: { external: true } }
 `;
 
 const WEBHOOK = `import { object, text } from '../../../base/wire/shape.ts';
-import { type ObjectType, OPERATORS, PLAIN_NAMES } from '../type.ts';
+import { type ObjectType, PLAIN_NAME_RULE, SEALED_FOR_OPERATORS } from '../type.ts';
 
-export const webhook: ObjectType<{ url: string }> = {
+export const webhookType: ObjectType<{ url: string }> = {
   type: 'webhook',
   shape: object({ url: text(2_000) }),
-  names: PLAIN_NAMES,
+  names: PLAIN_NAME_RULE,
   equalNames: 'newer',
-  sealedFor: OPERATORS,
+  sealedFor: SEALED_FOR_OPERATORS,
   wakes: 'nothing',
   isInBackups: true,
   most: 100,
@@ -53,8 +53,8 @@ function shoalWithWebhooks(tree: string): string {
   symlinkSync(join(REPO, 'node_modules'), join(tree, 'node_modules'));
   writeFileSync(join(tree, 'protocol/model/objects/types/webhook.ts'), WEBHOOK);
   const index = join(tree, 'protocol/model/objects/index.ts');
-  const listed = readFileSync(index, 'utf8').replace('  network,\n', '$&  webhook,\n');
-  writeFileSync(index, `import { webhook } from './types/webhook.ts';\n${listed}`);
+  const listed = readFileSync(index, 'utf8').replace('  networkType,\n', '$&  webhookType,\n');
+  writeFileSync(index, `import { webhookType } from './types/webhook.ts';\n${listed}`);
   return join(tree, 'cli/shoal');
 }
 

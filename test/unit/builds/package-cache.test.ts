@@ -8,7 +8,7 @@ import { cachedPackage, cachePackage } from '../../../cli/setup/provision/packag
 
 vi.mock('../../../cli/base/process/own-version.ts', async (original) => ({
   ...(await original<object>()),
-  OWN: { version: '1.0.0', build: 'new' },
+  OWN_VERSION: { version: '1.0.0', build: 'new' },
 }));
 
 it.each(['new', 'old'])('only a whole package of this build is used again (%s)', async (build) => {
