@@ -3,13 +3,13 @@ import { sourceOf } from '../source.ts';
 import { scripts } from '../tree.ts';
 
 const FOLDER = 'protocol/auction/filters/';
-const DECLARED = /^export const (\w+): Filter\b/gm;
+const DECLARED = /^export const (\w+): PlacementFilter\b/gm;
 /**
  * A host checks its own capacity once more before it starts or resumes a task. That chooses no host
  * (rule C16).
  */
 const isOwnCheck = (path: string, name: string): boolean =>
-  name === 'room' && path.startsWith('protocol/reconcile/');
+  name === 'capacityFilter' && path.startsWith('protocol/reconcile/');
 
 /** Rule C71. */
 export const filters: Rule = {
@@ -23,7 +23,7 @@ export const filters: Rule = {
       sourceOf(path, text).imports.flatMap(({ target = '', names, line }) =>
         names
           .filter((name) => isFilter(target, name) && !isOwnCheck(path, name))
-          .map((name) => `${path}:${line}: picks the filter ${name}: call canRun or ableHosts`),
+          .map((name) => `${path}:${line}: picks the filter ${name}: call canRunGroup or ableHosts`),
       ),
     );
     return { faults, seen: others.length };
@@ -32,7 +32,7 @@ export const filters: Rule = {
     {
       what: 'a filter that another one imports',
       files: {
-        [`${FOLDER}cores.ts`]: 'export const cores: Filter<HostFacts, Needs> = {};\n',
+        [`${FOLDER}cores.ts`]: 'export const cores: PlacementFilter<StaticHostFacts, Needs> = {};\n',
         [`${FOLDER}a.ts`]: "import { cores } from './cores.ts';\n",
       },
       fault: /a\.ts:1: picks the filter cores/,

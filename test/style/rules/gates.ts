@@ -4,8 +4,8 @@ import { scripts } from '../tree.ts';
 
 /** These change with each release, so a gate that compares with one would close again. */
 const MOVING = new Map([
-  ['protocol/membership/verdict/level.ts', 'LEVEL'],
-  ['protocol/base/formats/releases.ts', 'RELEASE'],
+  ['protocol/membership/verdict/level.ts', 'RELEASE_LEVEL'],
+  ['protocol/base/formats/releases.ts', 'CURRENT_RELEASE'],
 ]);
 
 /** These write the level into the record of a host. */
@@ -31,13 +31,18 @@ export const gates: Rule = {
   plants: [
     {
       what: 'an import of the level',
-      files: { 'agent/gate.ts': "import { LEVEL } from '../protocol/membership/verdict/level.ts';\n" },
-      fault: /agent\/gate\.ts: uses LEVEL/,
+      files: {
+        'agent/gate.ts': "import { RELEASE_LEVEL } from '../protocol/membership/verdict/level.ts';\n",
+      },
+      fault: /agent\/gate\.ts: uses RELEASE_LEVEL/,
     },
     {
       what: 'a comparison beside the definition',
-      files: { 'protocol/membership/verdict/level.ts': 'const LEVEL = 2;\nconst isOld = 1 < LEVEL;\n' },
-      fault: /level\.ts: uses LEVEL/,
+      files: {
+        'protocol/membership/verdict/level.ts':
+          'const RELEASE_LEVEL = 2;\nconst isOld = 1 < RELEASE_LEVEL;\n',
+      },
+      fault: /level\.ts: uses RELEASE_LEVEL/,
     },
   ],
 };

@@ -3,7 +3,7 @@ import { lineOf, scripts } from '../tree.ts';
 
 const CLAIM = 'protocol/rows/records/claim.ts';
 /** a comparison with a stored value of a claim's `run`, from either side */
-const COMPARED = /(?:[=!]==| [<>]=?|\bcase)\s+RUN\.|\bRUN\.\w+\)?\s+(?:[=!]==|[<>])/g;
+const COMPARED = /(?:[=!]==| [<>]=?|\bcase)\s+CLAIM_PHASE\.|\bCLAIM_PHASE\.\w+\)?\s+(?:[=!]==|[<>])/g;
 
 export const phases: Rule = {
   name: 'the phase of a claim is asked for by its name',
@@ -12,14 +12,14 @@ export const phases: Rule = {
     const faults = others.flatMap(([path, text]) =>
       [...text.matchAll(COMPARED)].map(
         ({ index }) =>
-          `${path}:${lineOf(text, index)}: compares with RUN: use a phase of ${CLAIM}, such as hasWon`,
+          `${path}:${lineOf(text, index)}: compares with CLAIM_PHASE: use a phase of ${CLAIM}, such as hasWon`,
       ),
     );
     return { faults, seen: others.length };
   },
-  plants: ['body.run >= RUN.started', 'RUN.healthy === run'].map((what) => ({
+  plants: ['body.run >= CLAIM_PHASE.started', 'CLAIM_PHASE.healthy === run'].map((what) => ({
     what,
     files: { 'protocol/a.ts': `${what};\n` },
-    fault: /a\.ts:1: compares with RUN/,
+    fault: /a\.ts:1: compares with CLAIM_PHASE/,
   })),
 };

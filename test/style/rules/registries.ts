@@ -5,8 +5,8 @@ import { scripts, type Tree } from '../tree.ts';
 /** Folders with one file for each kind of thing. `declares` tells such a file from shared code. */
 const REGISTRIES: { folder: string; declares: RegExp }[] = [
   { folder: 'protocol/rows/records', declares: /^export const (\w+): RecordKind</m },
-  { folder: 'protocol/auction/filters', declares: /^export const (\w+): Filter\b/m },
-  { folder: 'protocol/model/services/options', declares: /^export const (\w+): Option</m },
+  { folder: 'protocol/auction/filters', declares: /^export const (\w+): PlacementFilter\b/m },
+  { folder: 'protocol/model/services/options', declares: /^export const (\w+): SpecOption</m },
   { folder: 'protocol/network/dns/types', declares: /^export const (\w+): RecordType\b/m },
   { folder: 'cli/commands', declares: /^export const (define): CommandModule\b/m },
   { folder: 'sim/checks', declares: /^export const (\w+): Check\b/m },

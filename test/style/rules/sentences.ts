@@ -54,7 +54,7 @@ const WORDING = [
 ];
 
 const SEARCH = String.raw`\.(?:includes|startsWith|endsWith|indexOf|match)\(`;
-const SENTENCE = String.raw`\b(?:message|why|reason|note|progress|output|(?:textOf|messageOf|firstLineOf)\(\w+\))`;
+const SENTENCE = String.raw`\b(?:message|why|reason|note|progress|output|(?:errorText|messageOf|firstLineOf)\(\w+\))`;
 /** A search in a value that is named like a sentence. */
 const IN_SENTENCE = new RegExp(
   String.raw`${SENTENCE}\??${SEARCH}|\.(?:test|exec)\([\w.?]*${SENTENCE}[) ]`,

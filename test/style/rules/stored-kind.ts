@@ -30,12 +30,12 @@ export const storedKind: Rule = {
   plants: [
     {
       what: 'a write',
-      files: { 'protocol/control/commands/a.ts': "\nwriteAt(state, 'service', id);\n" },
+      files: { 'protocol/control/commands/a.ts': "\nwriteAtStamp(state, 'service', id);\n" },
       fault: /a\.ts:2: names the stored kind/,
     },
     {
       what: 'a read in the agent',
-      files: { 'agent/a.ts': "idsOf(state.table, 'service');\n" },
+      files: { 'agent/a.ts': "rowIds(state.table, 'service');\n" },
       fault: /a\.ts:1: names the stored kind/,
     },
     {

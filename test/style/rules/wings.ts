@@ -10,7 +10,7 @@ const MAIN = 'agent/main.ts';
 const wingOf = (path: string): string | undefined => /^agent\/([^/]+)\//.exec(path)?.[1];
 
 export const wings: Rule = {
-  name: 'the wings of agent/ import in one direction, and only startup/ knows `Member`',
+  name: 'the wings of agent/ import in one direction, and only startup/ knows `RunningMember`',
   check: (tree) => {
     const sources = scripts(tree).map(([path, text]) => sourceOf(path, text));
     return {
@@ -60,16 +60,16 @@ export const wings: Rule = {
       plant(text, 'agent/base/b/a.ts', text, /a\.ts:1: imports from data\/, which comes after base\//),
     ),
     plant(
-      'a `Member` in another wing',
+      'a `RunningMember` in another wing',
       'agent/base/a.ts',
-      'export interface Member {}',
-      /a\.ts:1: names Member/,
+      'export interface RunningMember {}',
+      /a\.ts:1: names RunningMember/,
     ),
     plant(
-      'a `Member` in main.ts',
+      'a `RunningMember` in main.ts',
       MAIN,
-      "import type { Member as All } from './startup/member.ts';",
-      /main\.ts:1: names Member/,
+      "import type { RunningMember as All } from './startup/parts.ts';",
+      /main\.ts:1: names RunningMember/,
     ),
   ],
 };
@@ -109,11 +109,10 @@ function importFaults({ path, imports }: Source): string[] {
   });
 }
 
-function memberFaults({ path, text, code, imports }: Source): string[] {
+function memberFaults({ path, text, code }: Source): string[] {
   if (!path.startsWith('agent/') || wingOf(path) === 'startup') return [];
-  // The core has a type of the same name.
-  if (imports.some(({ target, names }) => target?.startsWith('protocol/') && names.includes('Member')))
-    return [];
-  const at = code.search(/\bMember\b/);
-  return at < 0 ? [] : [`${path}:${lineOf(text, at)}: names Member: declare the few parts that it needs`];
+  const at = code.search(/\bRunningMember\b/);
+  return at < 0
+    ? []
+    : [`${path}:${lineOf(text, at)}: names RunningMember: declare the few parts that it needs`];
 }

@@ -6,22 +6,22 @@ const CHANGE = 'protocol/control/change/';
 /** The functions that write a specification. */
 const WRITERS = [
   'createService',
-  'writeChanges',
+  'writeChangedGroups',
   'writeLabels',
   'writeMode',
-  'writePin',
+  'writePinnedDigest',
   'resumeUpdate',
   'writeRelease',
   'amendRelease',
   'dropRelease',
-  'restartFollowers',
-  'writeStep',
+  'restartDependants',
+  'writeChangeStep',
 ];
 /** Objects are stored in rows of the same kind, so their code removes them by the same function. */
 const REMOVERS = /\/objects\/|\/new-files\.ts$/;
 /** A write of one field group of a specification. The monitoring period is no part of it. */
 const GROUP_WRITE =
-  /writeGroup\([^;]*?(GROUPS\.(?!monitor|downtime)\w+|NEXT_GROUP|STOPPED_GROUP|labelGroup)/g;
+  /writeGroup\([^;]*?(SERVICE_GROUPS\.(?!monitor|downtime)\w+|NEXT_RELEASE_GROUP|STOPPED_GROUP|labelGroup)/g;
 
 function faultsOf({ path, text, code, imports }: Source): string[] {
   const isForbidden = (name: string): boolean =>
@@ -48,9 +48,12 @@ export const writers: Rule = {
     return { faults: others.flatMap(([path, text]) => faultsOf(sourceOf(path, text))), seen: others.length };
   },
   plants: [
-    plant("import { writeChanges } from './b.ts';", /a\.ts:1: writes a service by writeChanges/),
+    plant("import { writeChangedGroups } from './b.ts';", /a\.ts:1: writes a service by writeChangedGroups/),
     plant("import { removeService } from './b.ts';", /a\.ts:1: writes a service by removeService/),
-    plant('writeGroup(state, id, GROUPS.mode, mode);', /a\.ts:1: writes a service by GROUPS\.mode/),
+    plant(
+      'writeGroup(state, id, SERVICE_GROUPS.mode, mode);',
+      /a\.ts:1: writes a service by SERVICE_GROUPS\.mode/,
+    ),
   ],
 };
 
