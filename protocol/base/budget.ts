@@ -30,7 +30,7 @@ export function takeTokens(
 }
 
 /**
- * True if `spend` would succeed. Creates no budget, so it may be asked about an origin whose
+ * True if `takeTokens` would succeed. Creates no budget, so it may be asked about an origin whose
  * signature was not checked yet.
  */
 export const hasTokens = (

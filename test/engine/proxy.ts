@@ -9,7 +9,7 @@ export interface FaultyProxy {
   url: string;
   /**
    * decides for each request; `swallow`: it never reaches the engine; `hideAnswer`: only its answer is lost;
-   * `serverErrorProblem`: 500
+   * `serverError`: 500
    */
   rule(decide: (method: string, path: string) => Fault): void;
   /** number of requests with a fault so far */

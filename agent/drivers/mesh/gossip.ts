@@ -167,7 +167,7 @@ function introduce(gossip: FloodPubsub, link: MeshLink): void {
     const wanted = gossip.attached.has(link) && gossip.streams.get(link)?.outbound === opening;
     if (wanted) gossip.topology?.onConnect?.(link.connection.remotePeer, carrying(link.connection, stream));
   };
-  // Ignore a failure: the connection is gone or the peer is slow, and mendFlood() tries again.
+  // Ignore a failure: the connection is gone or the peer is slow, and repairFloodStreams() tries again.
   opening.then(tell, () => {});
 }
 

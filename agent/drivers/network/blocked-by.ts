@@ -1,6 +1,6 @@
 /**
  * Finds which firewall of this host drops packets, and the command that lets them pass. It ignores the chains
- * of iptables, since `../system/firewall-openings.ts` has added accept rules there. Those rules do not affect
+ * of iptables, since `base/system/accept-rules.ts` has added accept rules there. Those rules do not affect
  * other tables.
  */
 import { isOurChain, readNftChains } from './ruleset.ts';

@@ -244,7 +244,7 @@ const opened = async (passage: RequiredTraffic): Promise<string> =>
   `to allow it: ${(await firewallFixCommand(passage)) || `accept ${passage.nft.join(', and ')}`}`;
 
 /**
- * Lists the packets to this host that agent and tunnel need, as `../system/firewall-openings.ts` does for
+ * Lists the packets to this host that agent and tunnel need, as `base/system/accept-rules.ts` does for
  * iptables.
  */
 function inputOf(resolver: string, plan: NetworkPlan | null, port: number): RequiredTraffic {

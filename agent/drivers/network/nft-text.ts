@@ -26,7 +26,7 @@ export const nftBlockSet = (name: string, blocks: readonly IpBlock[]): string =>
     blocks.map((block) => addressIn(block, 0)),
   );
 
-/** Masks an address to its block: `ip daddr ${NFT_BLOCK_MASK} == @blocks`. */
+/** Masks an address to its block: `ip daddr ${BLOCK_MASK} == @blocks`. */
 export const BLOCK_MASK = '& 255.255.255.0';
 
 /**

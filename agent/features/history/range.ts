@@ -7,7 +7,7 @@ import { USAGE_TICK_MS } from './point.ts';
 
 /** The steps `firstStep` to `lastStep` of a ring, joined into `points` points of `stride` steps each. */
 export interface UsageRange {
-  /** index into `RINGS` */
+  /** index into `USAGE_RINGS` */
   ring: number;
   firstStep: number;
   lastStep: number;

@@ -17,7 +17,9 @@ export const CONNECT_COMMAND = 'shoal __connect';
  * skipped.
  */
 export const CONNECTED_BANNER = 'shoal: joined to the agent\n';
-/** Printed just before `JOINED` since 0.8: the other side also accepts HTTP/2, see `multiplex.ts`. */
+/**
+ * Printed just before `CONNECTED_BANNER` since 0.8: the other side also accepts HTTP/2, see `multiplex.ts`.
+ */
 export const HTTP2_BANNER = 'shoal: accepts HTTP/2\n';
 
 export type SshConnection = Duplex & { canMultiplex: boolean };
@@ -91,8 +93,8 @@ const endOf = async (
 };
 
 /**
- * Resolves when the other side has printed `JOINED`, and leaves the bytes after it in the stream. True: it
- * multiplexes.
+ * Resolves when the other side has printed `CONNECTED_BANNER`, and leaves the bytes after it in the stream.
+ * True: it multiplexes.
  */
 const joined = ({ stdout }: ChildProcessWithoutNullStreams): Promise<boolean> =>
   new Promise((resolve) => {

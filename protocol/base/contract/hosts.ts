@@ -56,7 +56,7 @@ export interface HostInfo {
   engine: string;
   version: string;
   /**
-   * commit of the agent, as in `Ping`; `0.1` or `0.2` for the two releases that print 0.1.0; absent if
+   * commit of the agent, as in `PingInfo`; `0.1` or `0.2` for the two releases that print 0.1.0; absent if
    * unknown
    */
   build?: string | undefined;

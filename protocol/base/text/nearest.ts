@@ -74,8 +74,8 @@ const READING =
   /^(get|cat|show|view|read|print|dump|export|list|ls|ps|inspect|describe|stat|stats|status|top|logs?|events|history|why|version|hosts|stacks|services|updates)$/;
 
 /**
- * Like `hint`, for flags and commands. It never proposes the opposite of what was typed, nor a command that
- * changes something for one that reads.
+ * Like `didYouMean`, for flags and commands. It never proposes the opposite of what was typed, nor a command
+ * that changes something for one that reads.
  */
 export const didYouMeanCommand = (word: string, known: readonly string[]): string =>
   didYouMean(

@@ -60,63 +60,63 @@ type Line = [ChangeGuard, GuardKind, ...OneForEach<typeof CHANGE_ORIGINS>];
  * against it:
  *
  * - A restore brings back services that have run, one after the other, so what they need may still be
- *   missing. It warns only of
- *   what it takes from another service, and of a missing site.
+ *   missing. It warns only of what it takes from another service, and of a missing site.
  * - A rollback is wanted in an emergency. It is refused only if it could not run, would harm another service,
- *   or would expose data.
- *   It has a note of its own for another volume.
+ *   or would expose data. It has a note of its own for another volume.
  * - `rollbackClashGuard` only warns, because the update that it concerns may be the very repair.
  * - Nothing may keep an operator from taking a domain off the internet.
  * - Docker's clients may move a service to another stack.
  * - A release waits in one row only after a deploy, and `lostFilesGuard` and `folderRollbackGuard` concern
  *   only earlier versions.
- * - Only a file is planned before a build, or renames a service, so `overtaken` and `lostDomainsGuard`
+ * - Only a file is planned before a build, or renames a service, so `overtakenGuard` and `lostDomainsGuard`
  *   concern no other origin.
  * - An operator may pin an image by hand although it has automatic updates, and those check their services
  *   themselves.
+ *
+ * The columns follow `CHANGE_ORIGINS`. The last two, which have no heading, are `automatic` and `remove`.
  */
 // biome-ignore format: the columns stay aligned
 export const GUARDS: readonly Line[] = [
-  //                  kind file docker restore update scale label rollback secret automatic remove
-  [specShapeGuard,             'shape',            REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [overtakenGuard,         'overtaken',        REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
-  [cloneIsolationGuard,         'isolation',        REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [drillSettingsGuard,            'drills',           REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [stackExpiryGuard,            'expiry-settings',  REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [volumeLocationGuard,      'volume-search',    REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [swappedVolumeGuard,       'other-folder',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, SKIP,    REFUSE, REFUSE,   REFUSE],
-  [renamedStackGuard,      'renamed-stack',    REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [standbysGuard,          'standby-settings', REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
-  [dataApartGuard,         'data-apart',       REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [unresolvedTagGuard,          'registry',         REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [otherStackGuard,        'other-stack',      REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [imageNameGuard,         'image-name',       REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [scheduleGuard,          'schedule',         REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [readOnlySocketGuard,            'socket',           REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
-  [rowSizeGuard,           'row-size',         REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [releaseSizeGuard,       'release-size',     REFUSE, REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,    REFUSE, REFUSE,   REFUSE],
-  [startOrderGuard,        'start-order',      REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [portsGuard,             'ports',            REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [closedPortGuard,        'closed-port',      REFUSE, WARN,   SKIP,   WARN,   SKIP,   REFUSE, SKIP,    SKIP,   SKIP,     SKIP],
-  [grantClashGuard,          'reserved',         REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
-  [agentChecksGuard,       'agent-checks',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
-  [unhealthySettingGuard,  'unhealthy',        REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
-  [runPolicyGuard,       'job-runs',         REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
-  [autoscaleGuard,         'autoscale',        REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
-  [knownSiteGuard,         'unknown-site',     REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
-  [autoUpdatesGuard,       'auto-updates',     REFUSE, REFUSE, SKIP,   WARN,   REFUSE, REFUSE, WARN,    REFUSE, SKIP,     REFUSE],
-  [bindFoldersGuard,           'folders',          REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
-  [backupSettingsGuard,           'backup-settings',  REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
-  [architectureGuard,        'processors',       REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
-  [domainsGuard,           'domains',          REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
-  [compressionGuard,       'domains',          REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, SKIP,    REFUSE, REFUSE,   SKIP],
+  //                      kind                file    docker  restore update  scale   label   rollback secret
+  [specShapeGuard,        'shape',            REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [overtakenGuard,        'overtaken',        REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
+  [cloneIsolationGuard,   'isolation',        REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [drillSettingsGuard,    'drills',           REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [stackExpiryGuard,      'expiry-settings',  REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [volumeLocationGuard,   'volume-search',    REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [swappedVolumeGuard,    'other-folder',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, SKIP,    REFUSE, REFUSE,   REFUSE],
+  [renamedStackGuard,     'renamed-stack',    REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [standbysGuard,         'standby-settings', REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [dataApartGuard,        'data-apart',       REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [unresolvedTagGuard,    'registry',         REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [otherStackGuard,       'other-stack',      REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [imageNameGuard,        'image-name',       REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [scheduleGuard,         'schedule',         REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [readOnlySocketGuard,   'socket',           REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [rowSizeGuard,          'row-size',         REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [releaseSizeGuard,      'release-size',     REFUSE, REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,    REFUSE, REFUSE,   REFUSE],
+  [startOrderGuard,       'start-order',      REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [portsGuard,            'ports',            REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [closedPortGuard,       'closed-port',      REFUSE, WARN,   SKIP,   WARN,   SKIP,   REFUSE, SKIP,    SKIP,   SKIP,     SKIP],
+  [grantClashGuard,       'reserved',         REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
+  [agentChecksGuard,      'agent-checks',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [unhealthySettingGuard, 'unhealthy',        REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [runPolicyGuard,        'job-runs',         REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [autoscaleGuard,        'autoscale',        REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [knownSiteGuard,        'unknown-site',     REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [autoUpdatesGuard,      'auto-updates',     REFUSE, REFUSE, SKIP,   WARN,   REFUSE, REFUSE, WARN,    REFUSE, SKIP,     REFUSE],
+  [bindFoldersGuard,      'folders',          REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [backupSettingsGuard,   'backup-settings',  REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [architectureGuard,     'processors',       REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [domainsGuard,          'domains',          REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
+  [compressionGuard,      'domains',          REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, SKIP,    REFUSE, REFUSE,   SKIP],
   [lostDomainsGuard,      'added-domains',    REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
-  [rollbackClashGuard,           'way-back',         WARN,   WARN,   WARN,   WARN,   WARN,   WARN,   WARN,    WARN,   WARN,     WARN],
-  [accessRulesGuard,       'access-rules',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
-  [accessBypassGuard,            'bypass',           REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [encryptionGuard, 'encryption',       REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [lostFilesGuard,         'lost-files',       SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   REFUSE,  SKIP,   SKIP,     SKIP],
-  [folderRollbackGuard,       'kept-folders',     SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   WARN,    SKIP,   SKIP,     SKIP],
+  [rollbackClashGuard,    'way-back',         WARN,   WARN,   WARN,   WARN,   WARN,   WARN,   WARN,    WARN,   WARN,     WARN],
+  [accessRulesGuard,      'access-rules',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
+  [accessBypassGuard,     'bypass',           REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [encryptionGuard,       'encryption',       REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [lostFilesGuard,        'lost-files',       SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   REFUSE,  SKIP,   SKIP,     SKIP],
+  [folderRollbackGuard,   'kept-folders',     SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   WARN,    SKIP,   SKIP,     SKIP],
 ];
 
 type Warning = GuardFault & { kind: GuardKind };

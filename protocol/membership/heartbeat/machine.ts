@@ -57,7 +57,8 @@ export function stepHeartbeat(state: HeartbeatState, input: HeartbeatInput): Hea
 }
 
 /**
- * Plans the next tick: once a period while all peers are heard, and up to every TICK_MS while one is late.
+ * Plans the next tick: once a period while all peers are heard, and up to every HEARTBEAT_TICK_MS while one
+ * is late.
  */
 function nextTickAt(state: HeartbeatState, now: Millis): Millis {
   const { heartbeatMs } = state.tunables;

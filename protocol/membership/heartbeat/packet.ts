@@ -59,7 +59,7 @@ export interface RelayedLoad {
 
 export interface HeartbeatPacket {
   type: PacketType;
-  /** idPrefix of the sender */
+  /** `hostIdPrefix` of the sender */
   sender: string;
   epoch: number;
   starts: number;

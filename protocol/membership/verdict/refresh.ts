@@ -165,8 +165,8 @@ function settleState(state: State, host: HostId, peer: PeerState, from: HostStat
 }
 
 /**
- * Undoes the shift of `heardAt` by `noteStall`. The host may have been silent during this host's stall. Now
- * that observers have failed it, only new heartbeats count.
+ * Undoes the shift of `heardAt` by `discountOwnStall`. The host may have been silent during this host's
+ * stall. Now that observers have failed it, only new heartbeats count.
  */
 function dropOwnStall(peer: PeerState): void {
   if (peer.heardAt !== null) peer.heardAt -= peer.ownStallMs;

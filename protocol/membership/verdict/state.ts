@@ -98,7 +98,7 @@ export interface EndpointProbe {
 export interface MembershipView {
   /** counts the views of this core */
   readonly serial: number;
-  /** hosts that have changed with each of the latest views, the newest last (see `changedSince`) */
+  /** hosts that have changed with each of the latest views, the newest last (see `hostsChangedSince`) */
   readonly changes: readonly (readonly HostId[])[];
   readonly known: readonly HostId[];
   /** hosts in the observer rings */

@@ -103,7 +103,7 @@ export function openObject<T>(state: State, type: ObjectType<T>, held: ObjectHea
   }
 }
 
-/** Returns why `put` would refuse an object, or null. */
+/** Returns why `saveObject` would refuse an object, or null. */
 function faultOf(state: State, type: ObjectType, name: string, value: unknown): string | null {
   const { type: word, names, most = Number.POSITIVE_INFINITY, mostBytes } = type;
   if (!names.pattern.test(name)) return `'${name}' is not a valid ${word} name: ${names.advice}`;

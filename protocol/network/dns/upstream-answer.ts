@@ -99,8 +99,8 @@ function hasExtendedError(packet: Uint8Array, start: number): boolean {
 }
 
 /**
- * Returns the position after the question of a refusal that `answer` has prepared. Only an OPT record can
- * follow it.
+ * Returns the position after the question of a refusal that `answerDnsQuery` has prepared. Only an OPT record
+ * can follow it.
  */
 export const questionEndOffset = (refusal: Uint8Array): number =>
   refusal.length - (hasOpt(refusal) ? OPT_BYTES : 0);

@@ -71,8 +71,8 @@ const isBatched = ({ phase, dueAt }: ClaimWork): boolean =>
   phase === 'starting' && dueAt < Number.POSITIVE_INFINITY;
 
 /**
- * Writes the claims of all gathered containers. Called before each other engine event, or `onGone` would
- * ignore their removal.
+ * Writes the claims of all gathered containers. Called before each other engine event, or `onContainerGone`
+ * would ignore their removal.
  */
 export function flushClaimBatch(state: State): void {
   for (const work of state.local.work.values()) {

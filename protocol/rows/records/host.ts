@@ -137,7 +137,7 @@ const parse = object({
   shutdown: optional(shutdown),
   /**
    * nonce of this start of the agent, and the nonce last heard from another host with the same
-   * key (see membership/twin.ts)
+   * key (see membership/verdict/duplicate-key.ts)
    */
   nonce: optional(text(100)),
   twin: optional(text(100)),

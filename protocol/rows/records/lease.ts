@@ -1,6 +1,6 @@
 /**
  * The block from which a host's containers get their addresses. If two hosts took the same
- * one, network/lease.ts decides.
+ * one, network/overlay/lease.ts decides.
  */
 import { isPrivateRange, RANGE_PREFIX_LIMITS } from '../../base/addresses/range.ts';
 import {

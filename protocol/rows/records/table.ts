@@ -47,16 +47,19 @@ export interface Table {
   aside: Map<RowKey, Row>;
   digest: TableDigest;
   buckets: Uint32Array;
-  /** existing hosts, sorted, and hosts that may have been added or removed since (see membership/view.ts) */
+  /**
+   * existing hosts, sorted, and hosts that may have been added or removed since (see
+   * membership/verdict/view.ts)
+   */
   knownHosts: readonly HostId[];
   unlisted: Set<HostId>;
-  /** hosts whose rows have changed since hosts were last judged (see membership/doubtful.ts) */
+  /** hosts whose rows have changed since hosts were last judged (see membership/verdict/doubtful.ts) */
   unjudged: Set<HostId>;
   /** hosts that operators removed; null: must be computed again (see merge.ts) */
   removedHosts: ReadonlySet<HostId> | null;
   /**
    * cache of accusations and objections by accused host; an entry is dropped when they may have changed (see
-   * membership/verdict.ts)
+   * membership/verdict/verdict.ts)
    */
   alertsAbout: Map<HostId, ReadonlyMap<HostId, RecordBodies['alert']>>;
   /** counts added and removed rows: a result computed at the same count is still valid */
@@ -77,10 +80,10 @@ export interface Table {
   generationFloors: Map<string, string>;
   /**
    * counts changes of rows about hosts: host records, accusations, probes and operators'
-   * settings (see membership/doubtful.ts)
+   * settings (see membership/verdict/doubtful.ts)
    */
   hostChanges: number;
-  /** counts changes of leases and host records (see network/lease.ts) */
+  /** counts changes of leases and host records (see network/overlay/lease.ts) */
   leaseChanges: number;
 }
 

@@ -1,6 +1,6 @@
 /**
  * Lists what is wrong in the mesh now. To add a kind, write its file, and name it here, in `ProblemKind`,
- * `PROBLEM_KINDS` and `CURES`.
+ * `PROBLEM_KINDS` and `MANUAL_FIXES`.
  */
 
 import { stackMates } from '../../auction/start-order/dependency-down.ts';

@@ -1,6 +1,6 @@
 /**
  * A provider reads and changes the records of one zone. To add one, write its file here, and a line in
- * `PROVIDERS`.
+ * `DNS_PROVIDERS`.
  */
 import type { NewZone } from '../../../../protocol/base/contract/zones.ts';
 import type { PublicZoneSettings } from '../../../../protocol/model/objects/types/dns-zone.ts';
