@@ -1,7 +1,7 @@
 /** The settings that the DNS thread requests from Linux, so that busy threads beside it delay no answer. */
 import { release } from 'node:os';
 import { expect, test } from 'vitest';
-import { shortenTimeSlice } from '../../agent/drivers/dns/priority.ts';
+import { shortenTimeSlice } from '../../agent/drivers/dns/time-slice.ts';
 
 const [major = 0, minor = 0] = release().split('.').map(Number);
 const isSupported = process.platform === 'linux' && ['x64', 'arm64'].includes(process.arch);

@@ -2,12 +2,8 @@
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { HostId, MeshId } from '../../../protocol/base/identity.ts';
-import {
-  decodeChain,
-  encodeChain,
-  type MeshCertificate,
-  sameBytes,
-} from '../../../protocol/rows/trust/certificate.ts';
+import { sameBytes } from '../../../protocol/base/wire/same.ts';
+import { decodeChain, encodeChain, type MeshCertificate } from '../../../protocol/rows/trust/certificate.ts';
 import { keyId } from '../../../protocol/rows/trust/crypto.ts';
 import { writeStateFile } from '../state-file.ts';
 import { errorText } from '../system/error-text.ts';

@@ -1,8 +1,8 @@
 /** Freezes all writers of some volumes for a moment (rules M3, M5). */
 
+import { createSerialQueue, type SerialQueue } from '../../base/serial-queue.ts';
 import type { BriefFreeze, Engine, VolumeFreeze } from '../../drivers/engine/engine.ts';
 import { recordLastPause } from '../volumes/last-pause.ts';
-import { createSerialQueue, type SerialQueue } from './turns.ts';
 
 /** The changes of a sync could not be captured within the limit of the pause. */
 export class PauseTooLong extends Error {}

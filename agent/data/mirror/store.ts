@@ -7,13 +7,13 @@ import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
+import { createSerialQueue, type SerialQueue } from '../../base/serial-queue.ts';
 import { writeStateFileAsync } from '../../base/state-file.ts';
 import { firstLineOf, oneLine } from '../../base/system/error-text.ts';
 import { openPeerlessChannel } from '../../between/bulk/channel.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { mirrorDataPath, mirrorJournalFile } from './paths.ts';
 import type { MirrorProgram } from './program.ts';
-import { createSerialQueue, type SerialQueue } from './turns.ts';
 
 export const MIRROR_PURPOSES = ['move', 'standby', 'snapshot', 'clone', 'export'] as const;
 export type MirrorPurpose = (typeof MIRROR_PURPOSES)[number];

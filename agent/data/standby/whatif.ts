@@ -9,6 +9,7 @@ import { type ImageCopies, possiblyLocalImages } from '../../../protocol/control
 import type { Pausable } from '../../../protocol/control/whatif/place.ts';
 import type { WhatIfScenario } from '../../../protocol/control/whatif/scenario.ts';
 import { hostName, liveHosts } from '../../../protocol/membership/verdict/view.ts';
+import { createSerialQueue } from '../../base/serial-queue.ts';
 import { MAX_IMAGES_PER_CALL, platformsCall } from '../../features/images/call-platforms.ts';
 import type { ImageManager } from '../../features/images/open.ts';
 import { isFromRegistry } from '../../features/images/platforms.ts';
@@ -20,7 +21,7 @@ const HOSTS_MS = 4_000;
 const SLICE_MS = 5;
 
 /** Computations run one after the other, so that many clients cannot stall the agent together. */
-let last: Promise<unknown> = Promise.resolve();
+const inTurn = createSerialQueue();
 
 export type WhatIfContext = StandbyContext & { images: Pick<ImageManager, 'platforms'> };
 
@@ -35,11 +36,9 @@ export async function askWhatIf(
 ): Promise<WhatIfReport> {
   const [{ copies, notes }, times] = await Promise.all([findCopies(member), askStandbyTimes(member)]);
   const known: ImageCopies = isForAlert && notes.length > 0 ? new Map() : copies;
-  const computing = last.then(() =>
+  const answer = await inTurn(() =>
     runInTimeSlices(member.loop.read((state) => whatIf(state, questions, known, times))),
   );
-  last = computing.catch(() => undefined);
-  const answer = await computing;
   return { ...answer, notes: [...answer.notes, ...notes] };
 }
 

@@ -4,12 +4,16 @@
  */
 import { type MessagePort, parentPort } from 'node:worker_threads';
 import { applyDelta, createMeshZone, setLocalSubnets } from '../../../protocol/network/dns/zone.ts';
+import { raiseThreadPriority } from '../../base/system/thread-priority.ts';
 import { createDatagramBatcher } from './batch.ts';
 import { holdQueries } from './hold.ts';
 import { openDnsListeners } from './listen.ts';
 import type { DnsAddress, DnsListenResult, DnsWorkerSettings, ToDnsWorker } from './messages.ts';
-import { raiseDnsPriority, shortenTimeSlice } from './priority.ts';
 import { responderFromSettings } from './respond.ts';
+import { shortenTimeSlice } from './time-slice.ts';
+
+/** Answers take microseconds, so other threads are hardly delayed. */
+const THREAD_PRIORITY = -10;
 
 async function serve(main: MessagePort, settings: DnsWorkerSettings): Promise<void> {
   const zone = createMeshZone(settings.domain, settings.self, settings.localSubnets);
@@ -32,7 +36,7 @@ async function serve(main: MessagePort, settings: DnsWorkerSettings): Promise<vo
     else void listen([message.at]).then((more) => bound.push(...more));
     if (zone.loaded) release();
   });
-  raiseDnsPriority();
+  raiseThreadPriority(THREAD_PRIORITY);
   if (settings.batch) await shortenTimeSlice();
   bound = await listen(settings.listen);
 }

@@ -2,22 +2,11 @@
  * Makes the keys of each pair of hosts: X25519 between their certified keys, then HKDF-SHA256 with the mesh
  * and both ids.
  */
-import {
-  createHmac,
-  createPrivateKey,
-  createPublicKey,
-  createSecretKey,
-  diffieHellman,
-  hkdfSync,
-  type KeyObject,
-} from 'node:crypto';
+import { createHmac, createSecretKey, diffieHellman, hkdfSync, type KeyObject } from 'node:crypto';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { MAC_BYTES } from '../../../protocol/membership/heartbeat/packet.ts';
 import type { HeartbeatIdentity, PairMac } from '../../../protocol/membership/heartbeat/types.ts';
-
-/** DER headers (RFC 8410) that turn 32 raw bytes into a key that Node can read. */
-const PRIVATE_HEADER = Buffer.from('302e020100300506032b656e04220420', 'hex');
-const PUBLIC_HEADER = Buffer.from('302a300506032b656e032100', 'hex');
+import { privateKeyObject, publicKeyObject } from '../../base/keys/node-crypto.ts';
 
 export interface PairKeys {
   mac: PairMac;
@@ -38,8 +27,7 @@ interface Known {
 }
 
 export function createPairKeys(identity: HeartbeatIdentity, dhPrivateKey: Uint8Array): PairKeys {
-  const der = Buffer.concat([PRIVATE_HEADER, dhPrivateKey]);
-  const privateKey = createPrivateKey({ key: der, format: 'der', type: 'pkcs8' });
+  const privateKey = privateKeyObject('x25519', dhPrivateKey);
   let known = new Map<HostId, Known>();
   function sharedWith(peer: HostId): Shared | null {
     const entry = known.get(peer);
@@ -73,8 +61,7 @@ function agree(
 ): Shared | null {
   const info = ['shoal heartbeat 1', ...[identity.self, peer].sort()].join(' ');
   try {
-    const der = Buffer.concat([PUBLIC_HEADER, dh]);
-    const publicKey = createPublicKey({ key: der, format: 'der', type: 'spki' });
+    const publicKey = publicKeyObject('x25519', dh);
     const secret = diffieHellman({ privateKey, publicKey });
     const material = Buffer.from(hkdfSync('sha256', secret, identity.mesh, info, 64));
     // With raw bytes as its key, each HMAC would take five times as long.

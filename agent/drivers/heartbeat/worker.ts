@@ -4,12 +4,12 @@
  */
 
 import type { KeyObject } from 'node:crypto';
-import { readlinkSync } from 'node:fs';
-import { constants, setPriority } from 'node:os';
+import { constants } from 'node:os';
 import { parentPort, workerData } from 'node:worker_threads';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { createHeartbeat, stepHeartbeat } from '../../../protocol/membership/heartbeat/machine.ts';
 import type { HeartbeatInput, HeartbeatPeer } from '../../../protocol/membership/heartbeat/types.ts';
+import { raiseThreadPriority } from '../../base/system/thread-priority.ts';
 import { decryptHeartbeat, encryptHeartbeat } from './encryption.ts';
 import { createPairKeys } from './keys.ts';
 import type { FromHeartbeatWorker, HeartbeatWorkerData, ToHeartbeatWorker } from './messages.ts';
@@ -19,7 +19,7 @@ import { openDatagramSocket } from './socket.ts';
 const { listen, identity, dhPrivateKey, tunables, words }: HeartbeatWorkerData = workerData;
 const tell = (message: FromHeartbeatWorker): void => parentPort?.postMessage(message);
 
-raiseThreadPriority();
+raiseThreadPriority(constants.priority.PRIORITY_HIGH);
 const keys = createPairKeys(identity, dhPrivateKey);
 const machine = createHeartbeat(identity, keys.mac, tunables, loadLastCounter(words));
 const socket = openDatagramSocket(listen, {
@@ -103,17 +103,4 @@ function forPeer(host: HostId, datagram: Uint8Array): Uint8Array {
 
 function clocks(): { now: number; wall: number } {
   return { now: performance.now(), wall: Date.now() };
-}
-
-/**
- * Raises the priority of the calling thread alone. Needs Linux and root or CAP_SYS_NICE; otherwise nothing
- * changes.
- */
-function raiseThreadPriority(): void {
-  try {
-    const thread = Number(readlinkSync('/proc/thread-self').split('/').at(-1));
-    if (Number.isInteger(thread)) setPriority(thread, constants.priority.PRIORITY_HIGH);
-  } catch {
-    // Heartbeats are still sent, but may be late on a busy machine.
-  }
 }

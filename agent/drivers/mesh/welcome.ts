@@ -3,11 +3,11 @@
 import type { Connection, Stream } from '@libp2p/interface';
 import { type TokenBucket, takeTokens } from '../../../protocol/base/budget.ts';
 import type { HostId, MeshId } from '../../../protocol/base/identity.ts';
+import { sameBytes } from '../../../protocol/base/wire/same.ts';
 import {
   decodeChain,
   encodeChain,
   type MeshCertificate,
-  sameBytes,
   verifyChain,
 } from '../../../protocol/rows/trust/certificate.ts';
 import type { Crypto } from '../../../protocol/rows/trust/crypto.ts';

@@ -20,6 +20,7 @@ import {
   type StoredImage,
   withImageNeeds,
 } from '../../../protocol/reconcile/images/removal.ts';
+import { createSerialQueue } from '../../base/serial-queue.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
 import type { ImageStore } from '../../drivers/engine/docker/image-store.ts';
@@ -81,13 +82,9 @@ export function openImageCleanup(
     needs: new Map(),
     retryAt: new Map(),
   };
-  let running: Promise<unknown> = Promise.resolve();
+  const inTurn = createSerialQueue();
   let isLooking = false;
-  const inTurn = (isAsked: boolean): Promise<HostImages> => {
-    const result = running.then(() => sweep(parts, isAsked));
-    running = result.catch(() => undefined);
-    return result;
-  };
+  const sweepInTurn = (isAsked: boolean): Promise<HostImages> => inTurn(() => sweep(parts, isAsked));
   return {
     review: () => review(parts),
     async look() {
@@ -97,7 +94,7 @@ export function openImageCleanup(
       if (due.length === 0 || read(whyStateMayBeIncomplete) !== null) return;
       isLooking = true;
       for (const id of due) parts.retryAt.set(id, performance.now() + RETRY_MS);
-      const { faults } = await inTurn(false).catch((error) => ({ faults: [oneLineOf(error)] }));
+      const { faults } = await sweepInTurn(false).catch((error) => ({ faults: [oneLineOf(error)] }));
       for (const fault of faults) log('info', `cleanup of images: ${fault}`);
       isLooking = false;
     },
@@ -112,7 +109,7 @@ export function openImageCleanup(
         faults: waitLine(parts),
       };
     },
-    prune: () => inTurn(true),
+    prune: () => sweepInTurn(true),
   };
 }
 

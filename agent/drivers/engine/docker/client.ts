@@ -229,12 +229,14 @@ const PING = '/_ping';
 const OLDEST = 41;
 const NEWEST = 51;
 
+export const parseApiMinor = (version: unknown): number => Number(/^1\.(\d+)$/.exec(String(version))?.[1]);
+
 /**
  * Returns the API version for our calls, such as `/v1.47`: the engine's version or the newest tested version,
  * whichever is lower. Throws one line if the engine is too old.
  */
 function spokenVersion(told: string | string[] | undefined): string {
-  const minor = Number(/^1\.(\d+)$/.exec(String(told))?.[1]);
+  const minor = parseApiMinor(told);
   // Other programs that speak Docker's API may not report a version.
   if (Number.isNaN(minor)) return '';
   if (minor >= OLDEST) return `/v1.${Math.min(minor, NEWEST)}`;

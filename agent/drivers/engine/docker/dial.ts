@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { addAbortSignal, type Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
+import { parseApiMinor } from './client.ts';
 import { connectDocker, type DockerApi, type DockerTarget, getField, toDockerFailed } from './connection.ts';
 import { readCertificates } from './tls.ts';
 
@@ -21,11 +22,9 @@ const PING_MS = 10_000;
 /** Versions of the API of Docker 29.0, the first engine that refuses old clients. */
 const DOCKER_29 = { newest: 52, oldest: 44 };
 
-const minorOf = (version: unknown): number => Number(/^1\.(\d+)$/.exec(String(version))?.[1]);
-
 async function oldestOf(connection: DockerApi): Promise<number> {
   const said = await connection.call('report its version', PING_MS, (docker) => docker.version());
-  return minorOf(getField(said, 'MinAPIVersion')) || DOCKER_29.oldest;
+  return parseApiMinor(getField(said, 'MinAPIVersion')) || DOCKER_29.oldest;
 }
 
 /** Asks for the version with each connection, since the engine may have been replaced. */
@@ -37,7 +36,7 @@ export const dialDocker =
     const connection = connectDocker(target);
     try {
       const answer = await connection.open('answer', PING_MS, signal, (docker) => docker.ping());
-      const version = minorOf(answer.on('error', ignore).resume().headers['api-version']);
+      const version = parseApiMinor(answer.on('error', ignore).resume().headers['api-version']);
       if (Number.isNaN(version)) throw new Error(`the engine at ${target.url} did not report an API version`);
       const oldest = version < DOCKER_29.newest ? undefined : await oldestOf(connection);
       const socket =

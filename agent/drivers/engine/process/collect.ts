@@ -1,6 +1,7 @@
 import { type FSWatcher, fstatSync, ftruncateSync, readFileSync, watch } from 'node:fs';
 import { type FileHandle, open, rename, stat, writeFile } from 'node:fs/promises';
 import { basename } from 'node:path';
+import { createSerialQueue } from '../../../base/serial-queue.ts';
 import { type LinePiece, type LineSplitter, lineSplitter } from '../lines.ts';
 import { processFilePaths } from './state.ts';
 
@@ -59,7 +60,7 @@ export function collectOutput(folder: string, collectMs: number, ended: () => vo
   const sources = STREAMS.map(
     (name): Source => ({ name, file: files[name], read: offsets[name], splitter: lineSplitter() }),
   );
-  let queue: Promise<unknown> = Promise.resolve();
+  const exclusive = createSerialQueue();
   let timer: NodeJS.Timeout | null = null;
   let generation = 0;
   let finished = false;
@@ -71,12 +72,6 @@ export function collectOutput(folder: string, collectMs: number, ended: () => vo
 
   function schedule(): void {
     timer ??= setTimeout(() => void collect().catch(() => undefined), collectMs);
-  }
-
-  function exclusive<T>(task: () => Promise<T>): Promise<T> {
-    const result = queue.then(task);
-    queue = result.catch(() => undefined);
-    return result;
   }
 
   function ring(): void {

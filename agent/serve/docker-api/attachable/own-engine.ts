@@ -1,4 +1,6 @@
 /** Reaches the engine of this host for its plain containers on attachable networks. */
+
+import { createSerialQueue } from '../../../base/serial-queue.ts';
 import { askEngine, type EngineCaller } from '../engine.ts';
 import { assignedMeshAddress, type NetworkedContainer } from '../fleet/networks.ts';
 import type { DockerRequest } from '../handler.ts';
@@ -30,14 +32,8 @@ export async function containersByAddress(
 export const inspectLocal = (local: LocalEngine, name: string): Promise<PlainContainer & { Name: string }> =>
   askEngine(localCaller(local), `/containers/${encodeURIComponent(name)}/json`);
 
-let last: Promise<unknown> = Promise.resolve();
-
 /**
  * Changes guests one after the other. Otherwise a guest whose container is still being created would count as
  * gone.
  */
-export function inGuestQueue<T>(step: () => Promise<T>): Promise<T> {
-  const done = last.then(step);
-  last = done.catch(() => undefined);
-  return done;
-}
+export const inGuestQueue = createSerialQueue();

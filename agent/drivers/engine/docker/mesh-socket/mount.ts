@@ -9,6 +9,7 @@ import {
   asksReadOnlySocket,
   isDockerSocket,
 } from '../../../../../protocol/model/services/options/mesh-socket.ts';
+import { createSerialQueue } from '../../../../base/serial-queue.ts';
 import { until } from '../../../../base/waiting.ts';
 import type { EngineSetup } from '../../contract.ts';
 import { type DockerApi, DockerFailed, stringField } from '../connection.ts';
@@ -28,12 +29,7 @@ export function meshSocketMounter(
   // An engine on another machine cannot mount a socket of this machine.
   if (engineSocket === undefined || agentSocket === undefined) return withEngineSocket;
   const [full, reading] = [relaySocketPaths(agentSocket), relaySocketPaths(agentSocket, true)];
-  let last: Promise<unknown> = Promise.resolve();
-  const inTurn = (step: () => Promise<void>): Promise<void> => {
-    const done = last.then(step);
-    last = done.catch(() => undefined);
-    return done;
-  };
+  const inTurn = createSerialQueue();
 
   /**
    * A running container cannot mount a new socket. So if the relay has died, this kills the containers that

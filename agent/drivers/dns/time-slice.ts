@@ -1,24 +1,3 @@
-/**
- * Raises the priority of the DNS thread. Its answers take microseconds, so other threads are hardly delayed.
- */
-import { readlinkSync } from 'node:fs';
-import { setPriority } from 'node:os';
-import { basename } from 'node:path';
-
-const THREAD_PRIORITY = -10;
-
-/**
- * Raises the priority of this thread alone, which Linux allows. Without permission the thread keeps its
- * normal priority.
- */
-export function raiseDnsPriority(): void {
-  try {
-    setPriority(Number(basename(readlinkSync('/proc/thread-self'))), THREAD_PRIORITY);
-  } catch {
-    // This is not Linux, or not root.
-  }
-}
-
 /** Numbers of the system calls sched_setattr and sched_getattr. */
 const CALLS: Readonly<Record<string, readonly [set: number, get: number]>> = {
   x64: [314, 315],
