@@ -5,13 +5,13 @@
 
 import type { HostId, MeshId } from '../../protocol/base/identity.ts';
 import { hash32 } from '../../protocol/base/random.ts';
+import { sameBytes } from '../../protocol/base/wire/same.ts';
 import type { PairMac } from '../../protocol/membership/heartbeat/types.ts';
 import {
   type CertificateBody,
   encodeChain,
   type HostRole,
   type MeshCertificate,
-  sameBytes,
   signCertificate,
 } from '../../protocol/rows/trust/certificate.ts';
 import { keyId } from '../../protocol/rows/trust/crypto.ts';

@@ -5,7 +5,7 @@
 import { checkOffline } from '../../../agent/features/offline-check.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { CommandError, EXIT } from '../../base/failure.ts';
-import { oneLine } from '../../base/output/output.ts';
+import { count, oneLine } from '../../base/output/output.ts';
 import type { Loaded } from '../../compose/load.ts';
 import { placeOf } from '../../compose/read/position.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
@@ -60,9 +60,6 @@ function uncopiedBinds({ services, binds }: Loaded): string[] {
     );
 }
 
-const counted = ({ length }: readonly unknown[], noun: string): string =>
-  `${length} ${noun}${length === 1 ? '' : 's'}`;
-
 export function checkFiles(
   context: Context,
   loaded: Loaded,
@@ -86,9 +83,10 @@ export function checkFiles(
     sayJson(context, { data: { stack, files, services, volumes, notes, unchecked, leftOut } });
     return EXIT.done;
   }
-  const counts = [counted(services, 'service')];
-  if (volumes.length > 0) counts.push(counted(volumes, 'volume'));
-  const verdict = missing.length > 0 ? `valid, but ${counted(missing, 'image')} cannot be built` : 'fine';
+  const counts = [count(services.length, 'service')];
+  if (volumes.length > 0) counts.push(count(volumes.length, 'volume'));
+  const verdict =
+    missing.length > 0 ? `valid, but ${count(missing.length, 'image')} cannot be built` : 'fine';
   context.say(`${files.join(' and ')} ${files.length === 1 ? 'is' : 'are'} ${verdict}: ${counts.join(', ')}`);
   context.say(`not checked, since that needs a mesh: ${unchecked.map(oneLine).join(', ')}`);
   if (leftOut.length > 0)

@@ -4,23 +4,18 @@
  */
 
 import type { HostId } from '../../base/identity.ts';
-import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
+import { type Slot, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { integerWallMs, isStoppingAllTasks } from '../../membership/verdict/shutdown.ts';
 import { isDrained, liveHosts } from '../../membership/verdict/view.ts';
 import { isCopySuperseded, volumeHome } from '../../model/volumes/home.ts';
-import { slotVolumes } from '../../model/volumes/of-slot.ts';
+import { slotVolumeNames } from '../../model/volumes/of-slot.ts';
 import { standbyPlan, standbyRow, standbysOf } from '../../model/volumes/standbys.ts';
 import { hasLease } from './lease.ts';
 import { volumesWithStandbyRows, writeStandbyRow } from './write.ts';
 
 export const ownQuiesceMark = (state: State, volume: string): number | undefined =>
   standbyRow(state, volume, state.self)?.finalMark;
-
-export function slotVolumeNames(state: State, slot: Slot): string[] {
-  const service = state.services.get(slotService(slot));
-  return service ? slotVolumes(state, service, slot).map(({ name }) => name) : [];
-}
 
 /** True if a container of a task with this volume runs here, or is about to. */
 export function isMounted(state: State, volume: string): boolean {

@@ -9,16 +9,18 @@ export function sameValue(a: unknown, b: unknown): boolean {
 function isSame(a: unknown, b: unknown): boolean {
   if (a === b || Object.is(a, b)) return true;
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;
-  if (a instanceof Uint8Array || b instanceof Uint8Array) return isSameBytes(a, b);
+  if (a instanceof Uint8Array) return b instanceof Uint8Array && sameBytes(a, b);
+  if (b instanceof Uint8Array) return false;
   if (Array.isArray(a) || Array.isArray(b)) return isSameList(a, b);
   return isSameFields(a, b);
 }
 
-const isSameBytes = (a: object, b: object): boolean =>
-  a instanceof Uint8Array &&
-  b instanceof Uint8Array &&
-  a.length === b.length &&
-  a.every((byte, i) => byte === b[i]);
+export function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
+  if (a === b) return true;
+  if (a.length !== b.length) return false;
+  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;
+  return true;
+}
 
 const isSameList = (a: object, b: object): boolean =>
   Array.isArray(a) && Array.isArray(b) && a.length === b.length && a.every((item, i) => isSame(item, b[i]));

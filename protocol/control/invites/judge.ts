@@ -2,15 +2,11 @@
 
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
+import { sameBytes } from '../../base/wire/same.ts';
 import { hostBody, hostName } from '../../membership/verdict/view.ts';
 import type { InviteRecord } from '../../model/objects/types/invite.ts';
 import { hasServiceOrObjectRows } from '../../model/services/rows.ts';
-import {
-  decodeChain,
-  formatDuration,
-  type MeshCertificate,
-  sameBytes,
-} from '../../rows/trust/certificate.ts';
+import { decodeChain, formatDuration, type MeshCertificate } from '../../rows/trust/certificate.ts';
 import { keyId } from '../../rows/trust/crypto.ts';
 import { isAdmissionFor } from './admission.ts';
 import { isInviteRevoked } from './records.ts';

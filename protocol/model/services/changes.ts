@@ -45,8 +45,9 @@ import {
   STOPPED_LABEL,
   UNHEALTHY_POLICY_LABEL,
 } from '../../base/formats/labels.ts';
+import { compareByKey } from '../../base/formats/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { byKey, type ChangedKey, changedKeys, compareSpecs, type SpecComparison } from './compare.ts';
+import { type ChangedKey, changedKeys, compareSpecs, type SpecComparison } from './compare.ts';
 import { parseCreateLabel } from './options/created.ts';
 import { hasJobMode, isGlobal, portsOf, replicasOf } from './parts.ts';
 
@@ -86,7 +87,7 @@ export function listChanges(before: ServiceSpec, after: ServiceSpec): ListedChan
     ...(Ports ? [portChange(portsOf(before), portsOf(after))] : []),
     ...(Networks ? [setting(Networks)] : []),
     ...found.labels.map(labelChange),
-    ...rest.sort(byKey).map(setting),
+    ...rest.sort(compareByKey).map(setting),
   ];
 }
 

@@ -6,6 +6,7 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { BUILD_SOURCES_LABEL } from '../../base/formats/labels.ts';
 import { IMAGE_LABEL } from '../../base/formats/spec.ts';
+import { compareByKey } from '../../base/formats/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 
 /** `key` is a key of Docker's specification, or the name of a variable or label. */
@@ -52,15 +53,13 @@ function partsOf({ TaskTemplate, Labels: labels, ...service }: ServiceSpec) {
   return { service, task, container, variables, labels, containerLabels, forced: ForceUpdate ?? 0 };
 }
 
-export const byKey = (a: { key: string }, b: { key: string }): number => (a.key < b.key ? -1 : 1);
-
 /** Lists the keys whose values differ, by name. */
 export const changedKeys = <Value>(
   old?: Record<string, Value>,
   now?: Record<string, Value>,
 ): ChangedKey<Value>[] =>
   // Clients may have sent null, which a default value of a parameter lets pass.
-  differingEntries(new Map(Object.entries(old ?? {})), new Map(Object.entries(now ?? {}))).sort(byKey);
+  differingEntries(new Map(Object.entries(old ?? {})), new Map(Object.entries(now ?? {}))).sort(compareByKey);
 
 const differingEntries = <Value>(old: Map<string, Value>, now: Map<string, Value>): ChangedKey<Value>[] =>
   [...new Set([...now.keys(), ...old.keys()])]

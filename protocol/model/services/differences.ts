@@ -5,9 +5,10 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import * as labels from '../../base/formats/labels.ts';
 import { looksSecret, REDACTED_TEXT } from '../../base/formats/passwords.ts';
 import { IMAGE_LABEL, STACK_LABEL } from '../../base/formats/spec.ts';
+import { compareByKey } from '../../base/formats/state.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import { specKeyInWords } from './changes.ts';
-import { byKey, type ChangedKey, changedKeys, compareSpecs } from './compare.ts';
+import { type ChangedKey, changedKeys, compareSpecs } from './compare.ts';
 import { isObject } from './parts.ts';
 
 const MAX_VALUE = 200;
@@ -34,7 +35,7 @@ export function specDifferences(
   return [
     ...leaves.map((one) => worded(one, false)),
     ...variables.map((one) => worded(one, hidesVariables)),
-  ].sort(byKey);
+  ].sort(compareByKey);
 }
 
 /** Goes down to the single values, whose keys are paths such as `restart policy delay`. */

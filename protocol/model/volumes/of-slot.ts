@@ -121,6 +121,11 @@ export function slotVolumes(state: State, service: Service, slot: Slot): SlotVol
   }));
 }
 
+export function slotVolumeNames(state: State, slot: Slot): string[] {
+  const service = state.services.get(slotService(slot));
+  return service ? slotVolumes(state, service, slot).map(({ name }) => name) : [];
+}
+
 /** Names of the volumes that the task mounts for writing, as its host has them. */
 export function writtenVolumesOf(state: State, service: Service, slot: Slot): string[] {
   const mounts = mountsOf(service.spec);

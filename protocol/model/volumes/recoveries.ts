@@ -6,7 +6,7 @@
 import type { RecoveryOption } from '../../base/contract/volume-info.ts';
 import { isBindPath } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
-import { type Slot, slotService } from '../../base/slot.ts';
+import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { shellQuote } from '../../base/text/shell-word.ts';
 import type { Millis } from '../../base/time.ts';
@@ -28,7 +28,7 @@ import { failoverArgOfVolume, failoverCommand } from './failover-name.ts';
 import { refuseHandover, whyTwoWriters } from './handover.ts';
 import { copiesOf, copyHostsOf, copyLeftBehindAt, volumeExists, volumeHome } from './home.ts';
 import { isOnEachHost, knownVolumeNames } from './known.ts';
-import { isRemoteVolume, slotVolumes, volumeUsers } from './of-slot.ts';
+import { isRemoteVolume, slotVolumeNames, volumeUsers } from './of-slot.ts';
 import { dataRewindsOf, isDiscardedByRewind } from './rewinds.ts';
 import { type LatestVolumeBackup, latestBackupOf } from './saved.ts';
 import { bestStandby, isLostHost, isUndoneStandby, standbysOf } from './standbys.ts';
@@ -47,20 +47,15 @@ export function hasLostHome(state: State, volume: string): boolean {
   return home !== null && isLostHost(state, home) && !isOnEachHost(state, volume);
 }
 
-function namesIn(state: State, slot: Slot): string[] {
-  const service = state.services.get(slotService(slot));
-  return service ? slotVolumes(state, service, slot).map(({ name }) => name) : [];
-}
-
 /** Returns the volume, and all that must be on one host with it, since tasks share them or run together. */
 function tiedTo(state: State, volume: string): string[] {
   const names = new Set([volume]);
   // The loop also visits names that are added meanwhile.
   for (const name of names) {
     const slots = volumeUsers(state, name).flatMap((service) => service.slots);
-    const own = slots.filter((slot) => namesIn(state, slot).includes(name));
+    const own = slots.filter((slot) => slotVolumeNames(state, slot).includes(name));
     const together = own.flatMap((slot) => colocatedSlots(state, slot));
-    for (const other of together.flatMap((slot) => namesIn(state, slot))) names.add(other);
+    for (const other of together.flatMap((slot) => slotVolumeNames(state, slot))) names.add(other);
   }
   return [...names].filter((name) => name === volume || volumeExists(state, name));
 }
@@ -274,7 +269,7 @@ export function firstVolumeToRecover(state: State, slot: Slot): string | undefin
     if ((betterThanBackup(state, volume)[0]?.until ?? 0) > (best.until ?? 0)) return 2;
     return best.kind === 'backup' ? 1 : 0;
   };
-  const own = colocatedSlots(state, slot).flatMap((one) => namesIn(state, one));
+  const own = colocatedSlots(state, slot).flatMap((one) => slotVolumeNames(state, one));
   const lost = [...new Set(own.flatMap((volume) => tiedTo(state, volume)))].filter(
     (volume) => hasLostHome(state, volume) && !isRemoteVolume(state, volume),
   );

@@ -6,7 +6,7 @@
 
 import { ownCandidateNow, taskRequest } from '../../auction/candidates/candidates.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { type ClaimWork, setPhase } from '../../auction/claims/work.ts';
+import { adoptedWork, setPhase } from '../../auction/claims/work.ts';
 import { updateClaim } from '../../auction/claims/write.ts';
 import { capacityFilter } from '../../auction/filters/room.ts';
 import { releaseClaim } from '../../auction/placement/auction.ts';
@@ -70,7 +70,7 @@ function matchClaim(state: State, entry: ClaimEntry): void {
   const running = mine.find((c) => c.state === 'running');
   const known = state.local.work.get(id);
   if (running) {
-    const work = known ?? idleWork(entry, running.name);
+    const work = known ?? adoptedWork(entry.row.id, entry.row.group, running.name);
     if (known && known.container !== running.name && known.phase !== 'up') return;
     work.container = running.name;
     // A new agent does not know when the container started, so the time that it has to become healthy begins
@@ -87,7 +87,7 @@ function matchClaim(state: State, entry: ClaimEntry): void {
   const begun = ownOpenRun(state, service, entry.row.id)?.container;
   const unseen = mine.find((c) => c.name === begun && c.state === 'exited')?.name;
   const name = entry.body.container ?? unseen ?? containerName(state, service, entry.row.id);
-  const work = known ?? idleWork(entry, name);
+  const work = known ?? adoptedWork(entry.row.id, entry.row.group, name);
   state.local.work.set(id, work);
   const ended = mine.find((c) => c.name === work.container && c.state === 'exited');
   // This host may have stopped it while it was read-only. That is no failure, and the release of the claim
@@ -104,19 +104,6 @@ function matchClaim(state: State, entry: ClaimEntry): void {
 /** Returns true if neither the machine nor its engine has restarted since the claim was written. */
 const isOfThisBoot = (state: State, entry: ClaimEntry): boolean =>
   entry.body.boot === state.facts.boot && entry.body.engineStart === state.local.engine?.startId;
-
-/** Returns the work record for a claim whose container already exists. */
-const idleWork = (entry: ClaimEntry, container: string): ClaimWork => ({
-  slot: entry.row.id,
-  generation: entry.row.group,
-  phase: 'up',
-  container,
-  dueAt: Number.POSITIVE_INFINITY,
-  bidDelayMs: 0,
-  rearmed: false,
-  startedAt: 0,
-  reasons: null,
-});
 
 /** Resumes claims of an earlier boot as soon as this host may act on its rows. Called on every tick. */
 export function resumeClaimsWhenReady(state: State): void {
@@ -217,7 +204,7 @@ function resumeClaim(state: State, service: Service, entry: ClaimEntry): boolean
   const id = claimId(entry.row.id, entry.row.group);
   if (isOneOff(service)) {
     // The restart has cut the command off, so the exit code that the engine shows is not the command's own.
-    handleTaskEnd(state, idleWork(entry, ''), entry, { kind: 'container-lost' });
+    handleTaskEnd(state, adoptedWork(entry.row.id, entry.row.group, ''), entry, { kind: 'container-lost' });
     return true;
   }
   const refusal = capacityFilter.refuse(ownCandidateNow(state), taskRequest(service, entry.row.id));
@@ -225,7 +212,7 @@ function resumeClaim(state: State, service: Service, entry: ClaimEntry): boolean
     releaseClaim(state, entry, { kind: 'no-room', text: refusal });
     return true;
   }
-  const work = idleWork(entry, containerName(state, service, entry.row.id));
+  const work = adoptedWork(entry.row.id, entry.row.group, containerName(state, service, entry.row.id));
   const awaited = awaitedKnownDependency(state, service);
   // Remove the earlier container from the claim. Otherwise an agent that restarts now would report it as
   // lost.

@@ -10,7 +10,7 @@ import { releaseClaim } from '../../auction/placement/auction.ts';
 import { mayStartIn } from '../../auction/slots/rollout-rows.ts';
 import { viewSlot } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
-import { isMounted, missingFinalSyncs, slotVolumeNames } from '../../auction/standby/final.ts';
+import { isMounted, missingFinalSyncs } from '../../auction/standby/final.ts';
 import {
   dependantsOf,
   globalTaskStopsLast,
@@ -29,6 +29,7 @@ import {
 } from '../../membership/verdict/shutdown.ts';
 import { hostBody, liveHosts } from '../../membership/verdict/view.ts';
 import { isGlobal, isOneOff, type Service } from '../../model/services/read.ts';
+import { slotVolumeNames } from '../../model/volumes/of-slot.ts';
 import { mayStillGetVisitors } from '../../network/domains/visitors.ts';
 import type { HostShutdown } from '../../rows/records/host.ts';
 import { writeRow } from '../../rows/records/write.ts';

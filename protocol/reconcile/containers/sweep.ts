@@ -6,6 +6,7 @@
 import { ownCandidateNow, taskRequest } from '../../auction/candidates/candidates.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import type { ClaimWork } from '../../auction/claims/work.ts';
+import { adoptedWork } from '../../auction/claims/work.ts';
 import { ownClaim, writeClaim } from '../../auction/claims/write.ts';
 import { capacityFilter } from '../../auction/filters/room.ts';
 import { isWantedIn } from '../../auction/slots/rollout-rows.ts';
@@ -193,17 +194,7 @@ function adoptContainer(state: State, container: ObservedContainer): boolean {
     why: undefined,
   });
   if (!ownClaim(state, { slot, generation })) return false;
-  const work: ClaimWork = {
-    slot,
-    generation,
-    phase: 'up',
-    container: container.name,
-    dueAt: Number.POSITIVE_INFINITY,
-    bidDelayMs: 0,
-    rearmed: false,
-    startedAt: state.now,
-    reasons: null,
-  };
+  const work: ClaimWork = { ...adoptedWork(slot, generation, container.name), startedAt: state.now };
   state.local.work.set(container.claim, work);
   onContainerChanged(state, container);
   return true;

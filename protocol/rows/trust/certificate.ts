@@ -7,6 +7,7 @@
 import type { HostId, MeshId } from '../../base/identity.ts';
 import type { Millis } from '../../base/time.ts';
 import { decode, encode } from '../../base/wire/codec.ts';
+import { sameBytes } from '../../base/wire/same.ts';
 import {
   bytes,
   integer,
@@ -232,11 +233,4 @@ export function formatDuration(span: Millis): string {
   if (minutes < 120) return minutes === 1 ? '1 minute' : `${minutes} minutes`;
   const hours = Math.round(minutes / 60);
   return hours < 48 ? `${hours} hours` : `${Math.round(hours / 24)} days`;
-}
-
-export function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
-  if (a === b) return true;
-  if (a.length !== b.length) return false;
-  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;
-  return true;
 }

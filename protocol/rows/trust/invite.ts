@@ -9,8 +9,9 @@ import { escapeBreaks } from '../../base/text/line-breaks.ts';
 import type { Millis } from '../../base/time.ts';
 import { fromBase64url, toBase64url } from '../../base/wire/base64url.ts';
 import { decode, encode } from '../../base/wire/codec.ts';
+import { sameBytes } from '../../base/wire/same.ts';
 import { bytes, list, object, text, type Validator } from '../../base/wire/shape.ts';
-import { chainShape, formatDuration, type MeshCertificate, sameBytes, verifyChain } from './certificate.ts';
+import { chainShape, formatDuration, type MeshCertificate, verifyChain } from './certificate.ts';
 import type { Crypto } from './crypto.ts';
 
 interface Invite {

@@ -13,7 +13,7 @@ import { whyBackupsPaused } from '../../model/objects/mesh-backup.ts';
 import { loadObject } from '../../model/objects/store.ts';
 import { type BackedUpRelease, backedUpReleasesType } from '../../model/objects/types/backed-up-releases.ts';
 import { scheduleNow } from '../../model/schedules/ticks.ts';
-import { serviceVersions } from '../../model/services/history.ts';
+import { latestVersionNumber } from '../../model/services/history.ts';
 import { latestReleaseId, type Service } from '../../model/services/read.ts';
 import { stackHistory } from '../queries/stacks.ts';
 import { backupContents } from './contents.ts';
@@ -89,7 +89,7 @@ export function withRestoreOffers(
 }
 
 export const wantedVersion = (state: State, { id, next }: Service): number =>
-  (serviceVersions(state, id).at(-1)?.number ?? 0) + (next?.spec ? 1 : 0);
+  latestVersionNumber(state, id) + (next?.spec ? 1 : 0);
 
 /**
  * Offers a restore to the backup from before a job's present release. If several releases in a row have

@@ -17,7 +17,7 @@ import { type StoredDeploy, stackDeploysType } from '../../../model/objects/type
 import { stackFileType } from '../../../model/objects/types/stack-file.ts';
 import { type ContainerSetup, listChanges } from '../../../model/services/changes.ts';
 import { findStack, isFailure } from '../../../model/services/find.ts';
-import { isOnlyForceUpdate, serviceVersions, withSetup } from '../../../model/services/history.ts';
+import { isOnlyForceUpdate, latestVersionNumber, withSetup } from '../../../model/services/history.ts';
 import { isObject } from '../../../model/services/parts.ts';
 import { hostPortsOf, portsOf, readService, type Service } from '../../../model/services/read.ts';
 import { releaseSettings, replacedSettings, withSettings } from '../../../model/services/release-settings.ts';
@@ -27,9 +27,6 @@ import { changesOnlySettings, deploysOfLastFile, repairSeries } from '../../../v
 import { stackComposeFile, stackServices } from '../../../views/queries/stacks.ts';
 
 const KEPT = 10;
-
-export const latestVersionNumber = (state: State, id: string): number =>
-  serviceVersions(state, id).at(-1)?.number ?? 0;
 
 const onlyStarts = ({ result, changeList = [] }: DeployResult): boolean =>
   result === 'unchanged' || (changeList.length === 1 && changeList[0]?.kind === 'started');
