@@ -2,7 +2,6 @@
 
 import type { ApiEnvelope, DeployResult } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { lostVolumeAdvice } from '../../../protocol/base/words/lost-advice.ts';
 import { routesUnder } from '../../../protocol/network/domains/access/names.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { LocalApi } from '../../between/operations/own-routes.ts';
@@ -188,3 +187,9 @@ export async function applyRestore(
   }
   return { results, kept };
 }
+
+/** Describes the ways to end the wait for a lost volume. */
+const lostVolumeAdvice = (volume: string, isOnEachHost: boolean): string =>
+  isOnEachHost
+    ? `run \`shoal volume restore ${volume} --host HOST < FILE\` for each host that had data, then \`shoal volume forget ${volume}\``
+    : `run \`shoal volume restore ${volume} < FILE\`, or start empty with \`shoal volume forget ${volume}\``;

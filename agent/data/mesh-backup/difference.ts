@@ -11,7 +11,6 @@ import {
   restoreAction,
 } from './change.ts';
 import { planFileRestore, withoutFileIds } from './files.ts';
-import { planNetworkRestore } from './networks.ts';
 import { planObjectRestore } from './objects.ts';
 import type { StoredBackup } from './request.ts';
 import { firstMountedVolume, planVolumeRecord, savedVolumeRecords, unmountedNote } from './volumes.ts';
@@ -127,3 +126,18 @@ export const labelsToSet = ({ labels }: Pick<HostInBackup, 'labels'>) => ({
   ),
   remove: Object.keys(labels).filter((key) => labels[key] === null),
 });
+
+const planNetworkRestore = (
+  { networks = [] }: StoredBackup,
+  at: number,
+  held: Pick<Backup, 'networks'>,
+): RestoreChange => {
+  const network = networks[at]!;
+  const change = { type: 'network' as const, name: network.name, at, differs: [], detail: null };
+  const now = held.networks?.find(({ name }) => name === network.name);
+  if (!now) return { ...change, action: 'create' };
+  if (isDeepStrictEqual(now, network)) return { ...change, action: 'same' };
+  const detail =
+    'this network already exists with different settings: remove it with `docker network rm`, and restore again';
+  return { ...change, action: 'impossible', detail };
+};

@@ -8,7 +8,6 @@ import type { Engine, EngineLogLine, EngineSetup, LogOptions } from './contract.
 import { hostUsageReader } from './host-usage.ts';
 import { createEngineOpRunner, type EngineDriver } from './operations.ts';
 import { processCopy } from './process/copy.ts';
-import { processEndpoint } from './process/endpoint.ts';
 import { processExec } from './process/exec.ts';
 import { createProcessFreezer, resumeProcess, signalContainer } from './process/freezes.ts';
 import {
@@ -22,6 +21,7 @@ import {
 import { dockerArch, processEngineInfo } from './process/identity.ts';
 import { processLogs } from './process/logs.ts';
 import { createPortAllocator } from './process/ports.ts';
+import type { ProcessRecord } from './process/state.ts';
 import type { SupervisedProcess } from './process/supervise.ts';
 import { processCounters, processUsage } from './process/usage.ts';
 import { ensureVolumeFolder, listProcessVolumes, removeProcessVolume } from './process/volumes.ts';
@@ -147,4 +147,18 @@ export function openProcessEngine(dir: string, { owner, log, timing }: EngineSet
       for (const container of host.containers.values()) container.close();
     },
   };
+}
+
+/**
+ * Returns the address of a process's port. Processes share the host's network, so only its declared ports are
+ * accepted (rule A13).
+ */
+function processEndpoint(
+  { name, ports, exitCode }: ProcessRecord,
+  port: number,
+): { host: string; port: number } {
+  if (exitCode !== undefined) throw new Error(`container ${name} is not running`);
+  const own = ports.find(({ protocol, target }) => protocol === 'tcp' && target === port);
+  if (!own) throw new Error(`a process has no address of its own: add ${port} to the service's \`ports\``);
+  return { host: '127.0.0.1', port: own.published };
 }

@@ -14,7 +14,6 @@ import type {
   StreamMuxer,
   StreamMuxerFactory,
 } from '@libp2p/interface';
-import { interceptMethod } from './before.ts';
 
 type Encryption = ReturnType<typeof noise>;
 type Multiplexing = ReturnType<typeof yamux>;
@@ -187,4 +186,15 @@ function batchWindowUpdates(stream: { protocol?: string }): void {
     const receivedBytes = Reflect.get(stream, 'recvWindow') - Reflect.get(stream, 'recvWindowCapacity');
     return !(stream.protocol && receivedBytes < HELD_BACK_BYTES);
   });
+}
+
+/**
+ * Calls `check` with the first argument before a method of libp2p, and skips the method if it returns false.
+ */
+function interceptMethod(target: object, method: string, check: (argument: unknown) => boolean): void {
+  const inner: unknown = Reflect.get(target, method);
+  if (typeof inner !== 'function') throw new Error(`libp2p has changed: it has no ${method}`);
+  Reflect.set(target, method, (argument: unknown): unknown =>
+    check(argument) ? Reflect.apply(inner, target, [argument]) : undefined,
+  );
 }

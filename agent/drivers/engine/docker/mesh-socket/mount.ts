@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { chmodSync, chownSync, rmSync, statSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
 import type { ContainerPlan } from '../../../../../protocol/base/engine.ts';
 import { HOST_ID_LABEL, MESH_SOCKET_LABEL } from '../../../../../protocol/base/formats/labels.ts';
 import {
@@ -13,9 +14,10 @@ import { createSerialQueue } from '../../../../base/serial-queue.ts';
 import { until } from '../../../../base/waiting.ts';
 import type { EngineSetup } from '../../contract.ts';
 import { type DockerApi, DockerFailed, stringField } from '../connection.ts';
-import { launchRelay } from './launch.ts';
+import { launchDetached } from '../detached.ts';
 import { type RelaySocketPaths, relaySocketPaths, unixSocketAddress } from './paths.ts';
 
+const RELAY = fileURLToPath(new URL('./relay.ts', import.meta.url));
 const WATCH_MS = 5_000;
 const LOOK_MS = 50;
 
@@ -101,3 +103,11 @@ async function faultOf(path: string): Promise<string | undefined> {
     probe?.destroy();
   }
 }
+
+/** Starts the relay so that it outlives the agent. */
+const launchRelay = (
+  connection: DockerApi,
+  { mounted, agent }: RelaySocketPaths,
+  ms: number,
+): Promise<void> =>
+  launchDetached(connection, 'shoal-socket', ['--max-semi-space-size=1', RELAY, mounted, agent], ms);
