@@ -37,7 +37,6 @@ export function backOff(firstMs: number, ceilingMs: number): { next(): number; r
   };
 }
 
-/** Whether `promise` settled within `ms`. */
 export async function settledWithin(
   promise: Promise<unknown>,
   ms: number,

@@ -62,7 +62,6 @@ const send = (
     else sent.end();
   });
 
-/** Names of volumes with a label. */
 export const volumesWith = async (docker: Docker, label: string): Promise<string[]> => {
   const filters = encodeURIComponent(JSON.stringify({ label: [label] }));
   const { status, text } = await callDocker(docker, 'GET', `/volumes?filters=${filters}`);

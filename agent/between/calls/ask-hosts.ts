@@ -28,7 +28,6 @@ interface Ways<T> {
 /** Leaves out the hosts that have not answered. */
 export const answeredOnly = <T>(asked: readonly HostAnswer<T>[]) => asked.filter((one) => 'answer' in one);
 
-/** All hosts that have not left. */
 export const hostsNotLeft = (member: Pick<AskContext, 'loop'>): HostId[] =>
   member.loop.read((state) => knownHosts(state).filter((host) => hostState(state, host) !== 'left'));
 

@@ -33,6 +33,5 @@ export const calledHostOf = (member: Pick<CallerContext, 'loop'>, host: HostId):
     version: hostBody(state, host)?.version ?? 'unknown',
   }));
 
-/** True if the agent of this host should answer. */
 export const shouldHostAnswer = (member: Pick<CallerContext, 'loop'>, host: HostId): boolean =>
   member.loop.read((state) => ['alive', 'suspect'].includes(hostState(state, host)));

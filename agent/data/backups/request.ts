@@ -95,7 +95,6 @@ export type BackupContext = AskContext &
     log: Log;
   };
 
-/** The options of all commands of one step. */
 export interface BackupStepOptions {
   signal: AbortSignal;
   owner: string;

@@ -19,7 +19,6 @@ import {
 export type RestoreResult = RestoreChange & { error: string | null };
 type Kept = ApiEnvelope<unknown>['kept'];
 
-/** Deploys these services of a backup in one command. */
 export const deployFromBackup = (routes: LocalApi, stored: StoredBackup, services: ServiceSpec[]) => {
   const names = services.map(({ Name }) => Name);
   const successors = stored.services.flatMap(({ name, succeeds }) =>

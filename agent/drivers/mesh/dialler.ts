@@ -49,7 +49,6 @@ export const createDialler = (options: Pick<Dialler, 'table' | 'ownHost' | 'conn
 
 export const isNeighbour = (dialler: Dialler, host: HostId): boolean => dialler.neighbours.has(host);
 
-/** Sets the neighbours and returns the hosts that were added and removed. */
 export function setNeighbours(
   dialler: Dialler,
   targets: readonly PeerEndpoint[],

@@ -36,7 +36,6 @@ export interface HandshakeOptions {
 /** The result of a handshake. `spare`: both are members, but another connection between them is in use. */
 export type HandshakeResult = { host: string; use: 'use' | 'spare' };
 
-/** One side of a handshake has refused the other. */
 export class HandshakeRefused extends Error {}
 
 interface Note {

@@ -33,7 +33,6 @@ export function selectTasks(state: State, names: string): TaskSelection[] | Fail
   return found.find(isFailure) ?? found.flatMap((meant) => (isFailure(meant) ? [] : meant.chosen));
 }
 
-/** True if the task is in `chosen`. */
 export const isTaskSelected = (
   chosen: readonly TaskSelection[],
   { name, serviceId, hostId }: Pick<TaskInfo, 'name' | 'serviceId' | 'hostId'>,

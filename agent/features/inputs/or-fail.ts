@@ -1,4 +1,3 @@
-/** Ends a request with the failure that the core has named. */
 import type { Failure } from '../../../protocol/base/contract/errors.ts';
 import { isFailure } from '../../../protocol/model/services/find.ts';
 import { ApiError } from '../../base/api-error.ts';

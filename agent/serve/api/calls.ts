@@ -81,7 +81,6 @@ type Parts = BackupContext &
   ProxyLogContext &
   SshAccountContext & { history: UsageHistory; events: EventRing };
 
-/** The context that call handlers work with. */
 export interface CallContext extends CheckupContext {
   engine: Engine & VolumeArrivals;
   images: Pick<ImageManager, 'list' | 'prune'>;

@@ -11,7 +11,6 @@ export interface ResponseStream<Piece> {
 
 export type JsonLinesStream = ResponseStream<object>;
 
-/** Writes lines of JSON. */
 export function openLines(response: ServerResponse): JsonLinesStream {
   const paced = openResponseStream(response, 'application/x-ndjson');
   return { ...paced, write: (line) => paced.write(`${JSON.stringify(line)}\n`) };

@@ -1,5 +1,3 @@
-/** Tells whether the image of a version is gone. */
-
 import type { ImageList } from '../../../protocol/base/contract/images.ts';
 import type { ServiceVersionInfo } from '../../../protocol/base/contract/results.ts';
 

@@ -63,11 +63,9 @@ export function addSynonyms({ commands }: Command): void {
   }
 }
 
-/** Finds a subcommand by its name or by a synonym. */
 export const subcommandNamed = ({ commands }: Command, word: string): Command | undefined =>
   commands.find((command) => command.name() === word || command.aliases().includes(word));
 
-/** The global flags that take a value. */
 export const GLOBAL_VALUE_FLAGS = ['--socket', '-H'];
 
 /** Replaces an alias by its command. `volumes ls` becomes `volume ls`, without a second `ls`. */

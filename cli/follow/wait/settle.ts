@@ -25,7 +25,6 @@ import { waitForServices } from './converge.ts';
 import { detachable } from './detachable.ts';
 import { createWaitDisplay } from './wait-display.ts';
 
-/** Options of commands that wait. */
 export interface WaitOptions {
   timeout: number;
   detach?: boolean;

@@ -140,7 +140,6 @@ function dueAt(state: State, { shares }: NewcomerState, host: HostId, before: Pr
   return earlier === undefined ? soon : Math.max(soon, earlier + DAY_MS);
 }
 
-/** Notes that the newcomer `host` has accepted a task. */
 export function noteNewcomerTookTask(state: State, { newcomers, shares }: NewcomerState, host: HostId): void {
   const newcomer = newcomers.get(host);
   if (!newcomer?.isToCount) return;

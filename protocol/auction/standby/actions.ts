@@ -80,7 +80,6 @@ function nameForFormerData(state: State, volume: string): string {
   return begun?.name ?? setAsideName(state, volume, time, isSame);
 }
 
-/** Returns the action that is due for a volume on this host. */
 export function dueStandbyAction(state: State, volume: string): StandbyAction | null {
   const failover = lastFailover(state, volume);
   const aside = (): string => nameForFormerData(state, volume);

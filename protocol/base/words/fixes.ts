@@ -6,7 +6,6 @@ export const manualFix = (does: string): Fix => ({ command: null, does, loses: n
 
 export const hasCommand = ({ command }: Fix): boolean => command !== null;
 
-/** Says what a fix does and what it loses. */
 export const describeFixEffect = ({ does, loses }: Fix): string =>
   loses === null ? does : `${does}, and loses ${loses}`;
 

@@ -1,5 +1,3 @@
-/** Says when a scheduled job runs next. */
-
 import type { DeployResult } from '../../base/contract/api.ts';
 import type { State } from '../../base/state.ts';
 import { scheduleOf } from '../../model/services/schedule.ts';

@@ -12,7 +12,6 @@ import { entriesOf, entryOf, latestEntry, rowIds, type Table } from '../../rows/
 
 type Group = RowEntry<ServiceBody>;
 
-/** True for the rows of services and of objects. */
 export const isServiceOrObjectRow = ({ kind }: Pick<Row, 'kind'>): boolean => kind === 'service';
 
 export const serviceRows = (table: Table, id: string): readonly Group[] => entriesOf(table, 'service', id);

@@ -42,7 +42,6 @@ export function writeGroup(state: State, id: string, group: string, value: unkno
   writeAtStamp(state, 'service', id, group, isRepeat ? { writes, value, isRepeat } : { writes, value });
 }
 
-/** Splits a specification into its field groups. */
 export function fieldGroupsOf(spec: ServiceSpec): Map<string, unknown> {
   const { Ports: _ports, ...endpoint } = spec.EndpointSpec ?? {};
   const shared = ingressPortsOf(spec);

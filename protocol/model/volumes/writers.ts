@@ -78,7 +78,6 @@ export function soleWriterPlanOf(
   };
 }
 
-/** Describes a container by its labels. */
 export const volumeWriterFromLabels = (
   container: string,
   image: string,

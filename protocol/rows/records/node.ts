@@ -50,7 +50,6 @@ function isOverruled(table: Table, { id, origin }: Row): boolean {
   return removals.length > 0 && removals.every(({ body }) => body.upheld?.includes(id) === false);
 }
 
-/** Returns the body of the row that removes a host. */
 export function hostRemovalBody(table: Table, host: HostId): NodeBody {
   const upheld = entriesOfOrigin(table, host).flatMap(({ row }) => (isHostRemovalRow(row) ? row.id : []));
   return { value: 'removed', ...(upheld.length <= MAX_UPHELD && { upheld }) };

@@ -1,4 +1,3 @@
-/** Tells whether an edit that this host has stored was overwritten by another host's edit. */
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { entryOf, latestEntry } from './table.ts';

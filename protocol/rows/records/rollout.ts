@@ -111,7 +111,6 @@ export function autoRollbackFrom(
   return best;
 }
 
-/** Returns the count for the next automatic rollback. */
 export const nextAutoRollbackCount = (table: Table, service: string): number =>
   Math.min(MAX_TIMES, autoRollbackCount(table, service) + 1);
 

@@ -1,5 +1,3 @@
-/** Tells ahead of time whether a host could take the next run of a scheduled job. */
-
 import { candidatesOf } from '../../auction/candidates/candidates.ts';
 import { nominateAmong } from '../../auction/placement/nominate.ts';
 import { specifiedSlots } from '../../auction/slots/slots.ts';

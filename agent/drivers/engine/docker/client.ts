@@ -48,7 +48,6 @@ export interface DockerAddress {
   certificates?: string;
 }
 
-/** The engine refused a request. */
 export class EngineRefused extends Error {
   readonly status: number;
 

@@ -44,7 +44,6 @@ interface VolumeDriver {
   Options?: Record<string, string> | undefined;
 }
 
-/** One bind mount. */
 interface BindMount {
   Type: 'bind';
   Source: string;

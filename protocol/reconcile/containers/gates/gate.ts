@@ -6,7 +6,6 @@ import type { TaskReason } from '../../../base/reasons/reason.ts';
 import type { State } from '../../../base/state.ts';
 import type { Service } from '../../../model/services/read.ts';
 
-/** The task that is to start. */
 export interface PendingStart {
   /** in the version that the task runs */
   service: Service;

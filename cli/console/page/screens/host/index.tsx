@@ -231,7 +231,6 @@ const SITE_COLUMNS: Column<HostInfo>[] = [
   { title: 'Reached', cell: (host) => describeReachability(host) || '–', isMinor: true },
 ];
 
-/** The list of all hosts. */
 function Hosts({ hosts }: { hosts: HostInfo[] }) {
   const present = hosts.filter(({ state }) => state !== 'left').sort(byName);
   const columns = present.some(({ site }) => site) ? [...COLUMNS, ...SITE_COLUMNS] : COLUMNS;
