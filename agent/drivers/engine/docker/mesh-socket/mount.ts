@@ -3,18 +3,21 @@ import { once } from 'node:events';
 import { chmodSync, chownSync, rmSync, statSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
 import type { ContainerPlan } from '../../../../../protocol/base/engine.ts';
 import { HOST_ID_LABEL, MESH_SOCKET_LABEL } from '../../../../../protocol/base/formats/labels.ts';
 import {
   asksReadOnlySocket,
   isDockerSocket,
 } from '../../../../../protocol/model/services/options/mesh-socket.ts';
+import { createSerialQueue } from '../../../../base/serial-queue.ts';
 import { until } from '../../../../base/waiting.ts';
 import type { EngineSetup } from '../../contract.ts';
 import { type DockerApi, DockerFailed, stringField } from '../connection.ts';
-import { launchRelay } from './launch.ts';
+import { launchDetached } from '../detached.ts';
 import { type RelaySocketPaths, relaySocketPaths, unixSocketAddress } from './paths.ts';
 
+const RELAY = fileURLToPath(new URL('./relay.ts', import.meta.url));
 const WATCH_MS = 5_000;
 const LOOK_MS = 50;
 
@@ -28,12 +31,7 @@ export function meshSocketMounter(
   // An engine on another machine cannot mount a socket of this machine.
   if (engineSocket === undefined || agentSocket === undefined) return withEngineSocket;
   const [full, reading] = [relaySocketPaths(agentSocket), relaySocketPaths(agentSocket, true)];
-  let last: Promise<unknown> = Promise.resolve();
-  const inTurn = (step: () => Promise<void>): Promise<void> => {
-    const done = last.then(step);
-    last = done.catch(() => undefined);
-    return done;
-  };
+  const inTurn = createSerialQueue();
 
   /**
    * A running container cannot mount a new socket. So if the relay has died, this kills the containers that
@@ -105,3 +103,11 @@ async function faultOf(path: string): Promise<string | undefined> {
     probe?.destroy();
   }
 }
+
+/** Starts the relay so that it outlives the agent. */
+const launchRelay = (
+  connection: DockerApi,
+  { mounted, agent }: RelaySocketPaths,
+  ms: number,
+): Promise<void> =>
+  launchDetached(connection, 'shoal-socket', ['--max-semi-space-size=1', RELAY, mounted, agent], ms);
