@@ -8,13 +8,13 @@ import { addressToAdvertise, defaultRouteDevice } from './base/system/address.ts
 import { errorText } from './base/system/error-text.ts';
 import { createLog, type Log } from './base/system/log.ts';
 import { protectFromOomKiller } from './base/system/oom.ts';
-import { isAddressStored } from './features/joining/advertised.ts';
+import { hasStoredHostAddress } from './features/joining/advertised.ts';
 import { startApi } from './serve/api/server.ts';
 import { serveMetricsToTasks } from './serve/http/for-services.ts';
 import { startMetricsServer } from './serve/http/server.ts';
 import { checkWritable, lockDataDir, makeFolderPrivate } from './startup/data-dir.ts';
 import { startHostAgent } from './startup/host.ts';
-import { helpText, readAgentSettings, SettingsError } from './startup/settings.ts';
+import { agentHelpText, readAgentSettings, SettingsError } from './startup/settings.ts';
 
 const MIN_NODE_MAJOR = 24;
 
@@ -39,7 +39,7 @@ function printHelp(): void {
     if (!isUnread) process.stderr.write(`shoal agent: the output is cut off: ${error.message}\n`);
     process.exit(isUnread ? 0 : 1);
   });
-  process.stdout.write(`${helpText()}\n`);
+  process.stdout.write(`${agentHelpText()}\n`);
 }
 
 async function run(settings: Settings): Promise<void> {
@@ -87,7 +87,7 @@ function awaitAddress({ listen, advertise, dataDir }: Settings, log: Log, restar
     if (defaultRouteDevice() === undefined) return;
     clearInterval(timer);
     const address = addressToAdvertise(listen.address);
-    if (address === advertise || isAddressStored(dataDir)) return;
+    if (address === advertise || hasStoredHostAddress(dataDir)) return;
     log(
       'warn',
       `this host got the address ${address} after its agent had started: the agent must restart to use it`,

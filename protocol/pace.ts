@@ -7,7 +7,7 @@ import type { Effect } from './base/effect.ts';
 import type { HostId } from './base/identity.ts';
 import type { Input } from './base/input.ts';
 import { type State, startTimer } from './base/state.ts';
-import { msUntilAlignedTick } from './base/time.ts';
+import { msUntilNextPeriod } from './base/time.ts';
 import { isInGossipBurst } from './gossip/burst.ts';
 import { isFloodTimer } from './gossip/spread.ts';
 import { mayVerdictsTimeOut } from './membership/verdict/doubtful.ts';
@@ -38,7 +38,7 @@ export function scheduleNextTick(state: State): void {
   const isQuiet = state.now - pace.newsAt >= QUIET_MS;
   pace.isResting = isQuiet && local.isReady && membership.doubted.length === 0 && !mayVerdictsTimeOut(state);
   const { tickMs, restTickMs } = config.tunables;
-  startTimer(state, 'tick', pace.isResting ? msUntilAlignedTick(state.wall, restTickMs) : tickMs);
+  startTimer(state, 'tick', pace.isResting ? msUntilNextPeriod(state.wall, restTickMs) : tickMs);
 }
 
 /**

@@ -9,7 +9,7 @@ import { enforceFences } from './auction/standby/fence.ts';
 import type { Input } from './base/input.ts';
 import { emit, type State, startTimer } from './base/state.ts';
 import { readOnlyRefusal } from './control/commands/state.ts';
-import { learnStoredMembers, mergeDueFutureRows, retryOrphans } from './gossip/apply.ts';
+import { learnStoredMembers, mergeDueFutureRows, retryUnknownOriginRows } from './gossip/apply.ts';
 import { startDueRepairs } from './gossip/repair.ts';
 import { floodOutbox, isFloodTimer } from './gossip/spread.ts';
 import { handleObservation } from './hear.ts';
@@ -77,7 +77,7 @@ function onTimer(state: State, timer: string, token: number): void {
   state.out.mustPersist = true;
   state.dirty.view = true;
   mergeDueFutureRows(state);
-  retryOrphans(state);
+  retryUnknownOriginRows(state);
   startDueRepairs(state);
   pingUnknownHosts(state);
   updateHostReadiness(state);

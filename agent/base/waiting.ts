@@ -27,7 +27,7 @@ export const backoffMs = (firstMs: number, ceilingMs: number, doublings: number)
  * Delays that double from the first to the longest. Up to a quarter is random, so that hosts do not reconnect
  * all at once.
  */
-export function backOff(firstMs: number, ceilingMs: number): { next(): number; reset(): void } {
+export function createBackoff(firstMs: number, ceilingMs: number): { next(): number; reset(): void } {
   let failures = 0;
   return {
     next: () => backoffMs(firstMs, ceilingMs, failures++) * (1 - Math.random() / 4),

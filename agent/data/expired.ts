@@ -6,7 +6,7 @@ import type { CloneStepContext } from './clone/steps.ts';
 import type { StandbyContext } from './standby/open.ts';
 import { removeStandbys } from './standby/remove.ts';
 
-export async function deleteExpired(
+export async function deleteExpiredVolumes(
   member: CloneStepContext & StandbyContext,
   names: readonly string[],
 ): Promise<ActionOutcome> {

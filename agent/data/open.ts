@@ -7,10 +7,10 @@ import type { HostId } from '../../protocol/base/identity.ts';
 import type { Log } from '../base/system/log.ts';
 import type { Engine } from '../drivers/engine/engine.ts';
 import { removeMirror } from './mirror/copies.ts';
-import { removeLeftSnapshots } from './mirror/snapshot.ts';
-import { openPartialMoves } from './move/partial-moves.ts';
-import { openComposeJournal, type ReplaceContext } from './replace-compose/journal.ts';
-import { resumeReplacements } from './replace-compose/replace.ts';
+import { removeLeftoverSnapshots } from './mirror/snapshot.ts';
+import { openPartialMoveStore } from './move/partial-moves.ts';
+import { type ComposeReplaceContext, openComposeJournal } from './replace-compose/journal.ts';
+import { resumeComposeReplacements } from './replace-compose/replace.ts';
 import { openStandbyState } from './standby/open.ts';
 import { createDataLocks } from './volumes/locks.ts';
 
@@ -22,19 +22,19 @@ interface Opening {
   closing: AbortSignal;
 }
 
-export function openDataState(parts: Opening, dataDir: string) {
+export function openVolumeWorkState(parts: Opening, dataDir: string) {
   const { identity, log, closing } = parts;
   const remove = (volume: string): Promise<void> => removeMirror(parts, volume, 'move');
-  const partialMoves = openPartialMoves(join(dataDir, 'moves.json'), identity.host, remove);
+  const partialMoves = openPartialMoveStore(join(dataDir, 'moves.json'), identity.host, remove);
   closing.addEventListener('abort', partialMoves.close);
   const journal = openComposeJournal(join(dataDir, 'compose'), log, closing);
   return { partialMoves, journal, standby: openStandbyState(dataDir), locks: createDataLocks() };
 }
 
-export type DataState = ReturnType<typeof openDataState>;
+export type VolumeWorkState = ReturnType<typeof openVolumeWorkState>;
 
 /** Call this once the engine is started. */
-export function resumeDataWork(member: ReplaceContext): void {
-  resumeReplacements(member);
-  void removeLeftSnapshots(member.engine);
+export function resumeVolumeWork(member: ComposeReplaceContext): void {
+  resumeComposeReplacements(member);
+  void removeLeftoverSnapshots(member.engine);
 }

@@ -4,9 +4,9 @@
  * runs this for `shoal deploy --check`.
  */
 
-import { createAgent, step } from '../../protocol/agent.ts';
+import { createCoreState, step } from '../../protocol/agent.ts';
 import { findFreeRange } from '../../protocol/base/addresses/range.ts';
-import { defaultConfig } from '../../protocol/base/config.ts';
+import { defaultCoreConfig } from '../../protocol/base/config.ts';
 import type { Failure } from '../../protocol/base/contract/errors.ts';
 import type { FileInput } from '../../protocol/base/contract/files.ts';
 import type { FindingKind } from '../../protocol/base/contract/findings.ts';
@@ -14,7 +14,7 @@ import type { DeployResult } from '../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { accessRuleOf } from '../../protocol/base/formats/access.ts';
 import { ENCRYPTED_NETWORKS_LABEL, STACK_SITE_LABEL } from '../../protocol/base/formats/labels.ts';
-import type { Deploy } from '../../protocol/base/input.ts';
+import type { DeployCommand } from '../../protocol/base/input.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { copyState } from '../../protocol/control/commands/copy-state.ts';
 import { executeCommand } from '../../protocol/control/commands/execute.ts';
@@ -54,13 +54,13 @@ function emptyMesh(): State {
   const network = { path: 'vxlan' as const, range: findFreeRange([])!, taken: [], mtu: 1450 };
   const restored = { identity, facts, rows: [], meta: { epoch: 1, seq: 0, hlc: 0 }, seed: 1 };
   const crypto = { ...createNodeCrypto(signing.seed), ...createSealing(sealing.seed) };
-  const state = createAgent({ ...defaultConfig(), network }, restored, crypto, calendar);
+  const state = createCoreState({ ...defaultCoreConfig(), network }, restored, crypto, calendar);
   step(state, { kind: 'start', now: 0, wall });
   return state;
 }
 
 /** Stores the external secrets, configs and access rules of a deploy, and names them. */
-function storeStandIns(state: State, { services, files = [] }: Deploy): string[] {
+function storeStandIns(state: State, { services, files = [] }: DeployCommand): string[] {
   const ofBackups = services.flatMap(backupSecretsOf).map((name) => ({ kind: 'secret' as const, name }));
   const own = new Set(files.map(fileKey));
   const external = [...services.flatMap(fileUses), ...ofBackups].filter((use) => !own.has(fileKey(use)));
@@ -93,7 +93,7 @@ const OF_EVERY_MESH: FindingKind[] = [
   'open-port',
 ];
 
-function tryDeploy(state: State, deploy: Deploy): Checked {
+function tryDeploy(state: State, deploy: DeployCommand): Checked {
   const { services } = deploy;
   const stored = storeStandIns(state, deploy);
   const tags = Object.fromEntries(tagsToResolve(state, deploy).map(({ image }) => [image, IN_REGISTRY]));
@@ -110,7 +110,11 @@ function tryDeploy(state: State, deploy: Deploy): Checked {
   return { notes, assumed: [...new Set(assumed)] };
 }
 
-export function checkOffline(stack: string, services: ServiceSpec[], files: FileInput[]): Checked | Failure {
+export function checkDeployOffline(
+  stack: string,
+  services: ServiceSpec[],
+  files: FileInput[],
+): Checked | Failure {
   try {
     return tryDeploy(emptyMesh(), { command: 'deploy', stack, services, files: files.map(decodeFileInput) });
   } catch (error) {

@@ -23,7 +23,7 @@ interface Leading {
   network: Pick<OverlayDriver, 'inService'> | null;
 }
 
-export const addressesInServiceCall = queryCall({
+export const servingAddressesCall = queryCall({
   call: 'inService',
   wanted: object({ block: integer() }),
   key: 'addresses',
@@ -43,7 +43,7 @@ export function withTrafficWithdrawal<E extends Pick<Engine, 'perform'>>(
     const withdrawal = member.loop.read((state) => routeWithdrawalFor(state, stop));
     if (!withdrawal) return true;
     const { address, block, hosts } = withdrawal;
-    asking ??= addressesInServiceCall.ask(member, hosts, ANSWER_MS, { block }).finally(() => {
+    asking ??= servingAddressesCall.ask(member, hosts, ANSWER_MS, { block }).finally(() => {
       asking = null;
     });
     return (await asking).every((one) => 'answer' in one && !one.answer.includes(address));

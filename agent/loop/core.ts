@@ -18,7 +18,7 @@ export interface Core {
 }
 
 /** Runs a command in the core, and waits until it is acknowledged. Throws ApiError if the core refuses. */
-export function submit<T>({ loop }: Core, wanted: Command): Promise<ApiAnswer<T>> {
+export function submitCommand<T>({ loop }: Core, wanted: Command): Promise<ApiAnswer<T>> {
   return new Promise((resolve, reject) => {
     loop.command(wanted, (result) => {
       if (result.ok) resolve({ data: result.data as T, kept: result.kept });

@@ -34,7 +34,7 @@ function createSamples(now: () => Millis) {
 }
 
 /** Returns drivers that do the same as the given ones, and a function that reads their delays. */
-export function measureDelays(plain: Drivers): { drivers: Drivers; delays(): LoopDelays } {
+export function measureLoopDelays(plain: Drivers): { drivers: Drivers; delays(): LoopDelays } {
   const syncs = createSamples(plain.now);
   const turns = createSamples(plain.now);
   const timers = createSamples(plain.now);

@@ -1,14 +1,14 @@
 import type { Effect, PeerEndpoint, StoreMeta } from '../../protocol/base/effect.ts';
 import type { EngineOp } from '../../protocol/base/engine.ts';
 import type { HostId, SocketAddress } from '../../protocol/base/identity.ts';
-import type { ProbeOutcome } from '../../protocol/base/input.ts';
+import type { TcpProbeOutcome } from '../../protocol/base/input.ts';
 import type { Message } from '../../protocol/base/message.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import type { ActionOutcome } from '../../protocol/control/duties/duty.ts';
-import type { HeartbeatFeed } from '../../protocol/membership/heartbeat/types.ts';
+import type { HeartbeatFeedFromCore } from '../../protocol/membership/heartbeat/types.ts';
 import type { MeshEvent } from '../../protocol/membership/verdict/mesh-event.ts';
 import type { ZoneDelta } from '../../protocol/network/dns/zone-view.ts';
-import type { NetworkPlan } from '../../protocol/network/overlay/plan.ts';
+import type { OverlayPlan } from '../../protocol/network/overlay/plan.ts';
 import type { Row, RowKey } from '../../protocol/rows/records/row.ts';
 
 export interface StoreBatch {
@@ -38,11 +38,11 @@ export interface Drivers {
   drop(host: HostId): void;
   seek(announcement: Uint8Array, linked: SocketAddress[]): void;
   dial(at: SocketAddress): void;
-  heartbeat(feed: HeartbeatFeed): void;
+  heartbeat(feed: HeartbeatFeedFromCore): void;
   engine(op: EngineOp): void;
-  probe(address: string, port: number, timeoutMs: Millis, done: (outcome: ProbeOutcome) => void): void;
+  probe(address: string, port: number, timeoutMs: Millis, done: (outcome: TcpProbeOutcome) => void): void;
   zone(delta: ZoneDelta): void;
-  network(plan: NetworkPlan): void;
+  network(plan: OverlayPlan): void;
   duty(call: Extract<Effect, { kind: 'duty' }>, done: (outcome: ActionOutcome) => void): void;
   /** ends this host's membership of the mesh */
   quit(why: string, keepsContainers: boolean): void;

@@ -53,7 +53,7 @@ const shape = object({
 });
 
 /** Checks one event from a file or from another host, which may be of a later version. Throws ShapeError. */
-export const readEvent = (value: unknown): MeshEvent => shape(value, 'event');
+export const parseMeshEvent = (value: unknown): MeshEvent => shape(value, 'event');
 
 export const compareEvents = (a: MeshEvent, b: MeshEvent): number =>
   a.stamp - b.stamp || (a.id < b.id ? -1 : 1);
@@ -143,4 +143,4 @@ function readEvents(file: string): MeshEvent[] {
 }
 
 const parse = (line: string): MeshEvent[] =>
-  tryOr([], () => (line === '' ? [] : [readEvent(JSON.parse(line))]));
+  tryOr([], () => (line === '' ? [] : [parseMeshEvent(JSON.parse(line))]));

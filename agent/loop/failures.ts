@@ -14,5 +14,5 @@ export const storeWriteFailure = ({ reason, isHung }: WriteFailure) =>
     ? failure('TIMED_OUT', `this host may still save the change, but ${reason}: ${CHECK}`)
     : failure('READ_ONLY', `nothing was done: this host could not save the change (${firstLine(reason)})`);
 
-export const unconfirmedFailure = () =>
+export const savedButReloadedFailure = () =>
   failure('TIMED_OUT', `the change was saved, but this host had to reload its state: ${CHECK}`);

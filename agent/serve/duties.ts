@@ -11,7 +11,7 @@ import type { DrillAction } from '../../protocol/control/duties/types/drill.ts';
 import type { ImageCheckAction } from '../../protocol/control/duties/types/image-check.ts';
 import type { PublicDnsAction } from '../../protocol/control/duties/types/public-dns.ts';
 import type { RepoTestAction } from '../../protocol/control/duties/types/repository.ts';
-import type { DomainVisitAction } from '../../protocol/control/duties/types/visit.ts';
+import type { TestVisitAction } from '../../protocol/control/duties/types/visit.ts';
 import type { WhatIfScenario } from '../../protocol/control/whatif/scenario.ts';
 import { withConsoleLinks } from '../../protocol/network/domains/access/console.ts';
 import { oneLineOf } from '../base/system/error-text.ts';
@@ -21,8 +21,8 @@ import type { BackupContext } from '../data/backups/request.ts';
 import type { CloneStepContext } from '../data/clone/steps.ts';
 import type { StandbyContext } from '../data/standby/open.ts';
 import { askWhatIf, type WhatIfContext } from '../data/standby/whatif.ts';
-import { actOnVisit } from '../features/domains/visit.ts';
-import { checkTag } from '../features/images/check-tag.ts';
+import { actOnDomainVisit } from '../features/domains/visit.ts';
+import { actOnImageCheck } from '../features/images/check-tag.ts';
 import type { Drivers } from '../loop/loop.ts';
 
 type Parts = BackupContext & CloneStepContext & StandbyContext & WhatIfContext;
@@ -46,17 +46,17 @@ const ACTS: Record<string, Act> = {
   'drill-remains': async (member, action: DrillAction) =>
     (await import('../data/clone/drill.ts')).removeDrillLeftovers(member, action),
   expiry: async (member, names: string[]) =>
-    (await import('../data/expired.ts')).deleteExpired(member, names),
-  'image-check': ({ engine }, action: ImageCheckAction) => checkTag(engine, action),
+    (await import('../data/expired.ts')).deleteExpiredVolumes(member, names),
+  'image-check': ({ engine }, action: ImageCheckAction) => actOnImageCheck(engine, action),
   'public-dns': async (member, action: PublicDnsAction) =>
-    (await import('../features/domains/zones/act.ts')).actOnZone(member, action),
+    (await import('../features/domains/zones/act.ts')).actOnPublicDns(member, action),
   repository: async (member, action: RepoTestAction, signal) =>
-    (await import('../data/backups/trial.ts')).actOnRepositoryTrial(member, action, signal),
+    (await import('../data/backups/trial.ts')).actOnRepoTest(member, action, signal),
   room: async (member, questions: WhatIfScenario[]) => ({
     ok: true,
     result: await askWhatIf(member, questions, { isForAlert: true }),
   }),
-  visit: async (_, action: DomainVisitAction) => ({ ok: true, result: await actOnVisit(action) }),
+  visit: async (_, action: TestVisitAction) => ({ ok: true, result: await actOnDomainVisit(action) }),
   standby: async (member, action: StandbyAction) => ({
     ok: true,
     result: await (await import('../data/standby/act.ts')).actOnStandby(member, action),

@@ -2,7 +2,7 @@
 
 import { randomInt } from 'node:crypto';
 import type { AgentStartValues } from '../../protocol/agent.ts';
-import { type Config, DEFAULT_TUNABLES, defaultConfig } from '../../protocol/base/config.ts';
+import { type CoreConfig, DEFAULT_TUNABLES, defaultCoreConfig } from '../../protocol/base/config.ts';
 import { createStartNonce } from '../../protocol/membership/verdict/duplicate-key.ts';
 import { encodeChain, verifyChain } from '../../protocol/rows/trust/certificate.ts';
 import type { HostCrypto } from '../../protocol/rows/trust/sealing.ts';
@@ -53,7 +53,7 @@ function roleOf(identity: Identity, crypto: Parameters<typeof verifyChain>[2]): 
   return verdict.role;
 }
 
-export function coreConfigOf(settings: Settings, dns: Dns): Config {
+export function coreConfigOf(settings: Settings, dns: Dns): CoreConfig {
   const resolver = containerDnsAddress(dns);
   const containerDns = resolver !== undefined && settings.engine.startsWith('unix:') ? [resolver] : [];
   const { domain, seeds, rebalances, monitorMs } = settings;
@@ -61,7 +61,7 @@ export function coreConfigOf(settings: Settings, dns: Dns): Config {
   const trialMs = settings.trialMs ?? DEFAULT_TUNABLES.trialMs;
   const autoscaleCalmMs = settings.autoscaleWaitMs ?? DEFAULT_TUNABLES.autoscaleCalmMs;
   return {
-    ...defaultConfig({ ...watches, trialMs, autoscaleCalmMs, autoscaleWarmUpMs: autoscaleCalmMs / 2 }),
+    ...defaultCoreConfig({ ...watches, trialMs, autoscaleCalmMs, autoscaleWarmUpMs: autoscaleCalmMs / 2 }),
     domain,
     containerDns,
     hasSeeds: seeds.length > 0,

@@ -1,20 +1,20 @@
 /** Opens this host's engine with all that wraps it, and passes its events to the loop. */
 
 import { everySeconds } from '../base/system/periodic.ts';
-import { withArrivals } from '../data/volumes/arrivals.ts';
+import { withVolumeArrivals } from '../data/volumes/arrivals.ts';
 import { recordVolumeArrival } from '../data/volumes/decide.ts';
 import { createSubnetUpdater } from '../drivers/dns/local.ts';
 import type { Dns } from '../drivers/dns/server.ts';
 import { connectDocker, type DockerApi } from '../drivers/engine/docker/connection.ts';
-import { type Engine, localDocker, openEngine } from '../drivers/engine/engine.ts';
+import { type Engine, localDockerTarget, openEngine } from '../drivers/engine/engine.ts';
 import { queuedUntilStart } from '../drivers/engine/queued.ts';
-import { configFileStorage, loginReader } from '../drivers/files/from-core.ts';
+import { configFileStorage, registryLoginReader } from '../drivers/files/from-core.ts';
 import { withConfigsAndSecrets } from '../drivers/files/with-files.ts';
 import type { OverlayDriver } from '../drivers/network/network.ts';
 import { withHealthChecks } from '../features/checks/with-checks.ts';
 import { withConnectionDrain } from '../features/domains/drain.ts';
-import { type ImageManager, openImages } from '../features/images/open.ts';
-import { withImageTransfers } from '../features/images/transfers.ts';
+import { type ImageManager, openImageManager } from '../features/images/open.ts';
+import { withTransferProgress } from '../features/images/transfers.ts';
 import { withMeshImages } from '../features/images/with-mesh.ts';
 import { withTrafficWithdrawal } from '../features/withdrawal.ts';
 import type { Loop } from '../loop/loop.ts';
@@ -24,7 +24,7 @@ import type { RunningMember, StartupContext } from './parts.ts';
 const SUBNETS_EVERY_S = 10;
 /** Null if the engine is no Docker on this machine. */
 export function connectOwnDocker({ settings, closers }: StartupContext): DockerApi | null {
-  const target = localDocker(settings.engine);
+  const target = localDockerTarget(settings.engine);
   const docker = target && connectDocker(target);
   closers.push(async () => docker?.close());
   return docker;
@@ -35,7 +35,7 @@ export function openEngineAndImages(
   docker: DockerApi | null,
 ): Pick<RunningMember, 'engine' | 'images'> {
   const { settings, identity, inbox, log, closers } = parts;
-  const images = withImageTransfers(openImages(settings, inbox, log));
+  const images = withTransferProgress(openImageManager(settings, inbox, log));
   closers.push(async () => images.close());
   const draining = withConnectionDrain(withHealthChecks(openOwnEngine(parts, images), inbox), docker, inbox);
   const withImages = withMeshImages(
@@ -49,7 +49,7 @@ export function openEngineAndImages(
   const inner = withStopOnlyMode(
     withConfigsAndSecrets(withImages, configFileStorage(settings, identity.host, inbox)),
   );
-  const engine = withArrivals(inner, `${settings.dataDir}/arrivals.json`, (volume) =>
+  const engine = withVolumeArrivals(inner, `${settings.dataDir}/arrivals.json`, (volume) =>
     recordVolumeArrival(inbox, volume),
   );
   closers.push(() => engine.close());
@@ -63,7 +63,7 @@ function openOwnEngine({ settings, identity, inbox, log }: StartupContext, image
     pausedFile: `${settings.dataDir}/paused.json`,
     foldersFile: `${settings.dataDir}/folders.json`,
     agentSocket: settings.socket,
-    logins: loginReader(inbox),
+    logins: registryLoginReader(inbox),
     watchArrival: images.watch,
     log: (line: string) => log('info', line),
   };
@@ -71,7 +71,7 @@ function openOwnEngine({ settings, identity, inbox, log }: StartupContext, image
 }
 
 /** Passes the engine's events to the loop, until the returned function is called. */
-export function forwardEvents(
+export function forwardEngineEvents(
   engine: Engine,
   loop: Loop,
   dns: Dns,

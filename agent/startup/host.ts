@@ -21,15 +21,15 @@ import {
 import { initMesh, joinMesh, makeInvite } from '../base/keys/membership-files.ts';
 import { createNodeCrypto, sha256 } from '../base/keys/node-crypto.ts';
 import type { Settings } from '../base/settings.ts';
-import { deleteRunRecord } from '../base/system/last-run.ts';
+import { deleteAgentRunRecord } from '../base/system/last-run.ts';
 import { assertCanListen } from '../base/system/listen.ts';
 import type { Log } from '../base/system/log.ts';
 import { BUILD_COMMIT, VERSION } from '../base/system/version.ts';
-import { LINK_LOCAL_DNS, removeLinkLocal } from '../drivers/dns/link-local.ts';
+import { LINK_LOCAL_DNS, removeLinkLocalDns } from '../drivers/dns/link-local.ts';
 import { relaySocketPaths } from '../drivers/engine/docker/mesh-socket/paths.ts';
 import { removeOverlayLeftovers } from '../drivers/network/open.ts';
 import { deleteUsageHistory } from '../features/history/open.ts';
-import { resetAddress } from '../features/joining/advertised.ts';
+import { resetAdvertisedAddress } from '../features/joining/advertised.ts';
 import { encryptNewMesh, waitForSiteTunnels } from '../features/joining/encryption.ts';
 import { keepPendingIdentity } from '../features/joining/invite-file.ts';
 import { addressesForInvite } from '../features/joining/invited.ts';
@@ -114,7 +114,7 @@ export async function startHostAgent(settings: Settings, log: Log): Promise<Agen
     changing = true;
     try {
       setStoreAside(settings.dataDir, log);
-      deleteRunRecord(settings.dataDir);
+      deleteAgentRunRecord(settings.dataDir);
       const { identity, addresses } = make();
       const entered = await enter(identity, addresses, options);
       return { mesh: identity.mesh, host: settings.name, id: identity.host, ...entered };
@@ -132,7 +132,7 @@ export async function startHostAgent(settings: Settings, log: Log): Promise<Agen
     let started: RunningMember | undefined;
     let notes: string[] = [];
     try {
-      resetAddress(settings.dataDir, publicAddress);
+      resetAdvertisedAddress(settings.dataDir, publicAddress);
       resetSite(settings.dataDir, site);
       started = await startMember(
         { ...settings, networkRange: range ?? settings.networkRange },
@@ -334,7 +334,7 @@ async function takeNetworkAway(member: RunningMember, log: Log): Promise<void> {
 
 /** Removes the resolver's link-local address if this agent has added it. */
 const takeNamesAway = async ({ dns }: Settings): Promise<void> => {
-  if (dns.some(({ address }) => address === LINK_LOCAL_DNS)) await removeLinkLocal();
+  if (dns.some(({ address }) => address === LINK_LOCAL_DNS)) await removeLinkLocalDns();
 };
 
 /**
@@ -357,9 +357,9 @@ function forget(dataDir: string): void {
   rmSync(identityPath(dataDir), { force: true });
   rmSync(join(dataDir, 'store'), { recursive: true, force: true });
   deleteEventFiles(dataDir);
-  deleteRunRecord(dataDir);
+  deleteAgentRunRecord(dataDir);
   deleteUsageHistory(dataDir);
   forgetAdmissions(dataDir);
-  resetAddress(dataDir);
+  resetAdvertisedAddress(dataDir);
   resetSite(dataDir);
 }

@@ -1,8 +1,8 @@
 import { isBindPath } from '../../protocol/base/formats/folder.ts';
 import type { DataDisk } from '../../protocol/base/load.ts';
-import { dataNamesOnThisHost } from '../../protocol/model/volumes/folders.ts';
+import { localTaskVolumeNames } from '../../protocol/model/volumes/folders.ts';
 import type { Settings } from '../base/settings.ts';
-import { type DataFolder, dataDisks, diskSpaces } from '../base/system/disks.ts';
+import { type DataFolder, diskSpaces, measureDataDisks } from '../base/system/disks.ts';
 import { everySeconds } from '../base/system/periodic.ts';
 import type { Engine } from '../drivers/engine/engine.ts';
 import { oomKillCount } from '../drivers/engine/host-usage.ts';
@@ -36,9 +36,9 @@ export function startLoadReports(engine: Engine, loop: Loop, { dataDir, engine: 
     const { own, volumes } = places();
     if (volumes === null) return;
     const data = loop
-      .read(dataNamesOnThisHost)
+      .read(localTaskVolumeNames)
       .map((name): DataFolder => ({ name, folder: isBindPath(name) ? name : `${volumes}/${name}/_data` }));
-    withData = await dataDisks([{ name: volumes, folder: volumes, isOfVolumes: true }, ...data], own);
+    withData = await measureDataDisks([{ name: volumes, folder: volumes, isOfVolumes: true }, ...data], own);
   });
   const measure = oneAtATime(async () => {
     measureData();

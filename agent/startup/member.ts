@@ -1,8 +1,8 @@
 /** Starts the agent as a member of a mesh: the loop with all its drivers. The core decides. */
 
 import type { AgentStartValues } from '../../protocol/agent.ts';
-import { addressIn } from '../../protocol/base/addresses/range.ts';
-import { defaultConfig } from '../../protocol/base/config.ts';
+import { addressInBlock } from '../../protocol/base/addresses/range.ts';
+import { defaultCoreConfig } from '../../protocol/base/config.ts';
 import { decodeMessage } from '../../protocol/gossip/validate.ts';
 import type { AgentStart } from '../../protocol/views/events/start.ts';
 import type { Identity } from '../base/keys/keys.ts';
@@ -10,35 +10,35 @@ import { createNodeCrypto } from '../base/keys/node-crypto.ts';
 import { createSealing } from '../base/keys/sealing.ts';
 import type { Settings } from '../base/settings.ts';
 import { incrementStartCount } from '../base/system/boot.ts';
-import { openRunRecord } from '../base/system/last-run.ts';
+import { openAgentRunRecord } from '../base/system/last-run.ts';
 import { assertCanListen } from '../base/system/listen.ts';
 import type { Log } from '../base/system/log.ts';
 import { startMemoryTrimming } from '../base/system/memory.ts';
 import { ownEndedContainers } from '../between/calls/ended.ts';
 import { openOperationRegistry } from '../between/operations/registry.ts';
-import { openDataState, resumeDataWork } from '../data/open.ts';
-import { watchStoppedVolumes } from '../data/volumes/watch-stopped.ts';
+import { openVolumeWorkState, resumeVolumeWork } from '../data/open.ts';
+import { watchForMissingVolumes } from '../data/volumes/watch-stopped.ts';
 import { containerDnsAddress, keepDnsFirewallOpen, openDns } from '../drivers/dns/local.ts';
 import type { Dns } from '../drivers/dns/server.ts';
 import { connectDocker } from '../drivers/engine/docker/connection.ts';
 import { readEngineUrl } from '../drivers/engine/url.ts';
 import { watchProjectPaths } from '../drivers/files/watch-paths.ts';
-import { type Heartbeat, startHeartbeat } from '../drivers/heartbeat/index.ts';
-import { createMesh, type Mesh } from '../drivers/mesh/mesh.ts';
-import { type Multicast, openMulticast } from '../drivers/mesh/multicast.ts';
-import { createSeeds } from '../drivers/mesh/seeds.ts';
+import { type HeartbeatThread, startHeartbeatThread } from '../drivers/heartbeat/index.ts';
+import { createMeshTransport, type MeshTransport } from '../drivers/mesh/mesh.ts';
+import { type DiscoverySocket, openDiscoverySocket } from '../drivers/mesh/multicast.ts';
+import { createSeedDialler } from '../drivers/mesh/seeds.ts';
 import { isMemberAliveAt, keepDiallingRemovedHosts, membershipOfChain } from '../drivers/mesh/standing.ts';
-import { checkupTargetOf } from '../drivers/network/checkup.ts';
+import { checkupPeerOf } from '../drivers/network/checkup.ts';
 import { openFirewallCheck } from '../drivers/network/firewall-check.ts';
 import { openOverlayNetwork } from '../drivers/network/open.ts';
 import { monitorFirewall } from '../drivers/network/rule-changes.ts';
-import { type DomainsRuntime, openDomains } from '../features/domains/open.ts';
+import { type DomainsRuntime, openDomainsRuntime } from '../features/domains/open.ts';
 import { createUsageMeter } from '../features/history/measure.ts';
 import { openUsageHistory } from '../features/history/open.ts';
 import { fetchImageFromMesh } from '../features/images/fetch.ts';
 import { openAdvertisedAddress } from '../features/joining/advertised.ts';
-import { watchReachability } from '../features/joining/call-back.ts';
-import { openAdmitter } from '../features/joining/let-in.ts';
+import { watchOwnReachability } from '../features/joining/call-back.ts';
+import { openAdmissionPolicy } from '../features/joining/let-in.ts';
 import { openSshAccount } from '../features/users/account.ts';
 import { replicateAuditLog } from '../features/users/audit.ts';
 import { openEventRing } from '../loop/events.ts';
@@ -46,11 +46,11 @@ import { createInbox } from '../loop/inbox.ts';
 import { createLoop, type Drivers } from '../loop/loop.ts';
 import { openRowStore, type StoredRows } from '../loop/store.ts';
 import { withTracing } from '../loop/trace.ts';
-import { type CallContext, serveCall } from '../serve/api/calls.ts';
+import { type CallHandlerContext, serveCall } from '../serve/api/calls.ts';
 import { createDutyDriver } from '../serve/duties.ts';
 import { coreConfigOf, coreStartState } from './core-start.ts';
 import { createDrivers } from './drivers.ts';
-import { connectOwnDocker, forwardEvents, openEngineAndImages } from './engine.ts';
+import { connectOwnDocker, forwardEngineEvents, openEngineAndImages } from './engine.ts';
 import { startLoadReports } from './measure-load.ts';
 import type { RunningMember, StartupContext } from './parts.ts';
 
@@ -117,7 +117,7 @@ async function assemble(parts: StartupContext): Promise<RunningMember> {
   const mesh = openMesh(parts, { engine, images, events, network, firewall, domains: () => domains });
   const multicast = openOwnMulticast(parts);
   closers.push(() => multicast.close());
-  const seeds = createSeeds(
+  const seeds = createSeedDialler(
     settings.seeds,
     ({ address, port }) => mesh.dial(address, port),
     (line) => log('info', line),
@@ -152,7 +152,7 @@ async function assemble(parts: StartupContext): Promise<RunningMember> {
   parts.inbox.command = loop.command;
   parts.inbox.fetchImage = (image, count) => fetchImageFromMesh({ mesh, loop, engine, images }, image, count);
   closers.push(() => mesh.close());
-  const domains: DomainsRuntime = openDomains({ loop, mesh, identity, images }, docker, settings, log);
+  const domains: DomainsRuntime = openDomainsRuntime({ loop, mesh, identity, images }, docker, settings, log);
   closers.push(async () => domains.close());
   const stopTrimming = await startMemoryTrimming();
   closers.push(async () => stopTrimming());
@@ -165,7 +165,7 @@ function whyStarted(
   { settings, closers }: StartupContext,
   { facts: { boot, version }, rows }: AgentStartValues,
 ): AgentStart | undefined {
-  const run = openRunRecord(settings.dataDir, { boot, version });
+  const run = openAgentRunRecord(settings.dataDir, { boot, version });
   closers.push(async () => run.end());
   // Versions before 0.4 keep no note of their runs.
   return rows.length === 0 ? run.start : (run.start ?? { cause: 'upgrade' });
@@ -187,7 +187,7 @@ async function openNetworks(
     hadOne: held.rows.some(({ kind, origin }) => kind === 'lease' && origin === identity.host),
     report: (up, failure) => {
       // Containers of other hosts ask this address while their own agent is away.
-      if (up) dns.listenAt(addressIn(up.block, 1));
+      if (up) dns.listenAt(addressInBlock(up.block, 1));
       inbox.post({ kind: 'network', up, failure });
       // The containers' network has changed, so check the firewall again.
       void firewall.look();
@@ -232,20 +232,24 @@ function memberOf(
     replicateAuditLog(running, log),
     startLoadReports(engine, loop, settings),
     history.close,
-    watchStoppedVolumes(engine, loop),
+    watchForMissingVolumes(engine, loop),
     watchProjectPaths(loop),
     keepDiallingRemovedHosts(running.mesh, loop.read),
   ];
   const member: RunningMember = {
     ...shared,
-    ...openDataState(shared, settings.dataDir),
+    ...openVolumeWorkState(shared, settings.dataDir),
     history,
     account,
     operations: openOperationRegistry(log),
     work: () => {
       parts.isWorking = true;
-      stops.push(forwardEvents(engine, loop, dns, network), address.follow(loop), watchReachability(member));
-      resumeDataWork(member);
+      stops.push(
+        forwardEngineEvents(engine, loop, dns, network),
+        address.follow(loop),
+        watchOwnReachability(member),
+      );
+      resumeVolumeWork(member);
     },
     close: async () => {
       member.operations.close();
@@ -263,21 +267,21 @@ function memberOf(
 
 function openMesh(
   parts: StartupContext,
-  sources: Pick<CallContext, 'engine' | 'images' | 'events' | 'network' | 'firewall' | 'domains'>,
-): Mesh {
+  sources: Pick<CallHandlerContext, 'engine' | 'images' | 'events' | 'network' | 'firewall' | 'domains'>,
+): MeshTransport {
   const { settings, identity, crypto, log, inbox } = parts;
   const isOperator = (host: string): boolean =>
     inbox.read?.((state) => state.gossip.members.get(host)?.role === 'operator') ?? false;
-  const context: CallContext = {
+  const context: CallHandlerContext = {
     ...sources,
     isOperator,
     member: () => parts.member,
     endedOf: async (service, signal) =>
       parts.isWorking && inbox.read ? ownEndedContainers(inbox.read, service, signal) : [],
-    targetOf: (host, echoPort) => inbox.read?.((state) => checkupTargetOf(state, host, echoPort)) ?? null,
+    targetOf: (host, echoPort) => inbox.read?.((state) => checkupPeerOf(state, host, echoPort)) ?? null,
     log,
   };
-  const limits = defaultConfig().tunables;
+  const limits = defaultCoreConfig().tunables;
   const incoming = createInbox((from, bytes) => {
     const decoded = decodeMessage(bytes, limits);
     if ('message' in decoded) return inbox.post({ kind: 'message', from, message: decoded.message });
@@ -285,13 +289,13 @@ function openMesh(
     log('debug', 'dropped a message that cannot be read', { from, reason });
   });
   inbox.turned = incoming.turned;
-  const mesh = createMesh({
+  const mesh = createMeshTransport({
     identity: { host: identity.host, signing: identity.signing },
     mesh: identity.mesh,
     chain: identity.chain,
     crypto,
     listen: settings.listen,
-    admitter: openAdmitter(settings.dataDir, identity.host, inbox, log),
+    admitter: openAdmissionPolicy(settings.dataDir, identity.host, inbox, log),
     standing: (chain) => inbox.read?.((state) => membershipOfChain(state, chain)) ?? 'void',
     lives: (address) => inbox.read?.((state) => isMemberAliveAt(state, address)) ?? false,
     events: {
@@ -309,17 +313,17 @@ function openMesh(
 }
 
 /** A joining host ignores announcements. Otherwise hosts that join at once would all dial each other. */
-const openOwnMulticast = (parts: StartupContext): Multicast =>
-  openMulticast(
+const openOwnMulticast = (parts: StartupContext): DiscoverySocket =>
+  openDiscoverySocket(
     parts.address.forMulticast,
     (said, address) => parts.isWorking && parts.inbox.post({ kind: 'announced', said, address }),
     (line) => parts.log('info', line),
   );
 
-function openHeartbeat(parts: StartupContext): Promise<Heartbeat> {
+function openHeartbeat(parts: StartupContext): Promise<HeartbeatThread> {
   const { settings, identity, log, inbox } = parts;
   const starts = incrementStartCount(settings.dataDir, Date.now());
-  return startHeartbeat({
+  return startHeartbeatThread({
     listen: settings.listen,
     identity: { mesh: identity.mesh, self: identity.host, epoch: HEARTBEAT_EPOCH, starts },
     dhPrivateKey: identity.sealing.seed,

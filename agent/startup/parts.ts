@@ -8,12 +8,12 @@ import type { Identity } from '../base/keys/keys.ts';
 import type { Settings } from '../base/settings.ts';
 import type { Log } from '../base/system/log.ts';
 import type { OperationRegistry } from '../between/operations/registry.ts';
-import type { DataState } from '../data/open.ts';
+import type { VolumeWorkState } from '../data/open.ts';
 import type { VolumeArrivals } from '../data/volumes/arrivals.ts';
 import type { Dns } from '../drivers/dns/server.ts';
 import type { DockerApi } from '../drivers/engine/docker/connection.ts';
 import type { OnImageProgress } from '../drivers/engine/docker/pull.ts';
-import type { Mesh } from '../drivers/mesh/mesh.ts';
+import type { MeshTransport } from '../drivers/mesh/mesh.ts';
 import type { FirewallCheck } from '../drivers/network/firewall-check.ts';
 import type { OverlayDriver } from '../drivers/network/network.ts';
 import type { DomainsRuntime } from '../features/domains/open.ts';
@@ -26,9 +26,9 @@ import type { EventRing } from '../loop/events.ts';
 import type { Drivers, Loop } from '../loop/loop.ts';
 import type { EngineWithStopMode } from '../loop/retire.ts';
 
-export interface RunningMember extends DataState {
+export interface RunningMember extends VolumeWorkState {
   loop: Loop;
-  mesh: Mesh;
+  mesh: MeshTransport;
   engine: EngineWithStopMode & VolumeArrivals;
   dns: Dns;
   events: EventRing;

@@ -12,7 +12,7 @@ import { z } from 'zod';
 import {
   type AddressRange,
   isPrivateRange,
-  parseRange,
+  parseAddressRange,
   RANGE_PREFIX_LIMITS,
 } from '../../protocol/base/addresses/range.ts';
 import type { SocketAddress } from '../../protocol/base/identity.ts';
@@ -22,7 +22,7 @@ import { addressToAdvertise, defaultRouteDevice } from '../base/system/address.t
 import { VXLAN_PORT } from '../base/system/link-names.ts';
 import { LINK_LOCAL_DNS, LOOPBACK_DNS } from '../drivers/dns/link-local.ts';
 import { readEngineUrl } from '../drivers/engine/url.ts';
-import { MULTICAST_GROUP } from '../drivers/mesh/multicast.ts';
+import { DISCOVERY_MULTICAST_IP } from '../drivers/mesh/multicast.ts';
 import { MTU_LIMITS } from '../drivers/network/underlay.ts';
 
 export class SettingsError extends Error {}
@@ -125,7 +125,7 @@ export const AGENT_DEFAULTS = {
 
 type Raw = Record<string, string | string[] | undefined>;
 
-export function helpText(): string {
+export function agentHelpText(): string {
   const lines = Object.entries(AGENT_FLAGS).map(([name, { help, value }]) => {
     const fallback =
       name in AGENT_DEFAULTS ? ` (${String(AGENT_DEFAULTS[name as keyof typeof AGENT_DEFAULTS])})` : '';
@@ -311,7 +311,7 @@ function dnsAddress(text: string): SocketAddress {
 }
 
 /** UDP ports that heartbeats cannot use: the multicast port and the overlay network's VXLAN port. */
-const OTHER_PORTS: readonly number[] = [MULTICAST_GROUP.port, VXLAN_PORT];
+const OTHER_PORTS: readonly number[] = [DISCOVERY_MULTICAST_IP.port, VXLAN_PORT];
 
 /** Requires a numeric address and a real port: heartbeats never ask DNS, and other hosts dial this port. */
 function listenAddress(text: string): SocketAddress {
@@ -373,7 +373,7 @@ function checkDomain(domain: string): string {
 }
 
 function checkRange(text: string): AddressRange {
-  const range = parseRange(text);
+  const range = parseAddressRange(text);
   if (range && isPrivateRange(range)) return range;
   throw new SettingsError(
     `--network-range ${text}: use a private IPv4 range of /${RANGE_PREFIX_LIMITS.min} to /${RANGE_PREFIX_LIMITS.max}, such as 10.208.0.0/12`,

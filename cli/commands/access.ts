@@ -1,5 +1,5 @@
 /** `shoal access [ls|set|rm]`: the rules for who may visit a domain. */
-import type { AccessRuleList, ProtectedName } from '../../protocol/base/contract/access.ts';
+import type { AccessRuleList, AccessRuleSubject } from '../../protocol/base/contract/access.ts';
 import { unconfirmedRuleMessage } from '../../protocol/base/formats/domains.ts';
 import { askHidden, readContent } from '../actions/files/read.ts';
 import { badRequest, UsageError } from '../base/failure.ts';
@@ -17,7 +17,7 @@ type Flags = Partial<
   passwordStdin?: boolean;
 };
 
-function accessRuleName({ name, isDomain, only, except }: ProtectedName): string {
+function accessRuleName({ name, isDomain, only, except }: AccessRuleSubject): string {
   if (only) return `${name} (only ${only.join(' ')})`;
   return isDomain && except.length > 0 ? `${name} (except ${except.join(' ')})` : name;
 }

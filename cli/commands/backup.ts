@@ -1,7 +1,7 @@
 /** `shoal backup [FILE] [--keys]`: writes everything that the answering host stores to one file. */
 
 import { resolve } from 'node:path';
-import type { Backup } from '../../protocol/base/contract/api.ts';
+import type { StateBackup } from '../../protocol/base/contract/api.ts';
 import { storedFileTitle } from '../../protocol/base/formats/files.ts';
 import { STACK_LABEL } from '../../protocol/base/formats/spec.ts';
 import { formatBytes } from '../../protocol/base/text/bytes.ts';
@@ -17,7 +17,7 @@ const DEADLINE_MS = 30_000;
 const WORDS_OF_BACKUPS = ['ls', 'run', 'help'];
 
 /** `shoal-backup-h1-20261120-190501.json`, in UTC. */
-const defaultName = ({ host, at }: Backup): string =>
+const defaultName = ({ host, at }: StateBackup): string =>
   `shoal-backup-${host}-${at.slice(0, 19).replaceAll(/[-:]/g, '').replace('T', '-')}.json`;
 
 const backup = async (context: Context, [file, ...more]: readonly string[], keys: boolean): Promise<void> => {

@@ -3,7 +3,7 @@
 import { resolve } from 'node:path';
 import type { IngressSettings } from '../../protocol/base/contract/domains.ts';
 import { ACME_DIRECTORIES, DEFAULT_PROXY_IMAGE } from '../../protocol/base/formats/domains.ts';
-import { familiarImage } from '../../protocol/base/formats/image-name.ts';
+import { familiarImageName } from '../../protocol/base/formats/image-name.ts';
 import { normalizeDomain } from '../../protocol/base/formats/route.ts';
 import { badRequest, UsageError } from '../base/failure.ts';
 import { tree } from '../base/output/output.ts';
@@ -78,7 +78,7 @@ const set = async (context: Context, flags: Flags): Promise<void> => {
   );
   if (email && EXAMPLE_ADDRESS.test(email))
     context.tell(`note: Let's Encrypt rejects the address ${email}: use one of your own, or --email ''`);
-  if (image !== undefined && MOVING_TAG.test(familiarImage(image)))
+  if (image !== undefined && MOVING_TAG.test(familiarImageName(image)))
     context.tell(
       `note: the tag of ${image} can change, so hosts may run different versions: use a full version, such as ${DEFAULT_PROXY_IMAGE}`,
     );

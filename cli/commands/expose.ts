@@ -1,7 +1,12 @@
 /** `shoal expose SERVICE NAME...`: gives a service domains, and waits until they are served. */
 
 import { PROXY_OPTIONS, readAccessRule } from '../../protocol/base/formats/access.ts';
-import { type DomainRoute, isWildcard, readRoutes, routeText } from '../../protocol/base/formats/route.ts';
+import {
+  type DomainRoute,
+  isWildcardDomain,
+  readDomainRoutes,
+  routeText,
+} from '../../protocol/base/formats/route.ts';
 import { UsageError } from '../base/failure.ts';
 import { type Context, show } from '../connection/context.ts';
 import { untilServicesProtected } from '../follow/domains/access-rules.ts';
@@ -15,7 +20,7 @@ type Options = { port?: string; path?: string; access?: string; except?: string[
   WaitOptions;
 
 const routesIn = (words: readonly string[]): DomainRoute[] => {
-  const routes = readRoutes(words.join(' '));
+  const routes = readDomainRoutes(words.join(' '));
   if ('why' in routes) throw new UsageError(routes.why);
   return routes;
 };
@@ -31,7 +36,7 @@ const withFlags = (route: DomainRoute, { port, path = '', http = false, www }: O
     throw new UsageError('--port and --path take one value each, without spaces');
   const own = { ...route, isPlain, port: route.port ?? flags.port, path: route.path || flags.path };
   if (!www) return [own];
-  if (isWildcard(own.name) || own.name.startsWith('www.'))
+  if (isWildcardDomain(own.name) || own.name.startsWith('www.'))
     throw new UsageError(
       `--www cannot be used with ${own.name}, which is a wildcard or already starts with www: use 'FROM -> TO' for other redirects`,
     );

@@ -4,9 +4,9 @@ import { calendar } from '../../agent/base/system/calendar.ts';
 import type { JobInfo, JobRun } from '../../protocol/base/contract/jobs.ts';
 import {
   describeJobRun,
-  isFailedResult,
+  isFailedJobResult,
   jobFault,
-  lastEndedRun,
+  lastEndedJobRun,
 } from '../../protocol/base/words/job-words.ts';
 import { EXIT } from '../base/failure.ts';
 import { durationText, type Style } from '../base/output/output.ts';
@@ -21,19 +21,19 @@ const { localTime } = calendar;
 const resultCell = (run: JobRun, { good, bad }: Style): Cell =>
   run.result === 'running'
     ? run.result
-    : { text: describeJobRun(run), paint: isFailedResult(run.result) ? bad : good };
+    : { text: describeJobRun(run), paint: isFailedJobResult(run.result) ? bad : good };
 
 function remarkOf(job: JobInfo): string {
   if (job.waiting) return (job.waiting.why && jobFault(job)) || 'a run is starting';
   if (job.isRunning) return 'running now';
-  const last = lastEndedRun(job);
-  return last && isFailedResult(last.result) ? (last.message ?? '') : '';
+  const last = lastEndedJobRun(job);
+  return last && isFailedJobResult(last.result) ? (last.message ?? '') : '';
 }
 
 function jobTable(jobs: readonly JobInfo[], style: Style): string {
   const rows = jobs.map((job) => {
     const { name, schedule, timezone, next } = job;
-    const last = lastEndedRun(job);
+    const last = lastEndedJobRun(job);
     const ended = last ? [localTime(last.scheduledAt, timezone), resultCell(last, style)] : ['', ''];
     return [
       name,

@@ -10,7 +10,7 @@ import {
   type ListedAlertTarget,
   MAX_ALERT_PAUSE_MS,
 } from '../../protocol/base/contract/notify.ts';
-import { FILE_NAME_PATTERN } from '../../protocol/base/formats/files.ts';
+import { STORED_FILE_NAME_PATTERN } from '../../protocol/base/formats/files.ts';
 import { askHidden } from '../actions/files/read.ts';
 import { EXIT, UsageError } from '../base/failure.ts';
 import { durationText, oneLine, type Style } from '../base/output/output.ts';
@@ -36,7 +36,7 @@ interface AddOptions {
  * input.
  */
 function checked(names: string[]): string[] | undefined {
-  if (!names.every((name) => FILE_NAME_PATTERN.test(name)))
+  if (!names.every((name) => STORED_FILE_NAME_PATTERN.test(name)))
     throw new UsageError(
       "use a target's name from `shoal notify ls`: it has only letters, digits, '_', '.' and '-'",
     );

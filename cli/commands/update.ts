@@ -5,7 +5,7 @@
 
 import { InvalidArgumentError, Option } from 'commander';
 import type { ApiEnvelope, DeployResult } from '../../protocol/base/contract/api.ts';
-import type { PullChoice, ServiceChange } from '../../protocol/base/contract/spec.ts';
+import type { PullChoice, ServiceSpecPatch } from '../../protocol/base/contract/spec.ts';
 import {
   type BackupOptions,
   backUpFirst,
@@ -51,7 +51,7 @@ const severalOf = async (context: Context, names: readonly string[]): Promise<st
   return [...new Set(data.flatMap(({ services }) => services.map(({ id }) => id)))];
 };
 
-function sendUpdate(context: Context, service: string, body: ServiceChange, options: Options) {
+function sendUpdate(context: Context, service: string, body: ServiceSpecPatch, options: Options) {
   const params = { service };
   const query = { ...releaseQuery(options), ...backupQuery(options) };
   const send = () => context.call('POST /services/:service/update', { params, body, query });

@@ -1,6 +1,6 @@
 /** `shoal domains zone`: the DNS zones in which shoal keeps the records of domains. */
 import type { Command } from 'commander';
-import type { NewZone, ZoneInfo } from '../../protocol/base/contract/zones.ts';
+import type { DnsZoneInfo, NewDnsZone } from '../../protocol/base/contract/zones.ts';
 import { normalizeDomain } from '../../protocol/base/formats/route.ts';
 import { readContent } from '../actions/files/read.ts';
 import { badRequest, EXIT, UsageError } from '../base/failure.ts';
@@ -30,19 +30,19 @@ async function readKey(context: Context, zone: string, file: string | undefined)
 }
 
 /** The flags that belong to each provider: all of `needs`, and any of `allows`. */
-const PROVIDER_FLAGS: Record<NewZone['provider'], { needs: (keyof Flags)[]; allows: (keyof Flags)[] }> = {
+const PROVIDER_FLAGS: Record<NewDnsZone['provider'], { needs: (keyof Flags)[]; allows: (keyof Flags)[] }> = {
   cloudflare: { needs: ['cloudflare'], allows: ['apiUrl'] },
   rfc2136: { needs: ['rfc2136', 'key'], allows: [] },
 };
 
-function providerOf(flags: Flags): NewZone['provider'] {
+function providerOf(flags: Flags): NewDnsZone['provider'] {
   const isGiven = (flag: keyof Flags): boolean => flags[flag] !== undefined;
   const [named, ...others] = Object.entries(PROVIDER_FLAGS).filter(([, { needs, allows }]) =>
     [...needs, ...allows].some(isGiven),
   );
   if (!named || others.length > 0 || !named[1].needs.every(isGiven))
     throw new UsageError('specify one provider: --cloudflare FILE, or --rfc2136 SERVER with --key FILE');
-  return named[0] as NewZone['provider'];
+  return named[0] as NewDnsZone['provider'];
 }
 
 async function add(context: Context, zone: string, flags: Flags): Promise<void> {
@@ -65,7 +65,7 @@ async function add(context: Context, zone: string, flags: Flags): Promise<void> 
   for (const note of answer.data.notes) context.tell(`note: ${oneLine(note)}`);
 }
 
-function zoneTable(zones: readonly ZoneInfo[], style: Style): string {
+function zoneTable(zones: readonly DnsZoneInfo[], style: Style): string {
   if (zones.length === 0) return 'no zones: add one with `shoal domain zone add`';
   const rows = zones.map(({ name, provider, isCertificatesOnly, names, hosts, by }) => [
     name,

@@ -3,7 +3,7 @@
  * written are absent.
  */
 
-import type { BackupSettings, Retention } from '../../protocol/base/contract/backups.ts';
+import type { BackupRetention, BackupSettings } from '../../protocol/base/contract/backups.ts';
 import type { DrillSettings } from '../../protocol/base/contract/clones.ts';
 import type { FileInput } from '../../protocol/base/contract/files.ts';
 import type { DependsOnCondition } from '../../protocol/base/contract/services.ts';
@@ -47,7 +47,7 @@ export interface BackupDraft {
   to?: string;
   schedule?: string;
   timezone?: string;
-  keep?: Retention;
+  keep?: BackupRetention;
   beforeRelease?: boolean;
   password?: string;
   credentials?: string;

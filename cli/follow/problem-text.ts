@@ -8,7 +8,7 @@ import { causalRoleOf } from '../../protocol/base/formats/problem-kinds.ts';
 import { problemOutageLines } from '../../protocol/base/words/address-health.ts';
 import {
   describeFixEffect,
-  manualFix,
+  fixWithoutCommand,
   mergeFixLists,
   withoutFixAdvice,
 } from '../../protocol/base/words/fixes.ts';
@@ -40,7 +40,9 @@ export const describeProblem = (problem: Problem, style: Style, above: readonly 
 function fixesBelow(above: readonly ProblemGroup[], group: ProblemGroup): Fix[][] {
   const shown = above.flatMap(problemsToFix).flatMap(({ fixes = [] }) => fixes.map(({ command }) => command));
   const once = (fix: Fix): Fix =>
-    fix.command && shown.includes(fix.command) ? manualFix(`the command above that ${fix.does}`) : fix;
+    fix.command && shown.includes(fix.command)
+      ? fixWithoutCommand(`the command above that ${fix.does}`)
+      : fix;
   return problemsToFix(group).map(({ fixes = [] }) => fixes.map(once));
 }
 

@@ -184,7 +184,7 @@ export const DEFAULT_TUNABLES = {
 
 export type Tunables = { [K in keyof typeof DEFAULT_TUNABLES]: number };
 
-export interface Config {
+export interface CoreConfig {
   /** null: containers stay in the engine's own networks and are reached by published ports */
   network: OverlayConfig | null;
   /** mesh domain of the agents' DNS */
@@ -201,7 +201,7 @@ export interface Config {
   tunables: Tunables;
 }
 
-export const defaultConfig = (over: Partial<Tunables> = {}): Config => ({
+export const defaultCoreConfig = (over: Partial<Tunables> = {}): CoreConfig => ({
   network: null,
   domain: 'shoal.internal',
   containerDns: [],

@@ -4,10 +4,10 @@
  * event, log -> timer.
  */
 
-import type { HeartbeatFeed } from '../membership/heartbeat/types.ts';
+import type { HeartbeatFeedFromCore } from '../membership/heartbeat/types.ts';
 import type { MeshEvent } from '../membership/verdict/mesh-event.ts';
 import type { ZoneDelta } from '../network/dns/zone-view.ts';
-import type { NetworkPlan } from '../network/overlay/plan.ts';
+import type { OverlayPlan } from '../network/overlay/plan.ts';
 import type { Row, RowKey } from '../rows/records/row.ts';
 import type { Failure } from './contract/errors.ts';
 import type { EngineOp } from './engine.ts';
@@ -62,10 +62,10 @@ export type Effect =
   | { kind: 'seek'; announcement: Uint8Array; linked: SocketAddress[] }
   /** connect to this address, where a member may be */
   | { kind: 'dial'; at: SocketAddress }
-  | { kind: 'heartbeat'; feed: HeartbeatFeed }
+  | { kind: 'heartbeat'; feed: HeartbeatFeedFromCore }
   | { kind: 'zone'; delta: ZoneDelta }
   /** everything that this host's kernel has to know about the overlay network */
-  | { kind: 'network'; plan: NetworkPlan }
+  | { kind: 'network'; plan: OverlayPlan }
   /** do the action of a duty, and answer with an input of this token; the action may hold secrets */
   | { kind: 'duty'; type: string; action: unknown; timeoutMs: Millis; token: number }
   /** this host is no longer a member; `why`: one line for operators */

@@ -3,7 +3,7 @@
  */
 
 import type { Healthcheck } from './contract/spec.ts';
-import type { PageProbes } from './formats/probed.ts';
+import type { FrontPageProbes } from './formats/probed.ts';
 import type { SelinuxRelabel } from './formats/selinux.ts';
 import type { Millis } from './time.ts';
 
@@ -157,7 +157,7 @@ export interface SoleWriterPlan {
 }
 
 /** A running container that writes volumes. `claim` and `service` are null unless an agent has started it. */
-export interface VolumeWriter {
+export interface VolumeWriterContainer {
   container: string;
   image: string;
   volumes: string[];
@@ -208,7 +208,7 @@ export interface DirectMount {
 }
 
 /** The present state of a file or folder of a Compose project on this host. */
-export interface PathStatus {
+export interface ProjectPathStatus {
   path: string;
   /** null: it is missing */
   inode: string | null;
@@ -277,7 +277,7 @@ export interface ObservedContainer {
   /** content of its label `shoal.check-origins` */
   checkOrigins?: string;
   /** its answers at the front pages of its service (rule E24) */
-  probed?: PageProbes;
+  probed?: FrontPageProbes;
   /** it has no health check, and refuses connections at the ports of its service (rule C32) */
   isNotListening?: true;
   /** the TCP ports that it listens on, except on loopback; absent: this host cannot tell (rule C57) */

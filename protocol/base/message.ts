@@ -23,9 +23,9 @@ export type Message =
   | Pong
   /** asks for a lease on these volumes; `token`: the sender's clock (rule F8) */
   | { type: 'lease'; token: number; volumes: string[] }
-  | LeaseGrantMessage;
+  | VolumeLeaseGrant;
 
-export interface LeaseGrantMessage {
+export interface VolumeLeaseGrant {
   type: 'granted';
   token: number;
   /** the volumes whose home is the asking host, as far as the sender knows; it has a lease on them now */

@@ -24,7 +24,7 @@ export const hlcWall = (hlc: Hlc): Millis => Math.floor(hlc / COUNTER_SPAN);
 /**
  * Returns the stamp of a local write. It is never behind the wall clock, nor behind anything read (rule R12).
  */
-export const hlcTick = (seen: Hlc, wall: Millis): Hlc => Math.max(seen + 1, hlcFromWall(wall));
+export const nextHlc = (seen: Hlc, wall: Millis): Hlc => Math.max(seen + 1, hlcFromWall(wall));
 
 const CLOCK_DIGITS = 11;
 const STAMP_LENGTH = 25;
@@ -66,7 +66,7 @@ const EARLY_MS = 50;
  * times, on all hosts: an idle agent then wakes once a second, and waking costs more than the work. Clocks
  * that differ only cost further wake-ups.
  */
-export const msUntilAlignedTick = (wall: Millis, periodMs: Millis): Millis =>
+export const msUntilNextPeriod = (wall: Millis, periodMs: Millis): Millis =>
   periodMs + EARLY_MS - ((wall + EARLY_MS) % periodMs);
 
 const DAY_MS = 86_400_000;

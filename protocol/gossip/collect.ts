@@ -12,7 +12,7 @@ import { type Hlc, hlcFromWall, hlcOfStamp } from '../base/time.ts';
 import { encode } from '../base/wire/codec.ts';
 import { sameValue } from '../base/wire/same.ts';
 import { agreedWall } from '../membership/verdict/clocks.ts';
-import { responsibleFor } from '../membership/verdict/responsible.ts';
+import { rendezvousHostFor } from '../membership/verdict/responsible.ts';
 import { hasManyReleasedClaims } from '../membership/verdict/self.ts';
 import { hostBody, hostState, isOnlyMember, knownHosts } from '../membership/verdict/view.ts';
 import type { GcConfirmationBody } from '../rows/records/confirmation.ts';
@@ -75,7 +75,7 @@ const stayingHosts = (state: State): HostId[] =>
 /** Returns the one operator host that collects, chosen by hash. Two collectors would do no harm. */
 export function tombstoneCollector(state: State): HostId | undefined {
   const able = stayingHosts(state).filter((host) => state.gossip.members.get(host)?.role === 'operator');
-  return responsibleFor('tombstones', able);
+  return rendezvousHostFor('tombstones', able);
 }
 
 function collect(state: State, removed: string[]): void {

@@ -13,7 +13,7 @@ import { admissionStepsOf, isRevoked, revokedInviter } from '../membership/verdi
 import { hostName, isKnownHost } from '../membership/verdict/view.ts';
 import { certificateChain } from '../rows/records/member.ts';
 import { removedHosts } from '../rows/records/merge.ts';
-import { isHostRemovalRow, type NodeBody, nodeKind } from '../rows/records/node.ts';
+import { type HostSettingBody, hostSettingKind, isHostRemovalRow } from '../rows/records/node.ts';
 import type { Row } from '../rows/records/row.ts';
 import { entriesOf, entriesOfOrigin, entryOf, rowIds } from '../rows/records/table.ts';
 import { chunkRows } from './spread.ts';
@@ -41,7 +41,7 @@ function removalNotice(state: State, host: HostId): Row[] {
   return [...certificates, ...told].map(({ row }) => row);
 }
 
-export function tellRemoved(state: State, to: HostId): void {
+export function sendRemovalNotice(state: State, to: HostId): void {
   for (const rows of chunkRows(removalNotice(state, to), state.config.tunables.batchBytes))
     emit(state, { kind: 'send', to, message: { type: 'rows', how: 'repair', rows } });
 }
@@ -50,11 +50,11 @@ export function tellRemoved(state: State, to: HostId): void {
  * Forgets what was heard of revoked hosts, or they would count as silent for ever. A connected one is told
  * why.
  */
-export function forgetRemoved(state: State): void {
+export function forgetRemovedHosts(state: State): void {
   for (const host of [...removedHosts(state.table), ...state.gossip.voided.keys()]) {
     state.membership.near.delete(host);
     state.membership.peers.delete(host);
-    if (state.gossip.peers.delete(host)) tellRemoved(state, host);
+    if (state.gossip.peers.delete(host)) sendRemovalNotice(state, host);
   }
 }
 
@@ -80,10 +80,10 @@ export function isUninformedRemoval(state: State, row: Row): boolean {
 }
 
 /** The merge refuses a body that cannot be read. */
-const bodyOf = (row: Row): NodeBody => tryOr({}, () => nodeKind.parse(decode(row.body), ''));
+const bodyOf = (row: Row): HostSettingBody => tryOr({}, () => hostSettingKind.parse(decode(row.body), ''));
 
 /** Notes that this host does not obey a genuine removal of a member. */
-export function noteDispute(state: State, row: Row): void {
+export function noteRemovalDispute(state: State, row: Row): void {
   if (!isHostRemovalRow(row) || !isKnownHost(state, row.id)) return;
   const isNew = !removalDisputes(state).some(({ removed }) => removed === row.id);
   state.gossip.disputes.set(row.id, { by: row.origin, at: state.now });
@@ -97,7 +97,7 @@ export const removalDisputes = (state: State): { by: HostId; removed: HostId }[]
     .map(([removed, { by }]) => ({ by, removed }));
 
 /** Describes each dispute and how to resolve it, one line each. `own` is what the lines call this host. */
-export function disputeTexts(state: State, own = 'this host'): string[] {
+export function removalDisputeTexts(state: State, own = 'this host'): string[] {
   const name = (host: HostId): string => (host === state.self ? own : hostName(state, host));
   const texts = [...Map.groupBy(removalDisputes(state), ({ by }) => by)].map(([by, list]) => {
     const removed = list.map((dispute) => name(dispute.removed)).sort();

@@ -5,7 +5,7 @@ import type { State } from '../base/state.ts';
 import { isTooOld } from '../membership/verdict/level.ts';
 import { emitEvent } from '../membership/verdict/mesh-event.ts';
 import { dialAddressOf, reachabilityOf } from '../membership/verdict/reachability.ts';
-import { responsibleFor } from '../membership/verdict/responsible.ts';
+import { rendezvousHostFor } from '../membership/verdict/responsible.ts';
 import {
   admissionStepsOf,
   isChainRevoked,
@@ -27,8 +27,8 @@ import { isOperatorRow, rowEndsWithEpoch } from '../rows/records/index.ts';
 import type { RowEntry } from '../rows/records/kind.ts';
 import { certificateChain } from '../rows/records/member.ts';
 import { removedHosts, takeHeldBackRow } from '../rows/records/merge.ts';
-import { isHostRemovalRow, type NodeBody } from '../rows/records/node.ts';
-import { type KeyRevocationBody, REVOCATION_HASHES_PER_ROW } from '../rows/records/revocation.ts';
+import { type HostSettingBody, isHostRemovalRow } from '../rows/records/node.ts';
+import { KEEP_LIST_HASHES_PER_ROW, type KeyRevocationBody } from '../rows/records/revocation.ts';
 import { type Row, rowKey } from '../rows/records/row.ts';
 import { bodyByOrigin, entriesOf, entriesOfOrigin, removeRow, rowIds } from '../rows/records/table.ts';
 import { writeRow } from '../rows/records/write.ts';
@@ -73,9 +73,9 @@ export function revokeHostKey(state: State, host: HostId): void {
   ];
   const at = soughtAt(state, host);
   const block = bodyByOrigin(state.table, 'lease', host, 'block')?.block;
-  const pieces = Math.max(1, Math.ceil(hashes.length / REVOCATION_HASHES_PER_ROW));
+  const pieces = Math.max(1, Math.ceil(hashes.length / KEEP_LIST_HASHES_PER_ROW));
   for (let piece = 0; piece < pieces; piece++) {
-    const part = hashes.slice(piece * REVOCATION_HASHES_PER_ROW, (piece + 1) * REVOCATION_HASHES_PER_ROW);
+    const part = hashes.slice(piece * KEEP_LIST_HASHES_PER_ROW, (piece + 1) * KEEP_LIST_HASHES_PER_ROW);
     const kept = Uint8Array.from(part.flatMap((hash) => [...hash]));
     writeRow(state, 'revocation', host, `${state.self}.${piece}`, { pieces, kept, at, block });
   }
@@ -86,7 +86,7 @@ export function revokeHostKey(state: State, host: HostId): void {
  * Revokes the hosts that an older version has removed, once no member is missing (rule T9). Called once a
  * second.
  */
-export function revokeRemoved(state: State): void {
+export function revokeRemovedHosts(state: State): void {
   const unrevoked = [...removedHosts(state.table)].filter(
     (host) => !revocationKeepList(state, host)?.isComplete,
   );
@@ -96,7 +96,7 @@ export function revokeRemoved(state: State): void {
   if (!(synced || isOnlyMember(state)) || staying.some((host) => hostState(state, host) !== 'alive')) return;
   if (staying.some((host) => peers.get(host)?.synced === false)) return;
   const able = staying.filter((host) => members.get(host)?.role === 'operator' && !isTooOld(state, host));
-  if (responsibleFor('revocations', able) === state.self)
+  if (rendezvousHostFor('revocations', able) === state.self)
     for (const host of unrevoked) revokeHostKey(state, host);
 }
 
@@ -140,7 +140,7 @@ export function obeyStoredRevocations(state: State): void {
 }
 
 /** Drops a void row, so that the version which the revocation keeps can take its place. */
-export function dropRevokedVersion(state: State, listed: Row): void {
+export function dropRevokedRow(state: State, listed: Row): void {
   const held = state.table.rows.get(rowKey(listed));
   if (held && isRowRevoked(state, held)) drop(state, held);
 }
@@ -186,7 +186,7 @@ function adopt(state: State, removals: RowEntry[]): void {
   const lone = removals.filter(({ row }) => row.id !== state.self && !hasValidLike(state, row));
   for (const { row, body } of lone) {
     if (isRevocation(row)) writeRow(state, 'revocation', row.id, row.group, body as KeyRevocationBody);
-    else writeRow(state, 'node', row.id, row.group, body as NodeBody);
+    else writeRow(state, 'node', row.id, row.group, body as HostSettingBody);
   }
 }
 

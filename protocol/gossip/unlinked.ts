@@ -1,7 +1,7 @@
 /** Follows neighbours whose heartbeats arrive while no link to them works (rules V29, V30). */
 
 import type { HostId } from '../base/identity.ts';
-import type { ProbeOutcome } from '../base/input.ts';
+import type { TcpProbeOutcome } from '../base/input.ts';
 import type { State } from '../base/state.ts';
 import type { Millis } from '../base/time.ts';
 import { sameValue } from '../base/wire/same.ts';
@@ -36,7 +36,7 @@ export const wasInSyncSince = ({ gossip }: State, host: HostId, since: Millis): 
   (gossip.inStepAt.get(host) ?? Number.NEGATIVE_INFINITY) >= since;
 
 /** Records in this host's row which links are missing. Called about once a second. */
-export function reviewMissingLinks(state: State): void {
+export function publishMissingLinks(state: State): void {
   const { gossip, now } = state;
   const missing = awakeNeighbours(state).filter((host) => !gossip.peers.get(host)?.hasAnswered);
   for (const host of gossip.outages.keys()) if (!missing.includes(host)) gossip.outages.delete(host);
@@ -66,7 +66,7 @@ function probe(state: State, host: HostId, outage: LinkOutage): void {
   if (at) startTcpProbe(state, at, PROBE_MS, { about: 'link', host });
 }
 
-export function onLinkProbed({ gossip }: State, host: HostId, outcome: ProbeOutcome): void {
+export function onLinkProbed({ gossip }: State, host: HostId, outcome: TcpProbeOutcome): void {
   const outage = gossip.outages.get(host);
   if (outage) outage.isPortOpen = outcome === 'open';
 }
@@ -78,7 +78,7 @@ export const isLinkMissing = ({ gossip }: State, host: HostId): boolean =>
  * Returns the other hosts with which no rows are exchanged, not even by way of a third host. Reports of
  * workers do not count.
  */
-export const hostsOutOfSync = (state: State): HostId[] =>
+export const hostsWithoutGossip = (state: State): HostId[] =>
   liveHosts(state)
     .filter((host) => !isWorker(state.table, host))
     .flatMap((host) => hostBody(state, host)?.unlinked ?? [])

@@ -2,7 +2,7 @@
  * Reads which block of container addresses each host has (rule L1). `network/overlay/lease.ts` takes and
  * settles them.
  */
-import { type IpBlock, ipBlockOf, isInRange } from '../base/addresses/range.ts';
+import { type IpBlock, ipBlockOf, isBlockInRange } from '../base/addresses/range.ts';
 import type { HostId } from '../base/identity.ts';
 import type { State } from '../base/state.ts';
 import { hostBody } from '../membership/verdict/view.ts';
@@ -28,7 +28,8 @@ function readLeases(state: State): BlockLeases {
   const range = all[0]?.range ?? null;
   const holders = new Map<IpBlock, BlockLease>();
   for (const lease of all)
-    if (range && isInRange(range, lease.block) && !holders.has(lease.block)) holders.set(lease.block, lease);
+    if (range && isBlockInRange(range, lease.block) && !holders.has(lease.block))
+      holders.set(lease.block, lease);
   return { range, holders, of: new Map(all.map((lease) => [lease.host, lease])) };
 }
 
@@ -52,5 +53,5 @@ export function leasedBlocks(state: State): IpBlock[] {
 }
 
 /** True for an address in the present block of its host. No packets are sent to other addresses. */
-export const isOnOverlay = (state: State, host: HostId, address: string | null): address is string =>
+export const isAddressInHostBlock = (state: State, host: HostId, address: string | null): address is string =>
   address !== null && ipBlockOf(address) === blockOfHost(state, host);

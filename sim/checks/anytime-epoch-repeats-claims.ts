@@ -1,4 +1,4 @@
-import { isWantedIn } from '../../protocol/auction/slots/rollout-rows.ts';
+import { isWantedGeneration } from '../../protocol/auction/slots/rollout-rows.ts';
 import { claimId, slotService } from '../../protocol/base/slot.ts';
 import { decode } from '../../protocol/base/wire/codec.ts';
 import { CLAIM_PHASE, type ClaimBody } from '../../protocol/rows/records/claim.ts';
@@ -28,7 +28,7 @@ export const epochRepeatsClaims: Check = {
     return storedClaims(host)
       .filter(({ row }) => {
         const service = state.services.get(slotService(row.id));
-        return service !== undefined && isWantedIn(state, service, row.id, row.group);
+        return service !== undefined && isWantedGeneration(state, service, row.id, row.group);
       })
       .filter(({ row, body }) => {
         const said = entryOf(state.table, 'claim', row.id, row.group, host.id);

@@ -1,5 +1,5 @@
 import { slotService } from '../../protocol/base/slot.ts';
-import { CLAIM_PHASE, highestTermRun } from '../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE, highestStartedTerm } from '../../protocol/rows/records/claim.ts';
 import { currentGeneration } from '../../protocol/rows/records/generation.ts';
 import { entriesOf, rowIds } from '../../protocol/rows/records/table.ts';
 import type { Check } from './check.ts';
@@ -20,7 +20,7 @@ export const losingRowsVoid: Check = {
         if (bids.length === 0) return [];
         const lost = bids.filter((bid) =>
           entries.some(({ row, body }) => {
-            const ran = highestTermRun(body);
+            const ran = highestStartedTerm(body);
             if (ran < 0 || row === bid.row) return false;
             const isNewer =
               row.group > bid.row.group && row.group <= currentGeneration(table, slotService(slot));

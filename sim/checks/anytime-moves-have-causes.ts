@@ -1,7 +1,7 @@
-import { ownCandidateNow, taskRequest } from '../../protocol/auction/candidates/candidates.ts';
+import { ownCandidateNow, singleTaskRequest } from '../../protocol/auction/candidates/candidates.ts';
 import { capacityFilter } from '../../protocol/auction/filters/room.ts';
-import { isWantedIn } from '../../protocol/auction/slots/rollout-rows.ts';
-import { isDesired } from '../../protocol/auction/slots/slots.ts';
+import { isWantedGeneration } from '../../protocol/auction/slots/rollout-rows.ts';
+import { isSlotDesired } from '../../protocol/auction/slots/slots.ts';
 import type { ObservedContainer } from '../../protocol/base/engine.ts';
 import { type Slot, slotService, splitClaimId } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
@@ -105,14 +105,18 @@ function hasRoomFor(state: State, slot: Slot): boolean {
   const service = state.services.get(slotService(slot));
   return (
     service !== undefined &&
-    capacityFilter.refuse(ownCandidateNow(state), taskRequest(service, slot)) === null
+    capacityFilter.refuse(ownCandidateNow(state), singleTaskRequest(service, slot)) === null
   );
 }
 
 /** True if this host should not run the slot any more, or another host runs it. */
 function isUnwanted(state: State, slot: Slot, generation: Generation): boolean {
   const service = state.services.get(slotService(slot));
-  if (!service || !isWantedIn(state, service, slot, generation) || !isDesired(state, service, slot))
+  if (
+    !service ||
+    !isWantedGeneration(state, service, slot, generation) ||
+    !isSlotDesired(state, service, slot)
+  )
     return true;
   if (isDrained(state, state.self)) return true;
   return entriesOf(state.table, 'claim', slot).some(

@@ -1,7 +1,7 @@
 import { candidatesOf, placementRequest } from '../../protocol/auction/candidates/candidates.ts';
 import { claimStatus } from '../../protocol/auction/claims/status.ts';
 import { filterRefusal } from '../../protocol/auction/filters/index.ts';
-import { isDesired, servingClaim, viewSlot } from '../../protocol/auction/slots/slots.ts';
+import { isSlotDesired, servingClaim, viewSlot } from '../../protocol/auction/slots/slots.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { Slot } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
@@ -38,7 +38,7 @@ export const oneSlotAtATime: Check = {
         const lastServing = allowed.findLastIndex((slot) => servingClaim(state, slot));
         return allowed
           .slice(0, Math.max(0, lastServing))
-          .filter((slot) => isDesired(state, service, slot) && isAwaited(state, service, slot, news))
+          .filter((slot) => isSlotDesired(state, service, slot) && isAwaited(state, service, slot, news))
           .map((slot) => `${host.name} lets the next task be replaced before ${slot} is served`);
       }),
 };

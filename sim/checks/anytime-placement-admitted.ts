@@ -1,4 +1,4 @@
-import { emptyCandidate, taskRequest } from '../../protocol/auction/candidates/candidates.ts';
+import { emptyCandidate, singleTaskRequest } from '../../protocol/auction/candidates/candidates.ts';
 import { constraintFilter } from '../../protocol/auction/filters/expression.ts';
 import { slotIndex, slotService } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
@@ -44,7 +44,7 @@ export const placementAdmitted: Check = {
           if (wasGlobal && slotIndex(row.id) !== host.id) return [`${host.name} took ${row.id}`];
           const refusal = constraintFilter.refuse(
             emptyCandidate(state, host.id),
-            taskRequest(service, row.id),
+            singleTaskRequest(service, row.id),
           );
           return refusal === null ? [] : [`${host.name} took ${service.name}: ${refusal}`];
         });

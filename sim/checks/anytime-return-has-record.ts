@@ -3,7 +3,7 @@ import type { State } from '../../protocol/base/state.ts';
 import { currentObservers } from '../../protocol/membership/verdict/observers.ts';
 import { isHostRecordOutdated, votesAbout } from '../../protocol/membership/verdict/verdict.ts';
 import { hostBody, hostState } from '../../protocol/membership/verdict/view.ts';
-import type { AlertBody } from '../../protocol/rows/records/alert.ts';
+import type { VoteBody } from '../../protocol/rows/records/alert.ts';
 import { rowKey } from '../../protocol/rows/records/row.ts';
 import { entriesOf } from '../../protocol/rows/records/table.ts';
 import type { Host } from '../machine/host.ts';
@@ -12,7 +12,7 @@ import { type Check, type Memory, remembering } from './check.ts';
 import { begun, wasDoubled } from './truth.ts';
 
 /** By failed host, the objections that were held when it was first seen as failed. */
-const recall = remembering(() => new WeakMap<State, Map<HostId, ReadonlyMap<HostId, AlertBody>>>());
+const recall = remembering(() => new WeakMap<State, Map<HostId, ReadonlyMap<HostId, VoteBody>>>());
 
 /**
  * A failed host counts as back only with the record of its present boot. The containers in its old record
@@ -28,7 +28,7 @@ export const returnHasRecord: Check = {
 };
 
 function judge(mesh: Mesh, memory: Memory, host: Host, state: State): string[] {
-  const failed = recall(memory).get(state) ?? new Map<HostId, ReadonlyMap<HostId, AlertBody>>();
+  const failed = recall(memory).get(state) ?? new Map<HostId, ReadonlyMap<HostId, VoteBody>>();
   recall(memory).set(state, failed);
   return mesh.hosts.flatMap((other) => {
     const seen = hostState(state, other.id);
@@ -44,14 +44,14 @@ function judge(mesh: Mesh, memory: Memory, host: Host, state: State): string[] {
   });
 }
 
-const objectionsFor = (state: State, host: HostId): ReadonlyMap<HostId, AlertBody> =>
+const objectionsFor = (state: State, host: HostId): ReadonlyMap<HostId, VoteBody> =>
   new Map([...votesAbout(state, host)].filter(([, { says }]) => says === 'alive'));
 
 /**
  * True if the verdict ended without a return: an old objection counts again, because its observer is heard
  * again. Nobody has heard of a later boot.
  */
-function isVerdictVoid(state: State, host: HostId, before: ReadonlyMap<HostId, AlertBody>): boolean {
+function isVerdictVoid(state: State, host: HostId, before: ReadonlyMap<HostId, VoteBody>): boolean {
   const [record, peer] = [hostBody(state, host), state.membership.peers.get(host)];
   if (!record || !peer || isHostRecordOutdated(record, peer)) return false;
   const alerts = votesAbout(state, host);

@@ -3,7 +3,7 @@ import { slotService, splitClaimId } from '../../protocol/base/slot.ts';
 import { hlcWall } from '../../protocol/base/time.ts';
 import { AUTOSCALE_GROUP } from '../../protocol/model/services/autoscale.ts';
 import { isGlobal, SERVICE_GROUPS, type Service } from '../../protocol/model/services/read.ts';
-import { cannotOverlap } from '../../protocol/model/volumes/replacement.ts';
+import { cannotRunSideBySide } from '../../protocol/model/volumes/replacement.ts';
 import { CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
 import { labelGroup } from '../../protocol/rows/records/label.ts';
 import { isRemovedService } from '../../protocol/rows/records/service.ts';
@@ -102,7 +102,7 @@ function judge(
   }
   // A fixed port exists once on each host, and the old task has to free it first, or its volume.
   const mayLackRoom = service.spec.TaskTemplate.Resources?.Reservations !== undefined;
-  const least = cannotOverlap(service) ? Math.min(replicas, hosts) - 1 : replicas - Number(mayLackRoom);
+  const least = cannotRunSideBySide(service) ? Math.min(replicas, hosts) - 1 : replicas - Number(mayLackRoom);
   return served >= least ? [] : [`${service.name} is updated and served by ${served} of ${replicas}`];
 }
 

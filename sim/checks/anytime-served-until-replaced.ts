@@ -1,8 +1,8 @@
 import { candidatesOf, placementRequest } from '../../protocol/auction/candidates/candidates.ts';
 import { claimText } from '../../protocol/auction/claims/texts.ts';
 import { filterRefusal } from '../../protocol/auction/filters/index.ts';
-import { isWantedIn, serviceAtGeneration } from '../../protocol/auction/slots/rollout-rows.ts';
-import { isDesired } from '../../protocol/auction/slots/slots.ts';
+import { isWantedGeneration, serviceAtGeneration } from '../../protocol/auction/slots/rollout-rows.ts';
+import { isSlotDesired } from '../../protocol/auction/slots/slots.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
 import { slotIndex, slotService } from '../../protocol/base/slot.ts';
@@ -12,7 +12,7 @@ import { hostAddressOf, hostBody, hostState, isDrained } from '../../protocol/me
 import { ownOpenRun } from '../../protocol/model/schedules/runs.ts';
 import { portsOf, replicasOf, SERVICE_GROUPS, type Service } from '../../protocol/model/services/read.ts';
 import { writesAbandonedCopy } from '../../protocol/model/volumes/home.ts';
-import { cannotOverlap, replacementOf } from '../../protocol/model/volumes/replacement.ts';
+import { cannotRunSideBySide, replacementOf } from '../../protocol/model/volumes/replacement.ts';
 import { isOnSupersededData } from '../../protocol/model/volumes/volume-failover.ts';
 import { CLAIM_PHASE, type ClaimBody } from '../../protocol/rows/records/claim.ts';
 import type { Generation } from '../../protocol/rows/records/generation.ts';
@@ -52,7 +52,8 @@ export const servedUntilReplaced: Check = {
       .filter((own) => !isStartedByHand(state, own))
       .flatMap((own) => {
         const service = state.services.get(slotService(own.row.id));
-        if (!service || hostBody(state, host.id)?.left || !isDesired(state, service, own.row.id)) return [];
+        if (!service || hostBody(state, host.id)?.left || !isSlotDesired(state, service, own.row.id))
+          return [];
         if (isOnSupersededData(state, service, own.row.id)) return [];
         if (writesAbandonedCopy(state, serviceAtGeneration(state, service, own.row.group), own.row.id))
           return [];
@@ -66,7 +67,7 @@ export const servedUntilReplaced: Check = {
         const { reason } = own.body;
         const wasDrainedAway = reason?.kind === 'drained' && reason.to === undefined;
         const fault =
-          isWantedIn(state, service, own.row.id, own.row.group) || wasDrainedAway
+          isWantedGeneration(state, service, own.row.id, own.row.group) || wasDrainedAway
             ? faultOfGivingUp(state, service, own, isReached)
             : faultOfUpdate(state, service, own, isReached);
         const isUnwanted = reason?.kind === 'scaled-down' || reason?.kind === 'unsuitable';
@@ -235,7 +236,7 @@ function faultOfGivingUp(state: State, service: Service, own: Claim, isReached: 
   if (isDrained(state, state.self) && !isAdmittedElsewhere(state, service, own)) return null;
   // After a rollback, two generations are wanted that have the same containers.
   const isAlike = (generation: Generation): boolean =>
-    generation === own.row.group || isWantedIn(state, service, own.row.id, generation);
+    generation === own.row.group || isWantedGeneration(state, service, own.row.id, generation);
   const rivals = rivalsOf(state, own, isAlike);
   if (rivals.length === 0) return 'no other host serves it';
   return rivals.some(isReached) ? null : 'it has not reached the other host that serves it';
@@ -248,11 +249,11 @@ function faultOfGivingUp(state: State, service: Service, own: Claim, isReached: 
  */
 function faultOfUpdate(state: State, service: Service, own: Claim, isReached: IsReached): string | null {
   const isAsked = own.body.reason?.kind === 'gives-way';
-  if (isAsked || cannotOverlap(service) || own.row.group > service.generation) return null;
+  if (isAsked || cannotRunSideBySide(service) || own.row.group > service.generation) return null;
   // Tasks of a stalled or ended agent count while they answer (rule V3).
   const seen = ['alive', 'suspect', 'stalled', 'agent-down'];
   const isNewer = (generation: Generation): boolean =>
-    generation > own.row.group || isWantedIn(state, service, own.row.id, generation);
+    generation > own.row.group || isWantedGeneration(state, service, own.row.id, generation);
   const newer = rivalsOf(state, own, isNewer, seen);
   if (newer.length > 0) return null;
   const older = rivalsOf(state, own, (generation) => generation !== service.generation);

@@ -1,4 +1,8 @@
-import { candidatesOf, reservesCapacity, taskRequest } from '../../protocol/auction/candidates/candidates.ts';
+import {
+  candidatesOf,
+  reservesCapacity,
+  singleTaskRequest,
+} from '../../protocol/auction/candidates/candidates.ts';
 import { filterCandidates } from '../../protocol/auction/placement/nominate.ts';
 import { preferredSite } from '../../protocol/auction/placement/stack-site.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
@@ -44,7 +48,7 @@ export function isPrompt({ openSlots, now, config }: State, slot: Slot): boolean
 
 /** Returns the hosts that could surely take the task, if the order of hosts alone decides among them. */
 export function sureTakers(state: State, service: Service, slot: Slot): HostId[] {
-  const item = taskRequest(service, slot);
+  const item = singleTaskRequest(service, slot);
   if (item.spreadOver.length > 0 || state.groups.has(slot) || preferredSite(state, service) !== null)
     return [];
   if (hasNewerLoad(state, slot)) return [];

@@ -1,4 +1,4 @@
-import { taskRequest } from '../../protocol/auction/candidates/candidates.ts';
+import { singleTaskRequest } from '../../protocol/auction/candidates/candidates.ts';
 import { moveOfferIn } from '../../protocol/auction/placement/moves.ts';
 import { slotService } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
@@ -33,7 +33,7 @@ export const strainIsHarmless: Check = {
       const service = state.services.get(slotService(claim.row.id));
       if (!to || !service || !hostBody(state, state.self)?.strain) return [];
       const { newcomers } = state.local.rebalancing.arrivals;
-      if (newcomers.has(to) || taskRequest(service, claim.row.id).spreadOver.length > 0) return [];
+      if (newcomers.has(to) || singleTaskRequest(service, claim.row.id).spreadOver.length > 0) return [];
       const own = claimsOfHost(state, state.self).filter(
         ({ row, body }) => slotService(row.id) === service.id && body.run >= CLAIM_PHASE.started,
       );

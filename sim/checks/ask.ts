@@ -3,7 +3,7 @@ import { encodeName } from '../../protocol/network/dns/name.ts';
 import {
   CLASS_IN,
   DNS_FLAG,
-  HEADER_BYTES,
+  DNS_HEADER_BYTES,
   RCODE,
   readUint16,
   writeHeader,
@@ -28,7 +28,7 @@ const out = new Uint8Array(65_535);
  */
 export function addressesOf(zone: MeshZone, name: string, client: string): string[] | null {
   const encoded = encodeName(name) ?? new Uint8Array(1);
-  const packet = new Uint8Array(HEADER_BYTES + encoded.length + QUESTION_END_BYTES);
+  const packet = new Uint8Array(DNS_HEADER_BYTES + encoded.length + QUESTION_END_BYTES);
   writeHeader(packet, {
     id: 1,
     flags: DNS_FLAG.recursionDesired,
@@ -36,9 +36,9 @@ export function addressesOf(zone: MeshZone, name: string, client: string): strin
     counts: [1, 0, 0, 0],
   });
   packet[2]! &= ~(DNS_FLAG.response >> 8);
-  packet.set(encoded, HEADER_BYTES);
-  writeUint16(packet, HEADER_BYTES + encoded.length, A);
-  writeUint16(packet, HEADER_BYTES + encoded.length + 2, CLASS_IN);
+  packet.set(encoded, DNS_HEADER_BYTES);
+  writeUint16(packet, DNS_HEADER_BYTES + encoded.length, A);
+  writeUint16(packet, DNS_HEADER_BYTES + encoded.length + 2, CLASS_IN);
   const { verdict } = answerDnsQuery(packet, 'tcp', client, zone, 0, out);
   if (verdict !== 'reply' || (out[3]! & 0x0f) !== RCODE.NOERROR) return null;
   return Array.from({ length: readUint16(out, 6) }, (_, i) => {

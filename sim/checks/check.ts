@@ -2,7 +2,7 @@
 import type { CommandResult, StoreMeta } from '../../protocol/base/effect.ts';
 import type { EngineOp } from '../../protocol/base/engine.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
-import type { Command, ProbeOutcome } from '../../protocol/base/input.ts';
+import type { Command, TcpProbeOutcome } from '../../protocol/base/input.ts';
 import type { Message } from '../../protocol/base/message.ts';
 import type { State } from '../../protocol/base/state.ts';
 import type { Millis } from '../../protocol/base/time.ts';
@@ -57,7 +57,7 @@ export interface Probed {
   host: Host;
   address: string;
   port: number;
-  outcome: ProbeOutcome;
+  outcome: TcpProbeOutcome;
 }
 
 export interface Asked {

@@ -1,9 +1,9 @@
 import {
-  isOfFallback,
+  generationRolledBackTo,
+  isFallbackGeneration,
   isSlotFallingBack,
-  rolledBackGeneration,
 } from '../../protocol/auction/slots/rollout-rows.ts';
-import { familiarImage, withoutDigest } from '../../protocol/base/formats/image-name.ts';
+import { familiarImageName, withoutDigest } from '../../protocol/base/formats/image-name.ts';
 import { claimId, slotService, splitClaimId } from '../../protocol/base/slot.ts';
 import { hostPortsOf } from '../../protocol/model/services/read.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
@@ -34,12 +34,12 @@ export const runsAsAsked: Check = {
           const { slot, generation } = splitClaimId(seen.claim);
           const service = services.get(slotService(slot));
           // After a failed update the former version runs.
-          if (!service || rolledBackGeneration(state, service, slot) === generation) return [];
-          if (isSlotFallingBack(state, service, slot) && isOfFallback(service, generation)) return [];
+          if (!service || generationRolledBackTo(state, service, slot) === generation) return [];
+          if (isSlotFallingBack(state, service, slot) && isFallbackGeneration(service, generation)) return [];
           const { spec } = service;
           const { Image: image } = spec.TaskTemplate.ContainerSpec;
           // a digest that became known later replaces no container
-          if (plan.image !== image && familiarImage(plan.image) !== withoutDigest(image))
+          if (plan.image !== image && familiarImageName(plan.image) !== withoutDigest(image))
             return [`${host.name}: ${seen.name} runs ${plan.image}, wanted ${image}`];
           const has = new Set(seen.ports.map((port) => port.published));
           const missing = hostPortsOf(spec).find(

@@ -1,4 +1,4 @@
-import { standbyOf, volumesWithStandby } from '../../protocol/auction/standby/info.ts';
+import { standbyInfoOf, volumesWithStandby } from '../../protocol/auction/standby/info.ts';
 import { primaryCopyOf } from '../../protocol/auction/standby/sets.ts';
 import { volumesWithStandbyRows } from '../../protocol/auction/standby/write.ts';
 import { isSetAsideName } from '../../protocol/base/formats/standby.ts';
@@ -24,7 +24,7 @@ function behindOn(mesh: Mesh, host: Host): string[] {
     (volume) => primaryCopyOf(state, volume)?.host === host.id && host.engine.volumes.has(volume),
   );
   return own.flatMap((volume) => {
-    const { copies = [], why } = standbyOf(state, volume) ?? {};
+    const { copies = [], why } = standbyInfoOf(state, volume) ?? {};
     return copies
       .filter(
         ({ hostId, stage }) =>

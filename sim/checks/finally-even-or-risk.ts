@@ -5,7 +5,7 @@ import { slotService } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { colocationLeader } from '../../protocol/model/services/groups.ts';
 import { hasJobMode, type Service } from '../../protocol/model/services/read.ts';
-import { isShared, volumeSources } from '../../protocol/model/volumes/of-slot.ts';
+import { isSharedByAllTasks, volumeSources } from '../../protocol/model/volumes/of-slot.ts';
 import { listRisks } from '../../protocol/views/risks/index.ts';
 import { alive, type Mesh } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
@@ -35,7 +35,11 @@ export const evenOrRisk: Check = {
  */
 function containersByHost(mesh: Mesh, state: State, service: Service): number[] {
   const [slot] = service.slots;
-  if (!slot || hasJobMode(service.spec) || volumeSources(service.spec).some((name) => isShared(state, name)))
+  if (
+    !slot ||
+    hasJobMode(service.spec) ||
+    volumeSources(service.spec).some((name) => isSharedByAllTasks(state, name))
+  )
     return [];
   if (colocationLeader(state, slot) !== slot) return [];
   // Neither a lack of room nor data on another host excuses a missing risk.

@@ -1,7 +1,7 @@
 import { slotIndex } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { availabilityOf } from '../../protocol/membership/verdict/view.ts';
-import { whyFilesUnreadable } from '../../protocol/model/objects/readers.ts';
+import { whyFileUsesUnreadable } from '../../protocol/model/objects/readers.ts';
 import { colocatedSlots } from '../../protocol/model/services/groups.ts';
 import type { Host } from '../machine/host.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
@@ -64,4 +64,4 @@ const canRun = (mesh: Mesh, state: State, host: Host, group: Task[]): boolean =>
   availabilityOf(state, host.id) === 'active' &&
   hasRoom(host, group) &&
   group.every((task) => suits(state, host, task) && !isBoundElsewhere(mesh, state, host, task)) &&
-  group.every(({ service }) => whyFilesUnreadable(state, service, host.id) === null);
+  group.every(({ service }) => whyFileUsesUnreadable(state, service, host.id) === null);

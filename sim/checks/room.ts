@@ -2,7 +2,7 @@
  * Tells from a host's rows and heartbeats who has memory for a task, without the auction's own arithmetic.
  */
 
-import { taskRequest } from '../../protocol/auction/candidates/candidates.ts';
+import { singleTaskRequest } from '../../protocol/auction/candidates/candidates.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
 import { hash32 } from '../../protocol/base/random.ts';
 import { type Slot, slotService } from '../../protocol/base/slot.ts';
@@ -18,7 +18,7 @@ function needIn(state: State, slot: Slot): number {
   const figures = [...state.table.claimsByOrigin.keys()]
     .flatMap((host) => claimsOfHost(state, host))
     .map(({ row, body }) => (slotService(row.id) === slotService(slot) ? (body.usedBytes ?? 0) : 0));
-  return Math.max(0, ...figures) || (service ? taskRequest(service, slot).memoryBytes : 0);
+  return Math.max(0, ...figures) || (service ? singleTaskRequest(service, slot).memoryBytes : 0);
 }
 
 function aboveSpare(state: State, host: HostId, memoryMille: number): number {

@@ -4,7 +4,7 @@
  */
 
 import type { ContainerPlan } from '../../protocol/base/engine.ts';
-import { isWithin } from '../../protocol/base/formats/folder.ts';
+import { isPathWithin } from '../../protocol/base/formats/folder.ts';
 import { JOINED_CONTAINERS_LABEL } from '../../protocol/base/formats/labels.ts';
 import { randomBelow } from '../../protocol/base/random.ts';
 import type { Millis } from '../../protocol/base/time.ts';
@@ -133,7 +133,7 @@ function createVolumes(engine: EngineModel, { volumes = [], options }: Container
   const missing = volumes.find(({ name, mayCreate }) => !mayCreate && !engine.volumes.has(name));
   if (missing) return `volume ${missing.name} is missing`;
   const mounts = options.HostConfig?.['Mounts'];
-  const isCreated = (path: string): boolean => volumes.some(({ name }) => isWithin(name, path));
+  const isCreated = (path: string): boolean => volumes.some(({ name }) => isPathWithin(name, path));
   const lacking =
     Array.isArray(mounts) &&
     mounts.find(({ Source }) => engine.lacks.has(`path:${Source}`) && !isCreated(Source));

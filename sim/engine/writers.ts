@@ -1,6 +1,6 @@
 /** Tells which containers of a simulated engine write a volume. */
 
-import type { ContainerPlan, VolumeWriter } from '../../protocol/base/engine.ts';
+import type { ContainerPlan, VolumeWriterContainer } from '../../protocol/base/engine.ts';
 import { CLAIM_LABEL } from '../../protocol/base/formats/labels.ts';
 import { volumeWriterFromLabels } from '../../protocol/model/volumes/writers.ts';
 import { volumesWrittenByPlan } from '../../protocol/model/volumes/written.ts';
@@ -15,7 +15,7 @@ export const writingPlans = ({ containers }: EngineModel): ContainerPlan[] =>
   );
 
 /** Lists the writers as the driver does before a start: running containers, and starts that are under way. */
-export const writersBeside = (engine: EngineModel, driver: Driver, own: string): VolumeWriter[] =>
+export const writersBeside = (engine: EngineModel, driver: Driver, own: string): VolumeWriterContainer[] =>
   [...driver.underWay, ...runningPlans(engine)]
     .filter(({ name }) => name !== own)
     .map((plan) =>

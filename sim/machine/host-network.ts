@@ -8,7 +8,7 @@ import type { HostId } from '../../protocol/base/identity.ts';
 import type { IncomingEvent } from '../../protocol/base/input.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import type { PeerEncryption } from '../../protocol/network/overlay/encryption.ts';
-import type { NetworkPlan } from '../../protocol/network/overlay/plan.ts';
+import type { OverlayPlan } from '../../protocol/network/overlay/plan.ts';
 import type { HostOverlay } from '../../protocol/network/overlay/state.ts';
 import type { Row, RowKey } from '../../protocol/rows/records/row.ts';
 import { type EngineModel, running } from '../engine/engine.ts';
@@ -29,7 +29,7 @@ export interface HostNet {
   /** `blocked`: no handshake succeeds; null: the host lacks WireGuard's programs */
   wireGuard: 'works' | 'blocked' | null;
   /** the last plan */
-  plan?: NetworkPlan;
+  plan?: OverlayPlan;
 }
 
 export const createHostNet = (): HostNet => ({ block: null, unleased: [], lost: [], wireGuard: null });
@@ -46,7 +46,7 @@ interface Machine {
 /** Runs a function later in the agent that asked. */
 type Later = (ms: Millis, run: () => void) => void;
 
-export function programNet(machine: Machine, later: Later, plan: NetworkPlan): void {
+export function programNet(machine: Machine, later: Later, plan: OverlayPlan): void {
   const { block, entries, backends } = plan;
   const { net, disk, id, agent } = machine;
   if (agent) agent.process.ports = { entries, backends };

@@ -4,7 +4,7 @@ import type { IpBlock } from '../../protocol/base/addresses/range.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import type { MeshEvent } from '../../protocol/membership/verdict/mesh-event.ts';
 import type { ZoneHost, ZoneService } from '../../protocol/network/dns/zone-view.ts';
-import type { NetworkPlan } from '../../protocol/network/overlay/plan.ts';
+import type { OverlayPlan } from '../../protocol/network/overlay/plan.ts';
 import { createMeter, type Meter } from './meter.ts';
 
 export interface Process {
@@ -23,7 +23,7 @@ export interface Process {
   startsGiven: number | undefined;
   zone: { services: Map<string, ZoneService>; hosts: readonly ZoneHost[]; flat: readonly IpBlock[] };
   /** the targets of ports and domains that this agent has programmed into the kernel */
-  ports: Pick<NetworkPlan, 'entries' | 'backends'>;
+  ports: Pick<OverlayPlan, 'entries' | 'backends'>;
   /** wraps every call that runs in this process, for measuring */
   around: (run: () => void) => void;
   events: MeshEvent[];

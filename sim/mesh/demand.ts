@@ -3,7 +3,7 @@
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { CpuRate } from '../../protocol/base/load.ts';
 import type { Millis } from '../../protocol/base/time.ts';
-import type { LoadReports } from '../../protocol/control/duties/autoscale/use.ts';
+import type { AutoscaleReports } from '../../protocol/control/duties/autoscale/use.ts';
 import type { ActionOutcome } from '../../protocol/control/duties/duty.ts';
 import { autoscaleReport } from '../../protocol/reconcile/containers/used-cpu.ts';
 import type { Container } from '../engine/model.ts';
@@ -54,7 +54,7 @@ function wantedCores(mesh: Mesh, host: Host, container: Container, demand: Deman
 
 /** Answers the duty `autoscale` for the hosts that the asking one can call. */
 export function askLoads(mesh: Mesh, asker: Host, hosts: HostId[]): ActionOutcome {
-  const reports: LoadReports = {};
+  const reports: AutoscaleReports = {};
   for (const { id, agent } of mesh.hosts) {
     const isReached = id === asker.id || carries(mesh.net.paths, asker.id, id);
     if (agent && !agent.process.frozen && isReached && hosts.includes(id))

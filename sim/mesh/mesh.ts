@@ -1,10 +1,10 @@
 /** A whole simulated mesh, with what scenarios do to it and ask of it. */
 
 import type { AddressRange } from '../../protocol/base/addresses/range.ts';
-import { type Config, defaultConfig, type Tunables } from '../../protocol/base/config.ts';
+import { type CoreConfig, defaultCoreConfig, type Tunables } from '../../protocol/base/config.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import type { CommandResult } from '../../protocol/base/effect.ts';
-import { SITE_LABEL } from '../../protocol/base/formats/labels.ts';
+import { HOST_SITE_LABEL } from '../../protocol/base/formats/labels.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { Command } from '../../protocol/base/input.ts';
 import type { State } from '../../protocol/base/state.ts';
@@ -104,7 +104,7 @@ export function addHost(mesh: Mesh, inviter?: Host, chain?: Uint8Array): Host {
   const { image, labels, memoryBytes, range, older = [], tooOld = [], workers = [] } = options;
   const isAtHome = options.home?.includes(`h${index}`);
   const flat = range && ({ path: 'vxlan', range, taken: [], mtu: 1_500 } as const);
-  const config: Config = { ...defaultConfig(options.tunables), network: flat || null };
+  const config: CoreConfig = { ...defaultCoreConfig(options.tunables), network: flat || null };
   const host = createHost(mesh.world, createWire(mesh.net), {
     name: `h${index}`,
     address: options.home && !isAtHome ? `203.0.113.${index}` : `10.0.0.${index}`,
@@ -116,7 +116,7 @@ export function addHost(mesh: Mesh, inviter?: Host, chain?: Uint8Array): Host {
     shell: options.shell,
     ...(chain && { chain }),
     ...(image && { image }),
-    ...(isAtHome && { labels: { [SITE_LABEL]: 'home' } }),
+    ...(isAtHome && { labels: { [HOST_SITE_LABEL]: 'home' } }),
     ...(labels && { labels: labels(index) }),
     ...(memoryBytes && { memoryBytes }),
   });

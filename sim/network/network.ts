@@ -1,6 +1,6 @@
 /** Connects the hosts by datagrams, TCP probes and the agents' connections, over paths that can be cut. */
 
-import type { ProbeOutcome } from '../../protocol/base/input.ts';
+import type { TcpProbeOutcome } from '../../protocol/base/input.ts';
 import type { Message } from '../../protocol/base/message.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import { decodeMessage, encodeMessage } from '../../protocol/gossip/validate.ts';
@@ -108,7 +108,7 @@ function probe(
   address: string,
   port: number,
   timeoutMs: Millis,
-  done: (outcome: ProbeOutcome) => void,
+  done: (outcome: TcpProbeOutcome) => void,
 ): void {
   count(net, 'probe', 'probe');
   if (address === net.router.address) return after(net.world, 2 * net.paths.lineMs, () => done('refused'));

@@ -3,7 +3,7 @@
  * all others public ones.
  */
 
-import { addressIn } from '../../protocol/base/addresses/range.ts';
+import { addressInBlock } from '../../protocol/base/addresses/range.ts';
 import type { SocketAddress } from '../../protocol/base/identity.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import { running } from '../engine/engine.ts';
@@ -52,7 +52,7 @@ const hasTunnel = (a: Host, b: Host): boolean => hasPeer(a, b) && hasPeer(b, a);
 export function dialledHost(net: Network, from: Host, address: string): Host | undefined {
   for (const id of net.paths.home) {
     const to = net.hosts.get(id);
-    if (!to?.net.block || addressIn(to.net.block, 0) !== address) continue;
+    if (!to?.net.block || addressInBlock(to.net.block, 0) !== address) continue;
     if (hasTunnel(from, to)) return to;
   }
   return routedTo(net, from, address);

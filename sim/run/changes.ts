@@ -4,16 +4,16 @@
  * must have warned of it.
  */
 
-import { parseRange } from '../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { DEPENDS_ON_LABEL, DOMAINS_LABEL } from '../../protocol/base/formats/labels.ts';
-import { type DomainRoute, readRoutes } from '../../protocol/base/formats/route.ts';
+import { type DomainRoute, readDomainRoutes } from '../../protocol/base/formats/route.ts';
 import { STACK_LABEL } from '../../protocol/base/formats/spec.ts';
 import type { Command } from '../../protocol/base/input.ts';
 import { createRandom, randomBelow } from '../../protocol/base/random.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { GUARDS } from '../../protocol/control/guards/index.ts';
-import { upcomingSpecs } from '../../protocol/control/guards/upcoming.ts';
+import { pendingAndFallbackSpecs } from '../../protocol/control/guards/upcoming.ts';
 import { withoutYieldedAddresses } from '../../protocol/model/services/owners.ts';
 import type { ImageModel } from '../engine/engine.ts';
 import { command, createMesh, runFor, runUntilTrue, stateOf } from '../mesh/mesh.ts';
@@ -65,7 +65,7 @@ function drawCommand(pick: Choose, version: number): Command {
   const deploy: Command = { command: 'deploy', stack, services };
   const rare = pick<Command>(
     { command: 'deploy', stack: null, services, exact: true },
-    { command: 'expose', service, routes: readRoutes('one.test:80') as DomainRoute[] },
+    { command: 'expose', service, routes: readDomainRoutes('one.test:80') as DomainRoute[] },
     { command: 'update', service, change: { image: `web:${version}` } },
     { command: 'removeStack', stack },
   );
@@ -94,7 +94,7 @@ function faultsIn(state: State): string[] {
 export function playChanges(seed: number): string[] {
   const random = createRandom(seed);
   const pick: Choose = (...choices) => choices[randomBelow(random, choices.length)]!;
-  const mesh = createMesh({ hosts: 2, seed, image, range: parseRange('10.208.0.0/21') ?? undefined });
+  const mesh = createMesh({ hosts: 2, seed, image, range: parseAddressRange('10.208.0.0/21') ?? undefined });
   runFor(mesh, 10_000);
   const story: string[] = [];
   let isWarned = false;
@@ -116,4 +116,4 @@ export function playChanges(seed: number): string[] {
 
 /** A fault that was warned of may come back with a release that waits, or with an automatic rollback. */
 const hasUpcoming = (state: State): boolean =>
-  [...state.services.values()].some((service) => upcomingSpecs(state, service).length > 0);
+  [...state.services.values()].some((service) => pendingAndFallbackSpecs(state, service).length > 0);

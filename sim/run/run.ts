@@ -9,7 +9,7 @@ import { isMeshUnsettled } from '../../protocol/auction/placement/newcomers.ts';
 import { type Random, randomFraction } from '../../protocol/base/random.ts';
 import { slotService } from '../../protocol/base/slot.ts';
 import { hlcWall, type Millis } from '../../protocol/base/time.ts';
-import { ANNOUNCE_MS } from '../../protocol/membership/verdict/discovery.ts';
+import { DISCOVERY_ANNOUNCE_MS } from '../../protocol/membership/verdict/discovery.ts';
 import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
 import { LONG_REFUTE_PAUSE_MS } from '../../protocol/membership/verdict/refute.ts';
 import { isEverybodyHeard, knownHosts } from '../../protocol/membership/verdict/view.ts';
@@ -348,7 +348,7 @@ const isRebalancing = (mesh: Mesh): boolean =>
  * Time for two hosts with one key to find each other by multicast. The other hosts may be connected to only
  * one of them, so neither misses a peer.
  */
-const longestSeekMs = ({ twins }: Mesh): Millis => (twins.size > 0 ? ANNOUNCE_MS : 0);
+const longestSeekMs = ({ twins }: Mesh): Millis => (twins.size > 0 ? DISCOVERY_ANNOUNCE_MS : 0);
 
 /** How long it takes until all rows that a fast clock stamped ahead are read. */
 function longestAsideMs(mesh: Mesh): Millis {

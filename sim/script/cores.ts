@@ -2,10 +2,10 @@
  * Drives cores by hand, one for each host, without a network. Rows travel only when a script merges them, and
  * the script sets which host hears which. So any order of events can be written down.
  */
-import { createAgent, step } from '../../protocol/agent.ts';
-import { defaultConfig } from '../../protocol/base/config.ts';
+import { createCoreState, step } from '../../protocol/agent.ts';
+import { defaultCoreConfig } from '../../protocol/base/config.ts';
 import type { Effect } from '../../protocol/base/effect.ts';
-import type { IncomingEvent, ProbeOutcome } from '../../protocol/base/input.ts';
+import type { IncomingEvent, TcpProbeOutcome } from '../../protocol/base/input.ts';
 import type { State } from '../../protocol/base/state.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import type { Row } from '../../protocol/rows/records/row.ts';
@@ -27,7 +27,7 @@ export interface Cores {
   /** `a>b`: since when b does not hear a */
   deaf: Map<string, Millis>;
   /** results of TCP connects to a host's agent (`b`) or endpoints (`b:port`); others follow from `deaf` */
-  answers: Map<string, ProbeOutcome>;
+  answers: Map<string, TcpProbeOutcome>;
 }
 
 export const TICK_MS = 200;
@@ -54,7 +54,7 @@ export function addCore(cores: Cores, name: string, labels: Record<string, strin
     nonce: `${name}-1`,
   };
   const restored = { identity, facts, rows: [], meta: { epoch: 1, seq: 0, hlc: 0 }, seed: 1 };
-  const state = createAgent(defaultConfig(), restored, createCrypto(name));
+  const state = createCoreState(defaultCoreConfig(), restored, createCrypto(name));
   const core: Core = { name, state, timers: [], effects: [], clockOffsetMs: 0 };
   cores.byName.set(name, core);
   feed(cores, core, { kind: 'start' });

@@ -1,7 +1,7 @@
 /** Moves a volume to another host, in the steps of `agent/data/move/move.ts` (rule D14). */
 
 import type { Millis } from '../../protocol/base/time.ts';
-import { checkVolumeMove, startsTaskWithoutData } from '../../protocol/control/commands/volumes/move.ts';
+import { checkVolumeMove, isStartingOnMovedData } from '../../protocol/control/commands/volumes/move.ts';
 import { isFailure } from '../../protocol/model/services/find.ts';
 import { volumesWrittenByPlan } from '../../protocol/model/volumes/written.ts';
 import { halt } from '../engine/engine.ts';
@@ -70,7 +70,7 @@ function copy(mesh: Mesh, move: Move, ms: Millis): void {
     if (from.agent === agent) for (const name of filled) engine.frozen.delete(name);
   };
   const releaseAfterStarts = (leftMs: Millis): void => {
-    if (from.agent !== agent || leftMs <= 0 || !startsTaskWithoutData(stateOf(from))) release();
+    if (from.agent !== agent || leftMs <= 0 || !isStartingOnMovedData(stateOf(from))) release();
     else after(mesh.world, LOOK_MS, () => releaseAfterStarts(leftMs - LOOK_MS));
   };
   for (const name of filled) engine.frozen.add(name);

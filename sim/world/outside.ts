@@ -6,7 +6,7 @@ import type { State } from '../../protocol/base/state.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import type { ActionOutcome } from '../../protocol/control/duties/duty.ts';
 import type { DeliveryAction } from '../../protocol/control/duties/types/delivery.ts';
-import { whatIf } from '../../protocol/control/whatif/answer.ts';
+import { simulateScenarios } from '../../protocol/control/whatif/answer.ts';
 import type { WhatIfScenario } from '../../protocol/control/whatif/scenario.ts';
 import type { Host } from '../machine/host.ts';
 
@@ -42,7 +42,7 @@ function delivery(host: Host, { target, message }: DeliveryAction): ActionOutcom
 }
 
 function room(host: Host, questions: WhatIfScenario[]): ActionOutcome {
-  const steps = whatIf(coreOf(host), questions, new Map());
+  const steps = simulateScenarios(coreOf(host), questions, new Map());
   for (;;) {
     const step = steps.next();
     if (step.done) return { ok: true, result: step.value };

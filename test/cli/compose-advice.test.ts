@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { ServiceInfo, TaskInfo } from '../../protocol/base/contract/api.ts';
-import { BUILT_ID_LABEL } from '../../protocol/base/formats/labels.ts';
+import { BUILT_IMAGE_ID_LABEL } from '../../protocol/base/formats/labels.ts';
 import { type FakeAgent, refuse, SILENCE, service, startFakeAgent, task } from './fake-agent.ts';
 import { shoal } from './run.ts';
 
@@ -50,7 +50,7 @@ describe('an edited file', () => {
   it.each(['restart web', 'exec web true'])('`%s` advises deploying that service alone', async (line) => {
     agent.answers['GET /tasks'] = () => [];
     expect((await compose(line)).err).toContain(`${ADVICE}\n`);
-    agent.answers['GET /services/:service'] = deployed({ [BUILT_ID_LABEL]: 'sha256:1' });
+    agent.answers['GET /services/:service'] = deployed({ [BUILT_IMAGE_ID_LABEL]: 'sha256:1' });
     expect((await compose(line)).err).toContain(`${ADVICE}, which also deploys this machine's build of web`);
   });
 

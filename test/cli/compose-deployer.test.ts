@@ -9,7 +9,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createClient } from '../../cli/connection/client/client.ts';
 import { rememberHost } from '../../cli/connection/contexts/store.ts';
 import type { ServiceInfo } from '../../protocol/base/contract/api.ts';
-import { ADMIN_RUN_LABEL, ONE_OFF_LABEL } from '../../protocol/base/formats/labels.ts';
+import { ADMIN_ONE_OFF_LABEL, ONE_OFF_LABEL } from '../../protocol/base/formats/labels.ts';
 import { madeUpKey } from '../unit/made-up-key.ts';
 import { createHost, endAll, type Host, LAUNCHER, on, startAgent, until } from './hosts.ts';
 import { type Surroundings, shoal } from './run.ts';
@@ -131,6 +131,6 @@ async function labelsOfRun(user: Surroundings, name: string): Promise<Record<str
 it("marks an admin's one-off command, and not a deployer's", async () => {
   const ofDeployer = await labelsOfRun(deployer, 'deployer');
   expect(ofDeployer).toHaveProperty([ONE_OFF_LABEL], 'shop_db');
-  expect(ofDeployer).not.toHaveProperty([ADMIN_RUN_LABEL]);
-  expect(await labelsOfRun(admin, 'admin')).toHaveProperty([ADMIN_RUN_LABEL], 'true');
+  expect(ofDeployer).not.toHaveProperty([ADMIN_ONE_OFF_LABEL]);
+  expect(await labelsOfRun(admin, 'admin')).toHaveProperty([ADMIN_ONE_OFF_LABEL], 'true');
 });

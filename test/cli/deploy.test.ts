@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { DeployPlan, DeployResult, TaskState } from '../../protocol/base/contract/api.ts';
+import type { DeployResult, ServiceDeployPlan, TaskState } from '../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import {
   type Answers,
@@ -343,7 +343,7 @@ it('deploy describes each change in words, and mentions no saving if nothing cha
 });
 
 it('shows with --dry-run what would happen, and asks for nothing else', async () => {
-  const plan: DeployPlan = {
+  const plan: ServiceDeployPlan = {
     ...result({ result: 'updated' }),
     differences: [{ key: 'image', before: 'web:1', after: 'web:2' }],
     tasks: [

@@ -9,7 +9,7 @@ import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { fingerprintOf, usersSocketPath } from '../../agent/features/users/account.ts';
+import { sshKeyFingerprint, usersSocketPath } from '../../agent/features/users/account.ts';
 import { rememberHost } from '../../cli/connection/contexts/store.ts';
 import { CONNECTED_BANNER } from '../../cli/connection/ssh/connection.ts';
 import { madeUpKey } from '../unit/made-up-key.ts';
@@ -141,7 +141,7 @@ describe.skipIf(withoutSshd)('forwarding over ssh', () => {
     writeFileSync(file, key);
     const grant = (role: string) => on(host, 'user', 'add', 'dev', file, '--role', role, '--stack', 'test');
     await grant('deploy');
-    const forced = `${LAUNCHER} __connect --socket ${usersSocketPath(join(host.dir, 'users'))} --as ${fingerprintOf(key)}`;
+    const forced = `${LAUNCHER} __connect --socket ${usersSocketPath(join(host.dir, 'users'))} --as ${sshKeyFingerprint(key)}`;
     const open = await forwardBy('user', `#!/bin/sh\nSSH_ORIGINAL_COMMAND="shoal $*" exec ${forced}\n`);
     const ended = once(await echoed(open()), 'error');
     await grant('read');

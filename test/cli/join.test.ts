@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { joinMesh } from '../../agent/base/keys/membership-files.ts';
 import { createNodeCrypto, createVerifier, sha256 } from '../../agent/base/keys/node-crypto.ts';
-import { createMesh, type Mesh } from '../../agent/drivers/mesh/mesh.ts';
+import { createMeshTransport, type MeshTransport } from '../../agent/drivers/mesh/mesh.ts';
 import { freePorts } from '../../cli/demo/ports.ts';
 import { decodeAndVerifyInvite, formatInvite } from '../../protocol/rows/trust/invite.ts';
 import { createHost, endAll, type Host, inviteOf, on, startAgent } from './hosts.ts';
@@ -24,11 +24,11 @@ beforeAll(async () => {
 afterAll(endAll);
 
 /** A member that admits one host, sends it nothing and ends. */
-async function briefMember(invite: string): Promise<{ mesh: Mesh; gone: Promise<void> }> {
+async function briefMember(invite: string): Promise<{ mesh: MeshTransport; gone: Promise<void> }> {
   const { identity } = joinMesh('/nonexistent', invite, Date.now());
   const gone = Promise.withResolvers<void>();
   const nothing = (): undefined => undefined;
-  const mesh = createMesh({
+  const mesh = createMeshTransport({
     identity: { host: identity.host, signing: identity.signing },
     mesh: identity.mesh,
     chain: identity.chain,

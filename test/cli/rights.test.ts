@@ -10,7 +10,7 @@ import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { relaySocketPaths, unixSocketAddress } from '../../agent/drivers/engine/docker/mesh-socket/paths.ts';
 import type { CallStream } from '../../agent/drivers/mesh/mesh.ts';
-import { type CallContext, HOST_CALLS, serveCall } from '../../agent/serve/api/calls.ts';
+import { type CallHandlerContext, HOST_CALLS, serveCall } from '../../agent/serve/api/calls.ts';
 import { DOCKER_ROUTES } from '../../agent/serve/docker-api/routes.ts';
 import { API_PREFIX, type ApiRoutes } from '../../protocol/base/contract/api.ts';
 import { CALLER_HEADER, LOWER_RIGHT_HEADER, type Right } from '../../protocol/base/contract/rights.ts';
@@ -224,8 +224,8 @@ describe('a worker', () => {
       end: async () => undefined,
       abort: () => undefined,
     };
-    const context: Partial<CallContext> = { isOperator: () => false, log: () => undefined };
-    await serveCall(context as CallContext, 'worker', stream as CallStream);
+    const context: Partial<CallHandlerContext> = { isOperator: () => false, log: () => undefined };
+    await serveCall(context as CallHandlerContext, 'worker', stream as CallStream);
     return answers;
   }
 

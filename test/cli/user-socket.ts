@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
-import { fingerprintOf, usersSocketPath } from '../../agent/features/users/account.ts';
+import { sshKeyFingerprint, usersSocketPath } from '../../agent/features/users/account.ts';
 
 /** Makes what the installer makes in the account's home, and returns the agent's flags for it. */
 export function usersFlags(dir: string): string[] {
@@ -20,7 +20,7 @@ export async function socketOfKey(dir: string, key: string): Promise<string> {
   const path = join(dir, `user-${sockets++}.sock`);
   const server = createServer({ pauseOnConnect: true, allowHalfOpen: true }, (client) => {
     const agent = connect(usersSocketPath(join(dir, 'users')));
-    agent.write(`POST /${fingerprintOf(key)} HTTP/1.1\r\nHost: shoal\r\n\r\n`);
+    agent.write(`POST /${sshKeyFingerprint(key)} HTTP/1.1\r\nHost: shoal\r\n\r\n`);
     agent.once('data', () => client.pipe(agent).pipe(client));
     agent.on('error', () => client.destroy()).on('close', () => client.destroySoon());
     client.on('error', () => undefined).on('close', () => agent.destroy());

@@ -4,7 +4,7 @@
  */
 import { createSocket } from 'node:dgram';
 import { connect } from 'node:net';
-import { createDeframer, frameDnsMessage } from '../../agent/drivers/dns/framing.ts';
+import { createDnsDeframer, frameDnsMessage } from '../../agent/drivers/dns/framing.ts';
 
 const DEADLINE_MS = 60_000;
 const ID_BYTES = 2;
@@ -44,7 +44,7 @@ async function openTcp(port: number): Promise<Wire> {
   };
   socket.on(
     'data',
-    createDeframer((reply) => wire.hear(Buffer.from(reply))),
+    createDnsDeframer((reply) => wire.hear(Buffer.from(reply))),
   );
   return wire;
 }

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { connect, createServer, type Server } from 'node:net';
 import { promisify } from 'node:util';
 import { type Decoded, decode, encode } from 'dns-packet';
-import { createDeframer, frameDnsMessage } from '../../agent/drivers/dns/framing.ts';
+import { createDnsDeframer, frameDnsMessage } from '../../agent/drivers/dns/framing.ts';
 
 export const digMissing = (() => {
   try {
@@ -88,7 +88,7 @@ export async function askTcp(port: number, chunks: Uint8Array[], count: number):
     socket.setNoDelay(true);
     for (const chunk of chunks) await new Promise<void>((written) => socket.write(chunk, () => written()));
   });
-  const take = createDeframer((reply) => replies.push(decode(reply)) === count && resolve(replies));
+  const take = createDnsDeframer((reply) => replies.push(decode(reply)) === count && resolve(replies));
   socket.on('data', take);
   socket.on('close', () => resolve(replies));
   socket.on('error', reject);
@@ -114,7 +114,7 @@ export interface Upstream {
 export async function startUpstream({ hasTcp = true } = {}): Promise<Upstream> {
   const asked: string[] = [];
   const tcp = createServer((socket) => {
-    const take = createDeframer((packet) => {
+    const take = createDnsDeframer((packet) => {
       for (const reply of repliesTo(packet, 'tcp', asked)) socket.write(frameDnsMessage(reply));
     });
     socket.on('data', take).on('error', () => {});

@@ -5,9 +5,9 @@
 import type { Socket } from 'node:dgram';
 import { decode } from 'dns-packet';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { createExternalDns, createResponder } from '../../agent/drivers/dns/respond.ts';
+import { createDnsResponder, createExternalDns } from '../../agent/drivers/dns/respond.ts';
 import { listenDnsUdp } from '../../agent/drivers/dns/udp.ts';
-import { relativeName } from '../../protocol/network/dns/name.ts';
+import { relativeDnsName } from '../../protocol/network/dns/name.ts';
 import { CLASS_IN, OPCODE_MASK, parseQuery, QTYPE } from '../../protocol/network/dns/wire.ts';
 import { DOMAIN, mesh, question } from '../unit/naming/mesh.ts';
 import { openBatches } from './batch.ts';
@@ -36,7 +36,7 @@ function classOf(reply: Buffer | undefined): Class {
 function agree(packet: Buffer, one: Class, other: Class): boolean {
   if (one === other) return true;
   const query = parseQuery(packet);
-  const isOurs = query !== undefined && relativeName(DOMAIN, query.name) !== undefined;
+  const isOurs = query !== undefined && relativeDnsName(DOMAIN, query.name) !== undefined;
   const isPlain = isOurs && (query.flags & OPCODE_MASK) === 0 && query.class === CLASS_IN;
   if (isPlain && query.type === QTYPE.ANY)
     return [one, other].every((it) => it === 'answer' || it === 'nothing');
@@ -49,7 +49,7 @@ describe.skipIf(withoutKnot)(`beside Knot DNS${withoutKnot ? ` (${withoutKnot})`
   let ours: Socket;
   beforeAll(async () => {
     const nobody = createExternalDns(() => ({ upstreams: [], searchDomains: [] }));
-    ours = await listenDnsUdp({ address: '127.0.0.1', port: 0 }, createResponder(mesh(), nobody));
+    ours = await listenDnsUdp({ address: '127.0.0.1', port: 0 }, createDnsResponder(mesh(), nobody));
     knot = await startKnot(mesh());
   });
   afterAll(() => {

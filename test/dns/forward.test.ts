@@ -4,9 +4,9 @@
  */
 import { decode } from 'dns-packet';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
-import { createForwarder, type Forwarder } from '../../agent/drivers/dns/forward.ts';
+import { createDnsForwarder, type DnsForwarder } from '../../agent/drivers/dns/forward.ts';
 import { frameDnsMessage } from '../../agent/drivers/dns/framing.ts';
-import { createResponder, type ExternalDns } from '../../agent/drivers/dns/respond.ts';
+import { createDnsResponder, type ExternalDns } from '../../agent/drivers/dns/respond.ts';
 import { type Dns, startDns } from '../../agent/drivers/dns/server.ts';
 import { chooseUpstreams, isPrivateResolver } from '../../agent/drivers/dns/upstreams.ts';
 import { applyDelta, createMeshZone } from '../../protocol/network/dns/zone.ts';
@@ -128,14 +128,14 @@ describe('the forwarder', () => {
   /** Makes what the server passes on: a prepared refusal of the question. */
   const refusal = (name: string, type = 'A', ask: Ask = {}) =>
     send(mesh(), question(name, type, ask), ask).bytes;
-  const told = async (forwarder: Forwarder, name: string, type?: string, ask?: Ask, client = 'a') =>
+  const told = async (forwarder: DnsForwarder, name: string, type?: string, ask?: Ask, client = 'a') =>
     decode(Buffer.from(await forwarder.forward(refusal(name, type, ask), client, 512)));
 
   test('after a refusing or closed upstream, the next one is asked', async () => {
     const closed = await startUpstream();
     closed.close();
     const good = await upstream();
-    const forwarder = createForwarder(() => [at(closed), at(good)]);
+    const forwarder = createDnsForwarder(() => [at(closed), at(good)]);
     expect((await told(forwarder, 'ok.example.com')).answers).toHaveLength(1);
   });
 
@@ -143,7 +143,7 @@ describe('the forwarder', () => {
     const [first, second] = [await upstream(), await upstream()];
     let nowMs = 0;
     let names = 0;
-    const forwarder = createForwarder(
+    const forwarder = createDnsForwarder(
       () => [at(first), at(second)],
       () => nowMs,
     );
@@ -167,7 +167,7 @@ describe('the forwarder', () => {
 
   test('an upstream that is silent about one name only stays first', async () => {
     const [first, second] = [await upstream(), await upstream()];
-    const forwarder = createForwarder(() => [at(first), at(second)]);
+    const forwarder = createDnsForwarder(() => [at(first), at(second)]);
     await told(forwarder, 'silent.example.com');
     await told(forwarder, 'ok.example.com');
     expect(second.asked).not.toContain('udp ok.example.com');
@@ -177,7 +177,7 @@ describe('the forwarder', () => {
     const short = await startUpstream({ hasTcp: false });
     open.push(short);
     const good = await upstream();
-    const forwarder = createForwarder(() => [at(short), at(good)]);
+    const forwarder = createDnsForwarder(() => [at(short), at(good)]);
     await told(forwarder, 'long.example.com');
     expect(good.asked).toEqual(['udp long.example.com', 'tcp long.example.com']);
   });
@@ -185,7 +185,7 @@ describe('the forwarder', () => {
   test('answers from another network are forgotten', async () => {
     const [first, second] = [await upstream(), await upstream()];
     let current = first;
-    const forwarder = createForwarder(() => [at(current)]);
+    const forwarder = createDnsForwarder(() => [at(current)]);
     await told(forwarder, 'none.example.com');
     current = second;
     await told(forwarder, 'none.example.com');
@@ -196,7 +196,7 @@ describe('the forwarder', () => {
     const silent = await startUpstream();
     const good = await upstream();
     let current: Upstream = silent;
-    const forwarder = createForwarder(() => [at(current)]);
+    const forwarder = createDnsForwarder(() => [at(current)]);
     const many = Array.from({ length: 128 }, () => told(forwarder, 'silent.example.com'));
     current = good;
     expect((await told(forwarder, 'ok.example.com')).rcode).toBe('SERVFAIL');
@@ -209,7 +209,7 @@ describe('the forwarder', () => {
 
   test('the same question of many clients, in any letter case, is asked once', async () => {
     const one = await upstream();
-    const forwarder = createForwarder(() => [at(one)]);
+    const forwarder = createDnsForwarder(() => [at(one)]);
     const names = Array.from({ length: 100 }, (_, i) => (i % 2 === 0 ? 'ok.example.com' : 'OK.Example.com'));
     const replies = await Promise.all(names.map((name) => told(forwarder, name)));
     expect(one.asked).toHaveLength(1);
@@ -219,12 +219,12 @@ describe('the forwarder', () => {
 
   describe('remembers', () => {
     let one: Upstream;
-    let forwarder: Forwarder;
+    let forwarder: DnsForwarder;
     let nowMs: number;
     beforeEach(async () => {
       one = await upstream();
       nowMs = 0;
-      forwarder = createForwarder(
+      forwarder = createDnsForwarder(
         () => [at(one)],
         () => nowMs,
       );
@@ -281,17 +281,17 @@ describe('the forwarder', () => {
 
   test('an upstream without EDNS is asked again without it', async () => {
     const one = await upstream();
-    const forwarder = createForwarder(() => [at(one)]);
+    const forwarder = createDnsForwarder(() => [at(one)]);
     expect((await told(forwarder, 'old.example.com', 'A', { edns: {} })).answers).toHaveLength(1);
     expect(one.asked).toHaveLength(2);
   });
 
   test('a forwarder without upstreams says that it has none', () => {
-    expect(createForwarder(() => []).available()).toBe(false);
+    expect(createDnsForwarder(() => []).available()).toBe(false);
   });
 });
 
-const outsideOf = (world: Forwarder, site: Forwarder): ExternalDns => ({
+const outsideOf = (world: DnsForwarder, site: DnsForwarder): ExternalDns => ({
   world,
   site,
   siteBeyondHost: site,
@@ -309,7 +309,7 @@ test('private names are asked only of resolvers of the site', async () => {
     },
   });
   const zone = createMeshZone(DOMAIN, 'h1', ['127.0.0.0/8']);
-  const respond = createResponder(zone, outsideOf(forwarder('world'), forwarder('site')));
+  const respond = createDnsResponder(zone, outsideOf(forwarder('world'), forwarder('site')));
   const replyTo = (client: string, name: string) =>
     new Promise<Buffer>((replied) =>
       respond(question(name, 'A'), 'udp', client, (reply) => {
@@ -336,7 +336,7 @@ test('private names are asked only of resolvers of the site', async () => {
 
 test('a service has resolvers of its own for names outside the mesh, and the names of the mesh all the same', async () => {
   const asked: (readonly string[] | undefined)[] = [];
-  const forwarder: Forwarder = {
+  const forwarder: DnsForwarder = {
     available: () => false,
     forward: async (refusal, _client, _limit, resolvers) => {
       asked.push(resolvers);
@@ -352,7 +352,7 @@ test('a service has resolvers of its own for names outside the mesh, and the nam
     clients: [['172.17.0.2', '1'] as [string, string]],
   };
   applyDelta(zone, { serial: 1, services: [['s1', { ...web, resolvers: ['192.0.2.53'] }]] });
-  const respond = createResponder(zone, outsideOf(forwarder, forwarder));
+  const respond = createDnsResponder(zone, outsideOf(forwarder, forwarder));
   const rcodeOf = (client: string, name: string) =>
     new Promise<unknown>((replied) =>
       respond(question(name, 'A'), 'udp', client, (reply) => {

@@ -6,7 +6,7 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { MAX_UDP_BYTES } from '../../protocol/network/dns/wire.ts';
+import { MAX_DNS_UDP_BYTES } from '../../protocol/network/dns/wire.ts';
 import { DOMAIN, question } from '../unit/naming/mesh.ts';
 import { openBatches } from './batch.ts';
 import { createMutator } from './mutate.ts';
@@ -41,7 +41,8 @@ test('no query ends the server, stops it or makes its memory grow', {
     for (const reply of replies) {
       if (reply === undefined) continue;
       replied++;
-      if (transport === 'udp' && reply.length > MAX_UDP_BYTES) expect(reply.length).toBe(MAX_UDP_BYTES);
+      if (transport === 'udp' && reply.length > MAX_DNS_UDP_BYTES)
+        expect(reply.length).toBe(MAX_DNS_UDP_BYTES);
       if ((reply[2]! & 0x80) === 0) expect(reply.toString('hex')).toBe('a response');
     }
   }

@@ -4,7 +4,7 @@
  * firewall, and after the repair.
  */
 import { execFileSync } from 'node:child_process';
-import { LINK_LOCAL_DNS, openDnsFirewall } from '../../agent/drivers/dns/link-local.ts';
+import { allowDnsInFirewall, LINK_LOCAL_DNS } from '../../agent/drivers/dns/link-local.ts';
 import { openDns } from '../../agent/drivers/dns/local.ts';
 import { probeTcp } from '../../agent/drivers/mesh/probe.ts';
 import { openNetworkCheckup } from '../../agent/drivers/network/checkup.ts';
@@ -38,6 +38,6 @@ await openDns(
 const started = await look();
 loadFirewall();
 const reloaded = await look();
-await openDnsFirewall();
+await allowDnsInFirewall();
 process.stdout.write(JSON.stringify({ started, reloaded, repaired: await look() }));
 process.exit();

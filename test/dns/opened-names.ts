@@ -4,7 +4,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LINK_LOCAL_DNS, removeLinkLocal } from '../../agent/drivers/dns/link-local.ts';
+import { LINK_LOCAL_DNS, removeLinkLocalDns } from '../../agent/drivers/dns/link-local.ts';
 import { keepDnsFirewallOpen, openDns } from '../../agent/drivers/dns/local.ts';
 
 const rules = (): number =>
@@ -20,9 +20,9 @@ const end = performance.now() + 60_000;
 while (rules() < opened && performance.now() < end) await sleep(50);
 const again = rules();
 await close();
-await removeLinkLocal();
+await removeLinkLocalDns();
 const whileServed = rules();
 await dns.close();
-await removeLinkLocal();
+await removeLinkLocalDns();
 process.stdout.write(JSON.stringify({ said, opened, again, whileServed, left: rules() }));
 process.exit();

@@ -6,7 +6,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { type Decoded, decode, encode } from 'dns-packet';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { createExternalDns, createResponder, type ExternalDns } from '../../agent/drivers/dns/respond.ts';
+import { createDnsResponder, createExternalDns, type ExternalDns } from '../../agent/drivers/dns/respond.ts';
 import { searchDomainsIn } from '../../agent/drivers/dns/upstreams.ts';
 import { applyDelta, type MeshZone } from '../../protocol/network/dns/zone.ts';
 import { DOMAIN, HERE, mesh, question, SHOP, services } from '../unit/naming/mesh.ts';
@@ -50,7 +50,7 @@ beforeEach(() => {
 
 const replyTo = (name: string, type = 'A', client = SHOP): Promise<Decoded> =>
   new Promise((replied) =>
-    createResponder(zone, outside)(question(name, type, { edns: {} }), 'udp', client, (reply) => {
+    createDnsResponder(zone, outside)(question(name, type, { edns: {} }), 'udp', client, (reply) => {
       replied(decode(Buffer.from(reply)));
       return false;
     }),

@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import { parse } from 'yaml';
 import { VERSION } from '../../agent/base/system/version.ts';
 import { decodeFileInput } from '../../agent/features/inputs/file-input.ts';
-import { parseRange } from '../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../protocol/base/addresses/range.ts';
 import type { ApiRoutes } from '../../protocol/base/contract/api.ts';
 import { dryRunDeploy } from '../../protocol/control/commands/dry-run.ts';
 import { isFailure } from '../../protocol/model/services/find.ts';
@@ -94,7 +94,7 @@ export async function dryRunFault(
     writeFileSync(whole, '# made by the reader\n');
   }
   const layout = project['x-shoal']?.site ? { home: ['h3'] } : { labels: LABELS };
-  const mesh = readyMesh(3, { range: parseRange('10.208.0.0/12')!, ...layout });
+  const mesh = readyMesh(3, { range: parseAddressRange('10.208.0.0/12')!, ...layout });
   storeExternal(mesh, project);
   const value = { allow: ['192.0.2.1'], users: [], ask: null, headers: [] };
   commandOk(mesh, hostOf(mesh, 1), { command: 'putObject', type: 'access-rule', name: 'staff', value });

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import {
   API_HANDLERS,
+  HTTP_UPGRADE_HANDLERS,
   OPERATION_HANDLERS,
   STREAM_HANDLERS,
-  UPGRADE_HANDLERS,
 } from '../../agent/serve/api/endpoints/index.ts';
 import { readAgentSettings } from '../../agent/startup/settings.ts';
 import * as LABELS from '../../protocol/base/formats/labels.ts';
@@ -41,7 +41,7 @@ test('the table of sizes and timers is up to date', () => {
 test('the page of the API has exactly the routes that the agent serves, each with its answer', () => {
   const described = routesOf().filter(({ parts }) => parts['out'] !== undefined);
   expect(described.map(({ name }) => name).sort()).toEqual(
-    [API_HANDLERS, STREAM_HANDLERS, OPERATION_HANDLERS, UPGRADE_HANDLERS].flatMap(Object.keys).sort(),
+    [API_HANDLERS, STREAM_HANDLERS, OPERATION_HANDLERS, HTTP_UPGRADE_HANDLERS].flatMap(Object.keys).sort(),
   );
 });
 

@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import type { Engine, EngineLogLine, LogOptions } from '../../agent/drivers/engine/engine.ts';
+import type { Engine, EngineLogLine, LogReadOptions } from '../../agent/drivers/engine/engine.ts';
 import type { ContainerPlan } from '../../protocol/base/engine.ts';
 import { type Bed, KINDS, plan } from './beds.ts';
 import { eventually } from './dockerd.ts';
@@ -69,7 +69,7 @@ describe.each(KINDS.filter(({ without }) => !without))('$kind engine', ({ kind, 
 
   const collect = async (
     name: string,
-    options: Partial<LogOptions> = {},
+    options: Partial<LogReadOptions> = {},
     most = 1000,
     lines: EngineLogLine[] = [],
   ) => {

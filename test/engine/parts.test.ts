@@ -8,12 +8,12 @@ import { openDockerClient } from '../../agent/drivers/engine/docker/client.ts';
 import { connectDocker } from '../../agent/drivers/engine/docker/connection.ts';
 import { parseDockerEvent } from '../../agent/drivers/engine/docker/events.ts';
 import { isImageReference, repositoryAndTag } from '../../agent/drivers/engine/docker/image.ts';
-import { assertEngineAccepts } from '../../agent/drivers/engine/docker/leaving.ts';
+import { assertEngineAnswers } from '../../agent/drivers/engine/docker/leaving.ts';
 import { parseLogLines } from '../../agent/drivers/engine/docker/logs.ts';
 import { type EngineLogLine, openEngine } from '../../agent/drivers/engine/engine.ts';
 import { createKeyedQueue } from '../../agent/drivers/engine/keyed-queue.ts';
 import { lineSplitter } from '../../agent/drivers/engine/lines.ts';
-import { createEventReporter } from '../../agent/drivers/engine/reporter.ts';
+import { createEngineEventReporter } from '../../agent/drivers/engine/reporter.ts';
 import { ENGINE_TIMING } from '../../agent/drivers/engine/timing.ts';
 import type { EngineEvent, ObservedContainer } from '../../protocol/base/engine.ts';
 import { plan } from './beds.ts';
@@ -176,7 +176,7 @@ const observed = (name: string, over: Partial<ObservedContainer> = {}): Observed
 
 test('nothing overtakes an inventory, nothing is reported twice, and an abandoned inventory never', async () => {
   const told: string[] = [];
-  const events = createEventReporter((event) => void told.push(describeEvent(event)));
+  const events = createEngineEventReporter((event) => void told.push(describeEvent(event)));
   const { promise: list, resolve } = Promise.withResolvers<ObservedContainer[]>();
   const first = events.inventory(() => list);
   events.started(observed('new'));
@@ -215,7 +215,7 @@ function describeEvent(event: EngineEvent): string {
 
 test('a start that ended before it was reported is reported as start and end', () => {
   const told: string[] = [];
-  const events = createEventReporter((event) => void told.push(describeEvent(event)));
+  const events = createEngineEventReporter((event) => void told.push(describeEvent(event)));
   events.started(observed('brief', { state: 'exited', exitCode: 0 }));
   events.changed(observed('brief', { state: 'exited', exitCode: 0 }));
   expect(told).toEqual(['started brief', 'changed brief']);
@@ -265,14 +265,14 @@ test('an engine that answers only on old connections is ending, and one that is 
   const { port } = server.address() as AddressInfo;
   const connection = connectDocker({ url: 'here', host: '127.0.0.1', port });
   await connection.call('answer', 5_000, { path: '/_ping' });
-  await assertEngineAccepts(connection, ENGINE_TIMING);
+  await assertEngineAnswers(connection, ENGINE_TIMING);
   isSlow = true;
-  await assertEngineAccepts(connection, ENGINE_TIMING);
+  await assertEngineAnswers(connection, ENGINE_TIMING);
   isSlow = false;
   // The slow calls are over, so a connection is free.
   await connection.call('answer', 5_000, { path: '/_ping' });
   old = new Set(sockets);
-  await expect(assertEngineAccepts(connection, ENGINE_TIMING)).rejects.toThrow(/accepts no new connections/);
+  await expect(assertEngineAnswers(connection, ENGINE_TIMING)).rejects.toThrow(/accepts no new connections/);
   connection.close();
   server.closeAllConnections();
   server.close();

@@ -4,7 +4,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { afterEach, expect, it } from 'vitest';
 import { connectDocker } from '../../agent/drivers/engine/docker/connection.ts';
-import { assertEngineAccepts } from '../../agent/drivers/engine/docker/leaving.ts';
+import { assertEngineAnswers } from '../../agent/drivers/engine/docker/leaving.ts';
 import { openEngine } from '../../agent/drivers/engine/engine.ts';
 import { ENGINE_TIMING } from '../../agent/drivers/engine/timing.ts';
 import { isDown, isInventory, record } from './record.ts';
@@ -34,7 +34,7 @@ it('an engine that stalls, and then serves its old connections first, is not end
   const connection = connectDocker({ url: 'here', host: '127.0.0.1', port });
   await connection.call('answer', 60_000, { path: '/_ping' });
   until = performance.now() + 1_200;
-  await expect(assertEngineAccepts(connection, ENGINE_TIMING)).resolves.toBeUndefined();
+  await expect(assertEngineAnswers(connection, ENGINE_TIMING)).resolves.toBeUndefined();
   connection.close();
 });
 

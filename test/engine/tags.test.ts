@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { connectDocker, type DockerApi } from '../../agent/drivers/engine/docker/connection.ts';
 import { createRegistryRouter } from '../../agent/drivers/engine/docker/registry-route.ts';
-import { tagReader } from '../../agent/drivers/engine/docker/tags.ts';
+import { createTagResolver } from '../../agent/drivers/engine/docker/tags.ts';
 import { ENGINE_TIMING } from '../../agent/drivers/engine/timing.ts';
 
 const [OLD, NEW] = ['1', '2'].map((letter) => `sha256:${letter.repeat(64)}`) as [string, string];
@@ -47,7 +47,7 @@ const listen = (server: Server): Promise<number> =>
     server.listen(0, '127.0.0.1', () => resolve((server.address() as AddressInfo).port)),
   );
 const reader = (timing = {}) =>
-  tagReader(connection, { ...ENGINE_TIMING, ...timing }, () => JSON.stringify(LOGIN));
+  createTagResolver(connection, { ...ENGINE_TIMING, ...timing }, () => JSON.stringify(LOGIN));
 
 beforeEach(async () => {
   vi.stubEnv('DOCKER_CONFIG', '/nonexistent');

@@ -10,7 +10,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { dockerodeOptions } from '../../agent/drivers/engine/docker/client.ts';
 import { connectDocker, type DockerTarget } from '../../agent/drivers/engine/docker/connection.ts';
 import { dialDocker } from '../../agent/drivers/engine/docker/dial.ts';
-import { readCertificates } from '../../agent/drivers/engine/docker/tls.ts';
+import { readDockerCerts } from '../../agent/drivers/engine/docker/tls.ts';
 import { readEngineUrl } from '../../agent/drivers/engine/url.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'shoal-tls-'));
@@ -29,7 +29,7 @@ beforeAll(async () => {
     stdio: 'ignore',
   });
   copyFileSync(join(folder, 'cert.pem'), join(folder, 'ca.pem'));
-  server = createServer({ ...readCertificates(folder), requestCert: true }, ({ url = '' }, response) => {
+  server = createServer({ ...readDockerCerts(folder), requestCert: true }, ({ url = '' }, response) => {
     asked.push(url);
     if (url.includes('moved')) response.writeHead(301, { Location: '/elsewhere' }).end();
     else response.writeHead(200, { 'Api-Version': '1.44' }).end('{"Id":"abc"}');

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { readVolume } from '../../agent/data/tar/read.ts';
 import { writeVolume } from '../../agent/data/tar/write.ts';
-import { withArrivals } from '../../agent/data/volumes/arrivals.ts';
+import { withVolumeArrivals } from '../../agent/data/volumes/arrivals.ts';
 import { type Engine, type ExecSession, openEngine } from '../../agent/drivers/engine/engine.ts';
 import { type Bed, dockerBed, HOST, MESH, plan, QUICK } from './beds.ts';
 import { type TestDockerd, whyNoDockerd } from './dockerd.ts';
@@ -113,7 +113,7 @@ describe.skipIf(without)(`a Docker volume that is copied${without ? `: ${without
 
   it('gets its saved files back whole, and the container ends without writing into them', async () => {
     const saved = await piecesOf(await readVolume(engine, 'data'));
-    const writer = withArrivals(engine, join(dir, 'arrivals.json'), async () => undefined);
+    const writer = withVolumeArrivals(engine, join(dir, 'arrivals.json'), async () => undefined);
     const session = await writeVolume(writer, 'data', true);
     for (const piece of saved) await session.write(piece);
     session.endInput();

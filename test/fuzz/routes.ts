@@ -5,26 +5,26 @@
 
 import { ApiError } from '../../agent/base/api-error.ts';
 import type { LocalApi } from '../../agent/between/operations/own-routes.ts';
-import { beginRestore } from '../../agent/data/mesh-backup/restore.ts';
-import { readBody } from '../../agent/features/inputs/body.ts';
-import { deployBody } from '../../agent/features/inputs/deploy-body.ts';
+import { beginStateRestore } from '../../agent/data/mesh-backup/restore.ts';
+import { validateBody } from '../../agent/features/inputs/body.ts';
+import { deployBodyShape } from '../../agent/features/inputs/deploy-body.ts';
 import type { Loop } from '../../agent/loop/loop.ts';
 import { API_HANDLERS } from '../../agent/serve/api/endpoints/index.ts';
 import {
   type ApiHandlers,
   type ApiRequest,
-  ownRoutes,
-  runCommand,
+  localApiFor,
+  runAuthorizedCommand,
 } from '../../agent/serve/requests/handler.ts';
-import type { RestoredItem } from '../../protocol/base/contract/restore.ts';
+import type { StateRestoreItem } from '../../protocol/base/contract/restore.ts';
 import type { Host } from '../../sim/machine/host.ts';
 import { stateOf } from '../../sim/mesh/mesh.ts';
 import { pass } from './host.ts';
 
 const STAND_INS = {
   'POST /deploy': (request: ApiRequest) => {
-    const { services, exact, succeeds } = readBody(deployBody, request.body);
-    return runCommand(request, { command: 'deploy', stack: null, services, exact, succeeds });
+    const { services, exact, succeeds } = validateBody(deployBodyShape, request.body);
+    return runAuthorizedCommand(request, { command: 'deploy', stack: null, services, exact, succeeds });
   },
   'POST /volumes/:volume/locate': async () => ({ data: 'found' }),
   'POST /volumes/:volume/use': async () => ({ data: null }),
@@ -47,7 +47,7 @@ export function routesOf(host: Host): { request: ApiRequest; routes: LocalApi; f
     host: { name: host.name, member, keyFiles: () => null },
     caller: { name: null, right: 'admin' },
   } as unknown as ApiRequest;
-  const { call } = ownRoutes({ ...API_HANDLERS, ...STAND_INS } as unknown as ApiHandlers, request);
+  const { call } = localApiFor({ ...API_HANDLERS, ...STAND_INS } as unknown as ApiHandlers, request);
   const faults: unknown[] = [];
   const noted = (error: unknown): never => {
     if (!(error instanceof ApiError)) faults.push(error);
@@ -57,9 +57,12 @@ export function routesOf(host: Host): { request: ApiRequest; routes: LocalApi; f
 }
 
 /** Restores a backup over whatever the host holds. Throws ApiError if the whole backup is refused. */
-export async function restore(host: Host, document: object): Promise<RestoredItem[]> {
+export async function restore(host: Host, document: object): Promise<StateRestoreItem[]> {
   const { request, routes, faults } = routesOf(host);
-  const { run } = beginRestore({ ...request, body: { ...document, overwrite: true, force: true } }, routes);
+  const { run } = beginStateRestore(
+    { ...request, body: { ...document, overwrite: true, force: true } },
+    routes,
+  );
   const { data } = await run(() => undefined, new AbortController().signal, undefined as never);
   if (faults.length > 0) throw faults[0];
   return data;

@@ -3,7 +3,7 @@ import { get } from 'node:http';
 import { connect, isIP } from 'node:net';
 import { type Decoded, decode, encode } from 'dns-packet';
 import { z } from 'zod';
-import { createDeframer, frameDnsMessage } from '../../agent/drivers/dns/framing.ts';
+import { createDnsDeframer, frameDnsMessage } from '../../agent/drivers/dns/framing.ts';
 import type { Host } from './bed.ts';
 
 /** Time in which a live agent or container answers, even while other hosts boot on the same machine. */
@@ -68,7 +68,7 @@ function exchange(address: string, query: Uint8Array, timeoutMs: number): Promis
     socket.on('error', () => end(null)).on('close', () => end(null));
     socket.on(
       'data',
-      createDeframer((reply) => end(decode(reply))),
+      createDnsDeframer((reply) => end(decode(reply))),
     );
   });
 }

@@ -5,7 +5,7 @@ import { createStatusTally } from '../../agent/features/domains/answers.ts';
 import { createStyle } from '../../cli/base/output/output.ts';
 import { drawStatus } from '../../cli/commands/status.ts';
 import { describeProblem } from '../../cli/follow/problem-text.ts';
-import { parseRange } from '../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL } from '../../protocol/base/formats/labels.ts';
 import { STACK_LABEL } from '../../protocol/base/formats/spec.ts';
@@ -64,7 +64,7 @@ function openShop(seed: number, replicas: number, isDeclared: boolean): Shop {
     if (name.startsWith('migrate')) return { exitMs: 500, exitCode: 0 };
     return crashing.has(name) ? CRASHES : WORKS;
   }
-  const mesh = releaseMesh(4, { seed, image, range: parseRange('10.208.0.0/21')! });
+  const mesh = releaseMesh(4, { seed, image, range: parseAddressRange('10.208.0.0/21')! });
   const [asked, entrance, far] = [hostOf(mesh, 1), hostOf(mesh, 2), hostOf(mesh, 3)];
   const deploy = (version: string) =>
     release(mesh, asked, shopFile(version, replicas, isDeclared), undefined, 'shop');

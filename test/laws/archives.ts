@@ -9,7 +9,7 @@ import {
   tarHeader,
   tarJsonFile,
 } from '../../agent/features/images/checked-archive.ts';
-import { uploadName } from '../../protocol/base/formats/upload-name.ts';
+import { uploadedImageName } from '../../protocol/base/formats/upload-name.ts';
 import { type Random, randomBelow } from '../../protocol/base/random.ts';
 import { pick } from '../../sim/run/event.ts';
 
@@ -46,7 +46,7 @@ export function archiveOf(draft: Draft, stack = 'shop') {
   const config = Buffer.from(
     JSON.stringify({ architecture, os: 'linux', config: {}, rootfs, ...draft.config }),
   );
-  const name = uploadName('web', { stack, id: draft.id ?? sha256Digest(config) });
+  const name = uploadedImageName('web', { stack, id: draft.id ?? sha256Digest(config) });
   const Layers = layers.map((digest) => `${digest.slice(7)}/layer.tar`);
   const manifest = { Config: 'image.json', RepoTags: [name], Layers, ...draft.manifest };
   const sent = new Map(draft.layers.map((one, at) => [Layers[at]!, one.sent]));

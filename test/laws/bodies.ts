@@ -8,7 +8,7 @@ import type { HostId } from '../../protocol/base/identity.ts';
 import type { FailureReason, FailureRecord, TaskReason } from '../../protocol/base/reasons/reason.ts';
 import { slotOf } from '../../protocol/base/slot.ts';
 import { formatStamp, hlcOfStamp } from '../../protocol/base/time.ts';
-import { type AuctionRecord, CLAIM_PHASE, highestTermRun } from '../../protocol/rows/records/claim.ts';
+import { type AuctionRecord, CLAIM_PHASE, highestStartedTerm } from '../../protocol/rows/records/claim.ts';
 import type { KindName, RecordBodies } from '../../protocol/rows/records/index.ts';
 import { WATERMARK_ROW } from '../../protocol/rows/records/watermark.ts';
 import { hostIdOf } from '../../sim/machine/crypto.ts';
@@ -137,7 +137,7 @@ export const ROWS: { [K in KindName]: KindRows<RecordBodies[K]> } = {
     body: claimBody,
     follow: (before, next) => {
       // A host that bids again after its claim ran takes a higher term.
-      const again = next.run === CLAIM_PHASE.bidding ? highestTermRun(before) + 1 : 0;
+      const again = next.run === CLAIM_PHASE.bidding ? highestStartedTerm(before) + 1 : 0;
       return { ...next, ran: before.ran || next.ran, term: Math.max(before.term, next.term, again) };
     },
   },

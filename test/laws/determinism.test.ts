@@ -12,7 +12,7 @@ import { play } from '../../sim/run/run.ts';
 import { withoutAmbient } from '../../sim/world/guard.ts';
 
 interface Recording {
-  start: Parameters<typeof Agent.createAgent>;
+  start: Parameters<typeof Agent.createCoreState>;
   steps: { input: Input; effects: string }[];
 }
 
@@ -34,10 +34,10 @@ vi.mock('../../protocol/agent.ts', async (original) => {
   const actual = await original<typeof Agent>();
   return {
     ...actual,
-    createAgent: (...start: Parameters<typeof Agent.createAgent>): State => {
+    createCoreState: (...start: Parameters<typeof Agent.createCoreState>): State => {
       const [config, restored, ...given] = start;
       const kept: Recording['start'] = [structuredClone(config), structuredClone(restored), ...given];
-      const state = withoutAmbient(() => actual.createAgent(...start), 'none');
+      const state = withoutAmbient(() => actual.createCoreState(...start), 'none');
       recordings.set(state, { start: kept, steps: [] });
       return state;
     },
@@ -59,11 +59,11 @@ function noted<T>(run: () => T): T {
   }
 }
 
-const { createAgent, step } = await vi.importActual<typeof Agent>('../../protocol/agent.ts');
+const { createCoreState, step } = await vi.importActual<typeof Agent>('../../protocol/agent.ts');
 
 /** The first step at which a core does something else than in the recording, or null. */
 function firstDifference({ start, steps }: Recording, stepAgain = step): string | null {
-  const state = withoutAmbient(() => createAgent(...start), 'none');
+  const state = withoutAmbient(() => createCoreState(...start), 'none');
   for (const [i, { input, effects }] of steps.entries()) {
     const again = withoutAmbient(() => stepAgain(state, structuredClone(input)), 'none');
     if (JSON.stringify(again, exact) !== effects)

@@ -1,7 +1,7 @@
 /** Draws commands whose services have the settings that shoal has something to say about. */
-import { parseRange } from '../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
-import type { Command, Deploy } from '../../protocol/base/input.ts';
+import type { Command, DeployCommand } from '../../protocol/base/input.ts';
 import { createRandom, randomBelow } from '../../protocol/base/random.ts';
 import { command, createMesh, runFor, runUntilTrue, stateOf } from '../../sim/mesh/mesh.ts';
 import { withFindings } from '../../sim/workload/search.ts';
@@ -53,7 +53,7 @@ function drawCommand(pick: Choose): Command {
   const stack = pick('a', 'b');
   const service = `${stack}_${pick('db', 'web')}`;
   const services = pick(['db', 'web'], ['db', 'web'], ['db']).map((key) => drawService(pick, stack, key));
-  const deploy: Deploy = { command: 'deploy', stack, services, prune: pick(true, false) };
+  const deploy: DeployCommand = { command: 'deploy', stack, services, prune: pick(true, false) };
   const rare = pick<Command>(
     { command: 'deploy', stack: null, services, exact: true },
     { command: 'deploy', stack: null, services: [drawService(pick, stack, 'own')], edit: 'new' },
@@ -75,7 +75,7 @@ function drawCommand(pick: Choose): Command {
 export function meshForChanges(seed: number) {
   const random = createRandom(seed);
   const pick: Choose = (...choices) => choices[randomBelow(random, choices.length)]!;
-  const mesh = createMesh({ hosts: 2, seed, range: parseRange('10.208.0.0/21') ?? undefined });
+  const mesh = createMesh({ hosts: 2, seed, range: parseAddressRange('10.208.0.0/21') ?? undefined });
   const host = mesh.hosts[0]!;
   runFor(mesh, 10_000);
   const informed = <C extends Command>(given: C): C => withFindings(mesh, host, given) as C;

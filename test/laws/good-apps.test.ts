@@ -8,10 +8,10 @@ import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { joinedAndCheckOf } from '../../agent/drivers/engine/owner.ts';
-import { preTrafficFault, visitUntilHealthy } from '../../agent/features/checks/first-visit.ts';
+import { joinedAndCheckFromLabels } from '../../agent/drivers/engine/owner.ts';
+import { findPreTrafficFault, repeatPreTrafficCheck } from '../../agent/features/checks/first-visit.ts';
 import { type HealthFinding, startHealthWatch } from '../../agent/features/checks/watches.ts';
-import { visitPages } from '../../agent/features/domains/visit.ts';
+import { probeServedFrontPages } from '../../agent/features/domains/visit.ts';
 import { containerCheckPlan } from '../../protocol/views/queries/checks.ts';
 import { servedDomainPages } from '../../protocol/views/queries/front-pages.ts';
 import type { PreTrafficCheck } from '../../protocol/views/queries/pre-traffic-check.ts';
@@ -87,7 +87,7 @@ async function findingOf(isAwaited: (found: HealthFinding) => boolean, labels?: 
     (one) => one.plan.labels['shoal.check'],
   )!;
   const healthcheck = { StartPeriod: 1, Interval: 1e6, Retries: 1 };
-  const container = { ...seen, ...joinedAndCheckOf(labels ?? plan.labels), address, healthcheck };
+  const container = { ...seen, ...joinedAndCheckFromLabels(labels ?? plan.labels), address, healthcheck };
   const checked = () => ({ ...containerCheckPlan(state(), container)!, wasHealthy: false });
   const stop = new AbortController();
   const found = await new Promise<HealthFinding>((resolve) =>
@@ -118,14 +118,14 @@ const visitOf = (warmUpMs?: number) => ({
   silentMs: 0,
   workingPorts: [],
 });
-const faultText = async (visit: PreTrafficCheck) => (await preTrafficFault(visit))?.text ?? null;
+const faultText = async (visit: PreTrafficCheck) => (await findPreTrafficFault(visit))?.text ?? null;
 
 async function released(old: App, next: App) {
   apps = [old, next];
   return {
     health: await healthOf(),
     update: await faultText(visitOf(0)),
-    firstDeploy: (await visitPages(servedBy(1)))[0]!.fault,
+    firstDeploy: (await probeServedFrontPages(servedBy(1)))[0]!.fault,
   };
 }
 
@@ -191,7 +191,9 @@ it.each([
     let requests = 0;
     apps = [FRONTS.page, () => [++requests > 4 ? 200 : 500]];
     const stop = new AbortController();
-    const told = await new Promise((tell) => visitUntilHealthy(() => visitOf(warmUpMs), stop.signal, tell));
+    const told = await new Promise((tell) =>
+      repeatPreTrafficCheck(() => visitOf(warmUpMs), stop.signal, tell),
+    );
     stop.abort();
     expect(told).toEqual(first);
   },

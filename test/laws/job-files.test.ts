@@ -9,8 +9,8 @@ import type { Command } from '../../protocol/base/input.ts';
 import { fileUses } from '../../protocol/model/files/uses.ts';
 import { readFileContent } from '../../protocol/model/objects/files/content.ts';
 import { fileChangedAt } from '../../protocol/model/objects/files/details.ts';
-import { newestVersion } from '../../protocol/model/objects/files/versions.ts';
-import { mergeClientSpec } from '../../protocol/views/swarm/given-spec.ts';
+import { newestFileVersion } from '../../protocol/model/objects/files/versions.ts';
+import { mergeDockerClientSpec } from '../../protocol/views/swarm/given-spec.ts';
 import { runFor } from '../../sim/mesh/mesh.ts';
 import { content, deploying, secret, spec, usersMesh } from '../unit/mesh/users.ts';
 import { draw, SEEDS } from './projects.ts';
@@ -51,7 +51,7 @@ function shop({ restart, Mode, Labels, isAwaited }: Job, kind: 'config' | 'secre
   }
   function set(text: string, isByDocker = false, labels = {}): void {
     const { table } = state();
-    const version = isByDocker ? fileChangedAt(table, newestVersion(table, kind, 'key')!.id) : null;
+    const version = isByDocker ? fileChangedAt(table, newestFileVersion(table, kind, 'key')!.id) : null;
     if (isByDocker) must({ command: 'editFile', ...file(text), labels, version });
     else must({ command: 'setFile', file: file(text), stack: null });
   }
@@ -61,7 +61,7 @@ function shop({ restart, Mode, Labels, isAwaited }: Job, kind: 'config' | 'secre
     const { id, version, spec: before } = held('job')!;
     const given = { ...services(image)[1]!, Labels: { ...before.Labels, [IMAGE_LABEL]: image } };
     must(
-      deploying(null, [mergeClientSpec(state(), before, given, 47)], {
+      deploying(null, [mergeDockerClientSpec(state(), before, given, 47)], {
         edit: { id, version, isRollback: false },
       }),
     );

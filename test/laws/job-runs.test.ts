@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { deployFromBackup } from '../../agent/data/mesh-backup/carry-out.ts';
-import { backupShape } from '../../agent/data/mesh-backup/request.ts';
+import { backupFileShape } from '../../agent/data/mesh-backup/request.ts';
 import type { Command } from '../../protocol/base/input.ts';
 import { servicesForBackup } from '../../protocol/views/queries/backup.ts';
 import { boot, cutPower } from '../../sim/machine/host.ts';
@@ -44,7 +44,7 @@ function shop(seed: number, container = {}) {
   }
   function removeAndRestore(): void {
     const services = servicesForBackup(stateOf(mesh.hosts[0]!));
-    const stored = backupShape.parse({ mesh: '', host: '', at: '', shoal: '', hosts: [], services });
+    const stored = backupFileShape.parse({ mesh: '', host: '', at: '', shoal: '', hosts: [], services });
     must({ command: 'removeStack', stack: 'shop' });
     const call = (_: string, { body }: { body: object }) => must(deploying(null, [], body));
     void deployFromBackup(

@@ -5,7 +5,7 @@
 
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { parseRange } from '../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../protocol/base/addresses/range.ts';
 import { splitClaimId } from '../../protocol/base/slot.ts';
 import { die, type ImageModel, running } from '../../sim/engine/engine.ts';
 import { boot, cutPower, killAgent, startAgent } from '../../sim/machine/host.ts';
@@ -14,7 +14,7 @@ import { imagesOf, release, service } from '../unit/mesh/releases.ts';
 import { hostOf, readyMesh } from '../unit/mesh/scenario.ts';
 import { draw, SEEDS } from './projects.ts';
 
-const range = parseRange('10.208.0.0/21')!;
+const range = parseAddressRange('10.208.0.0/21')!;
 const FAULTS: Record<string, Partial<ImageModel>> = {
   'app:exits': { exitMs: 300, exitCode: 1 },
   'app:refused': { refusal: 'no such program' },

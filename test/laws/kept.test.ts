@@ -3,7 +3,7 @@
  * the same (rule C70).
  */
 import { expect, it } from 'vitest';
-import { type AddressRange, parseRange } from '../../protocol/base/addresses/range.ts';
+import { type AddressRange, parseAddressRange } from '../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import type { Command } from '../../protocol/base/input.ts';
 import { randomBelow } from '../../protocol/base/random.ts';
@@ -134,7 +134,7 @@ it.each(SEEDS)('only a cause gives a task a new container: seed %i', (seed) => {
     hosts: 1 + (seed % 3),
     seed,
     image,
-    range: parseRange('10.208.0.0/16') as AddressRange,
+    range: parseAddressRange('10.208.0.0/16') as AddressRange,
   });
   runFor(mesh, SETTLE_MS);
   const spec = drawSpec(mesh);

@@ -4,7 +4,7 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import type { DeployPlan } from '../../protocol/base/contract/results.ts';
+import type { ServiceDeployPlan } from '../../protocol/base/contract/results.ts';
 import { DATA_RESET_PATTERN } from '../../protocol/base/formats/word-lists.ts';
 import { dryRunDeploy } from '../../protocol/control/commands/dry-run.ts';
 import { lastServiceEdit } from '../../protocol/model/services/last-edit.ts';
@@ -130,7 +130,7 @@ it('a deploy that leaves a job out also says that it makes it repeat', () => {
   deploy('shoal', { server: { depends_on: {} } }, 1);
   const whole = commandOf('shoal', {}, 1);
   const part = { ...whole, services: whole.services.slice(1), alsoInFile: ['shop_aa'] };
-  const [server] = dryRunDeploy(state(), part) as DeployPlan[];
+  const [server] = dryRunDeploy(state(), part) as ServiceDeployPlan[];
   expect(server?.findings).toContainEqual(expect.objectContaining({ kind: 'repeated-job', level: 'note' }));
 });
 

@@ -5,7 +5,7 @@
 import { expect, it } from 'vitest';
 import { createStyle } from '../../cli/base/output/output.ts';
 import { drawStatus } from '../../cli/commands/status.ts';
-import { parseRange } from '../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL } from '../../protocol/base/formats/labels.ts';
 import { groupProblems } from '../../protocol/base/formats/problem-groups.ts';
@@ -47,7 +47,7 @@ function outage(seed: number) {
   const hasRun = kind === 'host' || seed % 2 === 0;
   const models: Record<string, Partial<ImageModel>> = { migrate: { exitMs: 1_000, exitCode: 0 } };
   const image = (name: string) => models[name] ?? models[name.split(':')[0]!] ?? {};
-  const mesh = releaseMesh(3, { seed, image, range: parseRange('10.208.0.0/21')! });
+  const mesh = releaseMesh(3, { seed, image, range: parseAddressRange('10.208.0.0/21')! });
   const deploy = (specs: ServiceSpec[]) => release(mesh, hostOf(mesh, 1), specs, undefined, 'shop');
   function harm(prefix: string, how: 'crash' | 'check'): void {
     for (const { Name = '' } of shopOf(seed, 1))

@@ -4,14 +4,14 @@ import { expect, it } from 'vitest';
 import { endNotes } from '../../cli/base/words/end-notes.ts';
 import { problemsOf, warningsOf } from '../../cli/base/words/end-words.ts';
 import { RESTART_WATCH } from '../../cli/base/words/restarting.ts';
-import { viewsOf } from '../../protocol/auction/updates/watch.ts';
+import { slotViewsOf } from '../../protocol/auction/updates/watch.ts';
 import type { DeployedService, DeployResult } from '../../protocol/base/contract/results.ts';
 import { createRandom, randomBelow } from '../../protocol/base/random.ts';
-import { pairResults, unchangedService } from '../../protocol/base/wait/standing.ts';
+import { pairSpecsWithResults, unchangedService } from '../../protocol/base/wait/standing.ts';
 import { createReleaseTrialWait } from '../../protocol/base/wait/trial.ts';
 import { createDeployWait } from '../../protocol/base/wait/waiting.ts';
 import { routesInLabel } from '../../protocol/model/services/routes.ts';
-import { emptyResponseCounts } from '../../protocol/network/domains/answers.ts';
+import { emptyStatusCounts } from '../../protocol/network/domains/answers.ts';
 import { overallStatus } from '../../protocol/views/overview/status.ts';
 import { serviceDetail } from '../../protocol/views/queries/services.ts';
 import { swarmUpdateStatus } from '../../protocol/views/swarm/update-status.ts';
@@ -72,10 +72,10 @@ it.each(SEEDS)('a command and the status agree on a bad release: seed %i', (seed
   const specs = [specOf(image)];
 
   if (command === 'deploy')
-    return expectAgreement(mesh, pairResults(specs, release(mesh, host, specs)), { domains: 'all' });
+    return expectAgreement(mesh, pairSpecsWithResults(specs, release(mesh, host, specs)), { domains: 'all' });
   if (command === 'restart') {
     for (const { engine } of mesh.hosts) for (const { name } of running(engine)) die(engine, name, 1);
-    return expectAgreement(mesh, pairResults(specs, release(mesh, host, specs)), {
+    return expectAgreement(mesh, pairSpecsWithResults(specs, release(mesh, host, specs)), {
       ...RESTART_WATCH,
       tasks: ['app.1', 'app.2'],
     });
@@ -83,7 +83,7 @@ it.each(SEEDS)('a command and the status agree on a bad release: seed %i', (seed
   const input =
     command === 'update' ? { command, service: 'app', change: { image } } : { command, service: 'app' };
   const { result } = commandOk(mesh, host, input);
-  return expectAgreement(mesh, pairResults(specs, [Object(result).data as DeployResult]), {});
+  return expectAgreement(mesh, pairSpecsWithResults(specs, [Object(result).data as DeployResult]), {});
 });
 
 const PAGES = {
@@ -99,7 +99,7 @@ async function site(fault: keyof typeof PAGES, bad: number) {
   const host = hostOf(world.mesh, 1);
   function deploy(version: number, more = {}): DeployedService[] {
     const specs = [{ ...service(`app:listen-1-80_${version}`, 2), ...more }];
-    return pairResults(specs, release(world.mesh, host, specs));
+    return pairSpecsWithResults(specs, release(world.mesh, host, specs));
   }
   function expose(route: string): DeployedService[] {
     commandOk(world.mesh, host, { command: 'expose', service: 'app', routes: routesInLabel(route) });
@@ -110,7 +110,7 @@ async function site(fault: keyof typeof PAGES, bad: number) {
       await world.run(1);
       host.agent?.loop.post({
         kind: 'requests',
-        counts: { 'a.test': { '': { ...emptyResponseCounts(), [answerClass]: 5 } } },
+        counts: { 'a.test': { '': { ...emptyStatusCounts(), [answerClass]: 5 } } },
       });
     }
   }
@@ -164,7 +164,7 @@ it.each([
   if (command === 'restart') die(host.engine, running(host.engine)[0]!.name, 0);
   else if (command === 'rollback') {
     const { result } = commandOk(mesh, host, { command, service: 'app' });
-    wanted = pairResults([wanted[0]!.spec], [Object(result).data as DeployResult]);
+    wanted = pairSpecsWithResults([wanted[0]!.spec], [Object(result).data as DeployResult]);
   } else wanted = deploy(3);
   const judge = createDeployWait(wanted, {
     before,
@@ -192,7 +192,7 @@ it('the right port ends all problems of the wrong one', async () => {
 
 it("Docker's clients see a bad release as paused, in the words of the status", async () => {
   const { state, held, deploy, expose, run } = await site('a closed port', 2);
-  const shown = () => swarmUpdateStatus(state(), held('app')!, viewsOf(state(), held('app')!));
+  const shown = () => swarmUpdateStatus(state(), held('app')!, slotViewsOf(state(), held('app')!));
   deploy(2, { UpdateConfig: { Delay: 300e9 } });
   await run(60);
   expect(shown()).toMatchObject({ State: 'updating' });

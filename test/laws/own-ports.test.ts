@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { desiredStateOf } from '../../agent/data/backups/desired-state.ts';
 import { publishedPortRules } from '../../agent/drivers/network/ports.ts';
-import { parseRange } from '../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { DEPENDS_ON_LABEL, DOMAINS_LABEL, HTTP_CHECK_LABEL } from '../../protocol/base/formats/labels.ts';
 import type { Command } from '../../protocol/base/input.ts';
@@ -19,7 +19,7 @@ import { imagesOf, release, releaseMesh } from '../unit/mesh/releases.ts';
 import { spec } from '../unit/mesh/users.ts';
 import { draw, SEEDS } from './projects.ts';
 
-const FLAT = { range: parseRange('10.208.0.0/12')! };
+const FLAT = { range: parseAddressRange('10.208.0.0/12')! };
 
 /** `web:good-80` serves on port 80, and `web:bad-80` crashes first. Both also open port 9000. */
 const portOf = (name: string): number => Number(name.split('-')[1]);

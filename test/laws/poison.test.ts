@@ -4,8 +4,8 @@
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { createAgent, step } from '../../protocol/agent.ts';
-import { defaultConfig } from '../../protocol/base/config.ts';
+import { createCoreState, step } from '../../protocol/agent.ts';
+import { defaultCoreConfig } from '../../protocol/base/config.ts';
 import { FILE_KINDS } from '../../protocol/base/contract/files.ts';
 import type { IncomingEvent } from '../../protocol/base/input.ts';
 import type { State } from '../../protocol/base/state.ts';
@@ -157,7 +157,7 @@ function start(): Driver {
   };
   const restored = { identity, facts, rows: [], meta: { epoch: 1, seq: 0, hlc: 0 }, seed: 1 };
   const driver: Driver = {
-    state: createAgent(defaultConfig(), restored, createCrypto(SELF)),
+    state: createCoreState(defaultCoreConfig(), restored, createCrypto(SELF)),
     now: 0,
     timers: [],
   };

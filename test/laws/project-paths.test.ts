@@ -5,7 +5,7 @@
  */
 
 import { expect, it } from 'vitest';
-import type { Deploy } from '../../protocol/base/input.ts';
+import type { DeployCommand } from '../../protocol/base/input.ts';
 import { hash32 } from '../../protocol/base/random.ts';
 import { reportLastingLoad } from '../../sim/mesh/loads.ts';
 import { addHost, runFor } from '../../sim/mesh/mesh.ts';
@@ -73,7 +73,7 @@ it.each(seeds)('one replica gets the real path in spite of load, and the others 
 it('a new host takes no single replica away from its real path', () => {
   const shop = pathsMesh(1);
   for (const name of ['a', 'b', 'c']) {
-    const release = shop.release('up', 'first', `shop_${name}`) as Deploy;
+    const release = shop.release('up', 'first', `shop_${name}`) as DeployCommand;
     release.services[0]!.TaskTemplate.ContainerSpec.Args = [name];
     shop.order(release);
   }

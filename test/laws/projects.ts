@@ -12,9 +12,9 @@ import { decodeFileInput } from '../../agent/features/inputs/file-input.ts';
 import { defaultsOf } from '../../cli/actions/defaults.ts';
 import { bodyOf } from '../../cli/actions/deploy/request.ts';
 import { loadCompose } from '../../cli/compose/load.ts';
-import type { DeployPlan } from '../../protocol/base/contract/results.ts';
+import type { ServiceDeployPlan } from '../../protocol/base/contract/results.ts';
 import type { User } from '../../protocol/base/contract/rights.ts';
-import type { Deploy } from '../../protocol/base/input.ts';
+import type { DeployCommand } from '../../protocol/base/input.ts';
 import { dryRunDeploy } from '../../protocol/control/commands/dry-run.ts';
 import { type Mesh, type MeshOptions, runFor } from '../../sim/mesh/mesh.ts';
 import { imagesOf } from '../unit/mesh/releases.ts';
@@ -115,7 +115,7 @@ export function openProject(names: Names, options: Partial<MeshOptions> = {}) {
     const { mountsFolders } = defaultsOf(family, 'deploy');
     return loadCompose({ cwd, env: {}, stack: 'shop', mountsFolders });
   }
-  function commandOf(family: 'shoal' | 'compose', shape: Shape, release: number): Deploy {
+  function commandOf(family: 'shoal' | 'compose', shape: Shape, release: number): DeployCommand {
     const loaded = load(family, shape, release);
     const defaults = defaultsOf(family, 'deploy');
     const chosen = host.isTooOld ? { ...defaults, letsFinish: false } : defaults;
@@ -124,7 +124,7 @@ export function openProject(names: Names, options: Partial<MeshOptions> = {}) {
   }
   function deploy(family: 'shoal' | 'compose', shape: Shape, release: number, user?: User) {
     const command = commandOf(family, shape, release);
-    const plans = dryRunDeploy(state(), { ...command, user }) as DeployPlan[];
+    const plans = dryRunDeploy(state(), { ...command, user }) as ServiceDeployPlan[];
     const before = engine.started.length;
     expect(tell(command, user)).toBe('');
     if (host.isTooOld) eraseKeptDefaults(host);

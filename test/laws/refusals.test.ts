@@ -1,8 +1,8 @@
 /** The faults that `npm run fuzz` has found, each as a small input. */
 import { hash } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { readRestoreFileRequest } from '../../agent/data/mesh-backup/request.ts';
-import type { Backup } from '../../protocol/base/contract/backup.ts';
+import { parseStateRestore } from '../../agent/data/mesh-backup/request.ts';
+import type { StateBackup } from '../../protocol/base/contract/backup.ts';
 import { toBackupDocument } from '../../protocol/base/formats/backup-file.ts';
 import { nanosToMs } from '../../protocol/base/time.ts';
 import { encode } from '../../protocol/base/wire/codec.ts';
@@ -23,7 +23,7 @@ const NO_TEXT = { toString: 1 };
 
 const backupWith = (lists: object) =>
   toBackupDocument(
-    { mesh: 'm', host: 'h1', at: '', shoal: '', services: [], hosts: [], ...lists } as unknown as Backup,
+    { mesh: 'm', host: 'h1', at: '', shoal: '', services: [], hosts: [], ...lists } as unknown as StateBackup,
     (text) => hash('sha256', text),
   );
 const withSpec = (spec: object) => backupWith({ services: [{ name: 'web', spec, stamp: 1 }] });
@@ -33,7 +33,7 @@ test('a line break in a key or value does not split the line of a refusal', () =
   const TaskTemplate = { ContainerSpec: { Image: 'web' } };
   expect(checkSpec({ Name: 'a\nb', TaskTemplate })).toEqual({ why: expect.stringContaining('a\\nb') });
   const hosts = [{ id: 'a', name: 'a', availability: null, labels: { 'a\nb': 1 }, stamp: 1 }];
-  expect(() => readRestoreFileRequest(backupWith({ hosts }))).toThrow('labels.a\\nb');
+  expect(() => parseStateRestore(backupWith({ hosts }))).toThrow('labels.a\\nb');
   const crypto = createCrypto('h1');
   const chain = [{ ...decodeChain(chainOf('h1', 'operator', 1e12))[1]!, serial: 'a\nb' }];
   const invite = formatInvite({ mesh: MESH, chain, seed: new Uint8Array(32), addresses: [] }, crypto.hash);
@@ -50,7 +50,7 @@ test('a message whose version or type is an object is ignored', () => {
 });
 
 test('a backup is refused if the name of a service is no text', () => {
-  expect(() => readRestoreFileRequest(withSpec({ Name: NO_TEXT }))).toThrow(
+  expect(() => parseStateRestore(withSpec({ Name: NO_TEXT }))).toThrow(
     'services.0.spec: expected a specification with a Name',
   );
 });

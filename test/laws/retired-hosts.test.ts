@@ -9,8 +9,8 @@ import { afterEach, expect, it, vi } from 'vitest';
 import { offlineDomainWarnings } from '../../agent/features/domains/retiring.ts';
 import { onlyWorkersWarnings } from '../../protocol/control/commands/hosts/leave.ts';
 import { staleRecordsFault } from '../../protocol/network/domains/retired.ts';
-import { domainVisitFault } from '../../protocol/network/domains/visits.ts';
-import { visitorVantage } from '../../protocol/views/queries/visits.ts';
+import { domainUnreachableFault } from '../../protocol/network/domains/visits.ts';
+import { testVisitVantage } from '../../protocol/views/queries/visits.ts';
 import { cutPower, type Host } from '../../sim/machine/host.ts';
 import { commandOk, deploy, runFor, serviceSpec, stateOf } from '../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from '../unit/mesh/scenario.ts';
@@ -69,7 +69,7 @@ it.each(SEEDS)('exactly the domains that depend on a host are named, with seed %
       commandOk(mesh, first, { command: 'removeHost', host: host.id, force: true });
     if (fate !== 'dies') members.delete(host);
     runFor(mesh, 5_000);
-    const { former } = visitorVantage(stateOf(first));
+    const { former } = testVisitVantage(stateOf(first));
     for (const records of RECORD_SETS) {
       const isAbandoned = records.length > 0 && !leadsTo(members, records);
       expect(staleRecordsFault(records, former) !== null, `${host.name} ${fate}: ${records}`).toBe(
@@ -96,7 +96,7 @@ it.each([1, 2])('the domains are tried again soon after h%i has left', (leaving)
   mesh.world.outside.acts['visit'] = () => ({ ok: true, result });
   commandOk(mesh, hostOf(mesh, leaving), { command: 'leave' });
   runFor(mesh, 45_000);
-  expect(domainVisitFault(stateOf(hostOf(mesh, 3 - leaving)), 'shop.test')).toBe('gone');
+  expect(domainUnreachableFault(stateOf(hostOf(mesh, 3 - leaving)), 'shop.test')).toBe('gone');
 });
 
 it('only the last live operator is warned that it leaves workers behind', () => {

@@ -6,7 +6,7 @@ import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import type { Command } from '../../protocol/base/input.ts';
 import { copyState } from '../../protocol/control/commands/copy-state.ts';
 import { executeCommand } from '../../protocol/control/commands/execute.ts';
-import { newestVersion } from '../../protocol/model/objects/files/versions.ts';
+import { newestFileVersion } from '../../protocol/model/objects/files/versions.ts';
 import { describeSpecChanges } from '../../protocol/model/services/changes.ts';
 import { volumeHome } from '../../protocol/model/volumes/home.ts';
 import { stackComposeFile } from '../../protocol/views/queries/stacks.ts';
@@ -135,7 +135,7 @@ it("Docker's rollback gives a returning volume its home at once, and stores the 
   const files = [{ kind: 'login', name: 'registry.test', bytes: Buffer.from('{}'), isFolder: false }];
   expect(executeCommand(after, { ...ofDocker(), files } as never)).toMatchObject([{ result: 'updated' }]);
   expect.soft(volumeHome(after, 'shop_data')).toBe(after.self);
-  expect(newestVersion(after.table, 'login', 'registry.test')).toBeDefined();
+  expect(newestFileVersion(after.table, 'login', 'registry.test')).toBeDefined();
 });
 
 it('a service that had finished runs again only if the rollback names it', () => {

@@ -8,7 +8,7 @@ import { expect, it } from 'vitest';
 import { stackDefinition } from '../../agent/data/backups/definition.ts';
 import { updateConfigStamp } from '../../protocol/auction/slots/rollout-rows.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
-import { BUILD_SOURCES_LABEL } from '../../protocol/base/formats/labels.ts';
+import { BUILD_CHECKSUM_LABEL } from '../../protocol/base/formats/labels.ts';
 import { writeRollout } from '../../protocol/reconcile/containers/rollout.ts';
 import { die, running } from '../../sim/engine/engine.ts';
 import type { ImageModel } from '../../sim/engine/model.ts';
@@ -61,7 +61,7 @@ it.each(SEEDS)('a backup holds the last good version and the last migration, wit
   for (const [at, kind] of ['good', ...kinds].entries()) {
     const name = `app:${kind}.${at}`;
     const app = service(name, replicas, AFTER_MIGRATION);
-    app.Labels = { ...app.Labels, [BUILD_SOURCES_LABEL]: name };
+    app.Labels = { ...app.Labels, [BUILD_CHECKSUM_LABEL]: name };
     if (policy) app.UpdateConfig = { FailureAction: policy };
     const services = [app, service(`migrate:ends.${at}`)];
     for (const { TaskTemplate } of services)
@@ -77,7 +77,7 @@ it.each(SEEDS)('a backup holds the last good version and the last migration, wit
     else if ((seed + at) % 2 === 0) loseTasks(mesh);
     const about = JSON.stringify({ name, ...drawn });
     expect(savedImages(mesh), about).toEqual([good, `migrate:ends.${at}`]);
-    expect(saved(mesh).services[0]?.spec.Labels?.[BUILD_SOURCES_LABEL], about).toBe(good);
+    expect(saved(mesh).services[0]?.spec.Labels?.[BUILD_CHECKSUM_LABEL], about).toBe(good);
     expect(JSON.stringify(saved(mesh).files), about).toContain(btoa(good));
   }
 });

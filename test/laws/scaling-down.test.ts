@@ -6,7 +6,7 @@
 
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { parseRange } from '../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { NETWORK_MODE_LABEL } from '../../protocol/base/formats/labels.ts';
 import { slotIndex, splitClaimId } from '../../protocol/base/slot.ts';
@@ -51,7 +51,7 @@ const SHAPES = {
 
 /** Starts one replica on each host, and then damages one. A replica takes 40 s to get healthy. */
 function damaged(shape: keyof typeof SHAPES, replicas: number, damage: string, victim = 1, seed = 1) {
-  const mesh = releaseMesh(replicas, { seed, range: parseRange('10.200.0.0/16')! });
+  const mesh = releaseMesh(replicas, { seed, range: parseAddressRange('10.200.0.0/16')! });
   const spec = service('web:slow-40', replicas);
   SHAPES[shape](spec, mesh);
   release(mesh, operator(mesh), [spec]);

@@ -7,7 +7,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Command } from '../../protocol/base/input.ts';
-import { newestVersion } from '../../protocol/model/objects/files/versions.ts';
+import { newestFileVersion } from '../../protocol/model/objects/files/versions.ts';
 import { running } from '../../sim/engine/engine.ts';
 import { command, commandOk, runFor, stateOf } from '../../sim/mesh/mesh.ts';
 import { imagesOf, infoOf, releaseMesh, service } from '../unit/mesh/releases.ts';
@@ -56,7 +56,7 @@ function sharing(seed: number, side = 'clients') {
     runFor(mesh, 70_000);
     return answer.result?.ok === false ? answer.result.failure.message : '';
   }
-  const newest = () => newestVersion(stateOf(host).table, kind, 'key')?.id;
+  const newest = () => newestFileVersion(stateOf(host).table, kind, 'key')?.id;
   function expectOneContent(id = newest()): void {
     const mounted = mesh.hosts
       .flatMap(({ engine }) => running(engine).map(({ name }) => engine.containers.get(name)!))

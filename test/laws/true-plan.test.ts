@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import type { Deploy } from '../../protocol/base/input.ts';
+import type { DeployCommand } from '../../protocol/base/input.ts';
 import { dryRunDeploy } from '../../protocol/control/commands/dry-run.ts';
 import { volumesToFind } from '../../protocol/model/volumes/search.ts';
 import { listServices, serviceDetail } from '../../protocol/views/queries/services.ts';
@@ -66,8 +66,8 @@ async function startShop(versions: Versions) {
     name.includes('job') ? { exitMs: 1_000, exitCode: name.includes('job:bad@') ? 1 : 0 } : {};
   const { mesh, state } = usersMesh(1, { image });
   const host = hostOf(mesh, 1);
-  function commandOf(body: unknown): Deploy {
-    const wanted: Deploy = { command: 'deploy', stack: 'shop', services: Object(body).services };
+  function commandOf(body: unknown): DeployCommand {
+    const wanted: DeployCommand = { command: 'deploy', stack: 'shop', services: Object(body).services };
     const digest = `sha256:${String(versions.tag).padEnd(64, 'a')}`;
     const tags = Object.fromEntries(tagsToResolve(state(), wanted).map((use) => [use.image, { digest }]));
     const found = Object.fromEntries(volumesToFind(state(), wanted).map((name) => [name, []]));

@@ -9,7 +9,7 @@ import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { extract } from 'tar-stream';
 import { sha256Digest } from '../../agent/features/images/checked-archive.ts';
-import { loadUpload } from '../../agent/features/images/uploads/rewrite.ts';
+import { loadUploadedImage } from '../../agent/features/images/uploads/rewrite.ts';
 import { createDiskReserver, type MeasureDisks } from '../../agent/features/images/uploads/room.ts';
 import { DEFAULT_TUNABLES } from '../../protocol/base/config.ts';
 import { refused } from '../fuzz/surface.ts';
@@ -49,7 +49,10 @@ export async function isLoaded(
     load: async (archive: AsyncIterable<Uint8Array>) => void loaded.push(await buffer(archive)),
   };
   try {
-    await loadUpload(name, Readable.from(pieces), { ...receiver, withRoom: createDiskReserver(measure) });
+    await loadUploadedImage(name, Readable.from(pieces), {
+      ...receiver,
+      withRoom: createDiskReserver(measure),
+    });
   } catch (error) {
     deepStrictEqual(loaded, []);
     return refused(Object(error).message);

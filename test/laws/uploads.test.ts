@@ -13,7 +13,7 @@ import { retagImageById } from '../../agent/features/images/open.ts';
 import { openImageUploads } from '../../agent/features/images/uploads/open.ts';
 import { createDiskReserver } from '../../agent/features/images/uploads/room.ts';
 import { imageNameFault } from '../../protocol/base/formats/image-name.ts';
-import { parseUploadName, uploadName } from '../../protocol/base/formats/upload-name.ts';
+import { parseUploadName, uploadedImageName } from '../../protocol/base/formats/upload-name.ts';
 import { createRandom, randomBelow } from '../../protocol/base/random.ts';
 import { refuseImageUpload } from '../../protocol/control/users/builds.ts';
 import { describeSpecChanges } from '../../protocol/model/services/changes.ts';
@@ -24,7 +24,7 @@ import { isLoaded, smallDisk } from './uploaded.ts';
 
 const random = createRandom(Number(process.env.SHOAL_TEST_SEED ?? 1));
 const idOf = (digit: string): string => `sha256:${digit.repeat(64)}`;
-const nameOf = (stack: string, digit: string): string => uploadName('web', { stack, id: idOf(digit) });
+const nameOf = (stack: string, digit: string): string => uploadedImageName('web', { stack, id: idOf(digit) });
 const built = (Image: string, id?: string) =>
   deploying('shop', [spec('shop_web', { Image, ...(id && { Labels: { 'shoal.built': id } }) })]);
 
@@ -48,7 +48,7 @@ it('a name is valid for Docker, and tells its stack', () => {
   fc.assert(
     fc.property(stacks, fc.string(), (stack, image) => {
       const upload = { stack, id: idOf('a') };
-      const name = uploadName(image, upload);
+      const name = uploadedImageName(image, upload);
       expect([imageNameFault(name), parseUploadName(name)]).toEqual([null, upload]);
     }),
   );

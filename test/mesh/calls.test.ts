@@ -3,14 +3,14 @@
  * a call.
  */
 import { afterEach, describe, expect, test } from 'vitest';
-import { remoteCheckup } from '../../agent/between/calls/checkup.ts';
+import { remoteNetworkCheckup } from '../../agent/between/calls/checkup.ts';
 import { fetchEndedContainers } from '../../agent/between/calls/ended.ts';
 import { remoteExec } from '../../agent/between/calls/exec.ts';
 import { beginCall, CallRefused } from '../../agent/between/calls/opening.ts';
 import type { Engine, ExecOptions, ExecOutput, ExecSession } from '../../agent/drivers/engine/engine.ts';
 import type { CallStream } from '../../agent/drivers/mesh/mesh.ts';
 import type { Loop } from '../../agent/loop/loop.ts';
-import { type CallContext, serveCall } from '../../agent/serve/api/calls.ts';
+import { type CallHandlerContext, serveCall } from '../../agent/serve/api/calls.ts';
 import { decode, encode } from '../../protocol/base/wire/codec.ts';
 import { closeAll, fullMesh, newRoot, startNode, type TestNode, until } from './nodes.ts';
 
@@ -34,7 +34,7 @@ const never: Engine['exec'] = async () => {
   throw new Error('nothing may be begun');
 };
 
-const context = (exec: Engine['exec'] = never, isOperator = true): CallContext => ({
+const context = (exec: Engine['exec'] = never, isOperator = true): CallHandlerContext => ({
   endedOf: async () => [],
   member: () => undefined,
   domains: () => expect.unreachable('no proxy may be asked'),
@@ -212,7 +212,7 @@ test('a checkup passes on whole commands, however long', async () => {
     close: async () => undefined,
   };
   void serveCall({ ...context(), firewall }, 'caller', served);
-  expect((await remoteCheckup(call, PEER)).faults).toEqual([fault]);
+  expect((await remoteNetworkCheckup(call, PEER)).faults).toEqual([fault]);
 });
 
 describe('a peer refuses a call', () => {
@@ -256,13 +256,13 @@ describe('a peer refuses a call', () => {
   test('if a worker asks for a checkup', async () => {
     const { call, served } = await pairOfCalls();
     void serveCall(context(never, false), 'caller', served);
-    await expect(remoteCheckup(call, PEER)).rejects.toMatchObject({ code: 'NOT_ALLOWED' });
+    await expect(remoteNetworkCheckup(call, PEER)).rejects.toMatchObject({ code: 'NOT_ALLOWED' });
   });
 
   test('to try addresses of hosts that it does not know', async () => {
     const { call, served } = await pairOfCalls();
     void serveCall(context(), 'caller', served);
-    const checkup = await remoteCheckup(call, PEER);
+    const checkup = await remoteNetworkCheckup(call, PEER);
     const tried = { address: '10.0.0.1', port: 22, echo: { address: '10.0.0.2', port: 22 } };
     const reached = await checkup.reach([
       { host: 'stranger', ...tried },

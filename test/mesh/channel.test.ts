@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
-import { type BulkChannel, openBulkChannel, openLocalChannel } from '../../agent/between/bulk/channel.ts';
+import { type BulkChannel, openBulkChannel, openLocalBulkPair } from '../../agent/between/bulk/channel.ts';
 import { openDirectConnection } from '../../agent/between/bulk/direct.ts';
 import { startBulkChild } from '../../agent/between/bulk/process.ts';
 import { upgradeToTls } from '../../agent/between/bulk/tls.ts';
@@ -148,7 +148,7 @@ test.each([true, false])(
 );
 
 test('a payload without its end mark is an error (rule B3)', async () => {
-  const [one, other] = openLocalChannel<TestChild>(PROGRAM, AGENT, AGENT);
+  const [one, other] = openLocalBulkPair<TestChild>(PROGRAM, AGENT, AGENT);
   await one.child.sendCut();
   await expect(other.child.receive()).rejects.toThrow('the connection broke');
   other.close();

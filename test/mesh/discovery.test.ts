@@ -1,20 +1,24 @@
 /** Discovery on loopback: announcements to a whole network, and names that lead to members. */
 import { createSocket } from 'node:dgram';
 import { afterEach, expect, it } from 'vitest';
-import { MULTICAST_GROUP, type Multicast, openMulticast } from '../../agent/drivers/mesh/multicast.ts';
-import { createSeeds } from '../../agent/drivers/mesh/seeds.ts';
+import {
+  DISCOVERY_MULTICAST_IP,
+  type DiscoverySocket,
+  openDiscoverySocket,
+} from '../../agent/drivers/mesh/multicast.ts';
+import { createSeedDialler } from '../../agent/drivers/mesh/seeds.ts';
 import { readAgentSettings } from '../../agent/startup/settings.ts';
 import type { SocketAddress } from '../../protocol/base/identity.ts';
 import { until } from './nodes.ts';
 
-const opened: Multicast[] = [];
+const opened: DiscoverySocket[] = [];
 /** Agents of other tests may send announcements on this machine too. */
 const mark = Buffer.from(`discovery test ${process.pid}`);
 const isOurs = (bytes: Uint8Array): boolean => mark.equals(bytes.subarray(0, mark.length));
 
 function listen(address: string): Uint8Array[] {
   const heard: Uint8Array[] = [];
-  const multicast = openMulticast(
+  const multicast = openDiscoverySocket(
     () => address,
     (bytes) => isOurs(bytes) && heard.push(bytes),
     () => undefined,
@@ -44,8 +48,8 @@ it('most announcements of a flood are ignored', async () => {
     return heard.length > 0;
   });
   const stranger = createSocket('udp4');
-  for (let i = 0; i < 3_000; i++) stranger.send(mark, MULTICAST_GROUP.port, '127.0.0.1');
-  await new Promise((resolve) => stranger.send(mark, MULTICAST_GROUP.port, '127.0.0.1', resolve));
+  for (let i = 0; i < 3_000; i++) stranger.send(mark, DISCOVERY_MULTICAST_IP.port, '127.0.0.1');
+  await new Promise((resolve) => stranger.send(mark, DISCOVERY_MULTICAST_IP.port, '127.0.0.1', resolve));
   stranger.close();
   await until('the flood is over', () => heard.length >= 50);
   expect(heard.length).toBeLessThan(500);
@@ -54,7 +58,7 @@ it('most announcements of a flood are ignored', async () => {
 it('a seed is dialled at every address of its name, except those already connected', async () => {
   const dialled: SocketAddress[] = [];
   const complaints: string[] = [];
-  const seeds = createSeeds(
+  const seeds = createSeedDialler(
     [
       { address: '127.0.0.1', port: 7946 },
       { address: '127.0.0.2', port: 7946 },

@@ -2,8 +2,8 @@
 
 import { connect, createServer, type Socket } from 'node:net';
 import { sha256 } from '../../agent/base/keys/node-crypto.ts';
-import { type CallStream, createMesh, type Mesh } from '../../agent/drivers/mesh/mesh.ts';
-import type { MeshOptions } from '../../agent/drivers/mesh/options.ts';
+import { type CallStream, createMeshTransport, type MeshTransport } from '../../agent/drivers/mesh/mesh.ts';
+import type { TransportOptions } from '../../agent/drivers/mesh/options.ts';
 import type { AdmissionPolicy } from '../../agent/drivers/mesh/welcome.ts';
 import { freePorts } from '../../cli/demo/ports.ts';
 import type { PeerEndpoint } from '../../protocol/base/effect.ts';
@@ -18,7 +18,7 @@ export interface Root {
 
 export interface TestNode {
   host: string;
-  mesh: Mesh;
+  mesh: MeshTransport;
   party: Party;
   target: () => PeerEndpoint;
   up: string[];
@@ -29,7 +29,7 @@ export interface TestNode {
   log: string[];
 }
 
-const started = new Set<Mesh>();
+const started = new Set<MeshTransport>();
 
 export async function closeAll(): Promise<void> {
   await Promise.all([...started].map((mesh) => mesh.close()));
@@ -55,7 +55,7 @@ export interface NodeOptions {
   chain?: MeshCertificate[];
   port?: number;
   admitter?: AdmissionPolicy;
-  standing?: MeshOptions['standing'];
+  standing?: TransportOptions['standing'];
   idleMs?: number;
 }
 
@@ -67,7 +67,7 @@ export async function startNode(root: Root, options: NodeOptions = {}): Promise<
   const seen: Pick<TestNode, keyof typeof record> = record;
   // A node may start again on its port, so no other test may get that meanwhile.
   const port = options.port ?? (await freePorts(1))[0]!;
-  const mesh = createMesh({
+  const mesh = createMeshTransport({
     identity: { host, signing: party.keys },
     mesh: root.mesh,
     chain: options.chain ?? party.chain,
@@ -103,7 +103,7 @@ export async function startNode(root: Root, options: NodeOptions = {}): Promise<
  * Dials a port of this machine, and answers with the id of the host there, or with the reason why there is no
  * link. Tests poll it, as an attempt may run out of its time on a busy machine.
  */
-export const dialled = (from: Mesh, port: number, address = '127.0.0.1'): Promise<string> =>
+export const dialled = (from: MeshTransport, port: number, address = '127.0.0.1'): Promise<string> =>
   from.dial(address, port).catch(({ message }: Error) => message);
 
 export const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);

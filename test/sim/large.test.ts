@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { ANNOUNCE_MS } from '../../protocol/membership/verdict/discovery.ts';
+import { DISCOVERY_ANNOUNCE_MS } from '../../protocol/membership/verdict/discovery.ts';
 import { hostState } from '../../protocol/membership/verdict/view.ts';
 import type { Host } from '../../sim/machine/host.ts';
 import { createMesh, heal, runFor, runUntilTrue, split, stateOf } from '../../sim/mesh/mesh.ts';
@@ -19,7 +19,7 @@ describe('a mesh of 36 hosts', () => {
       const { discovery } = stateOf(host).membership;
       Object.assign(discovery, {
         heardSinceTurn: new Set(),
-        announcedAt: discovery.announcedAt - ANNOUNCE_MS,
+        announcedAt: discovery.announcedAt - DISCOVERY_ANNOUNCE_MS,
       });
       discovery.announcedAt += 30_000 + 1_000 * hosts.indexOf(host);
     }

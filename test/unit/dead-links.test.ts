@@ -8,7 +8,7 @@ import { isLinkDead } from '../../agent/drivers/mesh/dead-links.ts';
 import type { MeshLink } from '../../agent/drivers/mesh/links.ts';
 import type { CallStream } from '../../agent/drivers/mesh/mesh.ts';
 import { loadTcpInfoBinding, type TcpInfo, tcpInfo } from '../../agent/drivers/mesh/tcp-info.ts';
-import { sendFullPacket } from '../../agent/drivers/network/paths.ts';
+import { probePathMtu } from '../../agent/drivers/network/paths.ts';
 import { hostOf, readyMesh } from './mesh/scenario.ts';
 
 afterEach(() => void vi.useRealTimers());
@@ -44,7 +44,7 @@ it.runIf(process.platform === 'linux')('a program that reads nothing owes no ack
   });
   socket.write(Buffer.alloc(32 * 1024 * 1024));
   await expect.poll(() => tcpInfo(socket)?.ackedBytes, { timeout: 20_000 }).toBeGreaterThan(10_000);
-  expect(await sendFullPacket({ address, port, mtu: 1_500 }, 1_000)).toBe('reached');
+  expect(await probePathMtu({ address, port, mtu: 1_500 }, 1_000)).toBe('reached');
   await expect.poll(() => tcpInfo(socket)?.isWaiting, { timeout: 20_000 }).toBe(false);
   expect(socket.writableLength).toBeGreaterThan(0);
 });

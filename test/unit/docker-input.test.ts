@@ -4,10 +4,10 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { demuxStream } from '../../agent/drivers/engine/docker/frames.ts';
 import { DockerError, forAdmins } from '../../agent/serve/docker-api/handler.ts';
-import { filtersOf, hasLabels, queryTimeMs } from '../../agent/serve/docker-api/input.ts';
+import { dockerFiltersOf, matchesLabelFilter, queryTimeMs } from '../../agent/serve/docker-api/input.ts';
 import { dockerRouter } from '../../agent/serve/docker-api/serve.ts';
 import { dockerStreamFrame } from '../../agent/serve/docker-api/streams.ts';
-import { splitVersion } from '../../agent/serve/docker-api/version.ts';
+import { splitApiVersion } from '../../agent/serve/docker-api/version.ts';
 
 const SEEDED = { seed: 1, numRuns: 300 };
 const word = fc.string({ unit: 'grapheme', minLength: 1 }).filter((text) => text !== '__proto__');
@@ -16,18 +16,20 @@ const asked = (filters: string) => ({ query: new URLSearchParams({ filters }) })
 it('both forms of filters mean the same', () => {
   const holds = (values: string[]): void => {
     for (const name of [values, Object.fromEntries(values.map((value) => [value, true]))])
-      expect(filtersOf(asked(JSON.stringify({ name })), ['name']).name?.sort()).toEqual(values.toSorted());
+      expect(dockerFiltersOf(asked(JSON.stringify({ name })), ['name']).name?.sort()).toEqual(
+        values.toSorted(),
+      );
   };
   fc.assert(fc.property(fc.uniqueArray(word, { minLength: 1 }), holds), SEEDED);
-  expect(() => filtersOf(asked('{"colour":["red"]}'), ['name'])).toThrow("Invalid filter 'colour'");
+  expect(() => dockerFiltersOf(asked('{"colour":["red"]}'), ['name'])).toThrow("Invalid filter 'colour'");
 });
 
 it('any filter, time or version is read or refused as a bad request', () => {
   const holds = (text: string): void => {
     for (const read of [
-      () => filtersOf(asked(text)),
+      () => dockerFiltersOf(asked(text)),
       () => queryTimeMs(asked(text), 'filters'),
-      () => splitVersion(`/v${text}/x`).version,
+      () => splitApiVersion(`/v${text}/x`).version,
     ]) {
       let result: unknown;
       try {
@@ -43,7 +45,12 @@ it('any filter, time or version is read or refused as a bad request', () => {
 
 it('a label filter needs each key, and the whole value if it has one', () => {
   const filters = [['a'], ['a=b=c', 'e='], ['a=b'], ['a', 'constructor']];
-  expect(filters.map((wanted) => hasLabels({ a: 'b=c', e: '' }, wanted))).toEqual([true, true, false, false]);
+  expect(filters.map((wanted) => matchesLabelFilter({ a: 'b=c', e: '' }, wanted))).toEqual([
+    true,
+    true,
+    false,
+    false,
+  ]);
 });
 
 it('a name in a path reaches its handler unchanged, also with slashes', () => {

@@ -6,8 +6,8 @@ import { createHash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { pack } from 'tar-stream';
 import { expect, it } from 'vitest';
-import { checkArchive } from '../../agent/features/images/checked-archive.ts';
-import { imageSources } from '../../agent/features/images/fetch.ts';
+import { imageArchiveSanitizer } from '../../agent/features/images/checked-archive.ts';
+import { imageSourceHosts } from '../../agent/features/images/fetch.ts';
 import { deploy, serviceSpec, stateOf } from '../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from './mesh/scenario.ts';
 
@@ -18,7 +18,7 @@ it.each([
   const mesh = readyMesh(3, { workers: [worker] });
   const ContainerSpec = { Image: 'web:1', Labels: { 'shoal.built': 'sha256:1' } };
   deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 1, { TaskTemplate: { ContainerSpec } }));
-  expect(imageSources(stateOf(hostOf(mesh, 1)), 'web:1')).toMatchObject([
+  expect(imageSourceHosts(stateOf(hostOf(mesh, 1)), 'web:1')).toMatchObject([
     { name: operator, id: null },
     { name: worker, id: 'sha256:1' },
   ]);
@@ -42,7 +42,7 @@ async function checked(id: string, config: string, pieceBytes: number): Promise<
   await add('manifest.json', JSON.stringify([listed]));
   tar.finalize();
   const bytes = await buffer(tar);
-  const check = checkArchive('web:1', id);
+  const check = imageArchiveSanitizer('web:1', id);
   const pieces: Uint8Array[] = [];
   for (let at = 0; at < bytes.length; at += pieceBytes)
     pieces.push(...check.add(bytes.subarray(at, at + pieceBytes)));

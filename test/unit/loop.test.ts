@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { coalesceEffects } from '../../agent/loop/batch.ts';
 import { createLoop, type Drivers, type Loop } from '../../agent/loop/loop.ts';
-import { defaultConfig } from '../../protocol/base/config.ts';
+import { defaultCoreConfig } from '../../protocol/base/config.ts';
 import type { Effect } from '../../protocol/base/effect.ts';
 import { chainOf, createCrypto, hostIdOf, MESH } from '../../sim/machine/crypto.ts';
 
@@ -60,7 +60,7 @@ function loopOf(drivers: Drivers): Loop {
     nonce: 'n1',
   };
   const restored = { identity, facts, rows: [], meta: { epoch: 1, seq: 0, hlc: 0 }, seed: 1 };
-  return createLoop(defaultConfig(), restored, createCrypto('a'), drivers);
+  return createLoop(defaultCoreConfig(), restored, createCrypto('a'), drivers);
 }
 
 it('a reloaded core gets no timers of the core before it', () => {

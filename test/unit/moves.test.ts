@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { syncUntilShort } from '../../agent/data/move/by-blocks.ts';
 import { mergePartialMoves } from '../../agent/data/move/call-partial.ts';
-import { openPartialMoves } from '../../agent/data/move/partial-moves.ts';
+import { openPartialMoveStore } from '../../agent/data/move/partial-moves.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -22,7 +22,7 @@ it('a target deletes a broken move after a day, also if its agent died in it, an
   const folder = mkdtempSync(join(tmpdir(), 'shoal-moves-'));
   const removed: string[] = [];
   const open = () =>
-    openPartialMoves(join(folder, 'moves.json'), 'self', async (volume) => void removed.push(volume));
+    openPartialMoveStore(join(folder, 'moves.json'), 'self', async (volume) => void removed.push(volume));
   vi.useFakeTimers();
   const killed = open();
   killed.begin(['broken'], 'self');

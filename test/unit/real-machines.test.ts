@@ -7,13 +7,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { iptablesChanges, overlayAcceptRules } from '../../agent/base/system/accept-rules.ts';
-import { openRunRecord } from '../../agent/base/system/last-run.ts';
+import { openAgentRunRecord } from '../../agent/base/system/last-run.ts';
 import { reasonFromStderr } from '../../agent/base/system/tools.ts';
 import { delay } from '../../agent/base/waiting.ts';
 import { withHostTimeout } from '../../agent/between/calls/timeouts.ts';
 import { containersNeedingChains } from '../../agent/drivers/engine/docker/chains-gone.ts';
 import { dialDocker } from '../../agent/drivers/engine/docker/dial.ts';
-import { askEcho } from '../../agent/drivers/network/echo.ts';
+import { probeLargePackets } from '../../agent/drivers/network/echo.ts';
 import { askEngine } from '../../agent/serve/docker-api/engine.ts';
 import { findFreeRange, rangeCidr } from '../../protocol/base/addresses/range.ts';
 import { parseSubnet } from '../../protocol/base/addresses/subnet.ts';
@@ -35,9 +35,9 @@ it.each([
   ['power-cut', false, { boot: 'b' }],
 ])('a start knows its cause: %s', (cause, hasStopped, change) => {
   const [dir, run] = [folder(), { boot: 'a', version: '1' }];
-  const first = openRunRecord(dir, run);
+  const first = openAgentRunRecord(dir, run);
   if (hasStopped) first.end();
-  const second = openRunRecord(dir, { ...run, ...change });
+  const second = openAgentRunRecord(dir, { ...run, ...change });
   for (const one of [first, second]) one.end();
   expect([first.start, second.start?.cause]).toEqual([undefined, cause]);
 });
@@ -73,7 +73,7 @@ it('an agent that does not echo in time is not taken for a wrong MTU', async () 
   const server = createServer((guest) => guest.resume()).listen(0, '127.0.0.1');
   onTestFinished(() => void server.close());
   await once(server, 'listening');
-  expect(await askEcho('127.0.0.1', (server.address() as AddressInfo).port, 500)).toEqual({
+  expect(await probeLargePackets('127.0.0.1', (server.address() as AddressInfo).port, 500)).toEqual({
     fault: 'silent',
   });
 });

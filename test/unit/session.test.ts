@@ -1,7 +1,7 @@
 /** A session that one host serves to another. */
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { serveSession } from '../../agent/between/calls/exec.ts';
-import type { CallerContext } from '../../agent/between/calls/reach.ts';
+import { serveExecSession } from '../../agent/between/calls/exec.ts';
+import type { PeerCallContext } from '../../agent/between/calls/reach.ts';
 import type { ExecSession } from '../../agent/drivers/engine/engine.ts';
 import type { CallStream } from '../../agent/drivers/mesh/mesh.ts';
 import { beginRemoteSession } from '../../agent/serve/api/session.ts';
@@ -15,7 +15,7 @@ it('is closed if its caller has left while it began', async () => {
     gone.abort();
     return { close } as unknown as ExecSession;
   };
-  await serveSession(begin, stream as unknown as CallStream);
+  await serveExecSession(begin, stream as unknown as CallStream);
   expect(close).toHaveBeenCalledOnce();
 });
 
@@ -33,7 +33,7 @@ it.each([
   const member = {
     loop: { read: (query: (state: unknown) => unknown) => query(state) },
     mesh: { call: () => new Promise((opened) => setTimeout(opened, 5_000, {})) },
-  } as unknown as CallerContext;
+  } as unknown as PeerCallContext;
   const place = { hostId: 'h2', host: 'h2', subject: 'web.1', where: 'where web.1 runs' };
   const begun = beginRemoteSession(member, place, async () => 'begun').catch((error: Error) => error.message);
   await vi.runAllTimersAsync();

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { findTaskTarget } from '../../agent/features/gather/containers.ts';
-import { resolveTargetName, selectTasks } from '../../agent/features/gather/targets.ts';
+import { findServiceOrSlot } from '../../agent/features/gather/containers.ts';
+import { resolveTaskSelector, selectTasks } from '../../agent/features/gather/targets.ts';
 import { STACK_LABEL } from '../../protocol/base/formats/spec.ts';
 import { hostName } from '../../protocol/membership/verdict/view.ts';
 import { findService, isFailure } from '../../protocol/model/services/find.ts';
@@ -14,11 +14,11 @@ it('a task whose service name exists in several stacks is refused with a list of
     serviceSpec(`${stack}_web`, 1, { Labels: { [STACK_LABEL]: stack }, EndpointSpec: { Ports: [] } });
   deploy(mesh, host, inStack('shop'), inStack('blog'));
   atRest(mesh, 10_000);
-  expect(findTaskTarget(stateOf(host), 'shop_web.1')).toMatchObject({
+  expect(findServiceOrSlot(stateOf(host), 'shop_web.1')).toMatchObject({
     service: { name: 'shop_web' },
     slot: '1',
   });
-  expect(findTaskTarget(stateOf(host), 'web.1')).toMatchObject({
+  expect(findServiceOrSlot(stateOf(host), 'web.1')).toMatchObject({
     message: "'web' is in several stacks: use one of shop_web, blog_web",
   });
 });
@@ -49,7 +49,7 @@ describe('among several things with the same name', () => {
     ['stack:web', 'stack', ['web_db']],
     ['host:h2', 'host', expect.arrayContaining(['h2_app h2'])],
   ])('%s is a %s', (name, kind, services) => {
-    expect(resolveTargetName(stateOf(host), name)).toMatchObject({ kind });
+    expect(resolveTaskSelector(stateOf(host), name)).toMatchObject({ kind });
     expect(meant(name)).toEqual(services);
   });
 

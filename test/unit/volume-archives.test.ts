@@ -11,7 +11,7 @@ import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import { createTrailerBuilder, FAILED_BACKUP_TRAILER } from '../../agent/between/bulk/trailer.ts';
 import { writeVolume } from '../../agent/data/tar/write.ts';
-import { withArrivals } from '../../agent/data/volumes/arrivals.ts';
+import { withVolumeArrivals } from '../../agent/data/volumes/arrivals.ts';
 import { awaitSessionSuccess } from '../../agent/drivers/engine/copy.ts';
 import { openEngine } from '../../agent/drivers/engine/engine.ts';
 import { replaceableMarkPath } from '../../agent/drivers/engine/replace-folder.ts';
@@ -38,7 +38,7 @@ const SKIPPABLE = Buffer.from('502a4d180400000000000000', 'hex');
 let root: string;
 let noted: string[];
 const open = () =>
-  withArrivals(
+  withVolumeArrivals(
     openEngine(`process:${root}`, { mesh: () => 'mesh', host: 'host' }),
     `${root}.json`,
     async (volume) => void noted.push(volume),

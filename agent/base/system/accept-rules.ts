@@ -6,7 +6,13 @@
 import { readFileSync } from 'node:fs';
 import { METRICS_PORT } from '../../../protocol/base/contract/names.ts';
 import { WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
-import { ECHO_PORTS, PORT_FWMARK_RANGE, VXLAN_DEVICE, VXLAN_PORT, WIREGUARD_DEVICE } from './link-names.ts';
+import {
+  MESH_PORT_FWMARK_RANGE,
+  MTU_CHECK_PORTS,
+  VXLAN_DEVICE,
+  VXLAN_PORT,
+  WIREGUARD_DEVICE,
+} from './link-names.ts';
 import { execTool, type SystemTool, ToolTimedOut } from './tools.ts';
 
 export interface AcceptRule {
@@ -24,7 +30,7 @@ export interface AcceptRule {
 const USER_CHAIN = 'DOCKER-USER';
 
 /** The comment of our rules, by which they are found again. */
-export const RULE_COMMENT = 'shoal';
+export const ACCEPT_RULE_COMMENT = 'shoal';
 const DNS_PORT = 53;
 
 /**
@@ -45,12 +51,12 @@ export const overlayAcceptRules = (
   // Clients of ports that are open on every host. Our own firewall has checked the marks and the tunnel's
   // packets.
   { table: 'raw', chain: 'PREROUTING', match: `-d ${range} -i ${VXLAN_DEVICE}` },
-  forwarded(`-m connmark --mark ${PORT_FWMARK_RANGE}`),
+  forwarded(`-m connmark --mark ${MESH_PORT_FWMARK_RANGE}`),
   toPort('udp', DNS_PORT, `-s ${range} -d ${range}`),
   ...[
     DNS_PORT,
     agentPort,
-    `${ECHO_PORTS.first}:${ECHO_PORTS.last}`,
+    `${MTU_CHECK_PORTS.first}:${MTU_CHECK_PORTS.last}`,
     ...(servesMetrics ? [METRICS_PORT] : []),
   ].map((port) => toPort('tcp', port, `-s ${range} -d ${range}`)),
   // The tunnel's rule comes first, since nearly all packets are its own. Our own firewall has checked who
@@ -134,7 +140,7 @@ const TOOLS = ['iptables', 'iptables-nft', 'iptables-legacy'] as const;
 const LEGACY_TABLES = '/proc/net/ip_tables_names';
 
 /** True once somebody has used the older flavour of iptables. */
-export function hasLegacyTables(): boolean {
+export function hasLegacyIptables(): boolean {
   try {
     return readFileSync(LEGACY_TABLES, 'utf8').trim() !== '';
   } catch {
@@ -153,7 +159,7 @@ export async function syncAcceptRules(
   wanted: readonly AcceptRule[],
   isWhole = true,
 ): Promise<void> {
-  const isMixed = hasLegacyTables();
+  const isMixed = hasLegacyIptables();
   for (const tool of TOOLS) {
     // Asking the older flavour would create its tables.
     if (tool === 'iptables-legacy' && !isMixed) return;
@@ -164,7 +170,7 @@ export async function syncAcceptRules(
 
 /** Checks only the table that Docker uses in the older flavour, whose changes the kernel does not report. */
 export async function syncLegacyAcceptRules(mark: string, wanted: readonly AcceptRule[]): Promise<void> {
-  if (!hasLegacyTables()) return;
+  if (!hasLegacyIptables()) return;
   // A host with only this flavour may call it `iptables`.
   if (!(await bringTable('iptables-legacy', FILTER, mark, wanted)))
     await bringTable('iptables', FILTER, mark, wanted);

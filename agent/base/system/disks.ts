@@ -2,7 +2,7 @@
 import type { StatsFs } from 'node:fs';
 import { stat, statfs } from 'node:fs/promises';
 import type { DataDisk, DiskSpace } from '../../../protocol/base/load.ts';
-import { isResponsive, readActiveMounts } from './mounts.ts';
+import { isMountResponsive, readActiveMounts } from './mounts.ts';
 
 const bytesOf = ({ blocks, bfree, bavail, bsize }: StatsFs): DiskSpace => ({
   usedBytes: (blocks - bfree) * bsize,
@@ -25,10 +25,13 @@ export interface DataFolder {
 }
 
 /** Measures the disks of these places, except those that one of the folders `own` lies on. */
-export async function dataDisks(places: readonly DataFolder[], own: readonly string[]): Promise<DataDisk[]> {
+export async function measureDataDisks(
+  places: readonly DataFolder[],
+  own: readonly string[],
+): Promise<DataDisk[]> {
   const mounts = readActiveMounts();
   const deviceOf = async (folder: string) =>
-    (await isResponsive(folder, mounts)) ? (await stat(folder).catch(() => null))?.dev : undefined;
+    (await isMountResponsive(folder, mounts)) ? (await stat(folder).catch(() => null))?.dev : undefined;
   const known: unknown[] = [undefined];
   for (const folder of own) known.push(await deviceOf(folder));
   const disks = new Map<unknown, DataDisk>();

@@ -17,7 +17,7 @@ type Run = z.infer<typeof shape>;
 
 const pathOf = (dataDir: string): string => join(dataDir, 'last-run');
 
-export const deleteRunRecord = (dataDir: string): void => rmSync(pathOf(dataDir), { force: true });
+export const deleteAgentRunRecord = (dataDir: string): void => rmSync(pathOf(dataDir), { force: true });
 
 function causeOf(last: Run, now: Omit<Run, 'hasStopped'>): AgentStart['cause'] {
   if (last.boot !== now.boot) return last.hasStopped ? 'reboot' : 'power-cut';
@@ -29,7 +29,7 @@ function causeOf(last: Run, now: Omit<Run, 'hasStopped'>): AgentStart['cause'] {
  * Notes that this run has begun. `start` is undefined without a note of the last one. Call `end` at an
  * orderly stop.
  */
-export function openRunRecord(
+export function openAgentRunRecord(
   dataDir: string,
   now: Omit<Run, 'hasStopped'>,
 ): { start?: AgentStart; end(): void } {

@@ -11,7 +11,7 @@ export const OVERLAY_DEVICES: readonly string[] = [...BRIDGES, VXLAN_DEVICE, WIR
  * Name prefix of the veth through which the firewall is checked. Docker's own names continue in lower case
  * after `veth`.
  */
-export const PROBE_VETH_PREFIX = 'vethS';
+export const FIREWALL_CHECK_VETH_PREFIX = 'vethS';
 
 /**
  * True for our devices and Docker's own bridges, where only containers of this host are and no other host.
@@ -23,7 +23,7 @@ export const isContainerInterface = (device: string): boolean =>
 export const VXLAN_PORT = 7948;
 export const VXLAN_ID = 7948;
 /** TCP ports for large packets of a network check, only inside the tunnel; each running check has one */
-export const ECHO_PORTS = { first: 7948, last: 7957 };
+export const MTU_CHECK_PORTS = { first: 7948, last: 7957 };
 /** bytes that the tunnel adds to a packet */
 export const VXLAN_OVERHEAD = 50;
 /** protocol number that marks our routes */
@@ -47,8 +47,8 @@ export const LOW_SOURCE_PORT_FWMARK = 0x5b000000;
  * Mark of connections to ports that are open on every host. Its lower 16 bits are the number of the host that
  * has taken the connection, if not this one.
  */
-export const PORT_FWMARK = 0x5a000000;
-/** all values of `PORT_FWMARK` as value/mask, in the syntax of `ip` and `iptables` */
-export const PORT_FWMARK_RANGE = '0x5a000000/0xffff0000';
+export const MESH_PORT_FWMARK = 0x5a000000;
+/** all values of `MESH_PORT_FWMARK` as value/mask, in the syntax of `ip` and `iptables` */
+export const MESH_PORT_FWMARK_RANGE = '0x5a000000/0xffff0000';
 
 export const quotedList = (names: readonly string[]): string => names.map((name) => `"${name}"`).join(', ');

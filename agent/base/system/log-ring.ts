@@ -3,7 +3,7 @@
  * buffers none.
  */
 import { EventEmitter, once } from 'node:events';
-import { shorten } from '../../../protocol/base/text/shorten.ts';
+import { elideMiddle } from '../../../protocol/base/text/shorten.ts';
 
 const MAX_LOG_BYTES = 1024 * 1024;
 /** Otherwise one huge line would push all others out. */
@@ -33,7 +33,7 @@ export class LogRing {
 
   add(at: string, text: string): void {
     for (const line of text.split('\n')) {
-      const entry = JSON.stringify([at, shorten(line, MAX_LINE_CHARACTERS)]);
+      const entry = JSON.stringify([at, elideMiddle(line, MAX_LINE_CHARACTERS)]);
       this.#lines.set(this.#end++, entry);
       this.#bytes += Buffer.byteLength(entry);
     }

@@ -8,7 +8,7 @@ type Level = 'debug' | 'info' | 'warn' | 'error';
 export type Log = (level: Level, text: string, data?: Record<string, unknown>) => void;
 
 /** The last lines that this process has logged, for `shoal host logs`. */
-export const recentLog = new LogRing();
+export const recentAgentLog = new LogRing();
 
 export function createLog(level: string, name: string, out: NodeJS.WriteStream = process.stdout): Log {
   // Ignore write errors: a closed terminal or a full disk must only lose lines. Errors of pino's own stream
@@ -21,7 +21,7 @@ export function createLog(level: string, name: string, out: NodeJS.WriteStream =
     if (ORDER.indexOf(severity) < ORDER.indexOf(level)) return;
     const time = new Date().toISOString();
     const line = plainLine(severity, text, data);
-    recentLog.add(time, line);
+    recentAgentLog.add(time, line);
     if (logger) logger[severity](data, text);
     else out.write(`${time.slice(11, 19)} ${line}\n`);
   };

@@ -7,7 +7,7 @@ import { lstatSync, readFileSync, readlinkSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { isNetworkFileSystem, isWithin } from '../../../protocol/base/formats/folder.ts';
+import { isNetworkFileSystem, isPathWithin } from '../../../protocol/base/formats/folder.ts';
 import { settledWithin } from '../waiting.ts';
 
 export interface MountEntry {
@@ -38,7 +38,7 @@ export const readFstabMounts = (): MountEntry[] => read('/etc/fstab');
 export const mountContaining = (path: string, mounts = readActiveMounts()): MountEntry =>
   mounts.reduce<MountEntry>(
     (found, mount) =>
-      isWithin(path, mount.point) && (mount.point !== '/' || found.point === '/') ? mount : found,
+      isPathWithin(path, mount.point) && (mount.point !== '/' || found.point === '/') ? mount : found,
     { point: '/', type: 'an unknown file system' },
   );
 
@@ -73,7 +73,7 @@ function serverOf(path: string, mounts: MountEntry[], links = 0): MountEntry | n
  * False if the path is on a file server that does not answer. Call this first: accessing such a path would
  * block the agent.
  */
-export async function isResponsive(path: string, mounts = readActiveMounts()): Promise<boolean> {
+export async function isMountResponsive(path: string, mounts = readActiveMounts()): Promise<boolean> {
   const point = serverOf(path, mounts)?.point;
   if (point === undefined) return true;
   while (!questions.has(point) && questions.size >= MAX_QUESTIONS)

@@ -2,7 +2,7 @@
  * One timer for all periodic jobs of the main thread. In an idle agent, waking up costs more than the jobs
  * themselves.
  */
-import { msUntilAlignedTick } from '../../../protocol/base/time.ts';
+import { msUntilNextPeriod } from '../../../protocol/base/time.ts';
 
 const SECOND_MS = 1_000;
 
@@ -27,7 +27,7 @@ export function everySeconds(seconds: number, run: () => void): () => void {
 }
 
 function plan(): void {
-  timer = setTimeout(runDue, msUntilAlignedTick(Date.now(), SECOND_MS)).unref();
+  timer = setTimeout(runDue, msUntilNextPeriod(Date.now(), SECOND_MS)).unref();
 }
 
 function runDue(): void {

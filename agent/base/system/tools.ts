@@ -68,7 +68,7 @@ export function execTool(
   return promise;
 }
 
-export const isInstalled = (tool: SystemTool): boolean =>
+export const isToolInstalled = (tool: SystemTool): boolean =>
   (process.env['PATH'] ?? '')
     .split(':')
     .some((folder) => statSync(`${folder}/${tool}`, { throwIfNoEntry: false })?.isFile());
@@ -90,7 +90,7 @@ export function reasonFromStderr(said: string): string | undefined {
 }
 
 /** Rejects with one line if a program or the right to change the kernel's networks is missing. */
-export async function checkTools(): Promise<void> {
+export async function expectNetworkTools(): Promise<void> {
   await Promise.all([
     execTool('ip', ['-Version']),
     execTool('bridge', ['-Version']),

@@ -3,7 +3,7 @@
  * The data passes neither agent, and is encrypted by native code.
  */
 import type { Socket } from 'node:net';
-import { waitForDrain } from '../../drivers/engine/writing.ts';
+import { waitForStreamDrain } from '../../drivers/engine/writing.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import { openDirectConnection } from './direct.ts';
 import { type BulkChild, startBulkChild } from './process.ts';
@@ -50,7 +50,7 @@ export async function openBulkChannel<T>(
 }
 
 /** A channel between two children on this host. */
-export function openLocalChannel<T>(
+export function openLocalBulkPair<T>(
   program: URL,
   agent1: object,
   agent2: object,
@@ -66,7 +66,7 @@ export function openLocalChannel<T>(
 }
 
 /** A child without a peer. */
-export function openPeerlessChannel<T>(program: URL, agent: object): BulkChannel<T> {
+export function openLoneBulkChild<T>(program: URL, agent: object): BulkChannel<T> {
   const child = startBulkChild<T>(program, agent);
   return channelOf(child, true, () => child.socket.destroy());
 }
@@ -97,7 +97,7 @@ function relay(socket: Socket, stream: CallStream): void {
   }
   async function receive(): Promise<void> {
     for (let bytes = await stream.read(); bytes?.length; bytes = await stream.read())
-      if (!socket.write(bytes)) await waitForDrain(socket);
+      if (!socket.write(bytes)) await waitForStreamDrain(socket);
     socket.end();
   }
   // The end of the child or of the call ends the channel, and tells why.

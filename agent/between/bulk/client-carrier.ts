@@ -5,7 +5,7 @@
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { EXEC_FRAME, execFrame, execFrameReader } from '../../../protocol/base/formats/exec-frames.ts';
-import { waitForDrain } from '../../drivers/engine/writing.ts';
+import { waitForStreamDrain } from '../../drivers/engine/writing.ts';
 import { runAsBulkChild } from './child.ts';
 import { bulkLinkMethods, endPayload, receivePayload, sendPayloadChunk } from './payload.ts';
 import { CLIENT_SOCKET_FD } from './process.ts';
@@ -24,7 +24,7 @@ async function toClient(link: Duplex): Promise<void> {
   try {
     for await (const bytes of receivePayload(link)) {
       if (client.destroyed) throw new Error(GONE);
-      if (!client.write(execFrame(EXEC_FRAME.stdout, bytes))) await waitForDrain(client);
+      if (!client.write(execFrame(EXEC_FRAME.stdout, bytes))) await waitForStreamDrain(client);
     }
   } finally {
     await new Promise((resolve) => client.write('', resolve));

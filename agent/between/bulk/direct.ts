@@ -8,7 +8,7 @@ import { encode } from '../../../protocol/base/wire/codec.ts';
 import { bytes, flag, object } from '../../../protocol/base/wire/shape.ts';
 import { settledWithin } from '../../base/waiting.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import { type BulkConnector, TICKET_BYTES } from '../../drivers/mesh/second-connection.ts';
+import { BULK_TICKET_BYTES, type BulkConnector } from '../../drivers/mesh/second-connection.ts';
 import { receiveMessage } from '../calls/opening.ts';
 import type { TlsPsk } from './tls.ts';
 
@@ -21,7 +21,10 @@ const KEY_BYTES = 32;
 /** Longest time between the dialler's report that it is connected and the arrival of its ticket. */
 const ARRIVAL_MS = 2_000;
 
-const offer = object({ ticket: bytes(TICKET_BYTES, TICKET_BYTES), key: bytes(KEY_BYTES, KEY_BYTES) });
+const offer = object({
+  ticket: bytes(BULK_TICKET_BYTES, BULK_TICKET_BYTES),
+  key: bytes(KEY_BYTES, KEY_BYTES),
+});
 const outcome = object({ isConnected: flag });
 
 /** Both hosts get the same result. Null: there is no such connection. Rejects if the call breaks. */
@@ -59,7 +62,7 @@ async function listen(
   stream: CallStream,
   second: Extract<BulkConnector, { expect: unknown }>,
 ): Promise<DirectConnection | null> {
-  const [ticket, key] = [randomBytes(TICKET_BYTES), randomBytes(KEY_BYTES)];
+  const [ticket, key] = [randomBytes(BULK_TICKET_BYTES), randomBytes(KEY_BYTES)];
   const { arrival, forget } = second.expect(ticket);
   let direct: DirectConnection | null = null;
   try {

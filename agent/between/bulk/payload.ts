@@ -3,7 +3,7 @@
  * length of 0 at the end. Without that mark a killed sender would look like the end of the data (rule B3).
  */
 import type { Duplex } from 'node:stream';
-import { waitForDrain } from '../../drivers/engine/writing.ts';
+import { waitForStreamDrain } from '../../drivers/engine/writing.ts';
 
 const HEADER_BYTES = 4;
 const BROKEN = 'the connection broke';
@@ -19,7 +19,7 @@ export async function sendPayloadChunk(link: Duplex, bytes: Uint8Array): Promise
   link.write(header);
   link.write(bytes);
   link.uncork();
-  if (link.writableNeedDrain) await waitForDrain(link);
+  if (link.writableNeedDrain) await waitForStreamDrain(link);
 }
 
 export const endPayload = (link: Duplex): Promise<void> => sendPayloadChunk(link, new Uint8Array());

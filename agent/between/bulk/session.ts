@@ -6,7 +6,7 @@ import type { Socket } from 'node:net';
 import { flag, object, optional } from '../../../protocol/base/wire/shape.ts';
 import type { ExecSession } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import { serveSession, sessionOverStream } from '../calls/exec.ts';
+import { serveExecSession, sessionOverStream } from '../calls/exec.ts';
 import { acceptCall, awaitAccepted, beginCall, type CalledHost } from '../calls/opening.ts';
 import { type DirectConnection, openDirectConnection } from './direct.ts';
 import type { BulkLinkMethods } from './payload.ts';
@@ -42,7 +42,8 @@ export interface BulkCarrier<T> extends BulkChild<T> {
 const wish = object({ bulk: optional(flag) });
 
 /**
- * Like `serveSession`. `start` gets a carrier that runs `program`, or null if the payload goes over the call.
+ * Like `serveExecSession`. `start` gets a carrier that runs `program`, or null if the payload goes over the
+ * call.
  */
 export async function serveBulkSession<T>(
   request: unknown,
@@ -55,12 +56,12 @@ export async function serveBulkSession<T>(
   const direct = isAgreed && (await openDirectConnection(stream));
   if (!direct) {
     places.delete(stream);
-    return serveSession(() => start(null), stream);
+    return serveExecSession(() => start(null), stream);
   }
   const methods = Promise.withResolvers<object>();
   const child = startBulkChild<T & BulkLinkMethods>(program, methods.promise, direct);
   whenClosed(stream, () => child.end(ENDED));
-  await serveSession(() => start({ ...child, offer: methods.resolve }), stream);
+  await serveExecSession(() => start({ ...child, offer: methods.resolve }), stream);
   // After a failure the other carrier still waits for the rest of the payload.
   child.remote.endLink().catch(() => undefined);
 }
@@ -68,7 +69,7 @@ export async function serveBulkSession<T>(
 /** Starts the caller's carrier, which the caller must end. It loses its link when the call ends. */
 export type StartBulkCarrier = <T>(program: URL, agent: object, client?: Socket) => BulkChild<T>;
 
-/** Like `remoteSession`. `startCarrier` is null if the payload goes over the call. */
+/** Like `remoteExecSession`. `startCarrier` is null if the payload goes over the call. */
 export async function remoteBulkSession(
   stream: CallStream,
   call: string,

@@ -1,20 +1,20 @@
 /** The call `activity`: what the tasks of a host do before they serve. */
 import type { TaskStartProgress } from '../../../protocol/base/contract/services.ts';
-import { shorten } from '../../../protocol/base/text/shorten.ts';
+import { elideMiddle } from '../../../protocol/base/text/shorten.ts';
 import { flag, integer, list, object, optional, text } from '../../../protocol/base/wire/shape.ts';
 import { ownTaskActivities, type TaskActivity } from '../../../protocol/views/queries/task-activity.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
-import { LAST_LINE_LOOKBACK, lastLineOf } from '../../drivers/engine/last-words.ts';
+import { LAST_LINE_LOOKBACK, lastLogLineOf } from '../../drivers/engine/last-words.ts';
 import type { Loop } from '../../loop/loop.ts';
 import { emptyRequestShape, queryCall } from './question.ts';
 
-export interface TaskActivityContext {
+export interface StartProgressContext {
   loop: Pick<Loop, 'read'>;
   engine: Pick<Engine, 'logs'>;
   images: { transferOf(image: string): { text: string; moves: number } | undefined };
 }
 
-export type SlotActivity = TaskStartProgress & { slot: string };
+export type SlotStartProgress = TaskStartProgress & { slot: string };
 
 /** Most tasks in one answer, as a message has a size limit. */
 const MAX_TASKS = 500;
@@ -32,23 +32,28 @@ const task = object({
   moves: optional(integer()),
 });
 
-function ownActivity({ loop, engine, images }: TaskActivityContext): Promise<SlotActivity[]> {
+function ownActivity({ loop, engine, images }: StartProgressContext): Promise<SlotStartProgress[]> {
   let logs = 0;
-  const activityOf = async ({ slot, text: said, image, container }: TaskActivity): Promise<SlotActivity> => {
-    const about = { slot, step: said === null ? undefined : shorten(said, MAX_CHARACTERS) };
+  const activityOf = async ({
+    slot,
+    text: said,
+    image,
+    container,
+  }: TaskActivity): Promise<SlotStartProgress> => {
+    const about = { slot, step: said === null ? undefined : elideMiddle(said, MAX_CHARACTERS) };
     if (image !== undefined) {
       const transfer = images.transferOf(image);
       return { ...about, isPulling: true, detail: transfer?.text, moves: transfer?.moves };
     }
     if (container === undefined || ++logs > MAX_LOGS) return about;
     const options = { follow: false, tail: LAST_LINE_LOOKBACK, signal: AbortSignal.timeout(LOG_MS) };
-    const last = await lastLineOf(engine.logs(container, options)).catch(() => undefined);
-    return { ...about, detail: last && `last line: ${shorten(last, MAX_CHARACTERS)}` };
+    const last = await lastLogLineOf(engine.logs(container, options)).catch(() => undefined);
+    return { ...about, detail: last && `last line: ${elideMiddle(last, MAX_CHARACTERS)}` };
   };
   return Promise.all(loop.read(ownTaskActivities).slice(0, MAX_TASKS).map(activityOf));
 }
 
-export const taskActivityCall = queryCall<TaskActivityContext, object, SlotActivity[]>({
+export const startProgressCall = queryCall<StartProgressContext, object, SlotStartProgress[]>({
   call: 'activity',
   wanted: emptyRequestShape,
   key: 'tasks',

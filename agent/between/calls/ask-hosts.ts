@@ -7,14 +7,14 @@ import { errorText } from '../../base/system/error-text.ts';
 import { until, withTimeout } from '../../base/waiting.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import type { CalledHost } from './opening.ts';
-import { type CallerContext, calledHostOf, openCallTo } from './reach.ts';
+import { calledHostOf, openCallTo, type PeerCallContext } from './reach.ts';
 import { withHostTimeout } from './timeouts.ts';
 
 /** The answer of a host, or the reason why there is none. */
 export type HostAnswer<T> = { host: HostId; answer: T } | { host: HostId; reason: string };
 
 /** What a host needs to ask any host, including itself. */
-export interface AskContext extends CallerContext {
+export interface AskContext extends PeerCallContext {
   identity: { host: HostId };
 }
 
@@ -70,7 +70,11 @@ const LOOK_MS = 25;
  * Stops waiting for a host whose kernel no longer acknowledges packets, seconds before any verdict
  * (rule N24). Settles as `answer` does, or rejects once nothing gets through to the host.
  */
-function rejectIfUnreachable<T>({ mesh, loop }: CallerContext, host: HostId, answer: Promise<T>): Promise<T> {
+function rejectIfUnreachable<T>(
+  { mesh, loop }: PeerCallContext,
+  host: HostId,
+  answer: Promise<T>,
+): Promise<T> {
   const over = new AbortController();
   const isSilent = (): boolean =>
     (mesh.overdueMs?.(host) ?? 0) >= OVERDUE_MS || loop.read((state) => isLinkMissing(state, host));

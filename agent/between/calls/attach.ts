@@ -6,7 +6,7 @@
 import { object, optional, text } from '../../../protocol/base/wire/shape.ts';
 import type { Engine, ExecSession, TerminalSize } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import { remoteSession, serveSession, ttySizeShape } from './exec.ts';
+import { remoteExecSession, serveExecSession, ttySizeShape } from './exec.ts';
 import type { CalledHost } from './opening.ts';
 
 const attachRequest = object({ service: text(300), size: optional(ttySizeShape) });
@@ -18,7 +18,7 @@ export function serveAttach(engine: Engine, request: unknown, stream: CallStream
     if (!message) throw new Error('the caller is gone');
     return message.length > 0 ? message : undefined;
   }
-  return serveSession(() => engine.attach(service, size), { ...stream, read });
+  return serveExecSession(() => engine.attach(service, size), { ...stream, read });
 }
 
 /** `service`: the id of the one-off service. Throws CallRefused unless the command has started there. */
@@ -27,6 +27,6 @@ export async function remoteAttach(
   request: { service: string; size: TerminalSize | undefined },
   peer: CalledHost,
 ): Promise<ExecSession> {
-  const session = await remoteSession(stream, 'attach', request, peer);
+  const session = await remoteExecSession(stream, 'attach', request, peer);
   return { ...session, endInput: () => void stream.write(new Uint8Array(0)).catch(() => undefined) };
 }

@@ -16,7 +16,7 @@ import { oneLine } from '../../base/system/error-text.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import {
-  type CheckupTarget,
+  type CheckupPeer,
   type HostReachResult,
   type NetworkCheckup,
   openNetworkCheckup,
@@ -65,20 +65,20 @@ const forWire = (one: HostReachResult) =>
     ? { ...one, overlay: { fault: 'lost', isSilent: true } }
     : one;
 
-export interface CheckupContext {
+export interface NetworkCheckupContext {
   engine: Engine;
   network: OverlayDriver | null;
   firewall: FirewallCheck;
   /** the addresses at which a network check reaches a member; null: no member has this id */
-  targetOf(host: HostId, echoPort: number | null): CheckupTarget | null;
+  targetOf(host: HostId, echoPort: number | null): CheckupPeer | null;
 }
 
 /**
  * Takes part in a network check. The caller names only hosts, and this host looks up their addresses itself.
  * So a caller cannot make this host probe other addresses in its private networks.
  */
-export async function serveCheckup(
-  { network, firewall, engine, targetOf }: CheckupContext,
+export async function serveNetworkCheckup(
+  { network, firewall, engine, targetOf }: NetworkCheckupContext,
   stream: CallStream,
 ): Promise<void> {
   const checkup = await openNetworkCheckup(network, firewall, engine.faults?.());
@@ -101,7 +101,7 @@ export async function serveCheckup(
 }
 
 /** Starts the check on another host, and returns the same interface as a local check. */
-export async function remoteCheckup(stream: CallStream, peer: CalledHost): Promise<NetworkCheckup> {
+export async function remoteNetworkCheckup(stream: CallStream, peer: CalledHost): Promise<NetworkCheckup> {
   await beginCall(stream, 'checkup', {}, peer);
   const { faults, whole = faults, hindrance, echo } = opened(await receiveMessage(stream), 'checkup');
   return {

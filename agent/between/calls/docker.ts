@@ -6,7 +6,12 @@ import { Duplex } from 'node:stream';
 import { decode, encode } from '../../../protocol/base/wire/codec.ts';
 import { integer, object, optional } from '../../../protocol/base/wire/shape.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { dialWithoutDocker, type EngineSocket, NoDocker, splice } from '../../drivers/engine/docker/dial.ts';
+import {
+  dialWithoutDocker,
+  EngineNotDocker,
+  type EngineSocket,
+  spliceSockets,
+} from '../../drivers/engine/docker/dial.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import { acceptCall, beginCall, type CalledHost, refuseCall } from './opening.ts';
@@ -22,11 +27,15 @@ export async function serveDockerProxy(
   try {
     line = await dial(stream.closed);
   } catch (error) {
-    return refuseCall(stream, error instanceof NoDocker ? 'NOT_FOUND' : 'UNREACHABLE', firstLineOf(error));
+    return refuseCall(
+      stream,
+      error instanceof EngineNotDocker ? 'NOT_FOUND' : 'UNREACHABLE',
+      firstLineOf(error),
+    );
   }
   await acceptCall(stream);
   await stream.write(encode({ version: line.version, ...(line.oldest && { oldest: line.oldest }) }));
-  splice(socketOf(stream), line.socket);
+  spliceSockets(socketOf(stream), line.socket);
 }
 
 /** Throws CallRefused, with the code NOT_FOUND if that host has no Docker. */

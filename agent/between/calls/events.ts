@@ -4,16 +4,16 @@ import { decode, encode } from '../../../protocol/base/wire/codec.ts';
 import { flag, integer, object } from '../../../protocol/base/wire/shape.ts';
 import type { MeshEvent } from '../../../protocol/membership/verdict/mesh-event.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import { type EventRing, readEvent } from '../../loop/events.ts';
+import { type EventRing, parseMeshEvent } from '../../loop/events.ts';
 import { acceptCall, beginCall, type CalledHost } from './opening.ts';
 
 const eventsRequest = object({ follow: flag, sinceMs: integer() });
-export type EventsRequest = ReturnType<typeof eventsRequest>;
+export type MeshEventsRequest = ReturnType<typeof eventsRequest>;
 
 /** A reader this far behind is disconnected. It then asks again from its last event. */
 const MAX_BEHIND = 10_000;
 
-export async function serveEvents(ring: EventRing, request: unknown, stream: CallStream): Promise<void> {
+export async function serveMeshEvents(ring: EventRing, request: unknown, stream: CallStream): Promise<void> {
   const query = eventsRequest(request, 'request');
   await acceptCall(stream);
   for await (const event of followEventRing(ring, query, stream.closed)) await stream.write(encode(event));
@@ -23,7 +23,7 @@ export async function serveEvents(ring: EventRing, request: unknown, stream: Cal
 /** Yields the recorded events, then, with `follow`, each new event until the signal aborts. */
 export async function* followEventRing(
   ring: EventRing,
-  { follow, sinceMs }: EventsRequest,
+  { follow, sinceMs }: MeshEventsRequest,
   signal: AbortSignal,
 ): AsyncIterable<MeshEvent> {
   const fresh: MeshEvent[] = [];
@@ -50,11 +50,12 @@ export async function* followEventRing(
 }
 
 /** Throws CallRefused, or one line when the stream breaks. */
-export async function* remoteEvents(
+export async function* remoteMeshEvents(
   stream: CallStream,
-  request: EventsRequest,
+  request: MeshEventsRequest,
   peer: CalledHost,
 ): AsyncIterable<MeshEvent> {
   await beginCall(stream, 'events', request, peer);
-  for (let bytes = await stream.read(); bytes; bytes = await stream.read()) yield readEvent(decode(bytes));
+  for (let bytes = await stream.read(); bytes; bytes = await stream.read())
+    yield parseMeshEvent(decode(bytes));
 }

@@ -47,11 +47,11 @@ const toCaller = object({
 
 export function serveExec(engine: Engine, request: unknown, stream: CallStream): Promise<void> {
   const { container, ...options } = execRequest(request, 'request');
-  return serveSession(() => engine.exec(container, options), stream);
+  return serveExecSession(() => engine.exec(container, options), stream);
 }
 
 /** Connects a caller on another host to a session on this host, such as a command in a container. */
-export async function serveSession(begin: () => Promise<ExecSession>, stream: CallStream): Promise<void> {
+export async function serveExecSession(begin: () => Promise<ExecSession>, stream: CallStream): Promise<void> {
   let session: ExecSession;
   try {
     session = await begin();
@@ -102,10 +102,10 @@ export const remoteExec = (
   container: string,
   options: ExecOptions,
   peer: CalledHost,
-): Promise<ExecSession> => remoteSession(stream, 'exec', { container, ...options }, peer);
+): Promise<ExecSession> => remoteExecSession(stream, 'exec', { container, ...options }, peer);
 
-/** The caller's side of `serveSession`, for the call of this name. */
-export async function remoteSession(
+/** The caller's side of `serveExecSession`, for the call of this name. */
+export async function remoteExecSession(
   stream: CallStream,
   call: string,
   request: object,

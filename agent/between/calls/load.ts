@@ -1,7 +1,7 @@
 /** The call `load`: the CPU that a host's autoscaled replicas use, and its room for more. */
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { dictionary, integer, object } from '../../../protocol/base/wire/shape.ts';
-import type { LoadReports } from '../../../protocol/control/duties/autoscale/use.ts';
+import type { AutoscaleReports } from '../../../protocol/control/duties/autoscale/use.ts';
 import { autoscaleReport } from '../../../protocol/reconcile/containers/used-cpu.ts';
 import { type AskContext, answeredOnly } from './ask-hosts.ts';
 import { emptyRequestShape, queryCall } from './question.ts';
@@ -21,7 +21,7 @@ export const cpuLoadCall = queryCall({
   here: async ({ loop }: Pick<AskContext, 'loop'>) => loop.read(autoscaleReport),
 });
 
-export async function askCpuLoads(member: AskContext, hosts: HostId[]): Promise<LoadReports> {
+export async function askCpuLoads(member: AskContext, hosts: HostId[]): Promise<AutoscaleReports> {
   const asked = await cpuLoadCall.ask(member, hosts, ANSWER_MS, {}, { isOptional: true });
   return Object.fromEntries(answeredOnly(asked).map(({ host, answer }) => [host, answer]));
 }

@@ -23,7 +23,7 @@ const logLine = object({
 });
 
 /** The host answers, but the log of this container cannot be read. */
-export class LogFailed extends Error {}
+export class LogReadFailed extends Error {}
 
 export async function serveLogs(engine: Engine, request: unknown, stream: CallStream): Promise<void> {
   const query = logsRequest(request, 'request');
@@ -54,7 +54,7 @@ export async function* receiveLogLines(stream: CallStream): AsyncIterable<Engine
     const bytes = await stream.read();
     if (!bytes) return;
     const { stream: name, line, isPartial, at = '', failed } = logLine(decode(bytes), 'line');
-    if (failed !== undefined) throw new LogFailed(failed);
+    if (failed !== undefined) throw new LogReadFailed(failed);
     if (name && line !== undefined) yield { stream: name, line, at, ...(isPartial && { isPartial }) };
   }
 }

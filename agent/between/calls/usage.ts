@@ -6,7 +6,7 @@ import { emptyRequestShape, queryCall } from './question.ts';
 /** Most containers in one answer, as a message has a size limit and a host may run thousands. */
 const MAX_CONTAINERS = 2_000;
 
-export const usageCall = queryCall({
+export const containerUsageCall = queryCall({
   call: 'usage',
   wanted: emptyRequestShape,
   key: 'containers',

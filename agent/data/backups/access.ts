@@ -7,7 +7,7 @@ const SECRETS = '/run/restic';
 /** Where a repository that is a local folder is mounted in restic's container. */
 export const REPO_MOUNT = '/repository';
 
-export interface ResticAccess {
+export interface ResticCredentials {
   files: Record<string, string>;
   env: Record<string, string>;
   flags: string[];
@@ -63,7 +63,7 @@ const variableOf = (key: string): string | undefined =>
  * Both keys are required. Without them restic would ask the metadata service of a cloud for the keys of the
  * host.
  */
-function forS3(credentials: string | null): ResticAccess {
+function forS3(credentials: string | null): ResticCredentials {
   const { blocks, lines } = split(credentials);
   const env: Record<string, string> = {};
   const flags: string[] = [];
@@ -87,7 +87,7 @@ function forS3(credentials: string | null): ResticAccess {
   return { env, files: { [ca]: `${blocks.join('\n')}\n` }, flags: [...flags, '--cacert', ca] };
 }
 
-function forSftp(credentials: string | null): ResticAccess {
+function forSftp(credentials: string | null): ResticCredentials {
   const { blocks, lines } = split(credentials);
   const key = blocks.find((block) => block.includes('PRIVATE KEY'));
   if (!key) throw new Error('the credentials for SFTP must contain an SSH private key without a passphrase');
@@ -109,12 +109,12 @@ function forSftp(credentials: string | null): ResticAccess {
 }
 
 /** Throws a one-line error, which quotes no secret, if the address or the credentials are invalid. */
-export function resticAccess({ to, password, credentials }: ResticRepo): ResticAccess {
+export function resticCredentials({ to, password, credentials }: ResticRepo): ResticCredentials {
   const fault =
     repositoryFault(to) ?? (password.trim() === '' ? 'the password of the repository is empty' : null);
   if (fault) throw new Error(fault);
   const kind = repositoryKind(to);
-  const { files, env, flags }: ResticAccess =
+  const { files, env, flags }: ResticCredentials =
     kind === 'folder' ? { files: {}, env: {}, flags: [] } : { s3: forS3, sftp: forSftp }[kind](credentials);
   const file = `${SECRETS}/password`;
   return {

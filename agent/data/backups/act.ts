@@ -13,10 +13,10 @@ import { repositoryTestStatus } from '../../../protocol/views/backups/repository
 import { isLastBackupSuperseded } from '../../../protocol/views/backups/superseded.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { askBackupStep, missingRepoError, repoInitCommand } from './ask.ts';
-import { describeStack } from './definition.ts';
+import { stackBackupContents } from './definition.ts';
 import { meshManifestContent } from './mesh-manifest.ts';
 import type { BackupContext, BackupStep } from './request.ts';
-import type { SavedVolumes } from './snapshot.ts';
+import type { VolumeBackupResult } from './snapshot.ts';
 
 /** Each try may pause tasks, so tries are rarer than those of other duties. */
 const RETRY_MS = 60_000;
@@ -54,7 +54,7 @@ function open({ member, common, signal, opened, trialError }: Try, host: HostId)
 
 /** Returns what the manifest holds besides volumes. */
 async function describe(member: BackupContext, { name, kind, settings }: BackupPlan) {
-  if (kind === 'stack') return describeStack(member, name);
+  if (kind === 'stack') return stackBackupContents(member, name);
   if (kind === 'volume') return { stack: null, images: [] };
   const mesh = orThrow(member.loop.read((state) => meshManifestContent(state, settings)));
   return { stack: null, images: [], mesh, stacks: mesh.stacks };
@@ -64,7 +64,10 @@ async function describe(member: BackupContext, { name, kind, settings }: BackupP
  * Saves from the standby if there is one. If the standby host fails, for example to reach the repository, the
  * host of the data saves it.
  */
-async function save(work: Try, { host, volumes, commands, standby }: BackupPart): Promise<SavedVolumes> {
+async function save(
+  work: Try,
+  { host, volumes, commands, standby }: BackupPart,
+): Promise<VolumeBackupResult> {
   const { member, common, signal } = work;
   if (standby)
     try {

@@ -12,7 +12,7 @@ export const isFutureDated = ({ at }: Pick<ResticSnapshot, 'at'>, now: number): 
 /**
  * Returns the most future-dated backups that one stack or volume has. Each takes up a place in a `keep` rule.
  */
-export function futureDatedCount(
+export function maxFutureDatedBackups(
   all: readonly Pick<ResticSnapshot, 'at' | 'name' | 'isManifest'>[],
   now: number,
 ): number {

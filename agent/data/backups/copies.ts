@@ -5,7 +5,7 @@
 import { mkdirSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
-import type { MirrorCopy } from '../mirror/copies.ts';
+import type { HeldMirrorCopy } from '../mirror/copies.ts';
 import { whileFrozen } from '../mirror/pause.ts';
 import { MAX_SNAPSHOT_PAUSE_MS, openSnapshot, type VolumeSnapshot } from '../mirror/snapshot.ts';
 import { removeFolder, runTool } from '../mirror/store.ts';
@@ -38,7 +38,10 @@ export async function folderCopier(
   };
 }
 
-export const mirrorAsSource = (name: string, { takenAtMs: takenAt, folder: source, lost }: MirrorCopy) => ({
+export const mirrorAsSource = (
+  name: string,
+  { takenAtMs: takenAt, folder: source, lost }: HeldMirrorCopy,
+) => ({
   name,
   takenAt,
   source,

@@ -4,7 +4,7 @@
  */
 
 import { specForNextRun } from '../../../protocol/auction/jobs/job-files.ts';
-import type { Backup } from '../../../protocol/base/contract/backup.ts';
+import type { StateBackup } from '../../../protocol/base/contract/backup.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { storedFileTitle } from '../../../protocol/base/formats/files.ts';
 import { digestOf } from '../../../protocol/base/formats/image-name.ts';
@@ -14,12 +14,12 @@ import { fileUses } from '../../../protocol/model/files/uses.ts';
 import { allFileVersions, type FileVersion } from '../../../protocol/model/objects/files/versions.ts';
 import { loadObject } from '../../../protocol/model/objects/store.ts';
 import { domainRuleType } from '../../../protocol/model/objects/types/access.ts';
-import { ENCRYPTION_NAME, encryptionType } from '../../../protocol/model/objects/types/encryption.ts';
-import { createdVolumesType } from '../../../protocol/model/objects/types/stack-volumes.ts';
+import { ENCRYPTION_OBJECT_NAME, encryptionType } from '../../../protocol/model/objects/types/encryption.ts';
+import { stackVolumesAndExpiryType } from '../../../protocol/model/objects/types/stack-volumes.ts';
 import { backupSecretsOf } from '../../../protocol/model/services/backups.ts';
 import { hasBuiltImage } from '../../../protocol/model/services/options/built.ts';
 import { isOneOff } from '../../../protocol/model/services/parts.ts';
-import { volumeUsers } from '../../../protocol/model/volumes/of-slot.ts';
+import { servicesUsingVolume } from '../../../protocol/model/volumes/of-slot.ts';
 import { domainAccessRulesOf } from '../../../protocol/network/domains/access/names.ts';
 import { specToBackUp } from '../../../protocol/views/backups/version.ts';
 import {
@@ -33,7 +33,7 @@ import { hostsNotLeft } from '../../between/calls/ask-hosts.ts';
 import { registryLoginKey } from '../../drivers/engine/docker/registry-login.ts';
 import { platformsCall } from '../../features/images/call-platforms.ts';
 import { isFromRegistry } from '../../features/images/platforms.ts';
-import { toBackupFile } from '../../features/inputs/file-input.ts';
+import { toFileInBackup } from '../../features/inputs/file-input.ts';
 import { objectsToBackUp } from './desired-state.ts';
 import type { BackupContext } from './request.ts';
 
@@ -41,7 +41,7 @@ import type { BackupContext } from './request.ts';
  * A stack's part of the file that `shoal backup` writes. `isEncrypted`: the mesh encrypted the traffic
  * between containers.
  */
-type Definition = Omit<Backup, 'rows' | 'keys'> & { isEncrypted: boolean; expires?: true };
+type Definition = Omit<StateBackup, 'rows' | 'keys'> & { isEncrypted: boolean; expires?: true };
 
 const ASK_MS = 15_000;
 
@@ -49,7 +49,7 @@ const ASK_MS = 15_000;
  * Throws a one-line error if this host cannot read a file of the stack, since the backup could not restore
  * the stack.
  */
-export async function describeStack(
+export async function stackBackupContents(
   member: BackupContext,
   stack: string,
 ): Promise<{ stack: Definition; images: string[] }> {
@@ -84,13 +84,13 @@ export function stackDefinition(state: State, stack: string): Definition {
     services: saved,
     hosts: [],
     volumes: volumesForBackup(state).filter(({ name }) =>
-      volumeUsers(state, name).some((user) => services.includes(user)),
+      servicesUsingVolume(state, name).some((user) => services.includes(user)),
     ),
-    files: filesOf(state, specs, formerSpecs).map((version) => toBackupFile(state, version, true)),
+    files: filesOf(state, specs, formerSpecs).map((version) => toFileInBackup(state, version, true)),
     networks: networksForBackup(state).filter(({ name }) => networks.includes(name)),
     ...(objects.length > 0 && { objects }),
-    isEncrypted: loadObject(state, encryptionType, ENCRYPTION_NAME)?.isOn ?? false,
-    ...(loadObject(state, createdVolumesType, stack)?.expiry && { expires: true }),
+    isEncrypted: loadObject(state, encryptionType, ENCRYPTION_OBJECT_NAME)?.isOn ?? false,
+    ...(loadObject(state, stackVolumesAndExpiryType, stack)?.expiry && { expires: true }),
   };
 }
 

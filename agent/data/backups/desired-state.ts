@@ -20,7 +20,7 @@ import {
 } from '../../../protocol/views/queries/backup.ts';
 import { listStoredFiles } from '../../../protocol/views/queries/files.ts';
 import { VERSION } from '../../base/system/version.ts';
-import { toBackupFile } from '../../features/inputs/file-input.ts';
+import { toFileInBackup } from '../../features/inputs/file-input.ts';
 
 /** `isWithKeys`: with the content of secrets and of other sealed objects */
 export function desiredStateOf(state: State, isWithKeys: boolean) {
@@ -64,6 +64,6 @@ const filesOf = (state: State, isWithKeys: boolean, formerUses: FileUse[]): File
     listStoredFiles(state, kind).map((file) => {
       const use = formerUses.find((one) => one.kind === kind && one.name === file.name);
       const former = kind === 'config' && use ? readFileVersion(state.table, use.id) : undefined;
-      return toBackupFile(state, former ?? { ...file, id: file.version }, isWithKeys);
+      return toFileInBackup(state, former ?? { ...file, id: file.version }, isWithKeys);
     }),
   );

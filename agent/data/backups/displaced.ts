@@ -6,7 +6,7 @@ const WEEK_MS = 7 * DAY_MS;
 const KEPT_FOR_A_WEEK = 10;
 
 /** Returns the ids of the pre-release backups that may be deleted. `all` has the oldest first. */
-export function expiredReleaseBackups(all: readonly ResticSnapshot[], now: number): string[] {
+export function expiredPreReleaseBackups(all: readonly ResticSnapshot[], now: number): string[] {
   const newestFirst = all.filter(({ isBeforeRelease }) => isBeforeRelease).reverse();
   return [...Map.groupBy(newestFirst, ({ name }) => name).values()]
     .flatMap((own) => own.filter(({ at }, newer) => now - at > (newer < KEPT_FOR_A_WEEK ? WEEK_MS : DAY_MS)))
@@ -17,7 +17,7 @@ export function expiredReleaseBackups(all: readonly ResticSnapshot[], now: numbe
  * Takes out of `old`, the ids that `keep` would delete, each superseded backup whose replacement stays. `all`
  * has the oldest first.
  */
-export function sparingSuperseded(all: readonly ResticSnapshot[], old: readonly string[]): Set<string> {
+export function exceptSupersededBackups(all: readonly ResticSnapshot[], old: readonly string[]): Set<string> {
   const left = new Set(old);
   const newestFirst = all.filter(({ isManifest }) => isManifest).reverse();
   for (const own of Map.groupBy(newestFirst, ({ mesh, kind, name }) => `${mesh} ${kind} ${name}`).values())

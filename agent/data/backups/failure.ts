@@ -3,8 +3,8 @@ import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
 import { oneLine } from '../../base/system/error-text.ts';
 
 /** restic's exit codes */
-export const EXIT_NO_REPOSITORY = 10;
-export const EXIT_LOCKED = 11;
+export const RESTIC_EXIT_NO_REPO = 10;
+export const RESTIC_EXIT_LOCKED = 11;
 const WRONG_PASSWORD = 12;
 
 export class ResticFailed extends Error {
@@ -39,9 +39,9 @@ function plain(line: string): string {
 }
 
 export function resticErrorMessage(errors: string, code: number, { to }: ResticRepo): string {
-  if (code === EXIT_NO_REPOSITORY) return `there is no repository at ${to}`;
+  if (code === RESTIC_EXIT_NO_REPO) return `there is no repository at ${to}`;
   if (code === WRONG_PASSWORD) return `wrong password for the repository at ${to}`;
-  if (code === EXIT_LOCKED)
+  if (code === RESTIC_EXIT_LOCKED)
     return `another restic process has locked the repository at ${to}; if that one was killed, its lock expires after 30 minutes`;
   const lines = errors.split('\n').flatMap((line) => plain(line).split('\n'));
   const ofSsh = lines.flatMap((line) => /^subprocess ssh: (.*)/.exec(line)?.[1] ?? []);

@@ -7,8 +7,8 @@ import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
 import { type ResticContext, type ResticOptions, runRestic } from './restic.ts';
 
-export const MANIFEST_PATH = '/backup/manifest.json';
-export const MANIFEST_TAG = 'manifest';
+export const BACKUP_MANIFEST_PATH = '/backup/manifest.json';
+export const BACKUP_MANIFEST_TAG = 'manifest';
 /**
  * The manifest of a pre-release backup has this tag in place of the usual one, since restic cannot leave a
  * tag out of what `keep` counts (rule G15).
@@ -87,7 +87,7 @@ const listed = z.array(
 );
 
 /** Returns the snapshots that shoal has made, the oldest backup first. Reading needs no right to write. */
-export async function listSnapshots(
+export async function listResticSnapshots(
   host: ResticContext,
   repository: ResticRepo,
   name?: string,
@@ -111,7 +111,7 @@ export async function listSnapshots(
         at,
         dataAt,
         mesh,
-        isManifest: isBeforeRelease ?? tags?.includes(MANIFEST_TAG) === true,
+        isManifest: isBeforeRelease ?? tags?.includes(BACKUP_MANIFEST_TAG) === true,
         isBeforeRelease,
         supersedes: tags?.includes(SUPERSEDES_TAG),
       };
@@ -119,13 +119,13 @@ export async function listSnapshots(
     .sort((a, b) => a.at - b.at);
 }
 
-export async function readManifest(
+export async function readBackupManifest(
   host: ResticContext,
   repository: ResticRepo,
   id: string,
   signal?: AbortSignal,
 ): Promise<BackupManifest> {
-  const text = await runRestic(host, repository, ['dump', '--no-lock', id, MANIFEST_PATH], { signal });
+  const text = await runRestic(host, repository, ['dump', '--no-lock', id, BACKUP_MANIFEST_PATH], { signal });
   const read = manifest.safeParse(JSON.parse(text));
   if (read.success) return read.data;
   throw new Error(`this version of shoal cannot read the backup ${id.slice(0, 8)}: upgrade it`);

@@ -3,12 +3,12 @@
  * backups of the stacks (rule U12).
  */
 import { z } from 'zod';
-import type { Backup } from '../../../protocol/base/contract/backup.ts';
+import type { StateBackup } from '../../../protocol/base/contract/backup.ts';
 import type { MeshBackupSettings, ResticRepo } from '../../../protocol/base/contract/backups.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { fileUses } from '../../../protocol/model/files/uses.ts';
-import { volumeUsers } from '../../../protocol/model/volumes/of-slot.ts';
+import { servicesUsingVolume } from '../../../protocol/model/volumes/of-slot.ts';
 import {
   backupPlans,
   checkedRepositoryOf,
@@ -16,8 +16,8 @@ import {
   temporaryStacks,
 } from '../../../protocol/views/backups/plans.ts';
 import { desiredStateOf } from './desired-state.ts';
-import { readManifest } from './layout.ts';
-import { backupSettingsShape, repositoryShape } from './request.ts';
+import { readBackupManifest } from './layout.ts';
+import { backupSettingsShape, resticRepoShape } from './request.ts';
 import type { ResticContext } from './restic.ts';
 
 const content = z.object({
@@ -25,7 +25,7 @@ const content = z.object({
    * as in the file of `shoal backup --keys`, but without rows and the host's keys. A restore checks it like
    * such a file.
    */
-  backup: z.custom<Backup>((value) => typeof value === 'object' && value !== null),
+  backup: z.custom<StateBackup>((value) => typeof value === 'object' && value !== null),
   settings: backupSettingsShape.extend({
     to: z.string(),
     schedule: z.string(),
@@ -39,7 +39,7 @@ const content = z.object({
       name: z.string(),
       kind: z.enum(['stack', 'volume']),
       stack: z.string().nullable(),
-      repository: repositoryShape.nullable().catch(null),
+      repository: resticRepoShape.nullable().catch(null),
     }),
   ),
 });
@@ -47,7 +47,7 @@ const content = z.object({
 export type MeshManifest = z.infer<typeof content> & { at: number };
 
 /** Leaves out previews and clones, which would come back without their data and never expire. */
-function lastingPart(state: State): Backup {
+function lastingPart(state: State): StateBackup {
   const all = desiredStateOf(state, true);
   const temporary = temporaryStacks(state);
   const lasts = (stack: string | null | undefined): boolean => !temporary.has(stack ?? '');
@@ -55,7 +55,7 @@ function lastingPart(state: State): Backup {
   const used = services.flatMap(({ spec }) => fileUses(spec)).map(({ name }) => name);
   const files = all.files.filter(({ name, stack }) => lasts(stack) || used.includes(name));
   const volumes = all.volumes.filter(({ name }) => {
-    const users = volumeUsers(state, name);
+    const users = servicesUsingVolume(state, name);
     return users.length === 0 || users.some(({ stack }) => lasts(stack));
   });
   return { ...all, services, files, volumes, rows: [], keys: null };
@@ -90,7 +90,7 @@ export async function readMeshManifest(
   id: string,
   signal?: AbortSignal,
 ): Promise<MeshManifest> {
-  const { at, mesh } = await readManifest(host, repository, id, signal);
+  const { at, mesh } = await readBackupManifest(host, repository, id, signal);
   const read = content.safeParse(mesh);
   if (read.success) return { ...read.data, at };
   throw new Error(`this version of shoal cannot read the backup ${id.slice(0, 8)}: upgrade it`);

@@ -3,32 +3,32 @@ import type { MeshBackupSettings, ResticRepo } from '../../../protocol/base/cont
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import {
-  backupHoldsOf,
-  isHoldFromRepo,
-  mayOpenRepository,
+  backupPausesOf,
+  isRestoreFromRepo,
+  mayHostOpenBackupRepo,
 } from '../../../protocol/model/objects/mesh-backup.ts';
 import { loadObjects } from '../../../protocol/model/objects/store.ts';
 import type { ObjectType } from '../../../protocol/model/objects/type.ts';
 import {
-  type BackupHold,
-  backupHoldType,
+  type BackupPauseForRestore,
+  backupPausesType,
   MESH_BACKUP_OBJECT_NAME,
   meshBackupKeyType,
   meshBackupType,
 } from '../../../protocol/model/objects/types/mesh-backup.ts';
 import { ApiError } from '../../base/api-error.ts';
-import { type ApiAnswer, type Core, submit } from '../../loop/core.ts';
+import { type ApiAnswer, type Core, submitCommand } from '../../loop/core.ts';
 import type { Loop } from '../../loop/loop.ts';
 
 const store = <T>(member: Core, { type }: ObjectType<T>, value: T): Promise<ApiAnswer<unknown>> =>
-  submit(member, { command: 'putObject', type, name: MESH_BACKUP_OBJECT_NAME, value });
+  submitCommand(member, { command: 'putObject', type, name: MESH_BACKUP_OBJECT_NAME, value });
 
 async function remove(member: Core, type: ObjectType): Promise<void> {
   if (member.loop.read((state) => loadObjects(state, type)).length === 0) return;
-  await submit(member, { command: 'removeObject', type: type.type, name: MESH_BACKUP_OBJECT_NAME });
+  await submitCommand(member, { command: 'removeObject', type: type.type, name: MESH_BACKUP_OBJECT_NAME });
 }
 
-export async function storeMeshBackup(
+export async function storeMeshBackupSettings(
   member: Core,
   settings: MeshBackupSettings,
   { to, password, credentials, image }: ResticRepo,
@@ -37,36 +37,37 @@ export async function storeMeshBackup(
   return store(member, meshBackupType, { ...settings, to, image });
 }
 
-export async function removeMeshBackup(member: Core): Promise<void> {
+export async function removeMeshBackupSettings(member: Core): Promise<void> {
   await remove(member, meshBackupType);
   await remove(member, meshBackupKeyType);
 }
 
-const otherHolds = ({ loop }: Core, from = ''): BackupHold[] =>
-  loop.read(backupHoldsOf).filter((one) => !isHoldFromRepo(one, from));
+const otherHolds = ({ loop }: Core, from = ''): BackupPauseForRestore[] =>
+  loop.read(backupPausesOf).filter((one) => !isRestoreFromRepo(one, from));
 
 /**
  * Stops backups to the addresses of `hold`, until `resumeBackups` names the first of these addresses
  * (rule U14).
  */
-export const addBackupHold = (member: Core, hold: BackupHold): Promise<unknown> =>
-  store(member, backupHoldType, [...otherHolds(member, hold.addresses[0]), hold]);
+export const addBackupHold = (member: Core, hold: BackupPauseForRestore): Promise<unknown> =>
+  store(member, backupPausesType, [...otherHolds(member, hold.addresses[0]), hold]);
 
 export function resumeBackups(member: Core, from: string): Promise<unknown> {
   const others = otherHolds(member, from);
-  return others.length > 0 ? store(member, backupHoldType, others) : remove(member, backupHoldType);
+  return others.length > 0 ? store(member, backupPausesType, others) : remove(member, backupPausesType);
 }
 
 /** Records that one part of an incomplete restore now comes from the backup made at `at`. */
-export async function recordRestoredTime(member: Core, part: string, at: number): Promise<void> {
-  const holds = member.loop.read(backupHoldsOf);
-  const isOld = ([name, held]: BackupHold['moments'][number]): boolean => name === part && held !== at;
+export async function recordRestorePoint(member: Core, part: string, at: number): Promise<void> {
+  const holds = member.loop.read(backupPausesOf);
+  const isOld = ([name, held]: BackupPauseForRestore['moments'][number]): boolean =>
+    name === part && held !== at;
   if (!holds.some(({ moments }) => moments.some(isOld))) return;
-  const renew = (hold: BackupHold): BackupHold => ({
+  const renew = (hold: BackupPauseForRestore): BackupPauseForRestore => ({
     ...hold,
     moments: hold.moments.map((one) => (isOld(one) ? [part, at] : one)),
   });
-  await store(member, backupHoldType, holds.map(renew));
+  await store(member, backupPausesType, holds.map(renew));
 }
 
 /**
@@ -77,7 +78,7 @@ export function expectRepoAccess(
   repository: ResticRepo,
   host: HostId,
 ): void {
-  if (loop.read((state) => mayOpenRepository(state, repository, host))) return;
+  if (loop.read((state) => mayHostOpenBackupRepo(state, repository, host))) return;
   const name = loop.read((state) => hostName(state, host));
   throw new ApiError(
     'NOT_ALLOWED',

@@ -8,15 +8,15 @@ import { repositoryKind } from '../../../protocol/base/formats/backups.ts';
 import type { BackupResult } from '../../../protocol/control/duties/types/backup.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { fetchImageFromMesh } from '../../features/images/fetch.ts';
-import { futureDatedCount } from './ahead.ts';
-import { DAY_MS, expiredReleaseBackups, sparingSuperseded } from './displaced.ts';
-import { EXIT_LOCKED, EXIT_NO_REPOSITORY, ResticFailed } from './failure.ts';
+import { maxFutureDatedBackups } from './ahead.ts';
+import { DAY_MS, exceptSupersededBackups, expiredPreReleaseBackups } from './displaced.ts';
+import { RESTIC_EXIT_LOCKED, RESTIC_EXIT_NO_REPO, ResticFailed } from './failure.ts';
 import {
+  BACKUP_MANIFEST_PATH,
+  BACKUP_MANIFEST_TAG,
   type BackupManifest,
   BEFORE_RELEASE_TAG,
-  listSnapshots,
-  MANIFEST_PATH,
-  MANIFEST_TAG,
+  listResticSnapshots,
   newestDataTime,
   type ResticSnapshot,
   SUPERSEDES_TAG,
@@ -46,7 +46,7 @@ export async function openRepository(
   try {
     await runRestic(member, repository, ['unlock'], options);
   } catch (error) {
-    if (!(error instanceof ResticFailed) || error.code !== EXIT_NO_REPOSITORY) throw error;
+    if (!(error instanceof ResticFailed) || error.code !== RESTIC_EXIT_NO_REPO) throw error;
     if (!mayInit) return { hasRepository: false, at };
     await runRestic(member, repository, ['init'], options);
   }
@@ -66,7 +66,7 @@ async function writeLock(
   try {
     await runRestic(member, repository, ['cat', 'config'], options);
   } catch (error) {
-    if (!(error instanceof ResticFailed) || error.code !== EXIT_LOCKED) throw error;
+    if (!(error instanceof ResticFailed) || error.code !== RESTIC_EXIT_LOCKED) throw error;
   }
 }
 
@@ -78,7 +78,7 @@ const listFor = (
   member: BackupContext,
   { repository, run }: BackupStepOf<'finish'>,
   options: BackupStepOptions,
-) => listSnapshots(member, repository, run.kind === 'mesh' ? undefined : run.name, options);
+) => listResticSnapshots(member, repository, run.kind === 'mesh' ? undefined : run.name, options);
 
 async function saveImage(
   member: BackupContext,
@@ -126,14 +126,14 @@ export async function finishBackup(
     mesh,
     images: images.map(({ image, snapshot, path }) => ({ image, snapshot, path })),
   };
-  const files = { [MANIFEST_PATH]: JSON.stringify(manifest) };
+  const files = { [BACKUP_MANIFEST_PATH]: JSON.stringify(manifest) };
   const dataAt = newestDataTime(manifest);
-  const kind = isBeforeRelease ? BEFORE_RELEASE_TAG : MANIFEST_TAG;
+  const kind = isBeforeRelease ? BEFORE_RELEASE_TAG : BACKUP_MANIFEST_TAG;
   const tags = [kind, `data=${dataAt}`, ...(supersedes ? [SUPERSEDES_TAG] : [])];
-  const args = [...tags.map((tag) => `--tag=${tag}`), MANIFEST_PATH];
+  const args = [...tags.map((tag) => `--tag=${tag}`), BACKUP_MANIFEST_PATH];
   const last = await createResticSnapshot(member, request, args, { ...options, files });
   const made = { ...run, id: last.snapshot, dataAt, supersedes, isBeforeRelease };
-  const all = [...found, { ...made, paths: [MANIFEST_PATH], isManifest: true }];
+  const all = [...found, { ...made, paths: [BACKUP_MANIFEST_PATH], isManifest: true }];
   const { gone, warning } = await deleteOld(member, request, all, options);
   const ofStacks = all.filter(({ id, name, isManifest }) => isManifest && name !== run.name && gone.has(id));
   const manifests = all
@@ -186,7 +186,7 @@ async function deleteOld(
   }
   try {
     if (keep && own.length > 0) {
-      const extra = futureDatedCount(all, run.at);
+      const extra = maxFutureDatedBackups(all, run.at);
       const rules = Object.entries(keep).flatMap(([rule, count]) =>
         count ? `--keep-${rule}=${count + extra}` : [],
       );
@@ -194,13 +194,13 @@ async function deleteOld(
       // restic applies the rules to each host name by itself.
       const filter = [
         ...[run.name, ...stacks].map((name) => `--host=${name}`),
-        ...[...kinds].map((kind) => `--tag=${MANIFEST_TAG},mesh=${run.mesh},kind=${kind}`),
+        ...[...kinds].map((kind) => `--tag=${BACKUP_MANIFEST_TAG},mesh=${run.mesh},kind=${kind}`),
       ];
       const groups: { remove: { id: string }[] | null }[] = JSON.parse(
         await restic('forget', '--json', '--dry-run', '--no-lock', ...filter, ...rules),
       );
       const chosen = groups.flatMap(({ remove }) => remove ?? []).map(({ id }) => id);
-      const old = sparingSuperseded(all, [...chosen, ...expiredReleaseBackups(own, run.at)]);
+      const old = exceptSupersededBackups(all, [...chosen, ...expiredPreReleaseBackups(own, run.at)]);
       // restic only chooses, and shoal deletes. After a clock was set back, restic would delete the new
       // backup.
       const isSpared = (at: number): boolean => !keep.last && !keep.hourly && run.at - at < DAY_MS;

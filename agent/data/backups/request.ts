@@ -14,7 +14,7 @@ import { manifestVolumeShape } from './layout.ts';
 import type { ResticContext } from './restic.ts';
 
 /** A repository in a request of a client or of another host. */
-export const repositoryShape = z.strictObject({
+export const resticRepoShape = z.strictObject({
   to: z.string().superRefine((to, context) => {
     const fault = repositoryFault(to);
     if (fault !== null) context.addIssue(fault);
@@ -44,7 +44,7 @@ const common = {
     at: z.number(),
     mesh: z.string(),
   }),
-  repository: repositoryShape,
+  repository: resticRepoShape,
 };
 
 const volumes = z.array(z.string().refine(isVolumeName, 'this is not a valid volume name'));

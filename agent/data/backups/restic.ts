@@ -14,10 +14,10 @@ import { demuxStream } from '../../drivers/engine/docker/frames.ts';
 import { ensureImage } from '../../drivers/engine/docker/image.ts';
 import { createPuller } from '../../drivers/engine/docker/pull.ts';
 import { ENGINE_TIMING } from '../../drivers/engine/timing.ts';
-import { waitForDrain } from '../../drivers/engine/writing.ts';
-import { loginReader } from '../../drivers/files/from-core.ts';
+import { waitForStreamDrain } from '../../drivers/engine/writing.ts';
+import { registryLoginReader } from '../../drivers/files/from-core.ts';
 import type { Loop } from '../../loop/loop.ts';
-import { REPO_MOUNT, type ResticAccess, resticAccess } from './access.ts';
+import { REPO_MOUNT, type ResticCredentials, resticCredentials } from './access.ts';
 import { ResticFailed, resticErrorMessage, whyResticCannotOpen } from './failure.ts';
 
 export interface ResticContext {
@@ -57,7 +57,7 @@ const SKIP_IDS = 'n=0; while [ $((n += 1)) -le 100 ]; do (:); done\n';
 /** Time for restic to remove its lock. */
 const STOP_SECONDS = 10;
 
-function firstLine({ files, env }: ResticAccess): string {
+function firstLine({ files, env }: ResticCredentials): string {
   const writes = Object.entries(files).map(
     ([path, content]) => `echo ${Buffer.from(content).toString('base64')} | base64 -d >${shellQuote(path)}`,
   );
@@ -72,7 +72,7 @@ function hostnameOf({ loop }: ResticContext, { owner = '' }: ResticOptions): str
 
 function bodyOf(
   { to, image }: ResticRepo,
-  access: ResticAccess,
+  access: ResticCredentials,
   args: string[],
   options: ResticOptions,
 ): object {
@@ -135,7 +135,7 @@ async function create(host: ResticContext, { to, image = RESTIC_IMAGE }: ResticR
     docker,
     image,
     ENGINE_TIMING.callMs,
-    createPuller(docker, ENGINE_TIMING, loginReader(host.loop)),
+    createPuller(docker, ENGINE_TIMING, registryLoginReader(host.loop)),
   ).catch((error) => Promise.reject(new Error(`image ${image} cannot be pulled: ${firstLineOf(error)}`)));
   const name = `shoal-restic-${randomBytes(6).toString('hex')}`;
   try {
@@ -153,7 +153,7 @@ async function feed(socket: Duplex, line: string, input: ResticOptions['input'])
   socket.write(line);
   for await (const bytes of input ?? []) {
     if (!socket.writable) return;
-    if (!socket.write(bytes)) await waitForDrain(socket);
+    if (!socket.write(bytes)) await waitForStreamDrain(socket);
   }
   socket.end();
 }
@@ -169,7 +169,7 @@ export async function runRestic(
   options: ResticOptions = {},
 ): Promise<string> {
   const docker = dockerOf(host);
-  const secrets = resticAccess(repository);
+  const secrets = resticCredentials(repository);
   const access = { ...secrets, files: { ...secrets.files, ...options.files } };
   const [failed, over] = [new AbortController(), new AbortController()];
   const signal = AbortSignal.any([failed.signal, host.closing, options.signal ?? failed.signal]);

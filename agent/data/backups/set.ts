@@ -26,19 +26,19 @@ import { stackPlansInMeshRepo } from '../../../protocol/views/backups/plans.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { PlannedOperation } from '../../between/operations/registry.ts';
-import { readBody } from '../../features/inputs/body.ts';
+import { validateBody } from '../../features/inputs/body.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
-import { refuseWorker } from '../../features/inputs/worker.ts';
+import { refuseOnWorker } from '../../features/inputs/worker.ts';
 import type { ApiAnswer, Core } from '../../loop/core.ts';
-import { listSnapshots } from './layout.ts';
-import { storeMeshBackup } from './mesh-settings.ts';
-import { type BackupContext, backupSettingsShape, keepRulesShape, repositoryShape } from './request.ts';
-import { tryRepository } from './trial.ts';
+import { listResticSnapshots } from './layout.ts';
+import { storeMeshBackupSettings } from './mesh-settings.ts';
+import { type BackupContext, backupSettingsShape, keepRulesShape, resticRepoShape } from './request.ts';
+import { testRepoAccess } from './trial.ts';
 
 const setBody = z.strictObject({
   ...backupSettingsShape.shape,
   keep: keepRulesShape.nullish(),
-  repository: repositoryShape,
+  repository: resticRepoShape,
   init: z.boolean().default(false),
 });
 
@@ -51,7 +51,7 @@ async function foreignNotes(
   repository: ResticRepo,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const newest = (await listSnapshots(member, repository, MESH_BACKUP_NAME, { signal })).at(-1);
+  const newest = (await listResticSnapshots(member, repository, MESH_BACKUP_NAME, { signal })).at(-1);
   if (!newest || newest.mesh === member.identity.mesh) return [];
   const keys = repository.credentials === null ? '' : ' --credentials-file FILE';
   return [
@@ -63,9 +63,9 @@ export function beginMeshBackupSetup(
   member: BackupContext & Core,
   body: unknown,
 ): PlannedOperation<ApiAnswer<MeshBackupResult>> {
-  const { repository: given, init, keep, ...asked } = readBody(setBody, body);
+  const { repository: given, init, keep, ...asked } = validateBody(setBody, body);
   const { read } = member.loop;
-  refuseWorker(member);
+  refuseOnWorker(member);
   // Settings that are not given stay. Otherwise new credentials would bring back the default `keep` and
   // delete backups.
   const held = read(meshBackupOf) ?? { to: given.to, schedule: DEFAULT_BACKUP_CRON, keep: DEFAULT_RETENTION };
@@ -89,14 +89,14 @@ export function beginMeshBackupSetup(
       const hosts = read((state) => liveHosts(state).filter((host) => isOperator(state, host))).sort();
       const mayInit = init || !read((state) => isKnownMeshRepository(state, repository.to));
       const trial = { name: MESH_BACKUP_NAME, repository, hosts, mayInit, init: '--init' };
-      const foreign = await tryRepository(member, trial, cancelled)
+      const foreign = await testRepoAccess(member, trial, cancelled)
         .then(() => foreignNotes(member, repository, cancelled))
         .catch((error) => {
           cancelled.throwIfAborted();
           throw new ApiError('NOT_RUNNING', `the backup settings were not changed: ${firstLineOf(error)}`);
         });
       check();
-      const stored = await storeMeshBackup(member, settings, repository);
+      const stored = await storeMeshBackupSettings(member, settings, repository);
       const stacks = read(stackPlansInMeshRepo).map(({ name }) => name);
       const notes = [...foreign, ...read((state) => meshBackupNotes(state, repository))];
       return { ...stored, data: { settings, stacks, notes } };

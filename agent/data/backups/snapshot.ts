@@ -60,7 +60,7 @@ export interface BackupSource extends Omit<BackupManifest['volumes'][number], 's
   lost?: AbortSignal;
 }
 
-export interface SavedVolumes {
+export interface VolumeBackupResult {
   volumes: BackupManifest['volumes'];
   pauseMs: number;
   addedBytes: number;
@@ -74,8 +74,8 @@ export async function backUpSources(
   request: Pick<BackupStep, 'repository' | 'run'>,
   sources: readonly BackupSource[],
   options: BackupStepOptions,
-): Promise<Omit<SavedVolumes, 'pauseMs'>> {
-  const part: Omit<SavedVolumes, 'pauseMs'> = { volumes: [], addedBytes: 0 };
+): Promise<Omit<VolumeBackupResult, 'pauseMs'>> {
+  const part: Omit<VolumeBackupResult, 'pauseMs'> = { volumes: [], addedBytes: 0 };
   for (const { source, lost = options.signal, ...volume } of sources) {
     const path = pathInRepository(volume.name);
     const upload = { backup: request.run.name, line: '' };

@@ -1,16 +1,16 @@
 /** The steps of a backup, which an operator host asks of the hosts that have the data. */
 import type { BackupResult } from '../../../protocol/control/duties/types/backup.ts';
-import { readBody } from '../../features/inputs/body.ts';
+import { validateBody } from '../../features/inputs/body.ts';
 import { finishBackup, type OpenedRepository, openRepository } from './repository.ts';
 import { type BackupContext, type BackupStep, type BackupStepOptions, backupStepShape } from './request.ts';
-import type { SavedVolumes } from './snapshot.ts';
-import { saveStandbys } from './standbys.ts';
-import { saveVolumes } from './volumes.ts';
+import type { VolumeBackupResult } from './snapshot.ts';
+import { backUpStandbys } from './standbys.ts';
+import { backUpVolumes } from './volumes.ts';
 
 export interface BackupStepResults {
   open: OpenedRepository;
-  volumes: SavedVolumes;
-  standbys: SavedVolumes;
+  volumes: VolumeBackupResult;
+  standbys: VolumeBackupResult;
   finish: Omit<BackupResult, 'pauseMs'>;
 }
 
@@ -32,9 +32,9 @@ function perform(member: BackupContext, request: BackupStep, options: BackupStep
     case 'open':
       return openRepository(member, request, options);
     case 'volumes':
-      return saveVolumes(member, request, options);
+      return backUpVolumes(member, request, options);
     case 'standbys':
-      return saveStandbys(member, request, options);
+      return backUpStandbys(member, request, options);
     case 'finish':
       return finishBackup(member, request, options);
   }
@@ -49,7 +49,7 @@ export async function runBackupStep(
   body: unknown,
   gone: AbortSignal,
 ): Promise<object> {
-  const request = readBody(backupStepShape, body);
+  const request = validateBody(backupStepShape, body);
   const { name, at } = request.run;
   const backups = running.get(member) ?? new Map<string, Running>();
   running.set(member, backups);

@@ -6,7 +6,7 @@ import type { RepoTestAction, RepoTestResult } from '../../../protocol/control/d
 import { backupPlans, checkedRepositoryOf } from '../../../protocol/views/backups/plans.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { withTimeout } from '../../base/waiting.ts';
-import { resticAccess } from './access.ts';
+import { resticCredentials } from './access.ts';
 import { askBackupStep, missingRepoError, repoInitCommand } from './ask.ts';
 import type { BackupContext } from './request.ts';
 
@@ -26,12 +26,12 @@ interface Trial {
  * Throws a one-line error. The first host creates the repository before the others try, since two hosts that
  * create it at once damage it.
  */
-export async function tryRepository(
+export async function testRepoAccess(
   member: BackupContext,
   { name, repository, hosts, mayInit, init }: Trial,
   cancelled: AbortSignal,
 ): Promise<void> {
-  resticAccess(repository);
+  resticCredentials(repository);
   const over = new AbortController();
   const signal = AbortSignal.any([cancelled, over.signal]);
   // Under the backup's own name, this step would end a backup that is running.
@@ -52,7 +52,7 @@ export async function tryRepository(
   await withTimeout(opened, TRIAL_MS, () => new Error(late)).finally(() => over.abort());
 }
 
-export async function actOnRepositoryTrial(
+export async function actOnRepoTest(
   member: BackupContext,
   { name, hosts, mayInit }: RepoTestAction,
   signal: AbortSignal,
@@ -63,6 +63,6 @@ export async function actOnRepositoryTrial(
   });
   if (typeof repository === 'string') return { ok: true, result: { error: repository } };
   const trial = { name, repository, hosts, mayInit, init: repoInitCommand(name) };
-  const error = await tryRepository(member, trial, signal).then(() => null, firstLineOf);
+  const error = await testRepoAccess(member, trial, signal).then(() => null, firstLineOf);
   return { ok: true, result: { error } };
 }

@@ -11,7 +11,7 @@ import { expectVolumesHere } from '../mirror/snapshot.ts';
 import { freezeByHooks } from '../tar/commands.ts';
 import { type BackupCopier, fileCopier, folderCopier, isSingleFile } from './copies.ts';
 import type { BackupContext, BackupStepOf, BackupStepOptions } from './request.ts';
-import { backUpSources, type SavedVolumes } from './snapshot.ts';
+import { backUpSources, type VolumeBackupResult } from './snapshot.ts';
 
 export const BACKUP_HOOK_TIMEOUT_MS = 3_600_000;
 const LOOK_MS = 250;
@@ -52,11 +52,11 @@ async function between<T>(
 }
 
 /** A volume has one temporary copy, so its own backup and that of its stack take turns. */
-export async function saveVolumes(
+export async function backUpVolumes(
   member: BackupContext,
   request: BackupStepOf<'volumes'>,
   options: BackupStepOptions,
-): Promise<SavedVolumes> {
+): Promise<VolumeBackupResult> {
   const { volumes } = request;
   const { signal } = options;
   const busy = member.locks.backedUp;
@@ -80,7 +80,7 @@ async function saveCopies(
   request: BackupStepOf<'volumes'>,
   copiers: readonly BackupCopier[],
   options: BackupStepOptions,
-): Promise<SavedVolumes> {
+): Promise<VolumeBackupResult> {
   const { volumes, commands } = request;
   // Most files are copied first, so that little time passes between the commands.
   for (const copier of commands.length > 0 ? copiers : []) await copier.prepare();

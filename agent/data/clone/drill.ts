@@ -6,7 +6,7 @@
 import { desiredSlots, servingClaim } from '../../../protocol/auction/slots/slots.ts';
 import type { DrillOptions, DrillResult } from '../../../protocol/base/contract/clones.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { shorten } from '../../../protocol/base/text/shorten.ts';
+import { elideMiddle } from '../../../protocol/base/text/shorten.ts';
 import { DRILL_TIMEOUT_MS } from '../../../protocol/base/words/clones.ts';
 import type { ActionOutcome } from '../../../protocol/control/duties/duty.ts';
 import type { DrillAction } from '../../../protocol/control/duties/types/drill.ts';
@@ -26,9 +26,9 @@ import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { withTimeout } from '../../base/waiting.ts';
 import { calledHostOf } from '../../between/calls/reach.ts';
-import { submit } from '../../loop/core.ts';
+import { submitCommand } from '../../loop/core.ts';
 import { untilRunning } from '../replace-compose/watch.ts';
-import { type CloneRun, findUnrecordedVolumes, makeClone, planOrThrow } from './make.ts';
+import { type CloneRun, findUnrecordedVolumes, makeClone, planCloneOrThrow } from './make.ts';
 import { removeDrill } from './remove.ts';
 import { askCloneStep, type CloneStepContext } from './steps.ts';
 
@@ -112,7 +112,7 @@ const quickToStop = ({ TaskTemplate, ...spec }: ServiceSpec): ServiceSpec => ({
 async function prove(work: CloneRun, stack: string, as: string, choice: DrillOptions): Promise<DrillResult> {
   const { member, report, signal } = work;
   const { timeoutMs = DRILL_TIMEOUT_MS } = choice;
-  const plan = planOrThrow(member, stack, as, choice);
+  const plan = planCloneOrThrow(member, stack, as, choice);
   const checks = checksOf(member, stack, as, plan, choice);
   // A host that was down at the end of an earlier drill still has its volumes.
   for (const { name, host } of await findUnrecordedVolumes(member, plan.volumes))
@@ -170,8 +170,8 @@ async function store(member: CloneStepContext, name: string, value: object): Pro
   const exists = (stack: string): boolean =>
     member.loop.read((state) => Number.isFinite(stackCreatedAt(state, stack)));
   for (const old of member.loop.read((state) => loadObjects(state, drillResultType)))
-    if (!exists(old.name)) await submit(member, { command: 'removeObject', type, name: old.name });
-  if (exists(name)) await submit(member, { command: 'putObject', type, name, value });
+    if (!exists(old.name)) await submitCommand(member, { command: 'removeObject', type, name: old.name });
+  if (exists(name)) await submitCommand(member, { command: 'putObject', type, name, value });
 }
 
 const isBusy = (error: unknown): boolean => error instanceof ApiError && error.failure.code === 'BUSY';
@@ -191,7 +191,7 @@ export async function runDrill(work: CloneRun, stack: string, given: DrillOption
       await store(member, stack, {
         at,
         figures: null,
-        error: shorten(firstLineOf(error), MAX_DRILL_ERROR_LENGTH),
+        error: elideMiddle(firstLineOf(error), MAX_DRILL_ERROR_LENGTH),
       });
     throw error;
   });

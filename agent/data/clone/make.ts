@@ -5,17 +5,17 @@ import type { Failure } from '../../../protocol/base/contract/errors.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { isoText } from '../../../protocol/base/time.ts';
-import { pairResults } from '../../../protocol/base/wait/standing.ts';
+import { pairSpecsWithResults } from '../../../protocol/base/wait/standing.ts';
 import { volumeHostnames } from '../../../protocol/model/volumes/hostnames.ts';
-import { type ClonePlan, planClone, refuseTakenName } from '../../../protocol/views/clone/plan.ts';
+import { type ClonePlan, planClone, refuseTakenCloneName } from '../../../protocol/views/clone/plan.ts';
 import type { CloneCopy } from '../../../protocol/views/clone/sources.ts';
 import { ApiError, OutcomeUnknown } from '../../base/api-error.ts';
 import { answeredOnly, hostsNotLeft } from '../../between/calls/ask-hosts.ts';
 import { calledHostOf } from '../../between/calls/reach.ts';
 import { appendToError, type OnProgress } from '../../between/operations/operation.ts';
-import { findPlatforms } from '../../features/gather/platforms.ts';
+import { findImagePlatforms } from '../../features/gather/platforms.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
-import { type ApiAnswer, submit } from '../../loop/core.ts';
+import { type ApiAnswer, submitCommand } from '../../loop/core.ts';
 import { fillVolume } from '../restore/fill.ts';
 import {
   type FoundBackup,
@@ -24,9 +24,9 @@ import {
   type ManifestVolume,
 } from '../restore/find.ts';
 import { askVolumes } from '../volumes/call-volumes.ts';
-import { findVolumes } from '../volumes/find.ts';
+import { gatherVolumeFindings } from '../volumes/find.ts';
 import { removeUnusedVolumes } from './remove.ts';
-import { askCloneStep, type CloneStepContext, cannotCloneFile } from './steps.ts';
+import { askCloneStep, type CloneStepContext, cannotCloneFileText } from './steps.ts';
 
 export interface CloneRun {
   member: CloneStepContext;
@@ -40,7 +40,7 @@ const LOOK_MS = 10_000;
 
 const errorOf = ({ code, message }: Failure): ApiError => new ApiError(code, message);
 
-export function planOrThrow(
+export function planCloneOrThrow(
   member: CloneStepContext,
   stack: string,
   as: string,
@@ -98,7 +98,7 @@ async function fillFromBackups(
       if (newest.notes.length === 0) found.push(backup);
     }
     const saved = backup.manifest.volumes.find(isOwn)!;
-    if (saved.isFile) throw new ApiError('BAD_REQUEST', cannotCloneFile(volume));
+    if (saved.isFile) throw new ApiError('BAD_REQUEST', cannotCloneFileText(volume));
     await fillVolume(
       member,
       { repository: backup.repository, saved, volume: as, host, isShared },
@@ -127,8 +127,15 @@ async function copyOnHost(
   made.push(...copies.map((copy, at) => cloned(work, copy, takenAt[at]!)));
   for (const { volume: original, as: volume, isShared } of copies) {
     const hostnames = member.loop.read((state) => volumeHostnames(state, original));
-    await submit(member, { command: 'nameTasks', volume, hostnames });
-    await submit(member, { command: 'useVolume', volume, host, isThere: true, isShared, isImplied: true });
+    await submitCommand(member, { command: 'nameTasks', volume, hostnames });
+    await submitCommand(member, {
+      command: 'useVolume',
+      volume,
+      host,
+      isThere: true,
+      isShared,
+      isImplied: true,
+    });
   }
 }
 
@@ -137,13 +144,13 @@ async function deploy({ member, caller, signal }: CloneRun, stack: string, plan:
   // `exact` keeps the digests of the original's images.
   const wanted = { command: 'deploy', stack, services, succeededAt, exact: true } as const;
   const [volumes, platforms] = await Promise.all([
-    findVolumes(member, wanted),
-    findPlatforms(member, wanted, {}),
+    gatherVolumeFindings(member, wanted),
+    findImagePlatforms(member, wanted, {}),
   ]);
   signal.throwIfAborted();
-  const taken = member.loop.read((state) => refuseTakenName(state, stack, services));
+  const taken = member.loop.read((state) => refuseTakenCloneName(state, stack, services));
   if (taken) throw errorOf(taken);
-  return submit<DeployResult[]>(member, { ...wanted, volumes, platforms, caller });
+  return submitCommand<DeployResult[]>(member, { ...wanted, volumes, platforms, caller });
 }
 
 /** A failure removes the volumes that were made so far. */
@@ -175,7 +182,10 @@ export async function makeClone(
       ...plan.notes,
       ...(isApart ? ['the volumes on different hosts were copied at different times'] : []),
     ];
-    return { ...answer, data: { stack, of, volumes, notes, services: pairResults(plan.specs, answer.data) } };
+    return {
+      ...answer,
+      data: { stack, of, volumes, notes, services: pairSpecsWithResults(plan.specs, answer.data) },
+    };
   } catch (error) {
     const made = volumes.map(({ name }) => name);
     for (const note of await removeUnusedVolumes(member, made)) report({ note });

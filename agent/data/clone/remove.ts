@@ -8,8 +8,8 @@ import { listVolumes, volumeInfo } from '../../../protocol/views/queries/volumes
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { until } from '../../base/waiting.ts';
-import { submit } from '../../loop/core.ts';
-import { askCloneStep, BRIEF_WAIT, type CloneStepContext } from './steps.ts';
+import { submitCommand } from '../../loop/core.ts';
+import { askCloneStep, BRIEF_RETRY_PACE, type CloneStepContext } from './steps.ts';
 
 /** Deletes these volumes, unless a service names them. Returns a note for each one that stays. */
 export async function removeUnusedVolumes(
@@ -25,7 +25,7 @@ export async function removeUnusedVolumes(
       try {
         if (!member.loop.read((state) => isLostHost(state, host)))
           await askCloneStep(member, host, { step: 'remove', volume });
-        await submit(member, { command: 'endVolume', volume, host });
+        await submitCommand(member, { command: 'endVolume', volume, host });
       } catch (error) {
         notes.push(`${volume} was not removed (${firstLineOf(error)}): run \`shoal volume rm ${volume}\``);
       }
@@ -46,11 +46,11 @@ export async function removeDrill(member: CloneStepContext, stack: string): Prom
   const tasks = () => read((state) => services.flatMap((one) => serviceTasks(state, one)));
   await until(
     () => tasks().every(({ state, containerId }) => state !== 'starting' || containerId),
-    BRIEF_WAIT,
+    BRIEF_RETRY_PACE,
   );
   const { data } =
     services.length > 0
-      ? await submit<{ volumes: string[] }>(member, { command: 'removeStack', stack })
+      ? await submitCommand<{ volumes: string[] }>(member, { command: 'removeStack', stack })
       : { data: { volumes: [] } };
   const named = read(listVolumes).flatMap(({ name }) => (name.startsWith(`${stack}_`) ? name : []));
   // The answer also has the anonymous volumes.

@@ -8,16 +8,16 @@ import { VOLUME_NAME_PATTERN } from '../../../protocol/base/formats/spec.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { formatBytes } from '../../../protocol/base/text/bytes.ts';
 import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
-import { volumeUsers } from '../../../protocol/model/volumes/of-slot.ts';
+import { servicesUsingVolume } from '../../../protocol/model/volumes/of-slot.ts';
 import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
 import { oneLine } from '../../base/system/error-text.ts';
 import { until } from '../../base/waiting.ts';
 import type { OnProgress } from '../../between/operations/operation.ts';
 import { runStepOnHost } from '../../between/operations/step.ts';
 import type { PlatformsContext } from '../../features/gather/platforms.ts';
-import { acquireMirrorCopy, installMirror, type MirrorCopy } from '../mirror/copies.ts';
+import { acquireMirrorCopy, type HeldMirrorCopy, installMirror } from '../mirror/copies.ts';
 import { expectVolumesHere, openSnapshot, type SnapshotContext } from '../mirror/snapshot.ts';
-import type { WaitContext } from '../replace-compose/watch.ts';
+import type { TaskWaitContext } from '../replace-compose/watch.ts';
 import type { RestoreContext } from '../restore/write.ts';
 import { removeVolumeHere } from '../volumes/call-volumes.ts';
 import type { DataLocks } from '../volumes/locks.ts';
@@ -37,7 +37,7 @@ type Pair = z.infer<typeof pair>;
 export type CloneStepContext = PlatformsContext &
   RestoreContext &
   SnapshotContext &
-  WaitContext & { locks: Pick<DataLocks, 'drilled'> };
+  TaskWaitContext & { locks: Pick<DataLocks, 'drilled'> };
 
 interface Results {
   /** the moment of each copy, in Unix ms */
@@ -49,7 +49,7 @@ interface Results {
 
 const MAX_OUTPUT = 500;
 /** the wait for something that ends by itself in a moment */
-export const BRIEF_WAIT = { everyMs: 100, forMs: 10_000 };
+export const BRIEF_RETRY_PACE = { everyMs: 100, forMs: 10_000 };
 
 /** Installs all mirrors as new volumes, or none. */
 async function install(
@@ -76,7 +76,7 @@ async function install(
   }
 }
 
-export const cannotCloneFile = (path: string): string =>
+export const cannotCloneFileText = (path: string): string =>
   `${shellQuote(path)} is a single file, which cannot be cloned: mount the folder that contains it, or mount the file read-only`;
 
 async function copyLive(member: CloneStepContext, pairs: Pair[], report: OnProgress, signal: AbortSignal) {
@@ -84,7 +84,7 @@ async function copyLive(member: CloneStepContext, pairs: Pair[], report: OnProgr
   const file = volumes.find(
     (name) => isBindPath(name) && statSync(name, { throwIfNoEntry: false })?.isFile(),
   );
-  if (file) throw new Error(cannotCloneFile(file));
+  if (file) throw new Error(cannotCloneFileText(file));
   const snapshot = await openSnapshot(member, {
     volumes,
     purpose: 'clone',
@@ -119,7 +119,7 @@ async function expectRoom(folders: string[]): Promise<void> {
 
 /** Locks all standbys first, so that standbys from the same pause stay consistent with each other. */
 async function copyStandbys(member: CloneStepContext, pairs: Pair[], signal: AbortSignal) {
-  const held: MirrorCopy[] = [];
+  const held: HeldMirrorCopy[] = [];
   try {
     for (const { volume } of pairs) {
       const whole = await acquireMirrorCopy(member, volume, 'standby');
@@ -156,8 +156,8 @@ async function check(
  * and create the volume again.
  */
 async function remove({ engine, loop }: CloneStepContext, volume: string): Promise<object> {
-  const userOf = () => loop.read((state) => volumeUsers(state, volume)[0]);
-  await until(() => userOf() === undefined, BRIEF_WAIT);
+  const userOf = () => loop.read((state) => servicesUsingVolume(state, volume)[0]);
+  await until(() => userOf() === undefined, BRIEF_RETRY_PACE);
   // A deploy may have begun to use the volume since the other host decided to delete it.
   const user = userOf();
   if (user) throw new Error(`${user.name} uses ${volume}`);

@@ -6,9 +6,9 @@ import { routesUnder } from '../../../protocol/network/domains/access/names.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { LocalApi } from '../../between/operations/own-routes.ts';
 import { accessRuleDomain, type RestoreChange } from './change.ts';
-import { labelsToSet, savedAvailability } from './difference.ts';
+import { hostLabelChanges, savedAvailability } from './difference.ts';
 import { ENCRYPTION_RESTORE_ERROR, isEncryptionChange, restoreEncryption } from './encryption.ts';
-import type { StoredBackup } from './request.ts';
+import type { ParsedStateBackup } from './request.ts';
 import {
   firstMountedVolume,
   type SavedVolumeRecord,
@@ -16,10 +16,10 @@ import {
   withVolumeSharers,
 } from './volumes.ts';
 
-export type RestoreResult = RestoreChange & { error: string | null };
+export type RestoreChangeResult = RestoreChange & { error: string | null };
 type Kept = ApiEnvelope<unknown>['kept'];
 
-export const deployFromBackup = (routes: LocalApi, stored: StoredBackup, services: ServiceSpec[]) => {
+export const deployFromBackup = (routes: LocalApi, stored: ParsedStateBackup, services: ServiceSpec[]) => {
   const names = services.map(({ Name }) => Name);
   const successors = stored.services.flatMap(({ name, succeeds }) =>
     succeeds && [name, ...succeeds].some((one) => names.includes(one)) ? [[name, succeeds] as const] : [],
@@ -46,10 +46,14 @@ export const deployFromBackup = (routes: LocalApi, stored: StoredBackup, service
 const warningIn = (results: readonly DeployResult[]): string | undefined =>
   results.flatMap(({ findings = [] }) => findings).find(({ level }) => level === 'warning')?.text;
 
-const restoreHost = async (routes: LocalApi, { hosts }: StoredBackup, { at, host = '' }: RestoreChange) => {
+const restoreHost = async (
+  routes: LocalApi,
+  { hosts }: ParsedStateBackup,
+  { at, host = '' }: RestoreChange,
+) => {
   const stored = hosts[at]!;
   const params = { host };
-  const answer = await routes.call('POST /hosts/:host/labels', { params, body: labelsToSet(stored) });
+  const answer = await routes.call('POST /hosts/:host/labels', { params, body: hostLabelChanges(stored) });
   const availability = savedAvailability(stored);
   if (availability === null) return answer;
   return routes.call('POST /hosts/:host/availability', { params, body: { availability } });
@@ -57,7 +61,7 @@ const restoreHost = async (routes: LocalApi, { hosts }: StoredBackup, { at, host
 
 const restoreFile = async (
   routes: LocalApi,
-  { files = [] }: StoredBackup,
+  { files = [] }: ParsedStateBackup,
   { at, action, differs }: RestoreChange,
 ) => {
   const { kind, name, stack, content, labels = {} } = files[at]!;
@@ -70,10 +74,10 @@ const restoreFile = async (
     : answer;
 };
 
-const restoreNetwork = (routes: LocalApi, { networks = [] }: StoredBackup, { at }: RestoreChange) =>
+const restoreNetwork = (routes: LocalApi, { networks = [] }: ParsedStateBackup, { at }: RestoreChange) =>
   routes.call('POST /networks', { body: networks[at]! });
 
-const restoreObject = (routes: LocalApi, { objects = [] }: StoredBackup, change: RestoreChange) => {
+const restoreObject = (routes: LocalApi, { objects = [] }: ParsedStateBackup, change: RestoreChange) => {
   const { type, name: saved, content } = objects[change.at]!;
   const name = accessRuleDomain(change) ?? saved;
   return routes.call('POST /objects', { body: { type, name, content: content ?? '' } });
@@ -87,7 +91,7 @@ const restorerOf = ({ type }: RestoreChange) => {
 
 /** Finds a domain of these services that would be open, since its rule could not be attached. */
 const unprotectedDomain = (
-  results: readonly RestoreResult[],
+  results: readonly RestoreChangeResult[],
   specs: readonly ServiceSpec[],
 ): string | undefined =>
   results
@@ -133,17 +137,17 @@ async function restoreVolume(
  */
 export async function applyRestore(
   routes: LocalApi,
-  stored: StoredBackup,
+  stored: ParsedStateBackup,
   changes: readonly RestoreChange[],
   dryRun: boolean,
   begin: (change: RestoreChange) => void,
-): Promise<{ results: RestoreResult[]; kept: Kept }> {
-  const results: RestoreResult[] = [];
+): Promise<{ results: RestoreChangeResult[]; kept: Kept }> {
+  const results: RestoreChangeResult[] = [];
   const volumes = savedVolumeRecords(stored);
   let kept: Kept;
   /** volumes whose state could not be recorded, with the reason */
   const failed = new Map<string, string>();
-  const run = async (change: RestoreChange): Promise<RestoreResult> => {
+  const run = async (change: RestoreChange): Promise<RestoreChangeResult> => {
     if (change.type === 'volume') {
       const done = await restoreVolume(routes, { ...volumes[change.at]!, at: stored.at }, change, dryRun);
       kept = done.kept ?? kept;

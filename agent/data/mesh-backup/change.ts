@@ -1,8 +1,8 @@
 /** A change that a restore makes, and the rule that decides whether it is needed. */
-import type { RestoredItem } from '../../../protocol/base/contract/restore.ts';
+import type { StateRestoreItem } from '../../../protocol/base/contract/restore.ts';
 import { domainRuleType } from '../../../protocol/model/objects/types/access.ts';
 
-export interface RestoreChange extends Omit<RestoredItem, 'error' | 'waits'> {
+export interface RestoreChange extends Omit<StateRestoreItem, 'error' | 'waits'> {
   /** position in the backup's list of its type */
   at: number;
 }

@@ -1,8 +1,8 @@
 /** Compares a backup with what the mesh holds now and lists what a restore has to do. Pure. */
 import { isDeepStrictEqual } from 'node:util';
-import type { Backup, HostInBackup } from '../../../protocol/base/contract/api.ts';
+import type { HostInBackup, StateBackup } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { digestOf, familiarImage, withoutDigest } from '../../../protocol/base/formats/image-name.ts';
+import { digestOf, familiarImageName, withoutDigest } from '../../../protocol/base/formats/image-name.ts';
 import {
   type CurrentHost,
   findCurrentHost,
@@ -10,18 +10,23 @@ import {
   type RestorePolicy,
   restoreAction,
 } from './change.ts';
-import { planFileRestore, withoutFileIds } from './files.ts';
+import { planConfigOrSecretRestore, withoutFileIds } from './files.ts';
 import { planObjectRestore } from './objects.ts';
-import type { StoredBackup } from './request.ts';
-import { firstMountedVolume, planVolumeRecord, savedVolumeRecords, unmountedNote } from './volumes.ts';
+import type { ParsedStateBackup } from './request.ts';
+import {
+  droppedVolumesNote,
+  firstMountedVolume,
+  planVolumeRecordRestore,
+  savedVolumeRecords,
+} from './volumes.ts';
 
 /**
  * Volumes come first: a service that is created before the host of its data is known would begin with an
  * empty volume. Then come the files, settings and networks that services need.
  */
 export const planRestoreChanges = (
-  stored: StoredBackup,
-  held: Pick<Backup, 'services' | 'hosts' | 'volumes' | 'files' | 'networks' | 'objects'>,
+  stored: ParsedStateBackup,
+  held: Pick<StateBackup, 'services' | 'hosts' | 'volumes' | 'files' | 'networks' | 'objects'>,
   present: readonly CurrentHost[],
   policy: RestorePolicy,
 ): RestoreChange[] => {
@@ -31,19 +36,19 @@ export const planRestoreChanges = (
     .map(({ at }) => stored.services[at]!.spec);
   const volumes = savedVolumeRecords(stored).map((saved, at) => {
     const isWanted = wanted.some((spec) => firstMountedVolume(spec, [saved.name]) !== undefined);
-    return { ...planVolumeRecord(saved, held, present, policy, isWanted), at };
+    return { ...planVolumeRecordRestore(saved, held, present, policy, isWanted), at };
   });
   const hosts = byName(stored.hosts).map((at) => hostChange(stored, at, held, present, policy));
-  const files = (stored.files ?? []).map((_, at) => planFileRestore(stored, at, held, policy));
+  const files = (stored.files ?? []).map((_, at) => planConfigOrSecretRestore(stored, at, held, policy));
   const networks = (stored.networks ?? []).map((_, at) => planNetworkRestore(stored, at, held));
   const objects = (stored.objects ?? []).map((_, at) => planObjectRestore(stored, at, held, policy));
   return [...volumes, ...files, ...objects, ...networks, ...services, ...hosts];
 };
 
 const serviceChange = (
-  { services }: StoredBackup,
+  { services }: ParsedStateBackup,
   at: number,
-  held: Pick<Backup, 'services'>,
+  held: Pick<StateBackup, 'services'>,
   policy: RestorePolicy,
 ): RestoreChange => {
   const { name, spec, stamp, unnamed } = services[at]!;
@@ -61,7 +66,12 @@ const serviceChange = (
   }
   const differs = differingKeys(withoutFileIds(spec), withoutFileIds(asSaved(now.spec, spec)));
   const action = restoreAction(differs, stamp, now.stamp, policy);
-  return { ...change, action, differs, detail: action === 'update' ? unmountedNote(now.spec, spec) : null };
+  return {
+    ...change,
+    action,
+    differs,
+    detail: action === 'update' ? droppedVolumesNote(now.spec, spec) : null,
+  };
 };
 
 /** Takes away the digest that a restore has added to a tag, since that is no change by an operator. */
@@ -69,7 +79,10 @@ const asSaved = (held: ServiceSpec, saved: ServiceSpec): ServiceSpec => {
   const { TaskTemplate } = held;
   const Image = saved.TaskTemplate?.ContainerSpec?.Image;
   const isTag = typeof Image === 'string' && digestOf(Image) === null;
-  if (!isTag || familiarImage(withoutDigest(TaskTemplate.ContainerSpec.Image)) !== familiarImage(Image))
+  if (
+    !isTag ||
+    familiarImageName(withoutDigest(TaskTemplate.ContainerSpec.Image)) !== familiarImageName(Image)
+  )
     return held;
   return {
     ...held,
@@ -82,9 +95,9 @@ const byName = (hosts: readonly { name: string }[]): number[] =>
   [...hosts.keys()].sort((a, b) => (hosts[a]!.name < hosts[b]!.name ? -1 : 1));
 
 const hostChange = (
-  { hosts }: StoredBackup,
+  { hosts }: ParsedStateBackup,
   at: number,
-  held: Pick<Backup, 'hosts'>,
+  held: Pick<StateBackup, 'hosts'>,
   present: readonly CurrentHost[],
   policy: RestorePolicy,
 ): RestoreChange => {
@@ -116,11 +129,11 @@ const differingKeys = (wanted: object, held: object): string[] => {
   return [...new Set([...a.keys(), ...b.keys()])].filter((key) => !isDeepStrictEqual(a.get(key), b.get(key)));
 };
 
-export const savedAvailability = (host: StoredBackup['hosts'][number] | undefined) =>
+export const savedAvailability = (host: ParsedStateBackup['hosts'][number] | undefined) =>
   host?.isPaused ? 'pause' : (host?.availability ?? null);
 
 /** Labels to set and to remove, as the API takes them. */
-export const labelsToSet = ({ labels }: Pick<HostInBackup, 'labels'>) => ({
+export const hostLabelChanges = ({ labels }: Pick<HostInBackup, 'labels'>) => ({
   set: Object.fromEntries(
     Object.entries(labels).filter((entry): entry is [string, string] => entry[1] !== null),
   ),
@@ -128,9 +141,9 @@ export const labelsToSet = ({ labels }: Pick<HostInBackup, 'labels'>) => ({
 });
 
 const planNetworkRestore = (
-  { networks = [] }: StoredBackup,
+  { networks = [] }: ParsedStateBackup,
   at: number,
-  held: Pick<Backup, 'networks'>,
+  held: Pick<StateBackup, 'networks'>,
 ): RestoreChange => {
   const network = networks[at]!;
   const change = { type: 'network' as const, name: network.name, at, differs: [], detail: null };

@@ -5,17 +5,17 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { decode } from '../../../protocol/base/wire/codec.ts';
 import { describeMixedEncryption } from '../../../protocol/base/words/encryption.ts';
-import { ENCRYPTION_NAME, encryptionType } from '../../../protocol/model/objects/types/encryption.ts';
+import { ENCRYPTION_OBJECT_NAME, encryptionType } from '../../../protocol/model/objects/types/encryption.ts';
 import type { LocalApi } from '../../between/operations/own-routes.ts';
 import type { ApiAnswer } from '../../loop/core.ts';
 import type { RestoreChange } from './change.ts';
-import type { StoredBackup } from './request.ts';
+import type { ParsedStateBackup } from './request.ts';
 
 const CHANGE_MS = 30_000;
 const LOOK_MS = 250;
 
 export const isEncryptionChange = ({ type, name }: RestoreChange): boolean =>
-  type === 'object' && name === `${encryptionType.type} ${ENCRYPTION_NAME}`;
+  type === 'object' && name === `${encryptionType.type} ${ENCRYPTION_OBJECT_NAME}`;
 
 export const ENCRYPTION_RESTORE_ERROR =
   "the backup's network encryption could not be restored: fix that error first, or run `shoal network encrypt off` to restore without encryption";
@@ -26,7 +26,7 @@ export const ENCRYPTION_RESTORE_ERROR =
  */
 export async function restoreEncryption(
   routes: LocalApi,
-  { objects = [] }: StoredBackup,
+  { objects = [] }: ParsedStateBackup,
   { at }: RestoreChange,
   dryRun: boolean,
 ): Promise<ApiAnswer<unknown>['kept']> {

@@ -1,10 +1,10 @@
 /** Finds out which configs, secrets and logins of a backup the mesh lacks. Pure. */
 import { isDeepStrictEqual } from 'node:util';
-import type { Backup } from '../../../protocol/base/contract/api.ts';
+import type { StateBackup } from '../../../protocol/base/contract/api.ts';
 import type { FileKind } from '../../../protocol/base/contract/files.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { type RestoreChange, type RestorePolicy, restoreAction } from './change.ts';
-import type { StoredBackup } from './request.ts';
+import type { ParsedStateBackup } from './request.ts';
 
 const adviceFor = (kind: FileKind, name: string): string => {
   if (kind === 'account') return 'shoal generates a new one';
@@ -12,10 +12,10 @@ const adviceFor = (kind: FileKind, name: string): string => {
   return kind === 'login' ? `run \`shoal login ${name}\`` : `run \`shoal ${kind} set ${name}\``;
 };
 
-export const planFileRestore = (
-  { files = [] }: StoredBackup,
+export const planConfigOrSecretRestore = (
+  { files = [] }: ParsedStateBackup,
   at: number,
-  held: Pick<Backup, 'files'>,
+  held: Pick<StateBackup, 'files'>,
   policy: RestorePolicy,
 ): RestoreChange => {
   const { kind, name, content, stamp, labels, labelsStamp = 0 } = files[at]!;

@@ -1,14 +1,14 @@
 /** Finds out which objects of a backup the mesh lacks, whatever their type. Pure. */
 
-import type { Backup } from '../../../protocol/base/contract/api.ts';
+import type { StateBackup } from '../../../protocol/base/contract/api.ts';
 import { meshUserType } from '../../../protocol/model/objects/types/user.ts';
 import { type RestoreChange, type RestorePolicy, restoreAction } from './change.ts';
-import type { StoredBackup } from './request.ts';
+import type { ParsedStateBackup } from './request.ts';
 
 export const planObjectRestore = (
-  { objects = [] }: StoredBackup,
+  { objects = [] }: ParsedStateBackup,
   at: number,
-  held: Pick<Backup, 'objects'>,
+  held: Pick<StateBackup, 'objects'>,
   policy: RestorePolicy,
 ): RestoreChange => {
   const { type, name, content, stamp } = objects[at]!;

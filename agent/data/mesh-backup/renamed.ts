@@ -4,10 +4,10 @@
  */
 
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { PUBLIC_ADDRESS_LABEL, SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { HOST_SITE_LABEL, PUBLIC_ADDRESS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { CurrentHost } from './change.ts';
-import type { StoredBackup } from './request.ts';
+import type { ParsedStateBackup } from './request.ts';
 
 const NAMES_HOST = /^(\s*node\.hostname\s*[=!]=\s*)(\S+)\s*$/;
 
@@ -22,11 +22,11 @@ function constraintsOf(spec: ServiceSpec): string[] {
  * restored together.
  */
 export function withRenamedHosts(
-  stored: StoredBackup,
+  stored: ParsedStateBackup,
   pairs: readonly string[],
   present: readonly CurrentHost[],
-  all: readonly StoredBackup[] = [stored],
-): StoredBackup {
+  all: readonly ParsedStateBackup[] = [stored],
+): ParsedStateBackup {
   const names = new Map(pairs.map((pair) => readPair(all, pair, present)));
   const renamed = (name: string): string => names.get(name) || name;
   const withNames = (spec: ServiceSpec): ServiceSpec => {
@@ -49,7 +49,7 @@ export function withRenamedHosts(
   };
 }
 
-const hostsIn = (stored: StoredBackup): string[] => [
+const hostsIn = (stored: ParsedStateBackup): string[] => [
   stored.host,
   ...stored.hosts.map(({ name }) => name),
   ...(stored.volumes ?? []).map(({ hostName }) => hostName),
@@ -59,7 +59,7 @@ const hostsIn = (stored: StoredBackup): string[] => [
 ];
 
 function readPair(
-  all: readonly StoredBackup[],
+  all: readonly ParsedStateBackup[],
   pair: string,
   present: readonly CurrentHost[],
 ): [string, string] {
@@ -78,10 +78,10 @@ function readPair(
  * For a backup of another mesh, drops public addresses, sites and drains. They describe machines that this
  * mesh does not have (rule D38).
  */
-export function adaptToMesh(stored: StoredBackup, mesh: string): StoredBackup {
+export function dropForeignHostSettings(stored: ParsedStateBackup, mesh: string): ParsedStateBackup {
   if (stored.mesh === mesh) return stored;
   const hosts = stored.hosts.flatMap((host) => {
-    const { [PUBLIC_ADDRESS_LABEL]: _address, [SITE_LABEL]: _site, ...labels } = host.labels;
+    const { [PUBLIC_ADDRESS_LABEL]: _address, [HOST_SITE_LABEL]: _site, ...labels } = host.labels;
     return host.isPaused || Object.keys(labels).length > 0 ? { ...host, labels, availability: null } : [];
   });
   return { ...stored, hosts };

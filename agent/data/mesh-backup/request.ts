@@ -7,14 +7,14 @@ import { FILE_KINDS } from '../../../protocol/base/contract/files.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { backupDocumentFault } from '../../../protocol/base/formats/backup-file.ts';
 import { ApiError } from '../../base/api-error.ts';
-import { readBody } from '../../features/inputs/body.ts';
+import { validateBody } from '../../features/inputs/body.ts';
 import { legacyDefaultsShape } from '../../features/inputs/deploy-body.ts';
 import { hostnamesShape } from '../backups/layout.ts';
 
 const labels = z.record(z.string(), z.union([z.string(), z.null()]));
 const texts = z.record(z.string(), z.string());
 const stamp = z.number().int().nonnegative();
-export const backupShape = z.object({
+export const backupFileShape = z.object({
   mesh: z.string(),
   host: z.string(),
   at: z.string(),
@@ -88,24 +88,24 @@ export const backupShape = z.object({
     .optional(),
 });
 /** A backup as read from a file. Its specifications are not checked yet. */
-export type StoredBackup = z.infer<typeof backupShape>;
+export type ParsedStateBackup = z.infer<typeof backupFileShape>;
 
 /** Unknown keys are refused. Otherwise a misspelt `dryRun` would change the mesh. */
 const restoreBody = z.strictObject({
   format: z.string(),
   version: z.number(),
   sha256: z.string(),
-  backup: backupShape,
+  backup: backupFileShape,
   dryRun: z.boolean().default(false),
   overwrite: z.boolean().default(false),
   force: z.boolean().default(false),
   users: z.boolean().default(false),
   hosts: z.array(z.string()).default([]),
 });
-export type RestoreFileRequest = z.infer<typeof restoreBody>;
+export type ParsedStateRestore = z.infer<typeof restoreBody>;
 
-export function readRestoreFileRequest(body: unknown): RestoreFileRequest {
+export function parseStateRestore(body: unknown): ParsedStateRestore {
   const fault = backupDocumentFault(body, (text) => hash('sha256', text));
   if (fault !== null) throw new ApiError('BAD_REQUEST', `the request body ${fault}`);
-  return readBody(restoreBody, body);
+  return validateBody(restoreBody, body);
 }

@@ -2,25 +2,25 @@
  * The operation that restores a backup: brings back what the mesh has lost or holds in an older state, and
  * names what is still missing.
  */
-import type { Backup, HostInfo } from '../../../protocol/base/contract/api.ts';
-import type { RestoredItem } from '../../../protocol/base/contract/restore.ts';
+import type { HostInfo, StateBackup } from '../../../protocol/base/contract/api.ts';
+import type { StateRestoreItem } from '../../../protocol/base/contract/restore.ts';
 import { failure } from '../../../protocol/base/failures/errors.ts';
 import { isNotRestored } from '../../../protocol/base/words/restore.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { LocalApi, RouteRequest } from '../../between/operations/own-routes.ts';
 import type { PlannedOperation } from '../../between/operations/registry.ts';
 import type { ApiAnswer } from '../../loop/core.ts';
-import { applyRestore, type RestoreResult } from './carry-out.ts';
+import { applyRestore, type RestoreChangeResult } from './carry-out.ts';
 import { planRestoreChanges } from './difference.ts';
-import { adaptToMesh, withRenamedHosts } from './renamed.ts';
-import { readRestoreFileRequest, type StoredBackup } from './request.ts';
+import { dropForeignHostSettings, withRenamedHosts } from './renamed.ts';
+import { type ParsedStateBackup, parseStateRestore } from './request.ts';
 import { blockedServices } from './waiting.ts';
 
 /**
  * Refuses the backup of another mesh if this mesh has services that the backup does not know. A second
  * restore, after further hosts have joined, passes: the mesh then has only the services of the first restore.
  */
-export function refuseForeignBackup(stored: StoredBackup, held: Backup): void {
+export function refuseForeignBackup(stored: ParsedStateBackup, held: StateBackup): void {
   const known = new Set(stored.services.map(({ name }) => name));
   const own = held.services.filter(({ name }) => !known.has(name)).map(({ name }) => name);
   if (stored.mesh === held.mesh || own.length === 0) return;
@@ -31,11 +31,11 @@ export function refuseForeignBackup(stored: StoredBackup, held: Backup): void {
 /** Adds to each service that now matches the backup the reason why it cannot start, if there is one. */
 async function withWaits(
   routes: LocalApi,
-  { services }: StoredBackup,
-  results: readonly RestoreResult[],
+  { services }: ParsedStateBackup,
+  results: readonly RestoreChangeResult[],
   hosts: readonly HostInfo[],
-): Promise<RestoredItem[]> {
-  const isRestored = ({ type, action, error }: RestoreResult): boolean =>
+): Promise<StateRestoreItem[]> {
+  const isRestored = ({ type, action, error }: RestoreChangeResult): boolean =>
     type === 'service' && error === null && !['newer', 'impossible'].includes(action);
   const specs = results.filter(isRestored).map(({ at }) => services[at]!.spec);
   const reasons = await blockedServices(routes, specs, hosts.filter(({ state }) => state === 'alive').length);
@@ -45,11 +45,11 @@ async function withWaits(
   });
 }
 
-export function beginRestore(
+export function beginStateRestore(
   request: RouteRequest,
   routes: LocalApi,
-): PlannedOperation<ApiAnswer<RestoredItem[]>> {
-  const { backup, dryRun, overwrite, force, hosts, users } = readRestoreFileRequest(request.body);
+): PlannedOperation<ApiAnswer<StateRestoreItem[]>> {
+  const { backup, dryRun, overwrite, force, hosts, users } = parseStateRestore(request.body);
   return {
     title: `${dryRun ? 'plan to ' : ''}restore the backup of ${backup.at}`,
     isCancellable: true,
@@ -62,7 +62,7 @@ export function beginRestore(
       const { data: held } = await routes.call('GET /backup', { query: { keys: 'true' } });
       if (!force) refuseForeignBackup(backup, held);
       const present = (await routes.call('GET /hosts')).data.filter(({ state }) => state !== 'left');
-      const stored = adaptToMesh(withRenamedHosts(backup, hosts, present), held.mesh);
+      const stored = dropForeignHostSettings(withRenamedHosts(backup, hosts, present), held.mesh);
       const changes = planRestoreChanges(stored, held, present, {
         isSameMesh: stored.mesh === held.mesh,
         overwrite,

@@ -1,15 +1,15 @@
 /** Finds out what a restore has to do about the volumes of a backup. Pure. */
 
-import type { Backup } from '../../../protocol/base/contract/api.ts';
+import type { StateBackup } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { isRemoteDriver } from '../../../protocol/base/formats/folder.ts';
+import { isRemoteVolumeDriver } from '../../../protocol/base/formats/folder.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { fillSlotTemplate, hasTemplate } from '../../../protocol/base/formats/templates.ts';
 import { isSystemPathOf } from '../../../protocol/model/services/data-folders.ts';
 import { isGlobal } from '../../../protocol/model/services/parts.ts';
 import { sharedFoldersOf } from '../../../protocol/model/services/shared-folders.ts';
 import { type CurrentHost, findCurrentHost, type RestoreChange, type RestorePolicy } from './change.ts';
-import type { StoredBackup } from './request.ts';
+import type { ParsedStateBackup } from './request.ts';
 
 /**
  * Lists the named volumes and writable bind mounts. The specification is not checked yet, so any part may be
@@ -30,7 +30,7 @@ function mountsOf(
       source,
       isWritten: !mount.ReadOnly,
       isDeclared,
-      isRemote: isRemoteDriver(driver?.Name || 'local', driver?.Options?.type),
+      isRemote: isRemoteVolumeDriver(driver?.Name || 'local', driver?.Options?.type),
     };
   });
 }
@@ -38,7 +38,7 @@ function mountsOf(
 const dataOf = (spec: ServiceSpec): string[] => mountsOf(spec).map(({ source }) => source);
 
 /** Names the volumes that a service loses when it returns to its saved specification (rule D20). */
-export function unmountedNote(held: ServiceSpec, saved: ServiceSpec): string | null {
+export function droppedVolumesNote(held: ServiceSpec, saved: ServiceSpec): string | null {
   const left = dataOf(held).filter((source) => !dataOf(saved).includes(source));
   return left.length > 0
     ? `the restored service no longer mounts ${left.join(', ')}, where its latest data remains`
@@ -71,8 +71,8 @@ export const writesFileServer = (spec: ServiceSpec): boolean =>
   );
 
 /** True for an external volume that these services only read, or that one of `others` declares (rule D35). */
-export function isBorrowed(
-  { services }: StoredBackup,
+export function isBorrowedVolume(
+  { services }: ParsedStateBackup,
   volume: string,
   others: readonly ServiceSpec[] = [],
 ): boolean {
@@ -83,14 +83,14 @@ export function isBorrowed(
   );
 }
 
-export type SavedVolumeRecord = NonNullable<StoredBackup['volumes']>[number] & { isGlobal?: boolean };
+export type SavedVolumeRecord = NonNullable<ParsedStateBackup['volumes']>[number] & { isGlobal?: boolean };
 
 /**
  * Lists the volumes whose files were on the hosts. Volumes on a file server are left out, since they were not
  * lost with the hosts. The backup has no entry for the volumes of a global service, which have no single
  * host, so they are added here.
  */
-export function savedVolumeRecords({ services, volumes = [] }: StoredBackup): SavedVolumeRecord[] {
+export function savedVolumeRecords({ services, volumes = [] }: ParsedStateBackup): SavedVolumeRecord[] {
   const specs = services.map(({ spec }) => spec);
   const remote = specs.flatMap(mountsOf).filter(({ isRemote }) => isRemote);
   const global = new Set(
@@ -116,9 +116,9 @@ export function savedVolumeRecords({ services, volumes = [] }: StoredBackup): Sa
  * `create` means that the agent is to look for the files, and `update` that it is to record their host.
  * `isWanted`: a service with this volume is restored.
  */
-export function planVolumeRecord(
+export function planVolumeRecordRestore(
   saved: SavedVolumeRecord,
-  held: Pick<Backup, 'volumes'>,
+  held: Pick<StateBackup, 'volumes'>,
   present: readonly CurrentHost[],
   { isSameMesh }: RestorePolicy,
   isWanted: boolean,
@@ -151,7 +151,7 @@ export function planVolumeRecord(
  * created together: otherwise the first service's replicas would each get their own volume.
  */
 export const withVolumeSharers = (
-  { services }: StoredBackup,
+  { services }: ParsedStateBackup,
   at: number,
   changes: readonly RestoreChange[],
 ): ServiceSpec[] => {

@@ -1,7 +1,7 @@
 /** Finds the restored services that cannot start until an operator acts. */
 
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { BUILT_ID_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { BUILT_IMAGE_ID_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { LocalApi } from '../../between/operations/own-routes.ts';
 
 /** Placement filters whose refusal lasts until an operator acts. */
@@ -41,7 +41,7 @@ async function whyNowhere(routes: LocalApi, target: string, liveHosts: number): 
 
 async function whyNoImage(routes: LocalApi, { TaskTemplate }: ServiceSpec): Promise<string | undefined> {
   const { Image: image, Labels } = TaskTemplate.ContainerSpec;
-  if (Labels?.[BUILT_ID_LABEL] === undefined) return undefined;
+  if (Labels?.[BUILT_IMAGE_ID_LABEL] === undefined) return undefined;
   const { data } = await routes.call('GET /images/:image', { params: { image } });
   return data.isHere
     ? undefined

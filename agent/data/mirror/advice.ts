@@ -8,7 +8,7 @@ import { mountContaining } from '../../base/system/mounts.ts';
 /** xfs and btrfs */
 const WITH_REFLINKS = [0x5846_5342, 0x9123_683e];
 
-export const hasReflinks = (folder: string): boolean =>
+export const supportsReflinks = (folder: string): boolean =>
   tryOr(false, () => WITH_REFLINKS.includes(statfsSync(folder).type));
 
 export interface PauseDetails {
@@ -33,7 +33,7 @@ export function shorterPauseAdvice(
 ): string {
   const or = isStandby ? ', or raise `max_pause`' : '';
   if (2 * lookMs >= ms) return `every file is checked during the pause, so reduce the number of files${or}`;
-  const at = folders.findIndex((folder) => !hasReflinks(folder));
+  const at = folders.findIndex((folder) => !supportsReflinks(folder));
   const [volume, folder] = [volumes[at], folders[at]];
   if (volume === undefined || folder === undefined)
     return `the pause lasts until the latest writes are flushed to disk, so use a faster disk${or}`;

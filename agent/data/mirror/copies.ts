@@ -11,15 +11,15 @@ import {
   applyJournals,
   catalogEntry,
   catchUpMirror,
-  catchUpSoon,
+  catchUpMirrorSoon,
   findMirrorStore,
   type MirrorPurpose,
   type MirrorStore,
   mirrorFolder,
-  readCatalog,
+  readMirrorCatalog,
   removeFolder,
   runTool,
-  updateCatalog,
+  updateMirrorCatalog,
 } from './store.ts';
 
 interface Holding {
@@ -45,7 +45,7 @@ export interface ListedMirror {
   touchedAtMs: number;
 }
 
-export interface MirrorCopy extends MirrorCopyInfo {
+export interface HeldMirrorCopy extends MirrorCopyInfo {
   /** Must only be read. No sync changes the folder before `release`. */
   folder: string;
   /** aborts if the copy is installed or removed meanwhile */
@@ -58,7 +58,7 @@ const noCopy = (volume: string): Error => new Error(`this host has no complete c
 export async function listMirrors({ engine }: Holding): Promise<ListedMirror[]> {
   const store = await findMirrorStore(engine);
   if (!store) return [];
-  return readCatalog(store).map(({ volume, purpose, copies, touchedAtMs: recordedAtMs }) => {
+  return readMirrorCatalog(store).map(({ volume, purpose, copies, touchedAtMs: recordedAtMs }) => {
     const newest = copies.at(-1);
     const touchedAtMs = store.sessions.has(mirrorFolder(store, volume, purpose)) ? Date.now() : recordedAtMs;
     return { volume, purpose, takenAtMs: newest?.takenAtMs ?? null, note: newest?.note, touchedAtMs };
@@ -80,7 +80,7 @@ export async function acquireMirrorCopy(
   { engine }: Holding,
   volume: string,
   purpose: MirrorPurpose,
-): Promise<MirrorCopy | null> {
+): Promise<HeldMirrorCopy | null> {
   const store = await findMirrorStore(engine);
   if (!store) return null;
   return store.inTurn(async () => {
@@ -94,7 +94,7 @@ export async function acquireMirrorCopy(
     const release = (): void => {
       if (!readers.delete(reader) || readers.size > 0) return;
       store.readers.delete(home);
-      catchUpSoon(store, volume, purpose);
+      catchUpMirrorSoon(store, volume, purpose);
     };
     return {
       folder: mirrorDataPath(home),
@@ -123,9 +123,9 @@ async function seize(store: MirrorStore, volume: string, purpose: MirrorPurpose)
 async function discard(store: MirrorStore, volume: string, purpose: MirrorPurpose): Promise<void> {
   // Avoid a needless write to the catalog: an incomplete copy may have filled the disk.
   if (catalogEntry(store, volume, purpose)?.copies.length)
-    await updateCatalog(store, [volume], purpose, () => ({ copies: [] }));
+    await updateMirrorCatalog(store, [volume], purpose, () => ({ copies: [] }));
   await removeFolder(mirrorFolder(store, volume, purpose));
-  await updateCatalog(store, [volume], purpose, () => null);
+  await updateMirrorCatalog(store, [volume], purpose, () => null);
 }
 
 export async function removeMirror(

@@ -3,9 +3,9 @@
 import { realpathSync } from 'node:fs';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
-import { type BulkChannel, openBulkChannel, openLocalChannel } from '../../between/bulk/channel.ts';
+import { type BulkChannel, openBulkChannel, openLocalBulkPair } from '../../between/bulk/channel.ts';
 import { beginCall, CallRefused } from '../../between/calls/opening.ts';
-import { type CallerContext, calledHostOf, openCallTo } from '../../between/calls/reach.ts';
+import { calledHostOf, openCallTo, type PeerCallContext } from '../../between/calls/reach.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { missingVolumeError } from '../../drivers/engine/missing-volume.ts';
 import { shorterPauseAdvice } from './advice.ts';
@@ -20,7 +20,7 @@ export { PauseTooLong } from './pause.ts';
 /** One of the two hosts cannot copy by blocks, since its system is not supported. */
 export class MirrorUnsupported extends Error {}
 
-export interface MirrorContext extends CallerContext {
+export interface MirrorContext extends PeerCallContext {
   engine: Engine;
 }
 
@@ -148,7 +148,7 @@ async function connect(context: MirrorContext, options: MirrorOptions): Promise<
   if (context.loop.read(({ self }) => self === host)) {
     const sender = Promise.withResolvers<BulkChannel<MirrorProgram>>();
     const session = await receiveMirror(context, request, {}, async (catalog) => {
-      const [sending, receiving] = openLocalChannel<MirrorProgram>(MIRROR_PROGRAM_URL, agent, catalog);
+      const [sending, receiving] = openLocalBulkPair<MirrorProgram>(MIRROR_PROGRAM_URL, agent, catalog);
       sender.resolve(sending);
       return receiving;
     });

@@ -3,8 +3,8 @@ import type { Duplex } from 'node:stream';
 import { runAsBulkChild } from '../../between/bulk/child.ts';
 import type { RpcProxy } from '../../between/bulk/remote.ts';
 import { applyJournal } from './blocks/journal.ts';
-import { type CatalogWriter, type ReceiverOptions, receiveSyncs } from './blocks/receiver.ts';
-import { MirrorSender, type SenderOptions, type SyncProgress } from './blocks/sender.ts';
+import { type CatalogWriter, type MirrorReceiverOptions, receiveSyncs } from './blocks/receiver.ts';
+import { MirrorSender, type MirrorSenderOptions, type SyncProgress } from './blocks/sender.ts';
 
 /** The agent of a sender has only `progress`, and the agent of a receiver only the catalog. */
 type Agent = CatalogWriter & { progress(progress: SyncProgress): void };
@@ -12,7 +12,7 @@ type Agent = CatalogWriter & { progress(progress: SyncProgress): void };
 function methodsOf(link: Duplex, agent: RpcProxy<Agent>) {
   let sender: MirrorSender;
   return {
-    open(options: SenderOptions) {
+    open(options: MirrorSenderOptions) {
       sender = new MirrorSender(
         link,
         options,
@@ -23,7 +23,7 @@ function methodsOf(link: Duplex, agent: RpcProxy<Agent>) {
     send: (isStill: boolean) => sender.send(isStill),
     capture: (limitMs: number) => sender.capture(limitMs),
     end: (takenAtMs: number | null) => sender.end(takenAtMs),
-    receive: (options: ReceiverOptions) => receiveSyncs(link, options, agent),
+    receive: (options: MirrorReceiverOptions) => receiveSyncs(link, options, agent),
     applyJournal,
   };
 }

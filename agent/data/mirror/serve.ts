@@ -14,14 +14,14 @@ import type { Engine } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import type { Loop } from '../../loop/loop.ts';
 import { volumeNameShape } from '../volumes/call-volumes.ts';
-import { hasReflinks } from './advice.ts';
+import { supportsReflinks } from './advice.ts';
 import type { CatalogWriter, MirrorTarget } from './blocks/receiver.ts';
 import { mirrorDataPath } from './paths.ts';
 import type { MirrorProgram } from './program.ts';
 import {
   catalogEntry,
   catchUpMirror,
-  catchUpSoon,
+  catchUpMirrorSoon,
   hasReaders,
   MIRROR_PROGRAM_URL,
   MIRROR_PURPOSES,
@@ -32,7 +32,7 @@ import {
   openMirrorStore,
   removeFolder,
   sweepMirror,
-  updateCatalog,
+  updateMirrorCatalog,
 } from './store.ts';
 
 export const mirrorRequestShape = object({
@@ -42,7 +42,7 @@ export const mirrorRequestShape = object({
 });
 export type MirrorRequest = ReturnType<typeof mirrorRequestShape>;
 
-export interface ReceiverContext {
+export interface MirrorReceiverContext {
   engine: Engine;
   loop: Pick<Loop, 'read'>;
 }
@@ -69,7 +69,7 @@ export async function canMirror(): Promise<boolean> {
 
 /** Standbys have a call of their own, which checks who sends. */
 export function serveMirrorCall(
-  context: ReceiverContext,
+  context: MirrorReceiverContext,
   request: unknown,
   stream: CallStream,
 ): Promise<void> {
@@ -80,7 +80,7 @@ export function serveMirrorCall(
 
 /** Takes syncs until the sender closes. */
 export async function serveMirror(
-  context: ReceiverContext,
+  context: MirrorReceiverContext,
   request: unknown,
   stream: CallStream,
   onWhole?: MirrorHooks['onWhole'],
@@ -103,7 +103,7 @@ export async function serveMirror(
 
 /** Prepares the mirrors, and lets the child that `connect` starts receive into them. */
 export async function receiveMirror(
-  { engine, loop }: ReceiverContext,
+  { engine, loop }: MirrorReceiverContext,
   request: MirrorRequest,
   hooks: MirrorHooks,
   connect: (catalog: CatalogWriter) => Promise<BulkChannel<MirrorProgram>>,
@@ -166,7 +166,7 @@ async function prepare(store: MirrorStore, volume: string, { purpose }: MirrorRe
   if (former && !(await settledWithin(former.ended, ENDING_MS, { ref: false })))
     throw new Error(`another copy of ${volume} has not finished yet: try again`);
   await catchUpMirror(store, volume, purpose);
-  await updateCatalog(store, [volume], purpose, () => ({}));
+  await updateMirrorCatalog(store, [volume], purpose, () => ({}));
   if (existsSync(mirrorDataPath(home))) return;
   await removeFolder(home);
   mkdirSync(dirname(home), { recursive: true });
@@ -194,17 +194,17 @@ function catalogOf(
       if (purpose === 'standby') return;
       expectUnread();
       if (volumes.some((volume) => catalogEntry(store, volume, purpose)?.copies.length))
-        await updateCatalog(store, volumes, purpose, () => ({ copies: [] }));
+        await updateMirrorCatalog(store, volumes, purpose, () => ({ copies: [] }));
       // A reader may have come while the record was written.
       expectUnread();
     },
     async commit(takenAtMs) {
       expectAccepted();
-      await updateCatalog(store, volumes, purpose, ({ copies }) => ({
+      await updateMirrorCatalog(store, volumes, purpose, ({ copies }) => ({
         copies: [...copies, { number: (copies.at(-1)?.number ?? 0) + 1, takenAtMs, note }],
         together: volumes,
       }));
-      if (purpose === 'standby') catchUpSoon(store, volumes[0]!, purpose);
+      if (purpose === 'standby') catchUpMirrorSoon(store, volumes[0]!, purpose);
       hooks.onWhole?.({ volumes, takenAtMs, note });
     },
   };
@@ -225,7 +225,7 @@ async function seedMirror(
   purpose: MirrorPurpose,
 ): Promise<boolean> {
   const folder = mirrorDataPath(mirrorFolder(store, volume, purpose));
-  if (purpose === 'standby' || !hasReflinks(folder)) return false;
+  if (purpose === 'standby' || !supportsReflinks(folder)) return false;
   if (readdirSync(folder).length > 0) return false;
   let from: string | null = mirrorDataPath(mirrorFolder(store, volume, 'standby'));
   if ((await engine.volumes([volume], false)).length > 0)

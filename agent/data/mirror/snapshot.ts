@@ -3,7 +3,7 @@ import { volumeHome } from '../../../protocol/model/volumes/home.ts';
 import { retry } from '../../base/waiting.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { DataLocks } from '../volumes/locks.ts';
-import { acquireMirrorCopy, listMirrors, type MirrorCopy, removeMirror } from './copies.ts';
+import { acquireMirrorCopy, type HeldMirrorCopy, listMirrors, removeMirror } from './copies.ts';
 import { type MirrorContext, type MirrorOptions, openMirror } from './open.ts';
 
 const RETRY_MS = 30_000;
@@ -17,7 +17,7 @@ export interface VolumeSnapshot {
   /** Copies most files while the tasks run. */
   prepare(): Promise<unknown>;
   /** Completes the copies in one pause, and holds them for reading, in the order of the volumes. */
-  take(): Promise<{ copies: MirrorCopy[]; pauseMs: number }>;
+  take(): Promise<{ copies: HeldMirrorCopy[]; pauseMs: number }>;
   /** Deletes the copies. Never throws. */
   remove(): Promise<void>;
 }
@@ -45,7 +45,7 @@ export async function openSnapshot(context: SnapshotContext, options: Options): 
     prepare: () => mirror.sync('running'),
     async take() {
       const { pauseMs } = await mirror.sync('frozen').finally(mirror.close);
-      const copies: MirrorCopy[] = [];
+      const copies: HeldMirrorCopy[] = [];
       for (const volume of volumes) {
         const copy = await acquireMirrorCopy(context, volume, purpose);
         if (!copy) throw new Error(`the copy of ${volume} was removed in the meantime`);
@@ -69,7 +69,7 @@ export function expectVolumesHere({ loop }: MirrorContext, volumes: readonly str
 /**
  * Removes the copies that a killed agent has left, as soon as the engine answers (rule D21). Never throws.
  */
-export function removeLeftSnapshots(engine: Engine, beforeMs = Date.now()): Promise<void> {
+export function removeLeftoverSnapshots(engine: Engine, beforeMs = Date.now()): Promise<void> {
   async function remove(): Promise<void> {
     for (const { volume, purpose, touchedAtMs } of await listMirrors({ engine }))
       if (SHORT_LIVED.some((one) => one === purpose) && touchedAtMs < beforeMs)

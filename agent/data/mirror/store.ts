@@ -10,7 +10,7 @@ import { isBindPath } from '../../../protocol/base/formats/folder.ts';
 import { createSerialQueue, type SerialQueue } from '../../base/serial-queue.ts';
 import { writeStateFileAsync } from '../../base/state-file.ts';
 import { firstLineOf, oneLine } from '../../base/system/error-text.ts';
-import { openPeerlessChannel } from '../../between/bulk/channel.ts';
+import { openLoneBulkChild } from '../../between/bulk/channel.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { mirrorDataPath, mirrorJournalFile } from './paths.ts';
 import type { MirrorProgram } from './program.ts';
@@ -90,7 +90,7 @@ const catalogOf = ({ root }: MirrorStore): string => join(root, 'catalog.json');
 /**
  * A mirror without its folder has no copy: the folder was installed just before a crash, or deleted by hand.
  */
-export function readCatalog(store: MirrorStore): CatalogEntry[] {
+export function readMirrorCatalog(store: MirrorStore): CatalogEntry[] {
   const file = catalogOf(store);
   const all: CatalogEntry[] = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : [];
   return all.map((one) =>
@@ -103,20 +103,20 @@ export const catalogEntry = (
   volume: string,
   purpose: MirrorPurpose,
 ): CatalogEntry | undefined =>
-  readCatalog(store).find((one) => one.volume === volume && one.purpose === purpose);
+  readMirrorCatalog(store).find((one) => one.volume === volume && one.purpose === purpose);
 
 /**
  * Changes the records of some volumes in one step that outlasts a loss of power. Null deletes a record. The
  * agent goes on meanwhile, since a flush may take seconds on a disk that receives a copy.
  */
-export const updateCatalog = (
+export const updateMirrorCatalog = (
   store: MirrorStore,
   volumes: readonly string[],
   purpose: MirrorPurpose,
   change: (stored: CatalogEntry) => Partial<CatalogEntry> | null,
 ): Promise<void> =>
   store.inCatalog(async () => {
-    const all = readCatalog(store);
+    const all = readMirrorCatalog(store);
     const isMeant = (one: CatalogEntry): boolean => one.purpose === purpose && volumes.includes(one.volume);
     const changed = volumes.flatMap((volume) => {
       const blank = { volume, purpose, copies: [], together: [volume], touchedAtMs: 0 };
@@ -173,11 +173,11 @@ export async function applyJournals(
   const [, ...waiting] = await syncedCopies(store, volume, purpose);
   if (waiting.length === 0) return;
   const home = mirrorFolder(store, volume, purpose);
-  const channel = openPeerlessChannel<MirrorProgram>(MIRROR_PROGRAM_URL, {});
+  const channel = openLoneBulkChild<MirrorProgram>(MIRROR_PROGRAM_URL, {});
   try {
     for (const { number } of waiting) {
       await channel.child.applyJournal(home, number);
-      await updateCatalog(store, [volume], purpose, ({ copies }) => ({
+      await updateMirrorCatalog(store, [volume], purpose, ({ copies }) => ({
         copies: copies.filter((one) => one.number >= number),
       }));
       await sweepMirror(store, volume, purpose, false);
@@ -205,7 +205,7 @@ export async function catchUpMirror(
 }
 
 /** The journals stay if this fails, so the next reader or sync tries again, and reports the reason. */
-export const catchUpSoon = (store: MirrorStore, volume: string, purpose: MirrorPurpose): void =>
+export const catchUpMirrorSoon = (store: MirrorStore, volume: string, purpose: MirrorPurpose): void =>
   void store.inTurn(() => catchUpMirror(store, volume, purpose)).catch(() => undefined);
 
 /**

@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { integer, object, optional, text } from '../../../protocol/base/wire/shape.ts';
 import { OutcomeUnknown } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { PeerSessionError, remoteSession, serveSession } from '../../between/calls/exec.ts';
+import { PeerSessionError, remoteExecSession, serveExecSession } from '../../between/calls/exec.ts';
 import type { CalledHost } from '../../between/calls/opening.ts';
 import { OUTPUT_ONLY_SESSION } from '../../drivers/engine/copy.ts';
 import type { ExecOutput, ExecSession } from '../../drivers/engine/engine.ts';
@@ -53,22 +53,22 @@ export function asExecSession({ news, close }: MoveSession, format: Format): Exe
   return { ...OUTPUT_ONLY_SESSION, output: output(), close };
 }
 
-export function serveMove(
+export function serveVolumeMove(
   move: (request: MoveRequest) => Promise<MoveSession>,
   request: unknown,
   stream: CallStream,
 ): Promise<void> {
   const options = wanted(request, 'request');
-  return serveSession(async () => asExecSession(await move(options), AS_JSON), stream);
+  return serveExecSession(async () => asExecSession(await move(options), AS_JSON), stream);
 }
 
 /** Throws CallRefused when the other host cannot move the volume. */
-export async function remoteMove(
+export async function remoteVolumeMove(
   stream: CallStream,
   peer: CalledHost,
   request: MoveRequest & { caller: string | null },
 ): Promise<MoveSession> {
-  const session = await remoteSession(stream, 'moveLive', request, peer);
+  const session = await remoteExecSession(stream, 'moveLive', request, peer);
   async function* news(): AsyncIterable<MoveEvent> {
     try {
       for await (const { bytes } of session.output) {

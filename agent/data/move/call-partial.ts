@@ -6,7 +6,7 @@ import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import { type AskContext, answeredOnly, type HostAnswer } from '../../between/calls/ask-hosts.ts';
 import { queryCall } from '../../between/calls/question.ts';
 import { volumeNameShape } from '../volumes/call-volumes.ts';
-import type { PartialMoves, UnfinishedMove } from './partial-moves.ts';
+import type { PartialMove, PartialMoveStore } from './partial-moves.ts';
 
 const LOOK_MS = 2_000;
 /** Many files take long to delete. */
@@ -20,15 +20,15 @@ export const partialMovesCall = queryCall({
   wanted: request,
   key: 'moves',
   answer: list(object({ ...move, untilMs: integer() }), 10_000),
-  async here({ partialMoves }: { partialMoves: PartialMoves }, { drop }) {
+  async here({ partialMoves }: { partialMoves: PartialMoveStore }, { drop }) {
     if (drop) await partialMoves.drop(drop.volume, drop.host);
     return partialMoves.list();
   },
 });
 
-export type PartialsContext = AskContext & { partialMoves: PartialMoves };
+export type PartialMovesContext = AskContext & { partialMoves: PartialMoveStore };
 
-const ask = (member: PartialsContext, hosts: Iterable<HostId>, drop?: { volume: string; host: HostId }) =>
+const ask = (member: PartialMovesContext, hosts: Iterable<HostId>, drop?: { volume: string; host: HostId }) =>
   partialMovesCall.ask(member, [...new Set(hosts)], drop ? DROP_MS : LOOK_MS, { drop });
 
 const holdersOf = (volumes: readonly VolumeInfo[]): HostId[] =>
@@ -38,7 +38,7 @@ const holdersOf = (volumes: readonly VolumeInfo[]): HostId[] =>
  * A target's own answer overrides what sources say about it: it may have got the whole volume since, or from
  * another source.
  */
-export function mergePartialMoves(asked: readonly HostAnswer<UnfinishedMove[]>[]): UnfinishedMove[] {
+export function mergePartialMoves(asked: readonly HostAnswer<PartialMove[]>[]): PartialMove[] {
   const answers = answeredOnly(asked);
   return answers.flatMap(({ host: teller, answer: moves }) =>
     moves.filter(({ host }) => host === teller || !answers.some((one) => one.host === host)),
@@ -47,7 +47,7 @@ export function mergePartialMoves(asked: readonly HostAnswer<UnfinishedMove[]>[]
 
 /** Adds to each volume the interrupted moves that the hosts with its copies know of. */
 export async function withPartialMoves(
-  member: PartialsContext,
+  member: PartialMovesContext,
   volumes: VolumeInfo[],
 ): Promise<VolumeInfo[]> {
   const moves = mergePartialMoves(await ask(member, holdersOf(volumes)));
@@ -67,7 +67,7 @@ export async function withPartialMoves(
  * target did not delete it.
  */
 export async function dropPartialMove(
-  member: PartialsContext,
+  member: PartialMovesContext,
   drop: { volume: string; host: HostId },
   sources: readonly HostId[],
 ): Promise<string | null> {

@@ -1,6 +1,6 @@
 /** Moves volumes from this host to another host, with the tasks that need them. */
 import { PassThrough } from 'node:stream';
-import { pullOf } from '../../../protocol/auction/images/pull.ts';
+import { pullOpOf } from '../../../protocol/auction/images/pull.ts';
 import { tasksMovingWith } from '../../../protocol/auction/placement/volume-users.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
@@ -10,7 +10,7 @@ import { formatBytes } from '../../../protocol/base/text/bytes.ts';
 import {
   bestMoveTarget,
   checkVolumeMove,
-  startsTaskWithoutData,
+  isStartingOnMovedData,
   type VolumeMove,
 } from '../../../protocol/control/commands/volumes/move.ts';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
@@ -21,7 +21,7 @@ import type { VolumeFreeze } from '../../drivers/engine/engine.ts';
 import { prepareImageOn } from '../../features/images/prepare.ts';
 import { MirrorUnsupported } from '../mirror/open.ts';
 import { runCoreCommand } from '../volumes/decide.ts';
-import { prepareSpareMark } from '../volumes/spare.ts';
+import { prepareReplaceableMark } from '../volumes/spare.ts';
 import { openBlockTransfer } from './by-blocks.ts';
 import { openTarTransfer } from './by-tar.ts';
 import { prepareMoveSource, readOnlyMountNotes } from './source.ts';
@@ -153,7 +153,7 @@ async function carry(
 
 /** Has the target fetch the images now. Otherwise it would pull them while the tasks are down. */
 async function bringImages({ member, host, name, over, tell }: ActiveMove, volume: string): Promise<void> {
-  const pulls = [...servicesOf(member, volume).values()].map(pullOf);
+  const pulls = [...servicesOf(member, volume).values()].map(pullOpOf);
   const brought = Promise.all(
     [...new Map(pulls.map((pull) => [JSON.stringify(pull), pull])).values()].map((pull) =>
       prepareImageOn(member, host, pull, (news) => {
@@ -195,7 +195,7 @@ async function handOver(
     // Errors are ignored: without the spare mark, only a move back to this host would be refused.
     const named = filled.filter((name) => !isBindPath(name));
     const marks = await Promise.allSettled(
-      named.map((name) => engine.volumeFolder(name).then(prepareSpareMark)),
+      named.map((name) => engine.volumeFolder(name).then(prepareReplaceableMark)),
     );
     await way.whileStopped(freezes);
     for (const freeze of freezes) await freeze.commit();
@@ -212,7 +212,7 @@ async function handOver(
     for (const mark of marks) if (mark.status === 'fulfilled') tryOr(undefined, mark.value);
     // Keep the freeze until the starts that began before the handover have ended. Otherwise a container would
     // run on the former copy.
-    await until(() => !loop.read(startsTaskWithoutData), { everyMs: LOOK_MS, forMs: STARTING_MS });
+    await until(() => !loop.read(isStartingOnMovedData), { everyMs: LOOK_MS, forMs: STARTING_MS });
   } finally {
     await Promise.all(freezes.map((freeze) => freeze.release()));
   }

@@ -9,7 +9,7 @@ import { PARTIAL_MOVE_KEPT_HOURS } from '../../../protocol/base/words/moves.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 
-export interface UnfinishedMove {
+export interface PartialMove {
   volume: string;
   /** the target */
   host: HostId;
@@ -17,9 +17,9 @@ export interface UnfinishedMove {
   untilMs: number;
 }
 
-export interface PartialMoves {
+export interface PartialMoveStore {
   /** Leaves out the moves that are under way. */
-  list(): UnfinishedMove[];
+  list(): PartialMove[];
   /** Lists a move before its first byte. The returned function ends it; `isDone`: nothing is left to keep. */
   begin(volumes: readonly string[], host: HostId): (isDone: boolean) => void;
   /** Forgets a move, and deletes its files if this host is the target. Rejects with a one-line error. */
@@ -28,7 +28,7 @@ export interface PartialMoves {
 }
 
 /** `untilMs` is null while the move is under way. */
-type Entry = Omit<UnfinishedMove, 'untilMs'> & { untilMs: number | null };
+type Entry = Omit<PartialMove, 'untilMs'> & { untilMs: number | null };
 
 const KEPT_MS = PARTIAL_MOVE_KEPT_HOURS * 3_600_000;
 const LOOK_EVERY_S = 60;
@@ -36,11 +36,11 @@ const LOOK_EVERY_S = 60;
 const keyOf = (volume: string, host: HostId): string => `${host} ${volume}`;
 
 /** `remove` deletes the files of a move to this host. */
-export function openPartialMoves(
+export function openPartialMoveStore(
   file: string,
   self: HostId,
   remove: (volume: string) => Promise<void>,
-): PartialMoves {
+): PartialMoveStore {
   const entries = new Map<string, Entry>();
   let stopLooking: (() => void) | undefined;
 
@@ -53,8 +53,8 @@ export function openPartialMoves(
   /** A full disk must not hide the outcome of a move. The stored entry then expires by itself. */
   const storeIfPossible = (): void => tryOr(undefined, store);
 
-  const list = (): UnfinishedMove[] =>
-    [...entries.values()].filter((entry): entry is UnfinishedMove => entry.untilMs !== null);
+  const list = (): PartialMove[] =>
+    [...entries.values()].filter((entry): entry is PartialMove => entry.untilMs !== null);
 
   function expire(): void {
     for (const { volume, host, untilMs } of list())

@@ -2,18 +2,18 @@
 import type { VolumeInfo } from '../../../protocol/base/contract/volume-info.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { RouteRequest } from '../../between/operations/own-routes.ts';
-import { dropPartialMove, type PartialsContext, withPartialMoves } from './call-partial.ts';
+import { dropPartialMove, type PartialMovesContext, withPartialMoves } from './call-partial.ts';
 
 type PartialMove = NonNullable<VolumeInfo['partialMoves']>[number];
 
-async function movesOf(member: PartialsContext, volume: VolumeInfo): Promise<PartialMove[]> {
+async function movesOf(member: PartialMovesContext, volume: VolumeInfo): Promise<PartialMove[]> {
   const [found] = await withPartialMoves(member, [volume]);
   return found?.partialMoves ?? [];
 }
 
 /** Returns a note if the files stay. */
 async function drop(
-  member: PartialsContext,
+  member: PartialMovesContext,
   { name, copies }: VolumeInfo,
   move: PartialMove,
 ): Promise<string[]> {
@@ -29,7 +29,7 @@ async function drop(
  * the same host is spared, since the error of an interrupted move recommends this command.
  */
 export async function removeNamedPartialMove(
-  member: PartialsContext,
+  member: PartialMovesContext,
   request: RouteRequest,
   volume: VolumeInfo,
 ) {
@@ -53,7 +53,7 @@ export async function removeNamedPartialMove(
  * stay.
  */
 export async function removeAllPartialMoves(
-  member: PartialsContext,
+  member: PartialMovesContext,
   request: RouteRequest,
   volume: VolumeInfo,
 ): Promise<string[]> {

@@ -2,7 +2,7 @@
 import { realpathSync } from 'node:fs';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { isBindPath, isWithin } from '../../../protocol/base/formats/folder.ts';
+import { isBindPath, isPathWithin } from '../../../protocol/base/formats/folder.ts';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import { readOnlyBindsOf } from '../../../protocol/model/services/read-folders.ts';
 import {
@@ -10,7 +10,7 @@ import {
   foldersOverlap,
   foldersWrittenOn,
 } from '../../../protocol/model/volumes/movable.ts';
-import { isResponsive } from '../../base/system/mounts.ts';
+import { isMountResponsive } from '../../base/system/mounts.ts';
 import { prepareVolumeFolder } from '../../drivers/engine/replace-folder.ts';
 import { expectVolume } from '../tar/pack.ts';
 import { expectMountVisible, expectMovableFolder } from '../volumes/bind-mounts.ts';
@@ -32,7 +32,7 @@ export async function prepareMoveSource({ engine, loop }: MoveContext, volume: s
   );
   // The records know nothing of symbolic links.
   for (const other of loop.read((state) => foldersWrittenOn(state, [state.self]))) {
-    if (other === volume || !(await isResponsive(other))) continue;
+    if (other === volume || !(await isMountResponsive(other))) continue;
     const resolved = tryOr(other, () => realpathSync(other));
     if (foldersOverlap(real, resolved)) throw new Error(folderOverlapError(volume, other));
   }
@@ -44,7 +44,7 @@ export async function prepareMoveSource({ engine, loop }: MoveContext, volume: s
 export const readOnlyMountNotes = ({ volumes, name }: ActiveMove, specs: readonly ServiceSpec[]): string[] =>
   specs.flatMap((spec) =>
     readOnlyBindsOf(spec).flatMap(({ Source }) => {
-      const parts = volumes.filter((one) => isBindPath(one) && one !== Source && isWithin(one, Source));
+      const parts = volumes.filter((one) => isBindPath(one) && one !== Source && isPathWithin(one, Source));
       if (parts.length === 0) return [];
       return `${spec.Name} reads ${Source}, but the move only takes ${parts.join(', ')}: copy any other files to ${name} yourself`;
     }),

@@ -23,7 +23,7 @@ const wanted = object({ volumes: list(volumeNameShape, 1_000) });
 const order = object({ install: flag });
 const outcome = object({ failed: optional(text(2_000)) });
 
-export async function serveTakeVolumes(
+export async function serveMoveTarget(
   member: MoveContext,
   request: unknown,
   stream: CallStream,

@@ -9,10 +9,10 @@ import type { ImagePullContext } from '../../features/images/prepare.ts';
 import type { Core } from '../../loop/core.ts';
 import type { VolumeArrivals } from '../volumes/arrivals.ts';
 import type { DataLocks } from '../volumes/locks.ts';
-import type { PartialsContext } from './call-partial.ts';
+import type { PartialMovesContext } from './call-partial.ts';
 
 export type MoveContext = Core &
-  PartialsContext &
+  PartialMovesContext &
   ImagePullContext & { engine: Engine & VolumeArrivals; locks: Pick<DataLocks, 'moved'> };
 
 export type MoveEvent =

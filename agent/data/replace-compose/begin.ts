@@ -8,19 +8,19 @@ import { appendToError, type Operation } from '../../between/operations/operatio
 import type { RouteRequest } from '../../between/operations/own-routes.ts';
 import type { PlannedOperation } from '../../between/operations/registry.ts';
 import { keepOriginalError, runStepOnHost } from '../../between/operations/step.ts';
-import { refuseWorker } from '../../features/inputs/worker.ts';
+import { refuseOnWorker } from '../../features/inputs/worker.ts';
 import type { ApiAnswer } from '../../loop/core.ts';
 import { findComposeProject, hostNamesText } from './find.ts';
-import type { ReplaceContext } from './journal.ts';
+import type { ComposeReplaceContext } from './journal.ts';
 import { replaceCompose } from './replace.ts';
-import { readReplaceRequest } from './request.ts';
+import { readComposeReplaceRequest } from './request.ts';
 
 export function beginReplaceCompose(
-  member: ReplaceContext,
+  member: ComposeReplaceContext,
   { body, caller }: RouteRequest,
 ): PlannedOperation<ApiAnswer<ReplaceComposeResult>> {
-  const { stack } = readReplaceRequest(body).deploy;
-  refuseWorker(member);
+  const { stack } = readComposeReplaceRequest(body).deploy;
+  refuseOnWorker(member);
   const run: Operation<ApiAnswer<ReplaceComposeResult>> = async (report) => {
     const { host, others } = await findComposeProject(member, stack);
     if (others.length > 0)

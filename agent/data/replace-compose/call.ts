@@ -10,7 +10,7 @@ import { composeCounts } from './containers.ts';
 const count = integer(0, 1_000_000);
 const request = object({ stack: text(300) });
 
-export const composeProjectCall = queryCall({
+export const composeCountsCall = queryCall({
   call: 'composeProject',
   wanted: request,
   answer: object({ running: count, all: count, tasks: count }),

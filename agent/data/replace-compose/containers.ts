@@ -69,7 +69,7 @@ const inspect = (docker: DockerApi, id: string): Promise<Inspected | null> =>
     .call<Inspected>('show a container', ENGINE_TIMING.callMs, (docker) => docker.getContainer(id).inspect())
     .catch((error) => (isStatus(error, 404) ? null : Promise.reject(error)));
 
-export async function readProject(docker: DockerApi, stack: string): Promise<ComposeContainer[]> {
+export async function readComposeContainers(docker: DockerApi, stack: string): Promise<ComposeContainer[]> {
   const listed = await listProject(docker, stack);
   const found = await Promise.all(listed.map(({ Id }) => inspect(docker, Id)));
   return found.flatMap((one) => (one ? containerOf(one) : [])).sort((a, b) => a.name.localeCompare(b.name));

@@ -4,7 +4,7 @@ import { hostName, liveHosts } from '../../../protocol/membership/verdict/view.t
 import { ApiError } from '../../base/api-error.ts';
 import { type AskContext, type HostAnswer, hostsNotLeft } from '../../between/calls/ask-hosts.ts';
 import type { DockerApi } from '../../drivers/engine/docker/connection.ts';
-import { composeProjectCall } from './call.ts';
+import { composeCountsCall } from './call.ts';
 import type { ComposeCounts } from './containers.ts';
 
 const ASK_MS = 5_000;
@@ -17,7 +17,7 @@ export const askForComposeCounts = (
   member: ComposeContext,
   stack: string,
   hosts = hostsNotLeft(member),
-): Promise<HostAnswer<ComposeCounts>[]> => composeProjectCall.ask(member, hosts, ASK_MS, { stack });
+): Promise<HostAnswer<ComposeCounts>[]> => composeCountsCall.ask(member, hosts, ASK_MS, { stack });
 
 export const hostsWithContainers = (
   asked: readonly HostAnswer<ComposeCounts>[],
@@ -59,7 +59,7 @@ export async function composeHosts(member: ComposeContext, stack: string | null)
     isNew: ![...state.services.values()].some((service) => service.stack === stack),
   }));
   if (stack === null || !isNew) return [];
-  const asked = await composeProjectCall.ask(member, live, NOTE_MS, { stack }, { isOptional: true });
+  const asked = await composeCountsCall.ask(member, live, NOTE_MS, { stack }, { isOptional: true });
   return hostsWithContainers(asked, 'running')
     .map((host) => hostNamesText(member, [host]))
     .sort();

@@ -3,7 +3,7 @@
  * serves.
  */
 
-import { pullOf } from '../../../protocol/auction/images/pull.ts';
+import { pullOpOf } from '../../../protocol/auction/images/pull.ts';
 import type { ProgressRow } from '../../../protocol/base/contract/operations.ts';
 import { withoutDigest } from '../../../protocol/base/formats/image-name.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
@@ -17,14 +17,14 @@ import { MAX_TIMER_MS } from '../../base/waiting.ts';
 import { calledHostOf } from '../../between/calls/reach.ts';
 import type { OnProgress } from '../../between/operations/operation.ts';
 import { type ImagePull, type PreparedImage, prepareImageOn } from '../../features/images/prepare.ts';
-import type { ReplaceContext } from './journal.ts';
+import type { ComposeReplaceContext } from './journal.ts';
 
 /**
  * Throws a one-line error if a host cannot get an image, or if no bytes move for `DEFAULT_WAIT_TIMEOUT_MS` or
  * a longer `timeoutMs`.
  */
-export async function prepareImages(
-  member: ReplaceContext,
+export async function prefetchStackImages(
+  member: ComposeReplaceContext,
   plan: ComposeReplacePlan,
   { timeoutMs = 0 }: WaitLimits,
   report: OnProgress,
@@ -35,7 +35,9 @@ export async function prepareImages(
       const { spec } = pinImageDigest(state, serviceNamed(state, given.Name), given, command.tags ?? {});
       const tasks = services.find(({ service }) => service === spec.Name)?.tasks ?? [];
       const hosts = [...new Set(tasks.flatMap(({ to }) => to ?? []))].map((name) => findHost(state, name));
-      return hosts.flatMap((host) => (isFailure(host) ? [] : { name: spec.Name, host, pull: pullOf(spec) }));
+      return hosts.flatMap((host) =>
+        isFailure(host) ? [] : { name: spec.Name, host, pull: pullOpOf(spec) },
+      );
     }),
   );
   const begun = new Map<string, Promise<Partial<PreparedImage>>>();
@@ -52,7 +54,7 @@ export async function prepareImages(
 }
 
 /** Reports the bytes of all pulls as one table. `stalled` rejects when none has moved for `stallMs`. */
-function watchPulls(member: ReplaceContext, stallMs: number, report: OnProgress) {
+function watchPulls(member: ComposeReplaceContext, stallMs: number, report: OnProgress) {
   const rows: ProgressRow[] = [];
   const lineOf = ({ name, host, detail, state }: ProgressRow): string =>
     `${name} on ${host}: ${detail ?? state}`;

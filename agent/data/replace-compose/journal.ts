@@ -13,7 +13,7 @@ import type { PlatformsContext } from '../../features/gather/platforms.ts';
 import type { ImagePullContext } from '../../features/images/prepare.ts';
 import type { Core } from '../../loop/core.ts';
 import type { DataLocks } from '../volumes/locks.ts';
-import type { WaitContext } from './watch.ts';
+import type { TaskWaitContext } from './watch.ts';
 
 /** A replacement that is under way, with all that is needed to finish it or to undo it. */
 export interface ComposeJournalEntry {
@@ -33,10 +33,10 @@ interface Journal {
   remove(stack: string): void;
 }
 
-export type ReplaceContext = Core &
+export type ComposeReplaceContext = Core &
   PlatformsContext &
   ImagePullContext &
-  WaitContext & {
+  TaskWaitContext & {
     identity: { mesh: MeshId };
     journal: Journal;
     locks: Pick<DataLocks, 'replaced'>;

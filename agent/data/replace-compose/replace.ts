@@ -5,11 +5,11 @@ import type { ReplaceComposeResult } from '../../../protocol/base/contract/opera
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { Caller } from '../../../protocol/base/contract/rights.ts';
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
-import { pairResults } from '../../../protocol/base/wait/standing.ts';
+import { pairSpecsWithResults } from '../../../protocol/base/wait/standing.ts';
 import type { WaitLimits } from '../../../protocol/base/wait/waiting.ts';
 import {
   type ComposeReplacePlan,
-  planReplacement,
+  planComposeReplace,
   type StackDeployCommand,
 } from '../../../protocol/control/commands/deploy/replace-compose.ts';
 import {
@@ -26,23 +26,27 @@ import { firstLineOf } from '../../base/system/error-text.ts';
 import type { OnProgress, Operation } from '../../between/operations/operation.ts';
 import type { DockerApi } from '../../drivers/engine/docker/connection.ts';
 import { isKeptVolumePath } from '../../drivers/engine/docker/image-files.ts';
-import { findPlatforms } from '../../features/gather/platforms.ts';
+import { findImagePlatforms } from '../../features/gather/platforms.ts';
 import { resolveImageTags } from '../../features/gather/tags.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
-import { type ApiAnswer, submit } from '../../loop/core.ts';
-import { findVolumes } from '../volumes/find.ts';
-import { readProject, setRestartPolicy, stopComposeContainer } from './containers.ts';
+import { type ApiAnswer, submitCommand } from '../../loop/core.ts';
+import { gatherVolumeFindings } from '../volumes/find.ts';
+import { readComposeContainers, setRestartPolicy, stopComposeContainer } from './containers.ts';
 import { hostNamesText } from './find.ts';
-import { prepareImages } from './images.ts';
-import type { ComposeJournalEntry, ReplaceContext } from './journal.ts';
-import { readReplaceRequest } from './request.ts';
-import { undoReplacement } from './undo.ts';
+import { prefetchStackImages } from './images.ts';
+import type { ComposeJournalEntry, ComposeReplaceContext } from './journal.ts';
+import { readComposeReplaceRequest } from './request.ts';
+import { undoComposeReplacement } from './undo.ts';
 import { untilRunning } from './watch.ts';
 
 export const replaceCompose =
-  (member: ReplaceContext, body: unknown, caller: Caller): Operation<ApiAnswer<ReplaceComposeResult>> =>
+  (
+    member: ComposeReplaceContext,
+    body: unknown,
+    caller: Caller,
+  ): Operation<ApiAnswer<ReplaceComposeResult>> =>
   async (report) => {
-    const { deploy, limits, dryRun } = readReplaceRequest(body);
+    const { deploy, limits, dryRun } = readComposeReplaceRequest(body);
     const { docker } = member;
     if (!docker)
       throw new ApiError('NOT_FOUND', 'this host has no Docker, so it cannot be running a Compose project');
@@ -52,13 +56,13 @@ export const replaceCompose =
         ...deploy,
         caller: caller.name,
         tags,
-        platforms: await findPlatforms(member, deploy, tags),
+        platforms: await findImagePlatforms(member, deploy, tags),
       };
       const first = await plan(member, docker, given);
       for (const note of first.notes) report({ note });
       if (dryRun) return { data: resultOf(member, first, first.services) };
       report({ step: 'getting the images' });
-      await prepareImages(member, first, limits, report);
+      await prefetchStackImages(member, first, limits, report);
       // Plan again, since a pull may have taken hours.
       return carryOut(member, docker, await plan(member, docker, given), limits, report);
     });
@@ -68,7 +72,7 @@ export const replaceCompose =
  * Goes on with the replacements that an earlier agent has left: it waits for a stack that was deployed, and
  * undoes all others.
  */
-export function resumeReplacements(member: ReplaceContext): void {
+export function resumeComposeReplacements(member: ComposeReplaceContext): void {
   const { docker, journal, log } = member;
   if (!docker) return;
   for (const entry of journal.entries()) {
@@ -83,7 +87,7 @@ export function resumeReplacements(member: ReplaceContext): void {
   }
 }
 
-async function alone<T>(member: ReplaceContext, stack: string, action: () => Promise<T>): Promise<T> {
+async function alone<T>(member: ComposeReplaceContext, stack: string, action: () => Promise<T>): Promise<T> {
   const busy = member.locks.replaced;
   if (busy.has(stack))
     throw new ApiError(
@@ -95,13 +99,13 @@ async function alone<T>(member: ReplaceContext, stack: string, action: () => Pro
 }
 
 async function plan(
-  member: ReplaceContext,
+  member: ComposeReplaceContext,
   docker: DockerApi,
   deploy: StackDeployCommand,
 ): Promise<ComposeReplacePlan> {
   const [containers, volumes] = await Promise.all([
-    readProject(docker, deploy.stack),
-    findVolumes(member, deploy),
+    readComposeContainers(docker, deploy.stack),
+    gatherVolumeFindings(member, deploy),
   ]);
   if (!containers.some(({ isRunning }) => isRunning))
     throw new ApiError(
@@ -118,13 +122,13 @@ async function plan(
   const scratch = await scratchOf(member, docker, containers);
   return orFail(
     member.loop.read((state) =>
-      planReplacement(state, { ...deploy, volumes }, { containers, realPaths, scratch }),
+      planComposeReplace(state, { ...deploy, volumes }, { containers, realPaths, scratch }),
     ),
   );
 }
 
 async function scratchOf(
-  { identity }: ReplaceContext,
+  { identity }: ComposeReplaceContext,
   connection: DockerApi,
   containers: ComposeContainer[],
 ): Promise<string[]> {
@@ -140,7 +144,7 @@ async function scratchOf(
 }
 
 async function carryOut(
-  member: ReplaceContext,
+  member: ComposeReplaceContext,
   docker: DockerApi,
   planned: ComposeReplacePlan,
   limits: WaitLimits,
@@ -160,20 +164,20 @@ async function carryOut(
       update({ stopping: group.map(({ id }) => id) });
       await Promise.all(group.map((container) => stopComposeContainer(docker, container)));
     }
-    const running = (await readProject(docker, deploy.stack)).filter(({ isRunning }) => isRunning);
+    const running = (await readComposeContainers(docker, deploy.stack)).filter(({ isRunning }) => isRunning);
     if (running.length > 0)
       throw new Error(`something has started ${containerNamesText(running)} in the meantime`);
     for (const { service, number, hostname, data, isOneOff } of containers)
       for (const { source: volume } of hostname && !isOneOff ? data : [])
         if (isVolumeName(volume))
-          await submit(member, {
+          await submitCommand(member, {
             command: 'nameTasks',
             volume,
             hostnames: [[`${service}.${number}`, hostname ?? '']],
           });
     report({ step: `starting the stack ${deploy.stack}` });
-    const answer = await submit<DeployResult[]>(member, deploy);
-    const wanted = pairResults(deploy.services, answer.data);
+    const answer = await submitCommand<DeployResult[]>(member, deploy);
+    const wanted = pairSpecsWithResults(deploy.services, answer.data);
     update({ stopping: [], wanted });
     for (const note of answer.data.flatMap(({ notes = [] }) => notes)) report({ note });
     await untilRunning(member, wanted, limits, report);
@@ -186,7 +190,7 @@ async function carryOut(
  * client may be gone.
  */
 async function orUndo<T>(
-  member: ReplaceContext,
+  member: ComposeReplaceContext,
   docker: DockerApi,
   entry: ComposeJournalEntry,
   report: OnProgress,
@@ -206,7 +210,7 @@ async function orUndo<T>(
       // A full disk may be why the tasks failed, and must not keep the project down.
       log('warn', firstLineOf(fault));
     }
-    const outcome = await undoReplacement(member, docker, entry, report);
+    const outcome = await undoComposeReplacement(member, docker, entry, report);
     const line = `${stack} was not replaced: ${firstLineOf(error)}; ${outcome}`;
     log('warn', line);
     throw new ApiError('NOT_RUNNING', line);
@@ -216,7 +220,7 @@ async function orUndo<T>(
 }
 
 const resultOf = (
-  member: ReplaceContext,
+  member: ComposeReplaceContext,
   { containers, handovers }: ComposeReplacePlan,
   services: ReplaceComposeResult['services'],
 ): ReplaceComposeResult => ({

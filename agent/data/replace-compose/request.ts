@@ -2,11 +2,11 @@
 import { z } from 'zod';
 import type { WaitLimits } from '../../../protocol/base/wait/waiting.ts';
 import type { StackDeployCommand } from '../../../protocol/control/commands/deploy/replace-compose.ts';
-import { readBody } from '../../features/inputs/body.ts';
-import { deployBody } from '../../features/inputs/deploy-body.ts';
+import { validateBody } from '../../features/inputs/body.ts';
+import { deployBodyShape } from '../../features/inputs/deploy-body.ts';
 import { decodeFileInput } from '../../features/inputs/file-input.ts';
 
-const replaceBody = deployBody
+const replaceBody = deployBodyShape
   .omit({
     exact: true,
     alsoInFile: true,
@@ -23,12 +23,12 @@ const replaceBody = deployBody
     dryRun: z.boolean().default(false),
   });
 
-export function readReplaceRequest(body: unknown): {
+export function readComposeReplaceRequest(body: unknown): {
   deploy: StackDeployCommand;
   limits: WaitLimits;
   dryRun: boolean;
 } {
-  const { timeoutMs, monitorMs, dryRun, files = [], ...wanted } = readBody(replaceBody, body);
+  const { timeoutMs, monitorMs, dryRun, files = [], ...wanted } = validateBody(replaceBody, body);
   return {
     deploy: { command: 'deploy', ...wanted, files: files.map(decodeFileInput) },
     limits: { timeoutMs, monitorMs },

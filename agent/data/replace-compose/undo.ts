@@ -14,16 +14,16 @@ import { oneLineOf } from '../../base/system/error-text.ts';
 import { retry } from '../../base/waiting.ts';
 import type { OnProgress } from '../../between/operations/operation.ts';
 import type { DockerApi } from '../../drivers/engine/docker/connection.ts';
-import { submit } from '../../loop/core.ts';
+import { submitCommand } from '../../loop/core.ts';
 import {
   isHealthStarting,
-  readProject,
+  readComposeContainers,
   setRestartPolicy,
   startComposeContainer,
   stopComposeContainer,
 } from './containers.ts';
 import { askForComposeCounts, hostNamesText, hostsWithContainers } from './find.ts';
-import type { ComposeJournalEntry, ReplaceContext } from './journal.ts';
+import type { ComposeJournalEntry, ComposeReplaceContext } from './journal.ts';
 
 const AGAIN_MS = 500;
 /**
@@ -33,8 +33,8 @@ const AGAIN_MS = 500;
 const TIMEOUT_MS = 60_000;
 
 /** Returns the state in which it leaves the project, in words. Rejects only if the agent ends. */
-export async function undoReplacement(
-  member: ReplaceContext,
+export async function undoComposeReplacement(
+  member: ComposeReplaceContext,
   docker: DockerApi,
   entry: ComposeJournalEntry,
   report: OnProgress,
@@ -46,7 +46,7 @@ export async function undoReplacement(
   };
   const insist = <T>(action: () => Promise<T>, forMs = Infinity) =>
     retry(action, { everyMs: AGAIN_MS, forMs, signal: member.closing, when });
-  const present = await insist(() => readProject(docker, stack));
+  const present = await insist(() => readComposeContainers(docker, stack));
   const containers = entry.containers.filter(({ id }) => present.some((one) => one.id === id));
   if (containers.length === 0) return "the stack is kept, because Compose's containers have been removed";
   report({ step: `removing the stack ${stack}` });
@@ -80,19 +80,19 @@ export async function undoReplacement(
     : `the stack was removed, but not all of the Compose project is running again: run \`docker compose up -d\` (${faults.join('; ')})`;
 }
 
-async function removeStack(member: ReplaceContext, stack: string): Promise<void> {
+async function removeStack(member: ComposeReplaceContext, stack: string): Promise<void> {
   if (!member.loop.read(({ local }) => local.hasInventory)) throw new Error('the agent is still starting');
   const isThere = member.loop.read(({ services }) =>
     [...services.values()].some((one) => one.stack === stack),
   );
-  if (isThere) await submit(member, { command: 'removeStack', stack });
+  if (isThere) await submitCommand(member, { command: 'removeStack', stack });
 }
 
 /**
  * Throws while a task of the stack may run. This host has the data, so it must answer. Other hosts must
  * answer only if `awaitsAll` is true.
  */
-async function expectEnded(member: ReplaceContext, stack: string, awaitsAll: boolean): Promise<void> {
+async function expectEnded(member: ComposeReplaceContext, stack: string, awaitsAll: boolean): Promise<void> {
   const { self, live, isStartingOne } = member.loop.read((state) => ({
     self: state.self,
     live: liveHosts(state),

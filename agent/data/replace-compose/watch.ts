@@ -3,7 +3,7 @@
 import type { LogLine } from '../../../protocol/base/contract/api.ts';
 import type { DeployedService } from '../../../protocol/base/contract/results.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { shorten } from '../../../protocol/base/text/shorten.ts';
+import { elideMiddle } from '../../../protocol/base/text/shorten.ts';
 import { createJobLogTracker } from '../../../protocol/base/wait/job-output.ts';
 import type { ServiceProgress } from '../../../protocol/base/wait/standing.ts';
 import { progressRowsOf, taskMessage } from '../../../protocol/base/wait/wait-rows.ts';
@@ -13,11 +13,11 @@ import { serviceTasks } from '../../../protocol/views/queries/tasks.ts';
 import { withReleaseOutcome } from '../../../protocol/views/release/outcome.ts';
 import { delay } from '../../base/waiting.ts';
 import type { OnProgress } from '../../between/operations/operation.ts';
-import { type ActivityContext, withActivity } from '../../features/gather/activity.ts';
-import { followLogs } from '../../features/gather/follow-logs.ts';
+import { type ProgressGatherContext, withStartProgress } from '../../features/gather/activity.ts';
+import { followServiceLog } from '../../features/gather/follow-logs.ts';
 import type { LogsContext } from '../../features/gather/log-reader.ts';
 
-export type WaitContext = LogsContext & ActivityContext & { closing: AbortSignal };
+export type TaskWaitContext = LogsContext & ProgressGatherContext & { closing: AbortSignal };
 
 const LOOK_MS = 250;
 
@@ -55,7 +55,7 @@ const problems = (standings: readonly ServiceProgress[]): string[] => [
  * up.
  */
 export async function untilRunning(
-  member: WaitContext,
+  member: TaskWaitContext,
   wanted: readonly DeployedService[],
   limits: WaitLimits,
   report: OnProgress,
@@ -63,10 +63,10 @@ export async function untilRunning(
 ): Promise<void> {
   const over = new AbortController();
   const write = async ({ task, line }: LogLine): Promise<void> =>
-    report({ output: `${task} | ${shorten(line, MAX_CHARACTERS)}` });
+    report({ output: `${task} | ${elideMiddle(line, MAX_CHARACTERS)}` });
   const jobs = createJobLogTracker();
   const follow = (id: string): Promise<void> =>
-    followLogs(member, id, { ...WHOLE_RUN, silent: new Set() }, over.signal, write).then(
+    followServiceLog(member, id, { ...WHOLE_RUN, silent: new Set() }, over.signal, write).then(
       () => jobs.close(id, 'whole'),
       () => jobs.close(id, 'broken'),
     );
@@ -96,7 +96,7 @@ const WHOLE_RUN = {
 };
 
 async function watch(
-  member: WaitContext,
+  member: TaskWaitContext,
   wanted: readonly DeployedService[],
   limits: WaitLimits,
   stop: AbortSignal,
@@ -112,7 +112,7 @@ async function watch(
     const seen = member.loop.read((state) => look(state, wanted));
     const { standings, isOver } = judgeNow(performance.now(), {
       ...seen,
-      tasks: withActivity(member, seen.tasks),
+      tasks: withStartProgress(member, seen.tasks),
     });
     see(standings);
     last = problems(standings.filter(({ isWatched }) => !isWatched))[0] ?? last;

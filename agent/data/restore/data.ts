@@ -14,10 +14,10 @@ import {
   type RestoreDecision,
   type RestoredHostLabels,
 } from '../../../protocol/control/commands/volumes/refill.ts';
-import { mayOpenRepository } from '../../../protocol/model/objects/mesh-backup.ts';
+import { mayHostOpenBackupRepo } from '../../../protocol/model/objects/mesh-backup.ts';
 import { hostRequirementsOf } from '../../../protocol/model/services/options/index.ts';
 import { isHostGone, newerDataWarnings } from '../../../protocol/model/volumes/advice.ts';
-import { handoverWarnings, refuseStalled } from '../../../protocol/model/volumes/handover.ts';
+import { handoverWarnings, refuseStalledRestoreHost } from '../../../protocol/model/volumes/handover.ts';
 import { isWorker } from '../../../protocol/rows/records/member.ts';
 import { jobsAfterDataLoss } from '../../../protocol/views/queries/lost-jobs.ts';
 import { ApiError } from '../../base/api-error.ts';
@@ -26,14 +26,14 @@ import { calledHostOf } from '../../between/calls/reach.ts';
 import type { OnProgress } from '../../between/operations/operation.ts';
 import { findUnmetRequirements } from '../../features/gather/lacks.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
-import { repositoryShape } from '../backups/request.ts';
+import { resticRepoShape } from '../backups/request.ts';
 import { askVolumes } from '../volumes/call-volumes.ts';
 import type { RestoreContext } from './write.ts';
 
 const LOOK_MS = 10_000;
 
 export const backupChoiceShape = z.strictObject({
-  from: repositoryShape.optional(),
+  from: resticRepoShape.optional(),
   atMs: z.number().optional(),
 });
 
@@ -62,7 +62,9 @@ export async function findHostsWithData(
     const [folder] = folderOf(source);
     const isTrusted = (host: HostId): boolean =>
       member.loop.read((state) =>
-        source.isOfMesh ? !isWorker(state.table, host) : mayOpenRepository(state, source.repository, host),
+        source.isOfMesh
+          ? !isWorker(state.table, host)
+          : mayHostOpenBackupRepo(state, source.repository, host),
       );
     return (folder === undefined ? heard : holders(folder)).filter(isTrusted);
   }
@@ -70,7 +72,7 @@ export async function findHostsWithData(
 }
 
 /** Returns one decision for each volume. Throws if a deploy would refuse `specs`. */
-export async function planRefills(
+export async function planVolumeFills(
   member: RestoreContext,
   specs: ServiceSpec[],
   volumes: readonly (BackedUpVolume & RestoreSource)[],
@@ -98,7 +100,7 @@ export function checkRestoreHost(
   volume: string,
   host: HostId,
 ): void {
-  orFail(member.loop.read((state) => refuseStalled(state, volume, host)));
+  orFail(member.loop.read((state) => refuseStalledRestoreHost(state, volume, host)));
   if (!isOfMesh || !member.loop.read(({ table }) => isWorker(table, host))) return;
   throw new ApiError(
     'NOT_ALLOWED',
@@ -141,5 +143,5 @@ export function warnOfRestore(
 }
 
 /** Names the finished jobs whose work the data of `since` may lack. Call this before the restore. */
-export const lostJobNotes = ({ loop }: RestoreContext, volumes: string[], since: number): string[] =>
+export const lostJobWorkNotes = ({ loop }: RestoreContext, volumes: string[], since: number): string[] =>
   loop.read((state) => jobsAfterDataLoss(state, { volumes, since })).named.map(({ text }) => text);

@@ -1,16 +1,16 @@
 /** Compares the definition in a stack's backup with the mesh, and creates what the mesh lacks. */
 
 import { z } from 'zod';
-import type { Backup } from '../../../protocol/base/contract/api.ts';
-import type { RecoveredItem, RestoredStack } from '../../../protocol/base/contract/recover.ts';
+import type { StateBackup } from '../../../protocol/base/contract/api.ts';
+import type { RepoRestoreItem, RestoredStack } from '../../../protocol/base/contract/recover.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { pairResults } from '../../../protocol/base/wait/standing.ts';
+import { pairSpecsWithResults } from '../../../protocol/base/wait/standing.ts';
 import { ENCRYPT_COMMAND } from '../../../protocol/base/words/encryption.ts';
 import { fileUses } from '../../../protocol/model/files/uses.ts';
 import { loadObject } from '../../../protocol/model/objects/store.ts';
-import { ENCRYPTION_NAME, encryptionType } from '../../../protocol/model/objects/types/encryption.ts';
+import { ENCRYPTION_OBJECT_NAME, encryptionType } from '../../../protocol/model/objects/types/encryption.ts';
 import { stackDeploysType } from '../../../protocol/model/objects/types/stack-deploys.ts';
 import { temporaryStacks } from '../../../protocol/views/backups/plans.ts';
 import { stackServices } from '../../../protocol/views/queries/stacks.ts';
@@ -18,20 +18,20 @@ import { ApiError } from '../../base/api-error.ts';
 import type { LocalApi } from '../../between/operations/own-routes.ts';
 import type { Core } from '../../loop/core.ts';
 import type { BackupManifest } from '../backups/layout.ts';
-import { applyRestore, deployFromBackup, type RestoreResult } from '../mesh-backup/carry-out.ts';
+import { applyRestore, deployFromBackup, type RestoreChangeResult } from '../mesh-backup/carry-out.ts';
 import type { RestoreChange } from '../mesh-backup/change.ts';
 import { planRestoreChanges } from '../mesh-backup/difference.ts';
-import { backupShape, type StoredBackup } from '../mesh-backup/request.ts';
+import { backupFileShape, type ParsedStateBackup } from '../mesh-backup/request.ts';
 import { narrowWildcardRule } from './domain-rules.ts';
 
-const definitionShape = backupShape.extend({
+const definitionShape = backupFileShape.extend({
   isEncrypted: z.boolean().default(false),
   expires: z.boolean().optional(),
 });
 
 export interface SavedStack {
   stack: string;
-  stored: StoredBackup;
+  stored: ParsedStateBackup;
   /** names of the volumes whose files the restore brings */
   saved: string[];
   isEncrypted: boolean;
@@ -89,7 +89,7 @@ export function withoutPrunedServices(state: State, definition: SavedStack): Sav
  * Lists the changes for everything but the files of volumes. Throws if another stack has the name of a
  * service.
  */
-export async function planStackChanges(
+export async function planStackRestore(
   routes: LocalApi,
   { stack, stored, saved }: SavedStack,
 ): Promise<RestoreChange[]> {
@@ -117,7 +117,7 @@ export async function planStackChanges(
 function withoutOverwrite(
   change: RestoreChange,
   stack: string,
-  { files = [], services }: Backup,
+  { files = [], services }: StateBackup,
 ): RestoreChange {
   const { type, name, action } = change;
   if (type === 'volume' || action === 'create') return change;
@@ -133,7 +133,10 @@ function withoutOverwrite(
   return { ...change, action: 'newer', detail: 'it differs from the backup' };
 }
 
-export const specsToCreate = ({ services }: StoredBackup, changes: readonly RestoreChange[]): ServiceSpec[] =>
+export const specsToCreate = (
+  { services }: ParsedStateBackup,
+  changes: readonly RestoreChange[],
+): ServiceSpec[] =>
   changes.flatMap(({ type, action, at }) =>
     type === 'service' && action === 'create' ? services[at]!.spec : [],
   );
@@ -146,7 +149,12 @@ const RESULTS = {
   impossible: 'missing',
 } as const;
 
-export function toStackItem({ type, name, action, detail }: RestoreResult | RestoreChange): RecoveredItem {
+export function toRepoRestoreItem({
+  type,
+  name,
+  action,
+  detail,
+}: RestoreChangeResult | RestoreChange): RepoRestoreItem {
   if (type === 'object') {
     const [kind = type, ...words] = name.split(' ');
     return { type: kind, name: words.join(' '), result: RESULTS[action], detail };
@@ -158,12 +166,12 @@ export function toStackItem({ type, name, action, detail }: RestoreResult | Rest
 }
 
 /** Makes changes that services depend on, and throws if one fails. */
-export async function applyChangesOrThrow(
+export async function applyRestoreOrThrow(
   routes: LocalApi,
-  stored: StoredBackup,
+  stored: ParsedStateBackup,
   changes: readonly RestoreChange[],
   dryRun: boolean,
-): Promise<RestoreResult[]> {
+): Promise<RestoreChangeResult[]> {
   const { results } = await applyRestore(routes, stored, changes, dryRun, () => undefined);
   const failed = results.find(({ error }) => error !== null);
   if (failed)
@@ -180,12 +188,12 @@ export async function restoreSavedStack(
   dryRun: boolean,
 ): Promise<Pick<RestoredStack, 'items' | 'services'>> {
   const { stack, stored } = definition;
-  const changes = await planStackChanges(routes, definition);
+  const changes = await planStackRestore(routes, definition);
   const [ofServices = [], others = []] = [true, false].map((is) =>
     changes.filter(({ type }) => (type === 'service') === is),
   );
-  const results = await applyChangesOrThrow(routes, stored, others, dryRun);
-  const items = [...results, ...ofServices].map(toStackItem);
+  const results = await applyRestoreOrThrow(routes, stored, others, dryRun);
+  const items = [...results, ...ofServices].map(toRepoRestoreItem);
   if (dryRun) return { items, services: [] };
   const specs = specsToCreate(stored, changes);
   const created = specs.length > 0 ? (await deployFromBackup(routes, stored, specs)).data : [];
@@ -200,7 +208,7 @@ export async function restoreSavedStack(
   );
   return {
     items,
-    services: pairResults(
+    services: pairSpecsWithResults(
       stored.services.map(({ spec }) => spec),
       present,
     ),
@@ -214,7 +222,7 @@ export async function restoreSavedStack(
 export function refuseUnencryptedRestore(member: Core, definition: SavedStack): void {
   if (
     !definition.isEncrypted ||
-    member.loop.read((state) => loadObject(state, encryptionType, ENCRYPTION_NAME))
+    member.loop.read((state) => loadObject(state, encryptionType, ENCRYPTION_OBJECT_NAME))
   )
     return;
   throw new ApiError(

@@ -3,8 +3,8 @@
  * Pure.
  */
 
-import type { Backup } from '../../../protocol/base/contract/api.ts';
-import { isWildcard } from '../../../protocol/base/formats/route.ts';
+import type { StateBackup } from '../../../protocol/base/contract/api.ts';
+import { isWildcardDomain } from '../../../protocol/base/formats/route.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { shortList } from '../../../protocol/base/text/few-of.ts';
 import { decode } from '../../../protocol/base/wire/codec.ts';
@@ -18,9 +18,9 @@ import {
 } from '../../../protocol/network/domains/access/names.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { accessRuleDomain, type RestoreChange } from '../mesh-backup/change.ts';
-import type { StoredBackup } from '../mesh-backup/request.ts';
+import type { ParsedStateBackup } from '../mesh-backup/request.ts';
 
-type Contents = Pick<Backup | StoredBackup, 'services' | 'objects'>;
+type Contents = Pick<StateBackup | ParsedStateBackup, 'services' | 'objects'>;
 
 function objectsIn<Value>({ objects = [] }: Contents, wanted: ObjectType<Value>) {
   return objects.flatMap(({ type, name, content }) => {
@@ -52,7 +52,7 @@ export function narrowWildcardRule(
   held: Contents,
 ): RestoreChange[] {
   const domain = accessRuleDomain(change);
-  if (domain === null || change.action !== 'create' || !isWildcard(domain)) return [change];
+  if (domain === null || change.action !== 'create' || !isWildcardDomain(domain)) return [change];
   const others = namesOfOthers(held, stack).filter((name) => domainCovers(domain, name));
   if (others.length === 0) return [change];
   const present = accessRulesIn(held);

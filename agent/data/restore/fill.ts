@@ -4,19 +4,19 @@
  */
 
 import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
-import { unknownRestoreMessage } from '../../../protocol/base/formats/backups.ts';
+import { restoreOutcomeUnknownText } from '../../../protocol/base/formats/backups.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { volumeHome } from '../../../protocol/model/volumes/home.ts';
-import { volumeUsers } from '../../../protocol/model/volumes/of-slot.ts';
+import { servicesUsingVolume } from '../../../protocol/model/volumes/of-slot.ts';
 import { ApiError, OutcomeUnknown } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { appendToError, type OnProgress } from '../../between/operations/operation.ts';
 import { runStepOnHost } from '../../between/operations/step.ts';
-import { submit } from '../../loop/core.ts';
+import { submitCommand } from '../../loop/core.ts';
 import type { BackupManifest } from '../backups/layout.ts';
-import { expectRepoAccess, recordRestoredTime } from '../backups/mesh-settings.ts';
+import { expectRepoAccess, recordRestorePoint } from '../backups/mesh-settings.ts';
 import type { ManifestVolume } from './find.ts';
-import { type BackupWriteRequest, type RestoreContext, writeFromBackup } from './write.ts';
+import { type RestoreContext, type RestoreWriteRequest, writeFromBackup } from './write.ts';
 
 export interface VolumeFill {
   repository: ResticRepo;
@@ -63,19 +63,26 @@ export async function fillVolume(
   const target = { volume, bytes, isFile, mayReplace, isInner, batch, hostnames };
   const written = await writeAt(member, host, { repository, snapshot, path, target }, report, signal).catch(
     (error) => {
-      if (error instanceof OutcomeUnknown) throw appendToError(error, unknownRestoreMessage(volume));
+      if (error instanceof OutcomeUnknown) throw appendToError(error, restoreOutcomeUnknownText(volume));
       throw signal.aborted ? appendToError(error, `${volume} is unchanged`) : error;
     },
   );
   const isInPlace = member.loop.read((state) => volumeHome(state, volume) === host);
-  await submit(member, { command: 'useVolume', volume, host, isThere: true, isShared, isImplied: true });
+  await submitCommand(member, {
+    command: 'useVolume',
+    volume,
+    host,
+    isThere: true,
+    isShared,
+    isImplied: true,
+  });
   // A new volume beside the original, as that of a clone, has no past to record.
   if (
     volume === saved.name ||
     mayReplace ||
-    member.loop.read((state) => volumeUsers(state, volume).length > 0)
+    member.loop.read((state) => servicesUsingVolume(state, volume).length > 0)
   )
-    await submit(member, {
+    await submitCommand(member, {
       command: 'volumeRestored',
       volume,
       since: saved.takenAt,
@@ -83,12 +90,12 @@ export async function fillVolume(
       at: isInPlace ? written?.at : undefined,
       rejectsNothing,
     });
-  await recordRestoredTime(member, volume, Math.floor(saved.takenAt));
+  await recordRestorePoint(member, volume, Math.floor(saved.takenAt));
   return written?.note ? [written.note] : [];
 }
 
 /** A host that has an image of this name keeps its own. */
-export const loadImage = (
+export const loadImageFromBackup = (
   member: RestoreContext,
   {
     repository,
@@ -105,7 +112,7 @@ export const loadImage = (
 async function writeAt(
   member: RestoreContext,
   host: HostId,
-  body: BackupWriteRequest,
+  body: RestoreWriteRequest,
   report: OnProgress,
   signal: AbortSignal,
 ) {

@@ -11,7 +11,7 @@ import {
   floorToSecond,
   hasMeshBackup,
   refuseFutureBackups,
-  snapshotsIn,
+  snapshotsInRepo,
   toIsoSecond,
 } from './find.ts';
 import type { RestoreRun, StackBackup } from './steps.ts';
@@ -65,7 +65,7 @@ export async function findMeshBackup(
   atMs = Number.POSITIVE_INFINITY,
 ): Promise<FoundMeshBackup> {
   report({ step: `reading the backups in ${from.to}` });
-  const all = (await snapshotsIn(member, from, cancelled)).filter(({ isManifest }) => isManifest);
+  const all = (await snapshotsInRepo(member, from, cancelled)).filter(({ isManifest }) => isManifest);
   if (!Number.isFinite(atMs)) refuseFutureBackups(all, Date.now());
   const early = all.filter(({ at }) => floorToSecond(at) <= atMs);
   const mesh = early.at(-1)?.mesh;
@@ -90,7 +90,7 @@ export async function findMeshBackup(
   const lists = new Map([[from.to, all]]);
   async function read({ name, kind, repository }: Subject): Promise<void> {
     if (!repository) throw new Error('the password of its repository was not saved');
-    const list = lists.get(repository.to) ?? (await snapshotsIn(member, repository, cancelled));
+    const list = lists.get(repository.to) ?? (await snapshotsInRepo(member, repository, cancelled));
     lists.set(repository.to, list);
     const own = list.filter(
       (one) => one.isManifest && one.mesh === mesh && one.kind === kind && one.name === name,

@@ -4,7 +4,7 @@ import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
 import type { BackupSelector } from '../../../protocol/base/contract/recover.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { whyBackupsPaused } from '../../../protocol/model/objects/mesh-backup.ts';
-import { isOfSource, volumeUsers } from '../../../protocol/model/volumes/of-slot.ts';
+import { isVolumeOfSource, servicesUsingVolume } from '../../../protocol/model/volumes/of-slot.ts';
 import { dataRewindsOf, isDiscardedByRewind } from '../../../protocol/model/volumes/rewinds.ts';
 import {
   type BackupPlan,
@@ -18,11 +18,11 @@ import { calledHostOf } from '../../between/calls/reach.ts';
 import { isFutureDated } from '../backups/ahead.ts';
 import {
   type BackupManifest,
-  listSnapshots,
+  listResticSnapshots,
   newestDataTime,
   pathInRepository,
   type ResticSnapshot,
-  readManifest,
+  readBackupManifest,
 } from '../backups/layout.ts';
 import type { RestoreSource } from './data.ts';
 import type { RestoreContext } from './write.ts';
@@ -77,7 +77,7 @@ export async function chooseBackup<One extends ResticSnapshot & { repository: Re
     ({ at, dataAt = at }) => floorToSecond(named ? at : Math.min(at, dataAt)) <= atMs,
   );
   for (const one of inTime.reverse()) {
-    const manifest = await readManifest(member, one.repository, one.id, signal);
+    const manifest = await readBackupManifest(member, one.repository, one.id, signal);
     const volumes = manifest.volumes.filter(({ name }) => name === (of ?? name));
     if (skipped && of !== undefined && volumes.length === 0) continue;
     if (floorToSecond(one.at) !== atMs && floorToSecond(newestDataTime({ at: one.at, volumes })) > atMs)
@@ -104,7 +104,9 @@ export const isSupersededBackup = ({ loop }: RestoreContext, { name, takenAt }: 
 
 /** Leaves out the volumes that only a rejected release had. For a removed stack, all volumes count. */
 function stillMounted({ loop }: RestoreContext, volumes: ManifestVolume[]): ManifestVolume[] {
-  const mounted = loop.read((state) => volumes.filter(({ name }) => volumeUsers(state, name).length > 0));
+  const mounted = loop.read((state) =>
+    volumes.filter(({ name }) => servicesUsingVolume(state, name).length > 0),
+  );
   return mounted.length > 0 ? mounted : volumes;
 }
 
@@ -160,12 +162,12 @@ function ownRepositories(
 }
 
 /** The failure names this host, since a folder may exist only on the host of the data. */
-export const snapshotsIn = (
+export const snapshotsInRepo = (
   member: RestoreContext,
   repository: ResticRepo,
   signal: AbortSignal,
 ): Promise<ResticSnapshot[]> =>
-  listSnapshots(member, repository, undefined, { signal }).catch((error) => {
+  listResticSnapshots(member, repository, undefined, { signal }).catch((error) => {
     signal.throwIfAborted();
     const { name } = calledHostOf(member, member.identity.host);
     throw new ApiError('NOT_RUNNING', `cannot read the backups on ${name}: ${firstLineOf(error)}`);
@@ -210,7 +212,7 @@ export async function findStackBackup(
   const subject = `the stack ${stack}`;
   const isOwn = ({ kind, name }: ResticSnapshot | BackupPlan): boolean => kind === 'stack' && name === stack;
   const repository = from ?? ownRepositories(member, subject, isOwn)[0]!;
-  const all = await snapshotsIn(member, repository, signal);
+  const all = await snapshotsInRepo(member, repository, signal);
   const own = all.filter((one) => one.isManifest && isOwn(one));
   const chosen = await chooseBackup(
     member,
@@ -230,7 +232,7 @@ export async function listForeignBackups(
   name: string,
   signal: AbortSignal,
 ): Promise<ResticSnapshot[]> {
-  const all = await snapshotsIn(
+  const all = await snapshotsInRepo(
     member,
     ownRepositories(member, name, (plan) => plan.name === name)[0]!,
     signal,
@@ -257,13 +259,15 @@ export async function findVolumeBackup(
 ): Promise<FoundBackup & { saved: ManifestVolume; unread: string[]; notes: string[] }> {
   const covers = (plan: BackupPlan, state: State): boolean =>
     plan.settings.volume === undefined
-      ? servicesOfPlan(state, plan).some((service) => volumeUsers(state, volume).includes(service))
-      : isOfSource(plan.settings.volume, volume);
+      ? servicesOfPlan(state, plan).some((service) => servicesUsingVolume(state, volume).includes(service))
+      : isVolumeOfSource(plan.settings.volume, volume);
   const repositories = from ? [from] : ownRepositories(member, volume, covers);
   const failures: ApiError[] = [];
   const read = await Promise.all(
     repositories.map(async (repository) => {
-      const all = await snapshotsIn(member, repository, signal).catch((error) => void failures.push(error));
+      const all = await snapshotsInRepo(member, repository, signal).catch(
+        (error) => void failures.push(error),
+      );
       return { repository, all: all ?? [] };
     }),
   );

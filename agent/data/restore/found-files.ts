@@ -11,7 +11,7 @@ import { hostArgument } from '../../../protocol/membership/verdict/view.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { answeredOnly } from '../../between/calls/ask-hosts.ts';
 import { calledHostOf } from '../../between/calls/reach.ts';
-import { lastWriteCall } from '../volumes/last-write.ts';
+import { lastVolumeWriteCall } from '../volumes/last-write.ts';
 import { type ManifestVolume, toIsoSecond } from './find.ts';
 import type { RestoreContext } from './write.ts';
 
@@ -33,7 +33,7 @@ async function choiceText(
   { name, saved, hosts }: ExistingFiles,
   { from, atMs }: BackupSelector,
 ): Promise<string> {
-  const asked = await lastWriteCall.ask(member, hosts, SCAN_MS, { volume: name }, { isOptional: true });
+  const asked = await lastVolumeWriteCall.ask(member, hosts, SCAN_MS, { volume: name }, { isOptional: true });
   const [latest] = answeredOnly(asked).toSorted((a, b) => b.answer.at - a.answer.at);
   const host = latest?.host ?? hosts[0]!;
   const changed = latest?.answer.at ? `, last changed at ${formatUtc(latest.answer.at)}` : '';

@@ -3,24 +3,26 @@ import { z } from 'zod';
 import type { BackupInRepository } from '../../../protocol/base/contract/recover.ts';
 import type { RouteRequest } from '../../between/operations/own-routes.ts';
 import type { PlannedOperation } from '../../between/operations/registry.ts';
-import { readBody } from '../../features/inputs/body.ts';
-import { refuseWorker } from '../../features/inputs/worker.ts';
+import { validateBody } from '../../features/inputs/body.ts';
+import { refuseOnWorker } from '../../features/inputs/worker.ts';
 import type { ApiAnswer } from '../../loop/core.ts';
-import { repositoryShape } from '../backups/request.ts';
-import { snapshotsIn, toIsoSecond } from './find.ts';
+import { resticRepoShape } from '../backups/request.ts';
+import { snapshotsInRepo, toIsoSecond } from './find.ts';
 import type { RestoreContext } from './write.ts';
 
 export function beginRepositoryListing(
   member: RestoreContext,
   request: RouteRequest,
 ): PlannedOperation<ApiAnswer<BackupInRepository[]>> {
-  const { from } = readBody(z.strictObject({ from: repositoryShape }), request.body ?? {});
-  refuseWorker(member);
+  const { from } = validateBody(z.strictObject({ from: resticRepoShape }), request.body ?? {});
+  refuseOnWorker(member);
   return {
     title: 'list the backups in a repository',
     isCancellable: true,
     async run(_, cancelled) {
-      const manifests = (await snapshotsIn(member, from, cancelled)).filter(({ isManifest }) => isManifest);
+      const manifests = (await snapshotsInRepo(member, from, cancelled)).filter(
+        ({ isManifest }) => isManifest,
+      );
       const data = manifests.map(({ id, name, kind, mesh, at, dataAt = at }) => ({
         id,
         name,

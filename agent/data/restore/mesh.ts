@@ -4,14 +4,18 @@
  */
 
 import { z } from 'zod';
-import type { RecoveredItem, RestoredMesh } from '../../../protocol/base/contract/recover.ts';
+import type { RepoRestoreItem, RestoredMesh } from '../../../protocol/base/contract/recover.ts';
 import type { DeployedService } from '../../../protocol/base/contract/results.ts';
 import { refuseWhileTooOld } from '../../../protocol/membership/verdict/level.ts';
 import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
-import { backupHoldsOf, isHoldFromRepo, meshBackupOf } from '../../../protocol/model/objects/mesh-backup.ts';
+import {
+  backupPausesOf,
+  isRestoreFromRepo,
+  meshBackupOf,
+} from '../../../protocol/model/objects/mesh-backup.ts';
 import { isOperator } from '../../../protocol/model/objects/readers.ts';
 import { publicZoneType } from '../../../protocol/model/objects/types/dns-zone.ts';
-import type { BackupHold } from '../../../protocol/model/objects/types/mesh-backup.ts';
+import type { BackupPauseForRestore } from '../../../protocol/model/objects/types/mesh-backup.ts';
 import { alertTargetType } from '../../../protocol/model/objects/types/target.ts';
 import { backupSettingsOf } from '../../../protocol/model/services/backups.ts';
 import { serviceNamed } from '../../../protocol/model/services/find.ts';
@@ -20,40 +24,40 @@ import { firstLineOf } from '../../base/system/error-text.ts';
 import { appendToError } from '../../between/operations/operation.ts';
 import type { LocalApi, RouteRequest } from '../../between/operations/own-routes.ts';
 import type { PlannedOperation } from '../../between/operations/registry.ts';
-import { readBody } from '../../features/inputs/body.ts';
+import { validateBody } from '../../features/inputs/body.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
-import { refuseWorker } from '../../features/inputs/worker.ts';
+import { refuseOnWorker } from '../../features/inputs/worker.ts';
 import type { ApiAnswer } from '../../loop/core.ts';
 import { repoInitCommand } from '../backups/ask.ts';
 import { newestDataTime } from '../backups/layout.ts';
-import { addBackupHold, resumeBackups, storeMeshBackup } from '../backups/mesh-settings.ts';
-import { type BackupContext, repositoryShape } from '../backups/request.ts';
-import { tryRepository } from '../backups/trial.ts';
-import { applyRestore, type RestoreResult } from '../mesh-backup/carry-out.ts';
+import { addBackupHold, resumeBackups, storeMeshBackupSettings } from '../backups/mesh-settings.ts';
+import { type BackupContext, resticRepoShape } from '../backups/request.ts';
+import { testRepoAccess } from '../backups/trial.ts';
+import { applyRestore, type RestoreChangeResult } from '../mesh-backup/carry-out.ts';
 import type { RestoreChange } from '../mesh-backup/change.ts';
 import { isEncryptionChange } from '../mesh-backup/encryption.ts';
-import type { StoredBackup } from '../mesh-backup/request.ts';
-import { untilRunning, type WaitContext } from '../replace-compose/watch.ts';
-import { backupChoiceShape, lostJobNotes } from './data.ts';
-import { applyChangesOrThrow, restoreSavedStack, toStackItem } from './definition.ts';
+import type { ParsedStateBackup } from '../mesh-backup/request.ts';
+import { type TaskWaitContext, untilRunning } from '../replace-compose/watch.ts';
+import { backupChoiceShape, lostJobWorkNotes } from './data.ts';
+import { applyRestoreOrThrow, restoreSavedStack, toRepoRestoreItem } from './definition.ts';
 import { toIsoSecond } from './find.ts';
 import { type FoundMeshBackup, findMeshBackup } from './find-mesh.ts';
 import { checkOldDomains, domainsIn, takeOverOldDomain } from './names.ts';
 import { type MeshRestorePlan, planMeshRestore } from './plan-mesh.ts';
-import { fileServerWriters, planRestoredTimes, stoppedForRehearsal } from './rehearsal.ts';
+import { fileServerWriters, planRestorePoints, stoppedForRehearsal } from './rehearsal.ts';
 import { restoreReleaseIfWaiting } from './release.ts';
 import {
+  incompleteRestoreFailure,
   newerDataNotes,
   type RestoreRun,
   restoredVolumeItem,
   restoreImages,
-  restoreShortfall,
   restoreVolumes,
 } from './steps.ts';
 import type { RestoreContext } from './write.ts';
 
 const restoreBody = backupChoiceShape.extend({
-  from: repositoryShape,
+  from: resticRepoShape,
   hosts: z.array(z.string()).default([]),
   users: z.boolean().default(false),
   force: z.boolean().default(false),
@@ -61,13 +65,13 @@ const restoreBody = backupChoiceShape.extend({
   dryRun: z.boolean().default(false),
 });
 
-type MeshWork = RestoreRun & z.infer<typeof restoreBody> & { member: WaitContext & BackupContext };
+type MeshWork = RestoreRun & z.infer<typeof restoreBody> & { member: TaskWaitContext & BackupContext };
 
 /** Services that are awaited together. `head` is their line in the result. */
 interface Group {
-  head: RecoveredItem;
-  stored: StoredBackup;
-  items: RecoveredItem[];
+  head: RepoRestoreItem;
+  stored: ParsedStateBackup;
+  items: RepoRestoreItem[];
   services: DeployedService[];
 }
 
@@ -78,29 +82,29 @@ const STOPPED = {
 const REHEARSAL = { result: 'skipped', detail: 'the old mesh still uses it' } as const;
 
 export function beginMeshRestore(
-  member: RestoreContext & WaitContext & BackupContext,
+  member: RestoreContext & TaskWaitContext & BackupContext,
   request: RouteRequest,
   routes: LocalApi,
 ): PlannedOperation<ApiAnswer<RestoredMesh>> {
-  const options = readBody(restoreBody, request.body ?? {});
-  refuseWorker(member);
+  const options = validateBody(restoreBody, request.body ?? {});
+  refuseOnWorker(member);
   orFail(member.loop.read((state) => refuseWhileTooOld(state, 'the mesh cannot be restored')));
   return {
     title: `${options.dryRun ? 'plan to ' : ''}restore the mesh`,
     isCancellable: true,
-    shortfall: restoreShortfall,
+    shortfall: incompleteRestoreFailure,
     async run(report, cancelled) {
       const work = { ...options, member, routes, report, cancelled };
       let outcome = 'nothing was changed';
       try {
         const found = await findMeshBackup(work, options.from, options.atMs);
         const plan = await planMeshRestore(work, found);
-        const held = member.loop.read(backupHoldsOf).find((one) => isHoldFromRepo(one, options.from.to));
+        const held = member.loop.read(backupPausesOf).find((one) => isRestoreFromRepo(one, options.from.to));
         const hold = {
           addresses: [],
           answersAt: null,
           ...held,
-          moments: planRestoredTimes(work, plan, held?.moments),
+          moments: planRestorePoints(work, plan, held?.moments),
         };
         if (!options.dryRun) outcome = 'to continue, repeat the command';
         return { data: await restore(work, found, plan, hold) };
@@ -115,7 +119,7 @@ async function restore(
   work: MeshWork,
   found: FoundMeshBackup,
   plan: MeshRestorePlan,
-  hold: BackupHold,
+  hold: BackupPauseForRestore,
 ): Promise<RestoredMesh> {
   const { member, dryRun, force, report } = work;
   const isForeign = found.mesh !== member.identity.mesh;
@@ -130,7 +134,7 @@ async function restore(
     for (const { definition } of plan.stacks) definition.stored = stoppedForRehearsal(definition.stored);
   }
   const jobs = plan.steps.flatMap(({ action, name, saved }) =>
-    action === 'fill' ? lostJobNotes(member, [name], saved.takenAt) : [],
+    action === 'fill' ? lostJobWorkNotes(member, [name], saved.takenAt) : [],
   );
   const items = await restoreSettings(work, plan, isRehearsal);
   const data = await restoreData(work, plan, isForeign);
@@ -143,7 +147,7 @@ async function restore(
   if (!dryRun) report({ step: 'waiting for the tasks' });
   const heads = await Promise.all(groups.map((group) => awaitGroup(work, group, empty)));
   const unread = found.unread.map(
-    ({ kind, name, why }): RecoveredItem => ({ type: kind, name, result: 'missing', detail: why }),
+    ({ kind, name, why }): RepoRestoreItem => ({ type: kind, name, result: 'missing', detail: why }),
   );
   items.push(...groups.flatMap((group) => group.items), ...heads, ...unread);
 
@@ -154,7 +158,7 @@ async function restore(
   if (!dryRun && !isRehearsal && names.some(({ records }) => records === 'old'))
     report({ step: 'taking the DNS names' });
   const taken = names.map(
-    async (one): Promise<RecoveredItem> =>
+    async (one): Promise<RepoRestoreItem> =>
       isRehearsal
         ? { type: 'domain', name: one.name, ...REHEARSAL }
         : takeOverOldDomain(work, one, served.includes(one.name) || !ofServices.includes(one.name)),
@@ -176,15 +180,15 @@ async function restore(
 async function pauseBackups(
   { member, from }: MeshWork,
   { whole }: FoundMeshBackup,
-  all: StoredBackup[],
-  hold: BackupHold,
+  all: ParsedStateBackup[],
+  hold: BackupPauseForRestore,
 ): Promise<void> {
   const settings = all.flatMap(({ services }) => services).flatMap(({ spec }) => backupSettingsOf(spec));
   const addresses = [...new Set([from.to, ...hold.addresses, ...settings.map(({ to }) => to)])];
   await addBackupHold(member, { ...hold, addresses });
   const own = member.loop.read(meshBackupOf);
   if (whole && (own === null || own.to === from.to))
-    await storeMeshBackup(member, own ?? whole.settings, from);
+    await storeMeshBackupSettings(member, own ?? whole.settings, from);
 }
 
 /** While data is missing, a new backup would hide the old one from the next try. */
@@ -192,7 +196,7 @@ async function finishBackups(
   work: MeshWork,
   isComplete: boolean,
   isRehearsal: boolean,
-): Promise<RecoveredItem> {
+): Promise<RepoRestoreItem> {
   const { member, from, force, dryRun } = work;
   const item = { type: 'backups', name: from.to };
   if (isRehearsal) return { ...item, ...REHEARSAL };
@@ -220,21 +224,21 @@ async function whyUnwritable({ member, from, cancelled }: MeshWork): Promise<str
   if (typeof repository === 'string') return repository;
   const hosts = read((state) => liveHosts(state).filter((host) => isOperator(state, host)));
   const trial = { name: plan.name, repository, hosts, mayInit: false, init: repoInitCommand(plan.name) };
-  const fault = await tryRepository(member, trial, cancelled).then(() => null, firstLineOf);
+  const fault = await testRepoAccess(member, trial, cancelled).then(() => null, firstLineOf);
   cancelled.throwIfAborted();
   return fault && `no backup can be written: ${fault}`;
 }
 
-const resultItem = (result: RestoreResult): RecoveredItem =>
+const resultItem = (result: RestoreChangeResult): RepoRestoreItem =>
   result.error === null
-    ? toStackItem(result)
-    : { ...toStackItem(result), result: 'missing', detail: result.error };
+    ? toRepoRestoreItem(result)
+    : { ...toRepoRestoreItem(result), result: 'missing', detail: result.error };
 
 async function change(
   { routes, dryRun, cancelled }: RestoreRun,
-  stored: StoredBackup,
+  stored: ParsedStateBackup,
   changes: RestoreChange[],
-): Promise<RecoveredItem[]> {
+): Promise<RepoRestoreItem[]> {
   const { results } = await applyRestore(routes, stored, changes, dryRun, () => cancelled.throwIfAborted());
   return results.map(resultItem);
 }
@@ -247,22 +251,22 @@ async function restoreSettings(
   work: RestoreRun,
   { rest, settings }: MeshRestorePlan,
   isRehearsal: boolean,
-): Promise<RecoveredItem[]> {
+): Promise<RepoRestoreItem[]> {
   const left = settings.filter(
-    (one) => isRehearsal && [publicZoneType.type, alertTargetType.type].includes(toStackItem(one).type),
+    (one) => isRehearsal && [publicZoneType.type, alertTargetType.type].includes(toRepoRestoreItem(one).type),
   );
   const others = settings.filter((one) => !left.includes(one) && !isEncryptionChange(one));
   // No service of an encrypted mesh may start without encryption, so only this failure ends the restore.
-  const encryption = await applyChangesOrThrow(
+  const encryption = await applyRestoreOrThrow(
     work.routes,
     rest,
     settings.filter(isEncryptionChange),
     work.dryRun,
   );
   return [
-    ...encryption.map(toStackItem),
+    ...encryption.map(toRepoRestoreItem),
     ...(await change(work, rest, others)),
-    ...left.map((one) => ({ ...toStackItem(one), ...REHEARSAL })),
+    ...left.map((one) => ({ ...toRepoRestoreItem(one), ...REHEARSAL })),
   ];
 }
 
@@ -270,8 +274,8 @@ async function restoreData(
   work: RestoreRun,
   { stacks, steps }: MeshRestorePlan,
   isForeign: boolean,
-): Promise<RecoveredItem[]> {
-  const images = new Map<string, RecoveredItem>();
+): Promise<RepoRestoreItem[]> {
+  const images = new Map<string, RepoRestoreItem>();
   for (const backup of stacks) {
     const manifest = {
       ...backup.manifest,
@@ -295,7 +299,7 @@ async function restoreServices(
     const { items, services } = await restoreSavedStack(routes, definition, dryRun);
     const isNew = items.some(({ result }) => result === 'restored');
     const detail = isNew ? `from ${toIsoSecond(newestDataTime(manifest))}` : 'it exists already';
-    const head: RecoveredItem = {
+    const head: RepoRestoreItem = {
       type: 'stack',
       name: definition.stack,
       result: isNew ? 'restored' : 'kept',
@@ -309,7 +313,7 @@ async function restoreServices(
     const id = member.loop.read((state) => serviceNamed(state, name)?.id);
     return id ? [{ spec, result: { service: name, id, result: 'unchanged', changed: [] } }] : [];
   });
-  const head: RecoveredItem = { type: 'services', name: 'all others', result: 'restored', detail: null };
+  const head: RepoRestoreItem = { type: 'services', name: 'all others', result: 'restored', detail: null };
   return [...groups, { head, stored: rest, items, services }];
 }
 
@@ -317,8 +321,8 @@ async function restoreServices(
 async function awaitGroup(
   { member, dryRun, cancelled }: MeshWork,
   { head, stored, items, services }: Group,
-  empty: RecoveredItem[],
-): Promise<RecoveredItem> {
+  empty: RepoRestoreItem[],
+): Promise<RepoRestoreItem> {
   const lacking =
     items.find(({ result }) => result === 'missing') ??
     empty.find(({ name }) => stored.volumes?.some((one) => one.name === name));

@@ -1,6 +1,6 @@
 /** Finds out whether the old mesh still serves its domains, and points them to this one (rules D38, D39). */
 
-import type { RecoveredItem } from '../../../protocol/base/contract/recover.ts';
+import type { RepoRestoreItem } from '../../../protocol/base/contract/recover.ts';
 import { sampleDomainName } from '../../../protocol/base/formats/route.ts';
 import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
 import { decode } from '../../../protocol/base/wire/codec.ts';
@@ -13,8 +13,8 @@ import { type UnsealedZone, unsealedZoneOf } from '../../../protocol/network/dom
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { retry } from '../../base/waiting.ts';
 import { askForMeshId, resolveAddresses } from '../../features/domains/public-dns.ts';
-import { findZoneRecords, openDnsProvider } from '../../features/domains/zones/provider.ts';
-import type { StoredBackup } from '../mesh-backup/request.ts';
+import { lookUpNameOwnership, openDnsProvider } from '../../features/domains/zones/provider.ts';
+import type { ParsedStateBackup } from '../mesh-backup/request.ts';
 import type { RestoreRun } from './steps.ts';
 
 const ASK_MS = 3_000;
@@ -33,7 +33,7 @@ export interface OldMeshDomain {
 }
 
 const objectsIn = <T>(
-  { objects = [] }: StoredBackup,
+  { objects = [] }: ParsedStateBackup,
   { type, shape }: ObjectType<T>,
 ): (T & { name: string })[] =>
   objects.flatMap((one) =>
@@ -42,7 +42,7 @@ const objectsIn = <T>(
       : [],
   );
 
-export const domainsIn = ({ services }: StoredBackup): string[] =>
+export const domainsIn = ({ services }: ParsedStateBackup): string[] =>
   services.flatMap(({ spec }) => declaredRoutes(spec).map(({ name }) => name));
 
 async function readZone(
@@ -53,7 +53,7 @@ async function readZone(
 ): Promise<[OldMeshDomain['records'], string[]]> {
   if (!zone || zone.isCertificatesOnly) return ['manual', []];
   const found = await openDnsProvider(zone)
-    .then((provider) => findZoneRecords(provider, name))
+    .then((provider) => lookUpNameOwnership(provider, name))
     .catch(() => null);
   if (!found) return ['unread', []];
   const addresses = found.records.flatMap(({ type, value }) =>
@@ -70,8 +70,8 @@ async function readZone(
 /** Asks the zone as well as this host's resolver, which may not know a private zone. It changes nothing. */
 export function checkOldDomains(
   { member }: RestoreRun,
-  whole: StoredBackup,
-  stacks: readonly StoredBackup[],
+  whole: ParsedStateBackup,
+  stacks: readonly ParsedStateBackup[],
   oldMeshes: readonly string[],
 ): Promise<OldMeshDomain[]> {
   const zones = objectsIn(whole, publicZoneType).sort((a, b) => b.name.length - a.name.length);
@@ -98,8 +98,8 @@ export async function takeOverOldDomain(
   { routes, dryRun, cancelled }: RestoreRun,
   { name, records }: OldMeshDomain,
   isServed: boolean,
-): Promise<RecoveredItem> {
-  const item = (result: RecoveredItem['result'], detail: string | null): RecoveredItem => ({
+): Promise<RepoRestoreItem> {
+  const item = (result: RepoRestoreItem['result'], detail: string | null): RepoRestoreItem => ({
     type: 'domain',
     name,
     result,

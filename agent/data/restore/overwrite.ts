@@ -3,15 +3,15 @@
  * the backup (rule D36).
  */
 
-import { isStopping, stopAllowanceMs } from '../../../protocol/auction/start-order/stopping.ts';
-import type { RecoveredItem } from '../../../protocol/base/contract/recover.ts';
+import { isServiceStopping, stopAllowanceMs } from '../../../protocol/auction/start-order/stopping.ts';
+import type { RepoRestoreItem } from '../../../protocol/base/contract/recover.ts';
 import type { DeployedService } from '../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
 import { STOPPED_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { STOP_MODES } from '../../../protocol/base/formats/stop.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { newestVersion } from '../../../protocol/model/objects/files/versions.ts';
+import { newestFileVersion } from '../../../protocol/model/objects/files/versions.ts';
 import { isGlobal, isStopped, type Service } from '../../../protocol/model/services/read.ts';
 import { withSpecLabels } from '../../../protocol/model/services/write.ts';
 import { isJobOrHasEnded } from '../../../protocol/views/queries/runs-once.ts';
@@ -19,7 +19,7 @@ import { stackServices } from '../../../protocol/views/queries/stacks.ts';
 import { ApiError, OutcomeUnknown } from '../../base/api-error.ts';
 import { until } from '../../base/waiting.ts';
 import { appendToError } from '../../between/operations/operation.ts';
-import { submit } from '../../loop/core.ts';
+import { submitCommand } from '../../loop/core.ts';
 import { declaresVolume, writesVolume } from '../mesh-backup/volumes.ts';
 import { noteOffersRename, noteOffersRevert } from '../tar/former.ts';
 import { mapSavedSpecs, type SavedStack } from './definition.ts';
@@ -76,7 +76,8 @@ async function stop({ member, routes, report, cancelled }: RestoreRun, stack: st
   report({ step: `stopping ${stack}` });
   await routes.call('POST /stop', { body: { names: [`stack:${stack}`] } });
   const forMs = read((state) => stopAllowanceMs(state, stackServices(state, stack)));
-  const hasEnded = () => read((state) => !stackServices(state, stack).some((one) => isStopping(state, one)));
+  const hasEnded = () =>
+    read((state) => !stackServices(state, stack).some((one) => isServiceStopping(state, one)));
   const isInTime = await until(hasEnded, { everyMs: LOOK_MS, forMs, signal: cancelled });
   cancelled.throwIfAborted();
   if (!isInTime) throw new ApiError('TIMED_OUT', `the containers of ${stack} have not stopped in time`);
@@ -94,15 +95,15 @@ async function startRelease(work: RestoreRun, definition: SavedStack, added: str
     throw new ApiError('CANCELLED', `${stack} was deployed or started in the meantime`);
   const jobsNow = () => namesOf(read((state) => jobsOf(state, stack)).filter(({ spec }) => !isGlobal(spec)));
   const before = jobsNow();
-  await submit(member, { command: 'settleRestore', stack, jobs: [] });
+  await submitCommand(member, { command: 'settleRestore', stack, jobs: [] });
   await restoreRelease(
     routes,
     mapSavedSpecs(definition, (spec) => withSpecLabels(spec, { [STOPPED_LABEL]: STOP_MODES.restored })),
     false,
   );
-  if (added.length > 0) await submit(member, { command: 'removeServices', services: added });
+  if (added.length > 0) await submitCommand(member, { command: 'removeServices', services: added });
   const jobs = [...new Set([...before, ...jobsNow()])].filter((name) => !added.includes(name));
-  await submit(member, { command: 'settleRestore', stack, jobs, endedAt: Math.floor(backupAt) });
+  await submitCommand(member, { command: 'settleRestore', stack, jobs, endedAt: Math.floor(backupAt) });
   const running = stored.services.filter(({ spec }) => !spec.Labels?.[STOPPED_LABEL]);
   const notes = jobs.map(
     (job) =>
@@ -114,10 +115,10 @@ async function startRelease(work: RestoreRun, definition: SavedStack, added: str
 /**
  * Lists the commands that have set content which this restore replaces. No deploy brings that content back.
  */
-function commandsToRepeat({ table }: State, items: readonly RecoveredItem[]): string[] {
+function commandsToRepeat({ table }: State, items: readonly RepoRestoreItem[]): string[] {
   return items.flatMap(({ type, name, result }) => {
     if (result !== 'restored' || (type !== 'config' && type !== 'secret')) return [];
-    return newestVersion(table, type, name)?.stack === null ? `\`shoal ${type} set ${name}\`` : [];
+    return newestFileVersion(table, type, name)?.stack === null ? `\`shoal ${type} set ${name}\`` : [];
   });
 }
 
@@ -135,7 +136,7 @@ function undoNote(stack: string, filled: string[], reported: string[], commands:
   return `to undo this restore, run \`shoal stop stack:${stack}\`, ${back}${set}, and deploy the newer version again`;
 }
 
-export async function overwriteStack(work: RestoreRun, backup: StackBackup, supplies: VolumeBackup[]) {
+export async function revertStackToBackup(work: RestoreRun, backup: StackBackup, supplies: VolumeBackup[]) {
   const { member, routes, dryRun } = work;
   const { stack, stored } = backup.definition;
   const members = member.loop.read((state) => stackServices(state, stack));
@@ -144,7 +145,7 @@ export async function overwriteStack(work: RestoreRun, backup: StackBackup, supp
   );
   const added = namesOf(members).filter((name) => !namesOf(stored.services).includes(name));
   const removals = added.map(
-    (name): RecoveredItem => ({ type: 'service', name, result: 'removed', detail: 'not in this backup' }),
+    (name): RepoRestoreItem => ({ type: 'service', name, result: 'removed', detail: 'not in this backup' }),
   );
   const specs = definition.stored.services.map(({ spec }) => spec);
   refuseShared(work, definition);

@@ -2,49 +2,49 @@
  * Decides which backup supplies each part of a mesh, and checks all of it before the first change (rule D37).
  */
 
-import type { RecoveredItem } from '../../../protocol/base/contract/recover.ts';
+import type { RepoRestoreItem } from '../../../protocol/base/contract/recover.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { fileUses } from '../../../protocol/model/files/uses.ts';
 import { meshUserType } from '../../../protocol/model/objects/types/user.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { RestoreChange } from '../mesh-backup/change.ts';
-import { labelsToSet, planRestoreChanges } from '../mesh-backup/difference.ts';
-import { adaptToMesh, withRenamedHosts } from '../mesh-backup/renamed.ts';
-import { backupShape, type StoredBackup } from '../mesh-backup/request.ts';
+import { hostLabelChanges, planRestoreChanges } from '../mesh-backup/difference.ts';
+import { dropForeignHostSettings, withRenamedHosts } from '../mesh-backup/renamed.ts';
+import { backupFileShape, type ParsedStateBackup } from '../mesh-backup/request.ts';
 import { refuseForeignBackup } from '../mesh-backup/restore.ts';
-import { firstMountedVolume, isBorrowed } from '../mesh-backup/volumes.ts';
+import { firstMountedVolume, isBorrowedVolume } from '../mesh-backup/volumes.ts';
 import {
   currentHosts,
-  planStackChanges,
+  planStackRestore,
   refuseUnencryptedRestore,
   specsToCreate,
-  toStackItem,
+  toRepoRestoreItem,
 } from './definition.ts';
 import type { FoundMeshBackup } from './find-mesh.ts';
 import {
   planRestoreSteps,
   type RestoreRun,
-  type RestoreStep,
   type StackBackup,
   type VolumeBackup,
+  type VolumeRestoreStep,
   volumeBackupsOf,
 } from './steps.ts';
 
 export interface MeshRestorePlan {
   stacks: StackBackup[];
-  steps: RestoreStep[];
+  steps: VolumeRestoreStep[];
   /** `whole` is the mesh's own backup, and `rest` is the part of it that no stack's backup has */
-  whole: StoredBackup;
-  rest: StoredBackup;
+  whole: ParsedStateBackup;
+  rest: ParsedStateBackup;
   /** the changes for `rest` that come before the volumes, and after them */
   settings: RestoreChange[];
   services: RestoreChange[];
-  skipped: RecoveredItem[];
+  skipped: RepoRestoreItem[];
 }
 
-function wholeOf({ mesh, whole }: FoundMeshBackup): StoredBackup {
+function wholeOf({ mesh, whole }: FoundMeshBackup): ParsedStateBackup {
   if (!whole) return { mesh, host: '', at: '', shoal: '', services: [], hosts: [] };
-  const { data } = backupShape.safeParse(whole.backup);
+  const { data } = backupFileShape.safeParse(whole.backup);
   if (data) return data;
   throw new ApiError(
     'BAD_REQUEST',
@@ -57,10 +57,10 @@ function wholeOf({ mesh, whole }: FoundMeshBackup): StoredBackup {
  * now.
  */
 function restOf(
-  whole: StoredBackup,
+  whole: ParsedStateBackup,
   { stacks, unread }: FoundMeshBackup,
   supplied: readonly string[],
-): StoredBackup {
+): ParsedStateBackup {
   const names = [...stacks.map(({ manifest }) => manifest), ...unread].flatMap(({ kind, name }) =>
     kind === 'stack' ? name : [],
   );
@@ -91,7 +91,7 @@ function restOf(
  * stack writes it (rule D35).
  */
 function chooseSupplies(
-  whole: StoredBackup,
+  whole: ParsedStateBackup,
   stacks: readonly StackBackup[],
   { volumes, unread }: FoundMeshBackup,
 ): VolumeBackup[] {
@@ -100,8 +100,8 @@ function chooseSupplies(
     const { stack, stored } = backup.definition;
     for (const supply of volumeBackupsOf(backup, stored.volumes)) {
       if (supply.name.startsWith(`${stack}_`)) named.push(supply);
-      else if (!isBorrowed(stored, supply.name)) written.push(supply);
-      else if (unread.length === 0 && isBorrowed(whole, supply.name)) read.push(supply);
+      else if (!isBorrowedVolume(stored, supply.name)) written.push(supply);
+      else if (unread.length === 0 && isBorrowedVolume(whole, supply.name)) read.push(supply);
     }
   }
   const known = [...stacks.map(({ definition }) => definition.stored), whole].flatMap(
@@ -112,7 +112,7 @@ function chooseSupplies(
 }
 
 /** Users need `--users`, and an old host needs no successor unless a constraint asks for one. */
-const isSkipped = ({ type, at, action }: RestoreChange, { objects }: StoredBackup): boolean =>
+const isSkipped = ({ type, at, action }: RestoreChange, { objects }: ParsedStateBackup): boolean =>
   action === 'impossible' &&
   (type === 'host' || (type === 'object' && objects?.[at]?.type === meshUserType.type));
 
@@ -124,8 +124,8 @@ export async function planMeshRestore(
   const present = await currentHosts(routes);
   const saved = wholeOf(found);
   const all = [...(found.whole ? [saved] : []), ...found.stacks.map(({ definition }) => definition.stored)];
-  const adapt = (stored: StoredBackup) =>
-    adaptToMesh(withRenamedHosts(stored, hosts, present, all), member.identity.mesh);
+  const adapt = (stored: ParsedStateBackup) =>
+    dropForeignHostSettings(withRenamedHosts(stored, hosts, present, all), member.identity.mesh);
   const whole = adapt(saved);
   const stacks = found.stacks.map((one) => ({
     ...one,
@@ -148,10 +148,12 @@ export async function planMeshRestore(
     definition.saved = (definition.stored.volumes ?? [])
       .map(({ name }) => name)
       .filter((name) => supplied.includes(name));
-    specs.push(...specsToCreate(definition.stored, await planStackChanges(routes, definition)));
+    specs.push(...specsToCreate(definition.stored, await planStackRestore(routes, definition)));
   }
   const labels = changes.flatMap(({ type, action, host, at }) =>
-    type === 'host' && action === 'update' && host ? { host, set: labelsToSet(rest.hosts[at]!).set } : [],
+    type === 'host' && action === 'update' && host
+      ? { host, set: hostLabelChanges(rest.hosts[at]!).set }
+      : [],
   );
   const steps = await planRestoreSteps(work, specs, supplies, labels);
   const made = changes.filter((change) => !isSkipped(change, rest));
@@ -160,6 +162,6 @@ export async function planMeshRestore(
   );
   const skipped = changes
     .filter((change) => isSkipped(change, rest))
-    .map((change): RecoveredItem => ({ ...toStackItem(change), result: 'skipped' }));
+    .map((change): RepoRestoreItem => ({ ...toRepoRestoreItem(change), result: 'skipped' }));
   return { stacks, steps, whole, rest, settings, services, skipped };
 }

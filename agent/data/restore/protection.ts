@@ -17,8 +17,8 @@ const OF_VOLUMES: Record<string, { separator: string; nameEnd: string }> = {
   [label.FENCED_LABEL]: { separator: ',', nameEnd: ',' },
   [label.MAX_SYNC_PAUSE_LABEL]: { separator: ',', nameEnd: '=' },
 };
-const OF_STACK: string[] = [label.DRILL_LABEL, label.STACK_SITE_LABEL];
-const OF_ACCESS: string[] = [label.ACCESS_LABEL, label.ACCESS_RULE_LABEL];
+const OF_STACK: string[] = [label.DRILL_SETTINGS_LABEL, label.STACK_SITE_LABEL];
+const OF_ACCESS: string[] = [label.DOMAIN_ACCESS_LABEL, label.EFFECTIVE_ACCESS_LABEL];
 
 interface Services {
   saved: ServiceSpec;

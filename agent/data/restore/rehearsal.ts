@@ -5,23 +5,23 @@
 import { STOPPED_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
-import type { BackupHold } from '../../../protocol/model/objects/types/mesh-backup.ts';
+import type { BackupPauseForRestore } from '../../../protocol/model/objects/types/mesh-backup.ts';
 import { withSpecLabels } from '../../../protocol/model/services/write.ts';
 import { stackServices } from '../../../protocol/views/queries/stacks.ts';
 import { ApiError } from '../../base/api-error.ts';
-import type { StoredBackup } from '../mesh-backup/request.ts';
+import type { ParsedStateBackup } from '../mesh-backup/request.ts';
 import { writesFileServer } from '../mesh-backup/volumes.ts';
 import type { MeshRestorePlan } from './plan-mesh.ts';
 import type { RestoreRun } from './steps.ts';
 
 /** Names the running services of each stack that writes to a file server. */
-export function fileServerWriters({ services }: StoredBackup): string[] {
+export function fileServerWriters({ services }: ParsedStateBackup): string[] {
   const stacks = Map.groupBy(services, ({ name, spec }) => spec.Labels?.[STACK_LABEL] ?? name);
   const unsafe = [...stacks.values()].filter((members) => members.some(({ spec }) => writesFileServer(spec)));
   return unsafe.flat().flatMap(({ name, spec }) => (spec.Labels?.[STOPPED_LABEL] ? [] : name));
 }
 
-export function stoppedForRehearsal(stored: StoredBackup): StoredBackup {
+export function stoppedForRehearsal(stored: ParsedStateBackup): ParsedStateBackup {
   const unsafe = fileServerWriters(stored);
   const services = stored.services.map((one) =>
     unsafe.includes(one.name) ? { ...one, spec: withSpecLabels(one.spec, { [STOPPED_LABEL]: 'true' }) } : one,
@@ -33,11 +33,11 @@ export function stoppedForRehearsal(stored: StoredBackup): StoredBackup {
  * Returns the backup time of each stack and volume after this restore. Throws if the restore would keep one
  * that an earlier try has taken from another backup.
  */
-export function planRestoredTimes(
+export function planRestorePoints(
   { member }: RestoreRun,
   { stacks, steps }: MeshRestorePlan,
-  held: BackupHold['moments'] = [],
-): BackupHold['moments'] {
+  held: BackupPauseForRestore['moments'] = [],
+): BackupPauseForRestore['moments'] {
   const overwrite = (stack: string): string => `shoal restore ${stack} --overwrite`;
   const ofStacks = stacks.map(({ manifest: { name, at } }) => {
     const isKept = member.loop.read((state) => stackServices(state, name).length > 0);

@@ -3,8 +3,8 @@
  * backup (rule D36).
  */
 
-import type { Backup } from '../../../protocol/base/contract/api.ts';
-import type { RecoveredItem } from '../../../protocol/base/contract/recover.ts';
+import type { StateBackup } from '../../../protocol/base/contract/api.ts';
+import type { RepoRestoreItem } from '../../../protocol/base/contract/recover.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { fileUses } from '../../../protocol/model/files/uses.ts';
 import { backupSecretsOf } from '../../../protocol/model/services/backups.ts';
@@ -13,17 +13,17 @@ import { lostHostName } from '../../../protocol/model/volumes/lost.ts';
 import { volumesForBackup } from '../../../protocol/views/queries/backup.ts';
 import { stackServices } from '../../../protocol/views/queries/stacks.ts';
 import type { LocalApi } from '../../between/operations/own-routes.ts';
-import { submit } from '../../loop/core.ts';
+import { submitCommand } from '../../loop/core.ts';
 import { deployFromBackup } from '../mesh-backup/carry-out.ts';
 import type { RestoreChange } from '../mesh-backup/change.ts';
-import { applyChangesOrThrow, planStackChanges, type SavedStack, toStackItem } from './definition.ts';
+import { applyRestoreOrThrow, planStackRestore, type SavedStack, toRepoRestoreItem } from './definition.ts';
 import type { RestoreRun } from './steps.ts';
 
 /**
  * True if the restore takes this item back to the backup's version. Logins, the keys of repositories, and
  * files that another stack uses must go on working, so they keep their present content.
  */
-function goesBack({ type, name }: RestoreChange, stack: string, { services }: Backup): boolean {
+function goesBack({ type, name }: RestoreChange, stack: string, { services }: StateBackup): boolean {
   if (type !== 'config' && type !== 'secret') return type === 'service';
   const specs = services.map(({ spec }) => spec);
   if (type === 'secret' && specs.flatMap(backupSecretsOf).includes(name)) return false;
@@ -38,7 +38,7 @@ function goesBack({ type, name }: RestoreChange, stack: string, { services }: Ba
 function withDetail(
   change: RestoreChange,
   { stored }: SavedStack,
-  held: Backup,
+  held: StateBackup,
   files: readonly RestoreChange[],
 ): RestoreChange {
   const present = held.services.find(({ name }) => name === change.name);
@@ -57,10 +57,10 @@ export async function restoreRelease(
   routes: LocalApi,
   definition: SavedStack,
   dryRun: boolean,
-): Promise<RecoveredItem[]> {
+): Promise<RepoRestoreItem[]> {
   const { stack, stored } = definition;
   const { data: held } = await routes.call('GET /backup');
-  const changes = (await planStackChanges(routes, definition)).map(
+  const changes = (await planStackRestore(routes, definition)).map(
     (change): RestoreChange =>
       change.action === 'newer' && goesBack(change, stack, held)
         ? { ...change, action: 'update', detail: null }
@@ -69,12 +69,14 @@ export async function restoreRelease(
   const { services = [], others = [] } = Object.groupBy(changes, ({ type }) =>
     type === 'service' ? 'services' : 'others',
   );
-  const results = await applyChangesOrThrow(routes, stored, others, dryRun);
+  const results = await applyRestoreOrThrow(routes, stored, others, dryRun);
   const specs = services.flatMap(({ action, at }) =>
     action === 'impossible' ? [] : stored.services[at]!.spec,
   );
   if (!dryRun) await deployFromBackup(routes, stored, specs);
-  return [...results, ...services.map((one) => withDetail(one, definition, held, others))].map(toStackItem);
+  return [...results, ...services.map((one) => withDetail(one, definition, held, others))].map(
+    toRepoRestoreItem,
+  );
 }
 
 /**
@@ -84,7 +86,7 @@ export async function restoreRelease(
 export async function restoreReleaseIfWaiting(
   { member, routes, dryRun }: RestoreRun,
   definition: SavedStack,
-): Promise<RecoveredItem[] | null> {
+): Promise<RepoRestoreItem[] | null> {
   const { stack, saved, stored } = definition;
   const [exists, lost, hasData] = member.loop.read(
     (state) =>
@@ -98,6 +100,6 @@ export async function restoreReleaseIfWaiting(
   // A volume that only the backup's release has would otherwise start empty.
   const added = (stored.volumes ?? []).filter(({ name }) => saved.includes(name) && !lost.includes(name));
   for (const { name: volume, hostName, isShared } of dryRun ? [] : added)
-    await submit(member, { command: 'loseVolume', volume, hostName, isShared });
+    await submitCommand(member, { command: 'loseVolume', volume, hostName, isShared });
   return restoreRelease(routes, definition, dryRun);
 }

@@ -4,25 +4,25 @@
  */
 
 import { z } from 'zod';
-import type { RecoveredItem, RestoredStack } from '../../../protocol/base/contract/recover.ts';
-import { backupHoldsOf } from '../../../protocol/model/objects/mesh-backup.ts';
+import type { RepoRestoreItem, RestoredStack } from '../../../protocol/base/contract/recover.ts';
+import { backupPausesOf } from '../../../protocol/model/objects/mesh-backup.ts';
 import { stackServices } from '../../../protocol/views/queries/stacks.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { appendToError } from '../../between/operations/operation.ts';
 import type { LocalApi, RouteRequest } from '../../between/operations/own-routes.ts';
 import type { PlannedOperation } from '../../between/operations/registry.ts';
-import { readBody } from '../../features/inputs/body.ts';
-import { refuseWorker } from '../../features/inputs/worker.ts';
-import { type ApiAnswer, submit } from '../../loop/core.ts';
+import { validateBody } from '../../features/inputs/body.ts';
+import { refuseOnWorker } from '../../features/inputs/worker.ts';
+import { type ApiAnswer, submitCommand } from '../../loop/core.ts';
 import { newestDataTime } from '../backups/layout.ts';
-import { recordRestoredTime } from '../backups/mesh-settings.ts';
+import { recordRestorePoint } from '../backups/mesh-settings.ts';
 import { withRenamedHosts } from '../mesh-backup/renamed.ts';
-import { isBorrowed } from '../mesh-backup/volumes.ts';
-import { backupChoiceShape, keptDataNote, lostJobNotes } from './data.ts';
+import { isBorrowedVolume } from '../mesh-backup/volumes.ts';
+import { backupChoiceShape, keptDataNote, lostJobWorkNotes } from './data.ts';
 import {
   currentHosts,
   mapSavedSpecs,
-  planStackChanges,
+  planStackRestore,
   readSavedStack,
   refuseUnencryptedRestore,
   restoreSavedStack,
@@ -31,21 +31,21 @@ import {
   withoutPrunedServices,
 } from './definition.ts';
 import { findStackBackup, toIsoSecond } from './find.ts';
-import { overwriteStack } from './overwrite.ts';
+import { revertStackToBackup } from './overwrite.ts';
 import { withPresentProtection } from './protection.ts';
 import { stoppedForRehearsal } from './rehearsal.ts';
 import { restoreReleaseIfWaiting } from './release.ts';
 import {
+  incompleteRestoreFailure,
   newerDataNotes,
   planRestoreSteps,
   type RestoreRun,
-  type RestoreStep,
   restoredVolumeItem,
   restoreImages,
-  restoreShortfall,
   restoreVolumes,
   type StackBackup,
   type VolumeBackup,
+  type VolumeRestoreStep,
   volumeBackupsOf,
 } from './steps.ts';
 import type { RestoreContext } from './write.ts';
@@ -66,9 +66,9 @@ export function beginStackRestore(
   request: RouteRequest,
   routes: LocalApi,
 ): PlannedOperation<ApiAnswer<RestoredStack>> {
-  const options = readBody(restoreBody, request.body ?? {});
+  const options = validateBody(restoreBody, request.body ?? {});
   const stack = request.params['stack'] ?? '';
-  refuseWorker(member);
+  refuseOnWorker(member);
   if (options.overwrite && (options.keepData || options.resume))
     throw new ApiError(
       'BAD_REQUEST',
@@ -77,7 +77,7 @@ export function beginStackRestore(
   return {
     title: `${options.dryRun ? 'plan to ' : ''}restore the stack ${stack}`,
     isCancellable: true,
-    shortfall: restoreShortfall,
+    shortfall: incompleteRestoreFailure,
     async run(report, cancelled) {
       report({ step: `reading the backups of ${stack}` });
       const found = await findStackBackup(member, stack, options, cancelled).catch((error) => {
@@ -86,14 +86,16 @@ export function beginStackRestore(
       const definition = readSavedStack(found.manifest);
       definition.stored = withRenamedHosts(definition.stored, options.hosts, await currentHosts(routes));
       if (
-        member.loop.read(backupHoldsOf).some(({ answersAt }) => answersAt !== null) &&
+        member.loop.read(backupPausesOf).some(({ answersAt }) => answersAt !== null) &&
         definition.stored.mesh !== member.identity.mesh
       )
         definition.stored = stoppedForRehearsal(definition.stored);
       const others = member.loop.read(({ services }) =>
         [...services.values()].flatMap((one) => (one.stack === stack ? [] : one.spec)),
       );
-      definition.saved = definition.saved.filter((name) => !isBorrowed(definition.stored, name, others));
+      definition.saved = definition.saved.filter(
+        (name) => !isBorrowedVolume(definition.stored, name, others),
+      );
       const work = { ...options, member, routes, report, cancelled };
       return { data: await restore(work, { ...found, definition }) };
     },
@@ -109,11 +111,11 @@ async function restore(work: StackWork, backup: Found): Promise<RestoredStack> {
   const exists = member.loop.read((state) => stackServices(state, stack).length > 0);
   if (work.overwrite) refuseMixed(backup);
   if (!dryRun) report({ message: `the backup is from ${toIsoSecond(newestDataTime(manifest))}` });
-  const way = work.overwrite && exists ? overwriteStack : completeStack;
+  const way = work.overwrite && exists ? revertStackToBackup : completeStack;
   const { steps, items, notes, services } = await way(work, backup, supplies);
   if (!dryRun && (work.overwrite || !exists))
-    await recordRestoredTime(member, `stack:${stack}`, Math.floor(manifest.at));
-  if (!dryRun) await submit(member, { command: 'renewBackups', restored: namesOf(steps, 'fill') });
+    await recordRestorePoint(member, `stack:${stack}`, Math.floor(manifest.at));
+  if (!dryRun) await submitCommand(member, { command: 'renewBackups', restored: namesOf(steps, 'fill') });
   const isForeign = work.resume && stored.mesh !== member.identity.mesh;
   return {
     stack,
@@ -153,11 +155,15 @@ async function completeStack(work: StackWork, backup: Found, supplies: VolumeBac
   const wanted = work.resume ? member.loop.read((state) => withoutPrunedServices(state, whole)) : whole;
   const present = member.loop.read((state) => stackServices(state, whole.stack)).map(({ spec }) => spec);
   const definition = mapSavedSpecs(wanted, (spec) => withPresentProtection(spec, present, present));
-  const specs = specsToCreate(definition.stored, await planStackChanges(routes, definition));
+  const specs = specsToCreate(definition.stored, await planStackRestore(routes, definition));
   const steps = await planRestoreSteps(work, specs, supplies);
   if (!work.keepData && !work.resume) refuseKept(member, definition.stack, steps);
   const moments = steps.flatMap(({ action, saved }) => (action === 'fill' ? saved.takenAt : []));
-  const notes = lostJobNotes(member, namesOf(steps, 'fill'), Math.min(newestDataTime(manifest), ...moments));
+  const notes = lostJobWorkNotes(
+    member,
+    namesOf(steps, 'fill'),
+    Math.min(newestDataTime(manifest), ...moments),
+  );
   const filled: string[] = [];
   try {
     const images = await restoreImages(work, backup);
@@ -177,10 +183,10 @@ async function completeStack(work: StackWork, backup: Found, supplies: VolumeBac
   }
 }
 
-const namesOf = (steps: readonly RestoreStep[], wanted: RestoreStep['action']): string[] =>
+const namesOf = (steps: readonly VolumeRestoreStep[], wanted: VolumeRestoreStep['action']): string[] =>
   steps.flatMap(({ action, name }) => (action === wanted ? name : []));
 
-function refuseKept(member: RestoreContext, stack: string, steps: readonly RestoreStep[]): void {
+function refuseKept(member: RestoreContext, stack: string, steps: readonly VolumeRestoreStep[]): void {
   const kept = steps.flatMap((step) => (step.action === 'keep' ? keptDataNote(member, step.name, step) : []));
   if (kept.length === 0) return;
   throw new ApiError(
@@ -190,14 +196,18 @@ function refuseKept(member: RestoreContext, stack: string, steps: readonly Resto
 }
 
 /** Explains a volume that is in the backup, and yet was not restored from it. */
-function withLender(item: RecoveredItem, { manifest }: Found): RecoveredItem {
+function withLender(item: RepoRestoreItem, { manifest }: Found): RepoRestoreItem {
   if (item.type !== 'volume' || !manifest.volumes.some(({ name }) => name === item.name)) return item;
   const why = `it is an external volume of ${manifest.name}`;
   const advice = `restore the stack that writes it, or run \`shoal volume restore ${item.name} --at latest\``;
   return { ...item, detail: item.result === 'missing' ? `${why}: ${advice}` : why };
 }
 
-function notesOf(work: RestoreRun, { definition, foreign }: Found, steps: readonly RestoreStep[]): string[] {
+function notesOf(
+  work: RestoreRun,
+  { definition, foreign }: Found,
+  steps: readonly VolumeRestoreStep[],
+): string[] {
   const { stack, stored } = definition;
   const { member } = work;
   const notes = newerDataNotes(work, definition, steps);

@@ -1,7 +1,7 @@
 /** Plans and restores the volumes and images of one stack or of several. */
 
 import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
-import type { RecoveredItem } from '../../../protocol/base/contract/recover.ts';
+import type { RepoRestoreItem } from '../../../protocol/base/contract/recover.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { failure } from '../../../protocol/base/failures/errors.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
@@ -17,26 +17,26 @@ import { hasBuiltImage } from '../../../protocol/model/services/options/built.ts
 import { repairOrRemoveAdvice } from '../../../protocol/model/volumes/handover.ts';
 import { volumeExists, volumeHome } from '../../../protocol/model/volumes/home.ts';
 import { lostHostName } from '../../../protocol/model/volumes/lost.ts';
-import { isOfSource } from '../../../protocol/model/volumes/of-slot.ts';
+import { isVolumeOfSource } from '../../../protocol/model/volumes/of-slot.ts';
 import { lastRewindAt } from '../../../protocol/model/volumes/rewinds.ts';
 import { volumesForBackup } from '../../../protocol/views/queries/backup.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { calledHostOf } from '../../between/calls/reach.ts';
 import type { OnProgress } from '../../between/operations/operation.ts';
 import type { LocalApi } from '../../between/operations/own-routes.ts';
-import { type ApiAnswer, submit } from '../../loop/core.ts';
-import type { StoredBackup } from '../mesh-backup/request.ts';
+import { type ApiAnswer, submitCommand } from '../../loop/core.ts';
+import type { ParsedStateBackup } from '../mesh-backup/request.ts';
 import {
   checkRestoreHost,
   findHostsWithData,
   formerCopyNote,
   keptDataNote,
-  planRefills,
+  planVolumeFills,
   type RestoreSource,
   warnOfRestore,
 } from './data.ts';
 import type { SavedStack } from './definition.ts';
-import { fillVolume, loadImage } from './fill.ts';
+import { fillVolume, loadImageFromBackup } from './fill.ts';
 import { type FoundBackup, type ManifestVolume, toIsoSecond } from './find.ts';
 import { type ExistingFiles, existingFilesError } from './found-files.ts';
 import type { RestoreContext } from './write.ts';
@@ -63,9 +63,9 @@ export type StackBackup = FoundBackup & { definition: SavedStack };
 export type VolumeBackup = BackedUpVolume & RestoreSource & { saved: ManifestVolume };
 
 /** One volume of the backup, and what becomes of it. */
-export type RestoreStep = Extract<RestoreDecision, { host: HostId }> & VolumeBackup;
+export type VolumeRestoreStep = Extract<RestoreDecision, { host: HostId }> & VolumeBackup;
 
-export function restoreShortfall({ data: { items } }: ApiAnswer<{ items: RecoveredItem[] }>) {
+export function incompleteRestoreFailure({ data: { items } }: ApiAnswer<{ items: RepoRestoreItem[] }>) {
   const missing = items.filter(({ result }) => result === 'missing').length;
   return missing === 0 ? null : failure('NOT_RUNNING', `${missing} of ${items.length} not restored yet`);
 }
@@ -73,7 +73,7 @@ export function restoreShortfall({ data: { items } }: ApiAnswer<{ items: Recover
 /** `known`: the volumes with the new names of their hosts */
 export const volumeBackupsOf = (
   { repository, isOfMesh, manifest }: FoundBackup,
-  known: StoredBackup['volumes'],
+  known: ParsedStateBackup['volumes'],
 ): VolumeBackup[] =>
   manifest.volumes.map((saved) => {
     const { hostName = saved.host, isShared } = known?.find(({ name }) => name === saved.name) ?? {};
@@ -89,11 +89,11 @@ export async function planRestoreSteps(
   specs: ServiceSpec[],
   supplies: readonly VolumeBackup[],
   labels?: readonly RestoredHostLabels[],
-): Promise<RestoreStep[]> {
+): Promise<VolumeRestoreStep[]> {
   const { member, overwrite, keepData, report } = work;
-  const plan = await planRefills(member, specs, supplies, labels);
+  const plan = await planVolumeFills(member, specs, supplies, labels);
   const undecided: ExistingFiles[] = [];
-  const steps = plan.flatMap((refill, at): RestoreStep | [] => {
+  const steps = plan.flatMap((refill, at): VolumeRestoreStep | [] => {
     const supply = supplies[at]!;
     const isUnknown = refill.action === 'keep' && refill.isUnknown && !overwrite && !keepData;
     if (refill.action === 'choose' || isUnknown) {
@@ -126,7 +126,7 @@ const goesBack = ({ overwrite, atMs }: RestoreRun): boolean => overwrite || atMs
  */
 export async function restoreVolumes(
   work: RestoreRun,
-  steps: readonly RestoreStep[],
+  steps: readonly VolumeRestoreStep[],
   filled: string[] = [],
 ): Promise<string[]> {
   const { member, overwrite, report, cancelled } = work;
@@ -141,7 +141,7 @@ export async function restoreVolumes(
       action === 'fill' &&
       member.loop.read((state) => !volumeExists(state, volume) && lostHostName(state, volume) === null)
     )
-      await submit(member, { command: 'loseVolume', volume, hostName, isShared });
+      await submitCommand(member, { command: 'loseVolume', volume, hostName, isShared });
   // A bind mount that lies in another one comes after it, and replaces the files that came with it.
   for (const step of steps.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
     const { name: volume, host, isShared } = step;
@@ -156,7 +156,7 @@ export async function restoreVolumes(
       hosts.set(volume, host);
       filled.push(volume);
     } else if (member.loop.read((state) => volumeHome(state, volume) !== host))
-      await submit(member, {
+      await submitCommand(member, {
         command: 'useVolume',
         volume,
         host,
@@ -172,7 +172,7 @@ export async function restoreVolumes(
  * Hosts fetch a built image from each other. They would ask a registry for any other, so each host loads that
  * itself.
  */
-export async function restoreImages(work: RestoreRun, backup: StackBackup): Promise<RecoveredItem[]> {
+export async function restoreImages(work: RestoreRun, backup: StackBackup): Promise<RepoRestoreItem[]> {
   const { member, dryRun, report, cancelled } = work;
   const { repository, manifest, definition } = backup;
   if (dryRun || manifest.images.length === 0)
@@ -181,11 +181,13 @@ export async function restoreImages(work: RestoreRun, backup: StackBackup): Prom
   const built = definition.stored.services.flatMap(({ spec }) =>
     hasBuiltImage(spec) ? spec.TaskTemplate.ContainerSpec.Image : [],
   );
-  const items: RecoveredItem[] = [];
+  const items: RepoRestoreItem[] = [];
   for (const saved of manifest.images) {
     report({ step: `restoring the image ${saved.image} where it is missing` });
     const hosts = built.includes(saved.image) ? [member.identity.host] : able;
-    const loads = hosts.map((host) => loadImage(member, { repository, saved, host }, report, cancelled));
+    const loads = hosts.map((host) =>
+      loadImageFromBackup(member, { repository, saved, host }, report, cancelled),
+    );
     await Promise.allSettled(loads);
     const answers = await Promise.all(loads);
     const keepers = hosts
@@ -197,7 +199,7 @@ export async function restoreImages(work: RestoreRun, backup: StackBackup): Prom
 }
 
 /** `keepers`: the hosts that had an image of this name, which may differ from the saved one */
-function imageItem(name: string, keepers: readonly string[] = [], isKept = false): RecoveredItem {
+function imageItem(name: string, keepers: readonly string[] = [], isKept = false): RepoRestoreItem {
   const detail = keepers.length > 0 ? `the current image is kept on ${keepers.join(', ')}` : null;
   return { type: 'image', name, result: isKept ? 'kept' : 'restored', detail };
 }
@@ -208,9 +210,9 @@ function imageItem(name: string, keepers: readonly string[] = [], isKept = false
  */
 export function restoredVolumeItem(
   member: RestoreContext,
-  step: RestoreStep,
+  step: VolumeRestoreStep,
   isForeign: boolean,
-): RecoveredItem {
+): RepoRestoreItem {
   const { action, name, host, saved } = step;
   const on = calledHostOf(member, host).name;
   const item = { type: 'volume', name };
@@ -243,7 +245,7 @@ function timeBefore(work: RestoreRun, volume: string): string {
 export function newerDataNotes(
   work: RestoreRun,
   { stored }: SavedStack,
-  steps: readonly RestoreStep[],
+  steps: readonly VolumeRestoreStep[],
 ): string[] {
   const notes = steps.flatMap((step) =>
     step.action === 'fill' && step.former ? formerCopyNote(work.member, step.saved.name, step.former) : [],
@@ -252,7 +254,7 @@ export function newerDataNotes(
     backupSettingsOf(spec).flatMap(({ volume }) => volume ?? []),
   );
   for (const { action, saved } of steps)
-    if (action === 'fill' && withOwn.some((source) => isOfSource(source, saved.name)))
+    if (action === 'fill' && withOwn.some((source) => isVolumeOfSource(source, saved.name)))
       notes.push(
         `${saved.name} also has backups of its own, which may be newer: \`shoal volume restore ${saved.name} --at ${timeBefore(work, saved.name)} --overwrite\` restores the newest`,
       );

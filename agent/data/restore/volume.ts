@@ -4,7 +4,7 @@ import { z } from 'zod';
 import type { BackupSelector, RestoredVolume } from '../../../protocol/base/contract/recover.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { RestoreDecision } from '../../../protocol/control/commands/volumes/refill.ts';
-import { refuseAnonymous } from '../../../protocol/control/commands/volumes/volumes.ts';
+import { refuseAnonymousVolume } from '../../../protocol/control/commands/volumes/volumes.ts';
 import { findHost } from '../../../protocol/model/services/find.ts';
 import { refuseHandover } from '../../../protocol/model/volumes/handover.ts';
 import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
@@ -13,18 +13,18 @@ import { ApiError } from '../../base/api-error.ts';
 import { calledHostOf } from '../../between/calls/reach.ts';
 import type { RouteRequest } from '../../between/operations/own-routes.ts';
 import type { PlannedOperation } from '../../between/operations/registry.ts';
-import { readBody } from '../../features/inputs/body.ts';
+import { validateBody } from '../../features/inputs/body.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
-import { refuseWorker } from '../../features/inputs/worker.ts';
-import { type ApiAnswer, submit } from '../../loop/core.ts';
+import { refuseOnWorker } from '../../features/inputs/worker.ts';
+import { type ApiAnswer, submitCommand } from '../../loop/core.ts';
 import { tasksToRestart } from '../volumes/users.ts';
 import {
   backupChoiceShape,
   checkRestoreHost,
   formerCopyNote,
   keptDataNote,
-  lostJobNotes,
-  planRefills,
+  lostJobWorkNotes,
+  planVolumeFills,
   warnOfRestore,
 } from './data.ts';
 import { fillVolume } from './fill.ts';
@@ -42,13 +42,14 @@ export function beginVolumeRestore(
   member: RestoreContext,
   request: RouteRequest,
 ): PlannedOperation<ApiAnswer<RestoredVolume>> {
-  const { host: named, as, overwrite, ...choice } = readBody(restoreBody, request.body ?? {});
+  const { host: named, as, overwrite, ...choice } = validateBody(restoreBody, request.body ?? {});
   const original = request.params['volume'] ?? '';
   const volume = as ?? original;
-  refuseWorker(member);
+  refuseOnWorker(member);
   const given = orFail(
     member.loop.read(
-      (state) => refuseAnonymous(state, volume) ?? (named === undefined ? undefined : findHost(state, named)),
+      (state) =>
+        refuseAnonymousVolume(state, volume) ?? (named === undefined ? undefined : findHost(state, named)),
     ),
   );
   return {
@@ -59,14 +60,14 @@ export function beginVolumeRestore(
       const found = await findVolumeBackup(member, original, choice, cancelled);
       const { repository, isOfMesh, saved, unread } = found;
       const wanted = { name: volume, hostName: saved.host, repository, isOfMesh };
-      const plan = await planRefills(member, [], [wanted]);
+      const plan = await planVolumeFills(member, [], [wanted]);
       const refill = plan[0]!;
       if (refill.action === 'keep' && !overwrite) throw keptError(member, volume, refill);
       const host = given ?? (await plannedHost(member, refill, { name: volume, saved }, choice));
       checkRestoreHost(member, wanted, volume, host);
       orFail(member.loop.read((state) => refuseHandover(state, volume, host)));
       warnOfRestore(member, [{ name: volume, host, saved, isReplacing: refill.action === 'keep' }], report);
-      const jobs = lostJobNotes(member, [volume], saved.takenAt);
+      const jobs = lostJobWorkNotes(member, [volume], saved.takenAt);
       const { name } = calledHostOf(member, host);
       const at = toIsoSecond(saved.takenAt);
       report({ step: `restoring ${volume} of ${at} on ${name}` });
@@ -81,7 +82,7 @@ export function beginVolumeRestore(
         report,
         cancelled,
       );
-      await submit(member, { command: 'renewBackups', restored: [volume] });
+      await submitCommand(member, { command: 'renewBackups', restored: [volume] });
       const former = refill.action === 'fill' ? refill.former : refill.action === 'keep' && refill.host;
       const notes = former && former !== host ? [formerCopyNote(member, volume, former)] : [];
       notes.push(

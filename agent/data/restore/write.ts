@@ -23,16 +23,16 @@ import { formatByteRate, formatBytes as size } from '../../../protocol/base/text
 import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
 import type { OnProgress, Operation } from '../../between/operations/operation.ts';
 import { stagingFolder } from '../../drivers/engine/replace-folder.ts';
-import { waitForDrain } from '../../drivers/engine/writing.ts';
+import { waitForStreamDrain } from '../../drivers/engine/writing.ts';
 import type { RequirementsContext } from '../../features/gather/lacks.ts';
 import type { ImageManager } from '../../features/images/open.ts';
-import { readBody } from '../../features/inputs/body.ts';
+import { validateBody } from '../../features/inputs/body.ts';
 import type { Core } from '../../loop/core.ts';
 import { hostnamesShape } from '../backups/layout.ts';
-import { repositoryShape } from '../backups/request.ts';
+import { resticRepoShape } from '../backups/request.ts';
 import { type ResticContext, runRestic, stopRestic } from '../backups/restic.ts';
 import { formerFilesNote, freePathBeside } from '../tar/former.ts';
-import { syncDisk } from '../tar/tar.ts';
+import { syncFileSystemOf } from '../tar/tar.ts';
 import { beginVolumeArrival, createStagingFolder, swapInStaged } from '../tar/write.ts';
 import type { VolumeArrivals } from '../volumes/arrivals.ts';
 import type { VolumeContext } from '../volumes/call-volumes.ts';
@@ -51,12 +51,12 @@ const volumeTarget = z.object({
 });
 type VolumeTarget = z.infer<typeof volumeTarget>;
 const wantedBody = z.object({
-  repository: repositoryShape,
+  repository: resticRepoShape,
   snapshot: z.string().regex(/^[0-9a-f]{8,64}$/),
   path: z.string().startsWith('/'),
   target: z.union([volumeTarget, z.object({ image: z.string().min(1) })]),
 });
-export type BackupWriteRequest = z.infer<typeof wantedBody>;
+export type RestoreWriteRequest = z.infer<typeof wantedBody>;
 
 export type RestoreContext = Core &
   VolumeContext &
@@ -65,7 +65,7 @@ export type RestoreContext = Core &
 
 type Writing = {
   member: RestoreContext;
-  wanted: BackupWriteRequest;
+  wanted: RestoreWriteRequest;
   report: OnProgress;
   signal: AbortSignal;
 };
@@ -76,7 +76,7 @@ const PROGRESS_MS = 500;
 export const writeFromBackup =
   (member: RestoreContext, body: unknown, signal: AbortSignal): Operation<object> =>
   async (report) => {
-    const wanted = readBody(wantedBody, body);
+    const wanted = validateBody(wantedBody, body);
     const [writing, { target }] = [{ member, wanted, report, signal }, wanted];
     if (!('image' in target))
       return { note: await (target.isFile ? writeFile : writeFolder)(writing, target), at: Date.now() };
@@ -123,7 +123,7 @@ async function restore(
       owner: ownerOf(volume),
     },
   );
-  await syncDisk(source);
+  await syncFileSystemOf(source);
   signal.throwIfAborted();
 }
 
@@ -159,7 +159,7 @@ async function writeFolder(writing: Writing, into: VolumeTarget): Promise<string
         await runCoreCommand(member.loop, { command: 'nameTasks', volume, hostnames }).catch(() => undefined);
       },
     });
-    await syncDisk(real);
+    await syncFileSystemOf(real);
     return note;
   } finally {
     await arrival.end(isWhole);
@@ -196,7 +196,7 @@ async function writeFile(writing: Writing, into: VolumeTarget): Promise<string |
     } finally {
       await freeze.release();
     }
-    await syncDisk(dirname(real));
+    await syncFileSystemOf(dirname(real));
     return note;
   } finally {
     rmSync(source, { recursive: true, force: true });
@@ -246,7 +246,7 @@ async function writeImage({ member, wanted, report, signal }: Writing, image: st
       length += output.length;
       show(length, image);
       if (archive.destroyed) throw new Error('Docker has stopped reading the archive');
-      if (!archive.write(output)) await waitForDrain(archive);
+      if (!archive.write(output)) await waitForStreamDrain(archive);
     },
     signal,
   }).then(

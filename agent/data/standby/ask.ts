@@ -3,7 +3,7 @@
  * that a sync writes no row.
  */
 
-import { standbyOf, volumesWithStandby } from '../../../protocol/auction/standby/info.ts';
+import { standbyInfoOf, volumesWithStandby } from '../../../protocol/auction/standby/info.ts';
 import type { VolumeInfo } from '../../../protocol/base/contract/volume-info.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { isoText, MAX_DATE_MS } from '../../../protocol/base/time.ts';
@@ -12,13 +12,13 @@ import type { StandbySyncTimes } from '../../../protocol/model/volumes/standbys.
 import { answeredOnly } from '../../between/calls/ask-hosts.ts';
 import { queryCall } from '../../between/calls/question.ts';
 import { mirrorBytes } from '../mirror/copies.ts';
-import { MAX_CALL_VOLUMES, volumeNameShape } from '../volumes/call-volumes.ts';
+import { MAX_VOLUMES_PER_CALL, volumeNameShape } from '../volumes/call-volumes.ts';
 import type { StandbyContext } from './open.ts';
 import { reportStandbys } from './stored.ts';
 
 const ASK_MS = 2_000;
 
-export const standbysCall = queryCall({
+export const listStandbysCall = queryCall({
   call: 'standbys',
   wanted: object({ isMeasured: optional(flag) }),
   key: 'copies',
@@ -28,7 +28,7 @@ export const standbysCall = queryCall({
       takenAt: integer(0, MAX_DATE_MS),
       bytes: optional(nullable(integer())),
     }),
-    MAX_CALL_VOLUMES,
+    MAX_VOLUMES_PER_CALL,
   ),
   async here(member: StandbyContext, { isMeasured }: { isMeasured?: boolean | undefined }) {
     const copies = [];
@@ -45,7 +45,7 @@ export async function withStandbySizes(
   ms: number,
 ): Promise<VolumeInfo[]> {
   const hosts = new Set(volumes.flatMap(({ standby }) => standby?.copies.map(({ hostId }) => hostId) ?? []));
-  const answers = answeredOnly(await standbysCall.ask(member, [...hosts], ms, { isMeasured: true }));
+  const answers = answeredOnly(await listStandbysCall.ask(member, [...hosts], ms, { isMeasured: true }));
   return volumes.map((volume) => {
     if (!volume.standby) return volume;
     const copies = volume.standby.copies.map((copy) => {
@@ -60,11 +60,11 @@ export async function withStandbySizes(
 export async function askStandbyTimes(member: StandbyContext): Promise<StandbySyncTimes> {
   const hosts = member.loop.read((state) =>
     volumesWithStandby(state).flatMap(
-      (volume) => standbyOf(state, volume)?.copies.map(({ hostId }): HostId => hostId) ?? [],
+      (volume) => standbyInfoOf(state, volume)?.copies.map(({ hostId }): HostId => hostId) ?? [],
     ),
   );
   const answers = answeredOnly(
-    await standbysCall.ask(member, [...new Set(hosts)], ASK_MS, { isMeasured: false }),
+    await listStandbysCall.ask(member, [...new Set(hosts)], ASK_MS, { isMeasured: false }),
   );
   return new Map(
     answers.map(({ host, answer }) => [host, new Map(answer.map((one) => [one.volume, one.takenAt]))]),

@@ -10,19 +10,19 @@ import { mirrorRequestShape, serveMirror } from '../mirror/serve.ts';
 import { oneVolumeShape } from '../volumes/call-volumes.ts';
 import { guardReplacedFolders } from './folders.ts';
 import type { StandbyContext } from './open.ts';
-import { decodeOrigin } from './origin.ts';
+import { decodeStandbyOrigin } from './origin.ts';
 import { reportStandbys } from './stored.ts';
-import { sweepStandbysSoon } from './sweep.ts';
+import { sweepPartialStandbysSoon } from './sweep.ts';
 
 /** Any host may call, since volumes may lie on workers. The core takes syncs only from the primary. */
-export async function serveStandby(
+export async function serveStandbySyncs(
   member: StandbyContext,
   request: unknown,
   stream: CallStream,
   from: HostId,
 ): Promise<void> {
   const { volumes, purpose, note } = mirrorRequestShape(request, 'request');
-  const origin = decodeOrigin(note);
+  const origin = decodeStandbyOrigin(note);
   if (purpose !== 'standby' || origin?.from !== from)
     return refuseCall(stream, 'BAD_REQUEST', 'this call accepts only standby copies from the calling host');
   const whyNot = (): string | null =>
@@ -32,7 +32,7 @@ export async function serveStandby(
   const report = () => reportStandbys(member).catch(() => undefined);
   // A standby may have been deleted from the disk, and the first sync after that may take hours.
   await report();
-  await serveMirror(member, request, stream, report, whyNot).finally(() => sweepStandbysSoon(member));
+  await serveMirror(member, request, stream, report, whyNot).finally(() => sweepPartialStandbysSoon(member));
 }
 
 export const removeStandbyCall = commandCall(

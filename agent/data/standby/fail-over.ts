@@ -5,7 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { mustStandbyHostFailOver } from '../../../protocol/auction/standby/fail-over.ts';
-import { LEASE_GRANT_MS } from '../../../protocol/auction/standby/lease.ts';
+import { VOLUME_LEASE_GRANT_MS } from '../../../protocol/auction/standby/lease.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import { nullable, object, text } from '../../../protocol/base/wire/shape.ts';
@@ -15,13 +15,13 @@ import { ApiError } from '../../base/api-error.ts';
 import { kindOfError } from '../../between/calls/opening.ts';
 import { commandCall } from '../../between/calls/order.ts';
 import { calledHostOf } from '../../between/calls/reach.ts';
-import { type ApiAnswer, submit } from '../../loop/core.ts';
+import { type ApiAnswer, submitCommand } from '../../loop/core.ts';
 import { volumeNameShape } from '../volumes/call-volumes.ts';
 import { askStandbyTimes } from './ask.ts';
 import type { StandbyContext } from './open.ts';
 
 const RETRY_MS = 500;
-const MAX_TRIES = (LEASE_GRANT_MS + 10_000) / RETRY_MS;
+const MAX_TRIES = (VOLUME_LEASE_GRANT_MS + 10_000) / RETRY_MS;
 
 type FailOver = Extract<Command, { command: 'takeOver' }> & { host: HostId };
 
@@ -29,7 +29,7 @@ export const failOverCall = commandCall(
   'takeOver',
   object({ volume: volumeNameShape, caller: nullable(text(300)) }),
   (member: StandbyContext, { volume, caller }) =>
-    submit(member, { command: 'takeOver', volume, host: member.identity.host, caller }),
+    submitCommand(member, { command: 'takeOver', volume, host: member.identity.host, caller }),
 );
 
 /**
@@ -79,7 +79,7 @@ export async function failOverByHand(
       `the standby copy of ${volume} is missing from the disk of ${standbyHost}: wait for the primary host to come back, or restore a backup`,
     );
   if (!member.loop.read((state) => mustStandbyHostFailOver(state, volume, host)))
-    return submit(member, wanted);
+    return submitCommand(member, wanted);
   const loss = member.loop.read((state) =>
     lostWritesText(state, volume, standbysOf(state, volume).find((one) => one.host === host)?.lostMs ?? 0),
   );
@@ -87,7 +87,7 @@ export async function failOverByHand(
     return {
       data: { notes: [`${volume} fails over to the standby copy on ${standbyHost}, which loses ${loss}`] },
     };
-  if (isForced) return submit(member, wanted);
+  if (isForced) return submitCommand(member, wanted);
   throw new ApiError(
     'BUSY',
     `${volume} has not failed over, since other hosts may still reach its primary: \`shoal doctor\` checks the network`,

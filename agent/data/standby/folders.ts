@@ -12,8 +12,8 @@ import { volumeFolders } from '../mirror/open.ts';
 import { oneVolumeShape } from '../volumes/call-volumes.ts';
 import type { StandbyContext } from './open.ts';
 import {
-  decodeOrigin,
-  encodeOrigin,
+  decodeStandbyOrigin,
+  encodeStandbyOrigin,
   identifyFolder,
   isSourceReplaced,
   type StandbyOrigin,
@@ -54,7 +54,7 @@ export async function expectSamePrimaryFolder(member: StandbyContext, volume: st
   if (primary === undefined || held?.origin.from !== primary) return;
   const stream = await openCallTo(member, primary, AbortSignal.timeout(ASK_MS));
   await beginCall(stream, 'standbyFolder', { volume }, calledHostOf(member, primary));
-  const origin = decodeOrigin(
+  const origin = decodeStandbyOrigin(
     object({ note: text(1_000) })(await receiveMessage(stream), 'standbyFolder').note,
   );
   const why = origin ? await guardReplacedFolders(member, origin) : 'the primary did not identify its folder';
@@ -73,7 +73,7 @@ export async function serveFolderIdentity(
       (at) => [volume, identifyFolder(at)] as const,
     );
     await replyToCall(stream, {
-      note: encodeOrigin({ from: member.identity.host, line: 0, sources: new Map(sources) }),
+      note: encodeStandbyOrigin({ from: member.identity.host, line: 0, sources: new Map(sources) }),
     });
   } catch (error) {
     await refuseCall(stream, 'NOT_RUNNING', firstLineOf(error));

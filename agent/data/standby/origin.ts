@@ -60,14 +60,14 @@ export function identifyFolder(folder: string): Source {
   };
 }
 
-export function encodeOrigin({ from, line, sources }: StandbyOrigin): string {
+export function encodeStandbyOrigin({ from, line, sources }: StandbyOrigin): string {
   const words = [...sources].map(([volume, one]) =>
     [volume, one.id, one.formerId, Number(one.isEmpty), one.finalMark ?? []].flat().join(),
   );
   return [from, line, ...words].join(' ');
 }
 
-export function decodeOrigin(note: string | undefined): StandbyOrigin | null {
+export function decodeStandbyOrigin(note: string | undefined): StandbyOrigin | null {
   const [from = '', line = '', ...words] = (note ?? '').split(' ');
   if (!/^\d+$/.test(line)) return null;
   const sources = words.map((word) => {

@@ -4,7 +4,7 @@ import { failoverAdvice, standbyPlan } from '../../../protocol/model/volumes/sta
 import { ApiError } from '../../base/api-error.ts';
 import { until } from '../../base/waiting.ts';
 import type { HostAnswer } from '../../between/calls/ask-hosts.ts';
-import { shouldHostAnswer } from '../../between/calls/reach.ts';
+import { isHostExpectedUp } from '../../between/calls/reach.ts';
 import type { StoredVolume } from '../../drivers/engine/engine.ts';
 import { removeStandbyCall } from './calls.ts';
 import type { StandbyContext } from './open.ts';
@@ -56,7 +56,7 @@ export async function removeStandbys(
       .read((state) => standbyPlan(state, name)?.keepers ?? [])
       .some((host) => doomed.some(({ hostId }) => hostId === host));
   if (isAtHome) await until(() => !isSent(), { everyMs: LOOK_MS, forMs: SENT_MS });
-  const here = doomed.filter(({ hostId }) => shouldHostAnswer(member, hostId));
+  const here = doomed.filter(({ hostId }) => isHostExpectedUp(member, hostId));
   for (const { hostId } of here)
     await removeStandbyCall.give(member, hostId, { volume: name }, `the standby of ${name}`);
   const notes = doomed

@@ -7,7 +7,7 @@ import { calledHostOf } from '../../between/calls/reach.ts';
 import { type Mirror, openMirror, PauseTooLong, volumeFolders } from '../mirror/open.ts';
 import { lastPauseOf } from '../volumes/last-pause.ts';
 import type { StandbyContext, StandbySender } from './open.ts';
-import { encodeOrigin, identifyFolder } from './origin.ts';
+import { encodeStandbyOrigin, identifyFolder } from './origin.ts';
 
 /**
  * An open mirror costs a child process on both hosts. It stays open only if syncs are at least this frequent,
@@ -147,7 +147,7 @@ async function describeOrigin(
       { ...identifyFolder(folder), finalMark: finalMarks?.[at] ?? undefined },
     ]),
   );
-  return encodeOrigin({ from: identity.host, line, sources });
+  return encodeStandbyOrigin({ from: identity.host, line, sources });
 }
 
 /** The core has one error for a set of volumes, so a sync to one host must not clear the error of another. */

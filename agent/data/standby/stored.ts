@@ -2,7 +2,7 @@
 import type { LocalStandby } from '../../../protocol/base/contract/standby.ts';
 import { listMirrors } from '../mirror/copies.ts';
 import type { StandbyContext } from './open.ts';
-import { decodeOrigin, type StandbyOrigin } from './origin.ts';
+import { decodeStandbyOrigin, type StandbyOrigin } from './origin.ts';
 
 /** Docker's prune may delete a standby long before the next sync. */
 const LOOK_EVERY_MS = 10_000;
@@ -11,7 +11,7 @@ export const listStandbys = async (
   member: Pick<StandbyContext, 'engine'>,
 ): Promise<{ volume: string; origin: StandbyOrigin; takenAt: number }[]> =>
   (await listMirrors(member)).flatMap(({ volume, purpose, takenAtMs, note }) => {
-    const origin = decodeOrigin(note);
+    const origin = decodeStandbyOrigin(note);
     return purpose === 'standby' && takenAtMs !== null && origin
       ? { volume, origin, takenAt: takenAtMs }
       : [];

@@ -9,7 +9,7 @@ import type { StandbyContext } from './open.ts';
 /** The primary's new plan arrives within this time after it has ended its sync. */
 const WAIT_MS = 30_000;
 
-export function sweepStandbysSoon(member: StandbyContext): void {
+export function sweepPartialStandbysSoon(member: StandbyContext): void {
   // The next sync or start tries again.
   setTimeout(() => sweep(member).catch(() => undefined), WAIT_MS).unref();
 }

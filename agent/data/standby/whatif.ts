@@ -4,9 +4,9 @@
  */
 import { setImmediate } from 'node:timers/promises';
 import type { WhatIfReport } from '../../../protocol/base/contract/whatif.ts';
-import { whatIf } from '../../../protocol/control/whatif/answer.ts';
-import { type ImageCopies, possiblyLocalImages } from '../../../protocol/control/whatif/images.ts';
-import type { Pausable } from '../../../protocol/control/whatif/place.ts';
+import { simulateScenarios } from '../../../protocol/control/whatif/answer.ts';
+import { possiblyLocalImages, type ReportedImageCopies } from '../../../protocol/control/whatif/images.ts';
+import type { PausableComputation } from '../../../protocol/control/whatif/place.ts';
 import type { WhatIfScenario } from '../../../protocol/control/whatif/scenario.ts';
 import { hostName, liveHosts } from '../../../protocol/membership/verdict/view.ts';
 import { createSerialQueue } from '../../base/serial-queue.ts';
@@ -35,14 +35,14 @@ export async function askWhatIf(
   { isForAlert = false } = {},
 ): Promise<WhatIfReport> {
   const [{ copies, notes }, times] = await Promise.all([findCopies(member), askStandbyTimes(member)]);
-  const known: ImageCopies = isForAlert && notes.length > 0 ? new Map() : copies;
+  const known: ReportedImageCopies = isForAlert && notes.length > 0 ? new Map() : copies;
   const answer = await inTurn(() =>
-    runInTimeSlices(member.loop.read((state) => whatIf(state, questions, known, times))),
+    runInTimeSlices(member.loop.read((state) => simulateScenarios(state, questions, known, times))),
   );
   return { ...answer, notes: [...answer.notes, ...notes] };
 }
 
-export async function runInTimeSlices<T>(steps: Pausable<T>): Promise<T> {
+export async function runInTimeSlices<T>(steps: PausableComputation<T>): Promise<T> {
   for (;;) {
     await setImmediate();
     const until = performance.now() + SLICE_MS;
@@ -54,7 +54,7 @@ export async function runInTimeSlices<T>(steps: Pausable<T>): Promise<T> {
 }
 
 /** A host that does not answer counts as having none of the images. */
-async function findCopies(member: WhatIfContext): Promise<{ copies: ImageCopies; notes: string[] }> {
+async function findCopies(member: WhatIfContext): Promise<{ copies: ReportedImageCopies; notes: string[] }> {
   const images = member.loop.read(possiblyLocalImages);
   const copies = new Map(images.map((image) => [image, [] as { host: string; hasDigest: boolean }[]]));
   const silent = new Set<string>();

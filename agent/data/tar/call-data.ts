@@ -2,7 +2,7 @@
 
 import { flag, object, oneOf, optional, text } from '../../../protocol/base/wire/shape.ts';
 import { type BulkCarrier, serveBulkSession } from '../../between/bulk/session.ts';
-import { remoteSession } from '../../between/calls/exec.ts';
+import { remoteExecSession } from '../../between/calls/exec.ts';
 import type { CalledHost } from '../../between/calls/opening.ts';
 import type { ExecSession } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
@@ -23,13 +23,13 @@ const wanted = object({
   mayReplace: flag,
   commands: optional(object({ container: text(300), before: command, after: command })),
 });
-export type VolumeRequest = ReturnType<typeof wanted>;
+export type VolumeDataRequest = ReturnType<typeof wanted>;
 
 type Holder = SnapshotContext & SetAsideContext & { engine: VolumeArrivals };
 
 export function openVolumeSession(
   holder: Holder,
-  { volume, action, mayReplace, commands }: VolumeRequest,
+  { volume, action, mayReplace, commands }: VolumeDataRequest,
   carrier: BulkCarrier<VolumeCarrier> | null = null,
 ): Promise<ExecSession> {
   if (action === 'write') return writeVolume(holder.engine, volume, mayReplace, carrier, holder);
@@ -47,6 +47,6 @@ export function serveVolumeData(holder: Holder, request: unknown, stream: CallSt
 /** The payload goes over the call. Throws CallRefused when the other host cannot read or write the volume. */
 export const remoteVolumeData = (
   stream: CallStream,
-  request: VolumeRequest,
+  request: VolumeDataRequest,
   peer: CalledHost,
-): Promise<ExecSession> => remoteSession(stream, 'volumeData', request, peer);
+): Promise<ExecSession> => remoteExecSession(stream, 'volumeData', request, peer);

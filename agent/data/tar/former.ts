@@ -59,7 +59,7 @@ export function formerFilesNote(volume: string, path: string): string {
  * Puts the staging folder in the volume's place, and returns a note on the previous files. One rename takes
  * them to their final place, so no crash leaves them where a cleanup would delete them.
  */
-export async function replaceKeepingFormer(
+export async function replaceVolumeKeepingOld(
   keeper: SetAsideContext,
   volume: string,
   arrival: VolumeArrival,

@@ -26,7 +26,7 @@ export const spawnTarExtract = (folder: string): TarProcess =>
   run('tar', ['-C', folder, ...KEPT, LARGE_READS, '--block-number', '-xvpf', '-']);
 
 /** Syncs the folder's file system. Otherwise a power cut could lose files that were reported as saved. */
-export const syncDisk = (folder: string): Promise<void> => run('sync', ['-f', folder]).done;
+export const syncFileSystemOf = (folder: string): Promise<void> => run('sync', ['-f', folder]).done;
 
 function run(program: string, args: string[], highestCode = 0): TarProcess {
   const child = resetOomScore(spawn(program, args, { env: { ...process.env, LC_ALL: 'C' } }));

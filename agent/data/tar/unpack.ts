@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { decompressed } from '../../base/decompress.ts';
 import { createTrailerVerifier } from '../../between/bulk/trailer.ts';
-import { waitForDrain } from '../../drivers/engine/writing.ts';
+import { waitForStreamDrain } from '../../drivers/engine/writing.ts';
 import { spawnTarExtract } from './tar.ts';
 
 const DAMAGED = 'the data is truncated or damaged';
@@ -35,7 +35,7 @@ export async function unpackArchive(
     for await (const bytes of decompressed(input)) {
       if (hasFailed) break;
       tail.add(bytes);
-      if (child.stdin.writable && !child.stdin.write(bytes)) await waitForDrain(child.stdin);
+      if (child.stdin.writable && !child.stdin.write(bytes)) await waitForStreamDrain(child.stdin);
     }
     child.stdin.end();
     await done.catch((error: Error) => {

@@ -3,21 +3,21 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
-import { saveFirstAdvice } from '../../../protocol/base/words/volume-info.ts';
-import { hostArgForCopy, mayHaveOwnWritesHere } from '../../../protocol/model/volumes/advice.ts';
+import { saveBeforeDeleteAdvice } from '../../../protocol/base/words/volume-info.ts';
+import { hostArgForCopy, mayOwnCopyHaveDiverged } from '../../../protocol/model/volumes/advice.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { BulkCarrier } from '../../between/bulk/session.ts';
-import { resultSession } from '../../drivers/engine/copy.ts';
+import { resultOnlySession } from '../../drivers/engine/copy.ts';
 import type { Engine, ExecSession } from '../../drivers/engine/engine.ts';
 import { stagingFolder, swapInStagingFolder } from '../../drivers/engine/replace-folder.ts';
-import { waitForDrain } from '../../drivers/engine/writing.ts';
+import { waitForStreamDrain } from '../../drivers/engine/writing.ts';
 import type { VolumeArrival, VolumeArrivals } from '../volumes/arrivals.ts';
 import { expectMountVisible, expectMovableFolder } from '../volumes/bind-mounts.ts';
-import { isUnchangedSpare, markStagedSpare } from '../volumes/spare.ts';
+import { isReplaceableCopy, markStagedReplaceable } from '../volumes/spare.ts';
 import { stopVolumeUsers } from '../volumes/stop-users.ts';
 import type { VolumeCarrier } from './carrier.ts';
-import { replaceKeepingFormer, type SetAsideContext } from './former.ts';
-import { syncDisk } from './tar.ts';
+import { replaceVolumeKeepingOld, type SetAsideContext } from './former.ts';
+import { syncFileSystemOf } from './tar.ts';
 import { unpackArchive } from './unpack.ts';
 
 /**
@@ -47,7 +47,7 @@ export async function writeVolume(
       ? unpackBy(carrier, stagingFolder(real), mayReplace)
       : unpackArchive(input, stagingFolder(real), mayReplace));
     if (!hasRoot) refuseNested(real);
-    await syncDisk(stagingFolder(real));
+    await syncFileSystemOf(stagingFolder(real));
     note = await swapInStaged(engine, volume, arrival, { isRestore: mayReplace, keeper, loop: keeper?.loop });
   }
 
@@ -59,14 +59,14 @@ export async function writeVolume(
     .then(async (why) => {
       input.destroy();
       // The source of a move gives its copy up after this answer, so the rename must outlast a loss of power.
-      const unsaved = why ?? (await syncDisk(real).then(() => null, firstLineOf));
+      const unsaved = why ?? (await syncFileSystemOf(real).then(() => null, firstLineOf));
       await arrival.end(why === null);
       return unsaved;
     });
   return {
-    ...resultSession(failure, () => note),
+    ...resultOnlySession(failure, () => note),
     async write(bytes) {
-      if (input.writable && !input.write(bytes)) await waitForDrain(input);
+      if (input.writable && !input.write(bytes)) await waitForStreamDrain(input);
     },
     endInput: () => void input.end(),
     close() {
@@ -109,14 +109,14 @@ async function expectReplaceable(
   if (readdirSync(arrival.real).length === 0) return;
   // After a restore or a `volume use` since the move, the files must stay although they have the spare mark
   // (rule D20).
-  const mustKeep = loop?.read((state) => mayHaveOwnWritesHere(state, volume));
-  if (!mustKeep && (await isUnchangedSpare(volume, arrival))) return;
+  const mustKeep = loop?.read((state) => mayOwnCopyHaveDiverged(state, volume));
+  if (!mustKeep && (await isReplaceableCopy(volume, arrival))) return;
   if (isBindPath(volume))
     throw new Error(
       `${volume} already has files on this host, and a move never replaces them: rename that folder, then try again`,
     );
   const host = loop?.read((state) => hostArgForCopy(state, volume, state.self));
-  throw new Error(`this host has another volume ${volume}, which ${saveFirstAdvice(volume, host)}`);
+  throw new Error(`this host has another volume ${volume}, which ${saveBeforeDeleteAdvice(volume, host)}`);
 }
 
 /** Settles only when the carrier's `tar` has stopped writing, since the folder may be deleted next. */
@@ -151,11 +151,11 @@ export async function swapInStaged(
     if (!isRestore) {
       // Somebody may have put files there during the copy.
       await expectReplaceable(volume, arrival, loop);
-      markStagedSpare(arrival);
+      markStagedReplaceable(arrival);
     }
     let note: string | undefined;
     if (isRestore && keeper && hasFiles(arrival.real))
-      note = await replaceKeepingFormer(keeper, volume, arrival);
+      note = await replaceVolumeKeepingOld(keeper, volume, arrival);
     else await swapInStagingFolder(arrival.real);
     await beforeStart?.();
     return note;

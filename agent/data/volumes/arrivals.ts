@@ -19,7 +19,7 @@ import {
   removeReplacedFolder,
   stagingFolder,
 } from '../../drivers/engine/replace-folder.ts';
-import { isUnchangedSpare } from './spare.ts';
+import { isReplaceableCopy } from './spare.ts';
 
 /**
  * Where the files go that a restore replaces. `name` is their set-aside volume, if any. `path` is missing
@@ -66,7 +66,11 @@ const RETRY_MS = 1_000;
 /** timeout for the cleanup after a copy that has just been given up */
 const CLEANUP_MS = 5_000;
 
-export function withArrivals<E extends Engine>(engine: E, file: string, note: Note): E & VolumeArrivals {
+export function withVolumeArrivals<E extends Engine>(
+  engine: E,
+  file: string,
+  note: Note,
+): E & VolumeArrivals {
   const list = arrivalList(engine, file, note);
   let listener: (event: EngineEvent) => void = () => undefined;
   const wrapped: Pick<Engine, 'start' | 'perform' | 'volumes' | 'close'> = {
@@ -192,7 +196,7 @@ async function cleanUp(engine: Engine, volume: string, { stage, real, places }: 
   const folder = await engine.volumeFolder(volume);
   // Files with the spare mark come from a move whose source has not heard that they arrived. Those of a bind
   // mount stay.
-  const isSpareCopy = !isBindPath(volume) && (await isUnchangedSpare(volume, { folder, real: folder }));
+  const isSpareCopy = !isBindPath(volume) && (await isReplaceableCopy(volume, { folder, real: folder }));
   if (readdirSync(folder).length > 0 && !isSpareCopy) return true;
   try {
     if (isBindPath(volume)) rmdirSync(folder);

@@ -1,6 +1,6 @@
 /** The checks that a move makes on the disk for a bind mount, whose files people edit too (rule M12). */
 import { statSync } from 'node:fs';
-import { isWithin } from '../../../protocol/base/formats/folder.ts';
+import { isPathWithin } from '../../../protocol/base/formats/folder.ts';
 import { readActiveMounts } from '../../base/system/mounts.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 
@@ -13,7 +13,7 @@ export function expectMovableFolder(volume: string, real: string): void {
     throw new Error(
       `${volume} cannot move, because it is a single file: put it into a folder and mount that, or mount it read-only`,
     );
-  const mount = readActiveMounts().find(({ point }) => isWithin(point, real));
+  const mount = readActiveMounts().find(({ point }) => isPathWithin(point, real));
   if (mount)
     throw new Error(
       `${volume} cannot move, because ${mount.point} is a mount point: keep the data in a folder below a mount point, or in a named volume`,

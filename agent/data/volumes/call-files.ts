@@ -5,17 +5,17 @@
 import { lstatSync } from 'node:fs';
 import { join } from 'node:path';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { cleanPath, isWithin } from '../../../protocol/base/formats/folder.ts';
+import { cleanPath, isPathWithin } from '../../../protocol/base/formats/folder.ts';
 import { list, object, text } from '../../../protocol/base/wire/shape.ts';
 import { queryCall } from '../../between/calls/question.ts';
-import { MAX_CALL_VOLUMES } from './call-volumes.ts';
+import { MAX_VOLUMES_PER_CALL } from './call-volumes.ts';
 
-const pathList = list(text(4096), MAX_CALL_VOLUMES);
+const pathList = list(text(4096), MAX_VOLUMES_PER_CALL);
 const request = object({ folders: pathList, paths: pathList });
 
 /** A symbolic link counts as present wherever it leads, since a container may have made it. */
 function isPresentIn(folder: string, path: string): boolean {
-  if (path !== cleanPath(path) || !isWithin(path, folder)) return false;
+  if (path !== cleanPath(path) || !isPathWithin(path, folder)) return false;
   let reached = folder;
   for (const name of path.slice(folder.length).split('/').filter(Boolean)) {
     reached = join(reached, name);
@@ -26,7 +26,7 @@ function isPresentIn(folder: string, path: string): boolean {
   return true;
 }
 
-export const presentFilesCall = queryCall({
+export const existingPathsCall = queryCall({
   call: 'presentFiles',
   wanted: request,
   key: 'paths',

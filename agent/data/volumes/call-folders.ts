@@ -1,28 +1,31 @@
 /**
- * The calls `folders` and `acceptFolder`: inspect the bind mounts of another host, and accept a replaced
- * folder as the operator asks (rule D25).
+ * The calls `folders` and `acceptReplacedFolder`: inspect the bind mounts of another host, and accept a
+ * replaced folder as the operator asks (rule D25).
  */
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { flag, list, object, oneOf, text } from '../../../protocol/base/wire/shape.ts';
 import { ApiError } from '../../base/api-error.ts';
-import { isResponsive } from '../../base/system/mounts.ts';
+import { isMountResponsive } from '../../base/system/mounts.ts';
 import { answeredOnly, hostsNotLeft } from '../../between/calls/ask-hosts.ts';
 import { queryCall } from '../../between/calls/question.ts';
 import { calledHostOf } from '../../between/calls/reach.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
-import { MAX_CALL_VOLUMES, type VolumeContext } from './call-volumes.ts';
+import { MAX_VOLUMES_PER_CALL, type VolumeContext } from './call-volumes.ts';
 
 const ASK_MS = 10_000;
 const path = text(4_096);
 
-const ofDeploy = object({ paths: list(path, MAX_CALL_VOLUMES), services: list(text(), MAX_CALL_VOLUMES) });
+const ofDeploy = object({
+  paths: list(path, MAX_VOLUMES_PER_CALL),
+  services: list(text(), MAX_VOLUMES_PER_CALL),
+});
 const onePath = object({ path, isDry: flag });
 
 export const bindMountsCall = queryCall({
   call: 'folders',
   wanted: ofDeploy,
   answer: object({
-    mounts: list(object({ path, point: path, type: text() }), MAX_CALL_VOLUMES),
+    mounts: list(object({ path, point: path, type: text() }), MAX_VOLUMES_PER_CALL),
     stale: list(
       object({
         claim: text(),
@@ -30,21 +33,21 @@ export const bindMountsCall = queryCall({
         isWritten: flag,
         change: oneOf('replaced', 'accepted', 'gone', 'bare'),
       }),
-      MAX_CALL_VOLUMES,
+      MAX_VOLUMES_PER_CALL,
     ),
   }),
   here: async ({ engine }: { engine: Engine }, { paths, services }) =>
     (await engine.folders?.find(paths, services)) ?? { mounts: [], stale: [] },
 });
 
-export const acceptFolderCall = queryCall({
+export const acceptReplacedFolderCall = queryCall({
   call: 'acceptFolder',
   wanted: onePath,
   answer: object({ isKnown: flag, isBare: flag }),
   async here({ engine }: { engine: Engine }, { path, isDry }) {
     const book = engine.folders?.book;
     if (!book?.knows(path)) return { isKnown: false, isBare: false };
-    if (!(await isResponsive(path))) throw new Error('its file server does not answer');
+    if (!(await isMountResponsive(path))) throw new Error('its file server does not answer');
     const isBare = book.isBare(path);
     if (!isDry) book.accept(path);
     return { isKnown: true, isBare };
@@ -52,13 +55,13 @@ export const acceptFolderCall = queryCall({
 });
 
 /** Accepts a path on one host, or on all whose tasks have mounted it. Returns the notes for the operator. */
-export async function acceptFolder(
+export async function acceptReplacedFolder(
   member: VolumeContext,
   path: string,
   only: HostId | null,
 ): Promise<string[]> {
   const ask = (hosts: HostId[], isDry: boolean) =>
-    acceptFolderCall.ask(member, hosts, ASK_MS, { path, isDry });
+    acceptReplacedFolderCall.ask(member, hosts, ASK_MS, { path, isDry });
   const nameOf = (host: HostId): string => calledHostOf(member, host).name;
   const asked = await ask(only === null ? hostsNotLeft(member) : [only], true);
   const found = answeredOnly(asked).filter(({ answer }) => answer.isKnown);

@@ -20,11 +20,11 @@ import type { AskContext, HostAnswer } from '../../between/calls/ask-hosts.ts';
 import { commandCall } from '../../between/calls/order.ts';
 import { queryCall } from '../../between/calls/question.ts';
 import { type Engine, type StoredVolume, VolumeInUse } from '../../drivers/engine/engine.ts';
-import { type Core, submit } from '../../loop/core.ts';
+import { type Core, submitCommand } from '../../loop/core.ts';
 import { lastPauseOf, recordLastPause } from './last-pause.ts';
 
 /** Most volumes in one request: a message has a size limit. */
-export const MAX_CALL_VOLUMES = 10_000;
+export const MAX_VOLUMES_PER_CALL = 10_000;
 export const volumeNameShape: Validator<string> = (value, path) => {
   const read = text()(value, path);
   // Names become parts of paths.
@@ -42,18 +42,18 @@ const stored = object({
 const ENDING_MS = 15_000;
 const RETRY_MS = 200;
 const request = object({
-  names: list(volumeNameShape, MAX_CALL_VOLUMES),
+  names: list(volumeNameShape, MAX_VOLUMES_PER_CALL),
   isMeasured: flag,
-  keys: optional(list(text(), MAX_CALL_VOLUMES)),
+  keys: optional(list(text(), MAX_VOLUMES_PER_CALL)),
 });
 
-export type FoundVolume = StoredVolume & { pause?: VolumePause };
+export type ReportedVolume = StoredVolume & { pause?: VolumePause };
 
-export const volumesCall = queryCall({
+export const lookUpVolumesCall = queryCall({
   call: 'volumes',
   wanted: request,
   key: 'volumes',
-  answer: list<FoundVolume>(stored, MAX_CALL_VOLUMES),
+  answer: list<ReportedVolume>(stored, MAX_VOLUMES_PER_CALL),
   here: async ({ engine }: { engine: Engine }, { names, isMeasured, keys }) =>
     (await engine.volumes(names, isMeasured, keys)).map((volume) => {
       const pause = lastPauseOf(engine, volume.name);
@@ -70,8 +70,8 @@ export const askVolumes = (
   ms: number,
   names: readonly string[],
   { isMeasured = false, keys = [] }: { isMeasured?: boolean; keys?: string[] } = {},
-): Promise<HostAnswer<FoundVolume[]>[]> =>
-  volumesCall.ask(member, hosts, ms, { names: [...names], isMeasured, keys });
+): Promise<HostAnswer<ReportedVolume[]>[]> =>
+  lookUpVolumesCall.ask(member, hosts, ms, { names: [...names], isMeasured, keys });
 
 /** Deletes a volume of this host, then records the deletion. Throws ApiError. */
 export async function removeVolumeHere(member: Core & { engine: Engine }, volume: string): Promise<void> {
@@ -86,7 +86,7 @@ export async function removeVolumeHere(member: Core & { engine: Engine }, volume
     throw new ApiError('BUSY', firstLineOf(error));
   });
   recordLastPause(member.engine, volume, undefined);
-  await submit(member, { command: 'volumeGone', volume });
+  await submitCommand(member, { command: 'volumeGone', volume });
 }
 
 export const oneVolumeShape = object({ volume: volumeNameShape });

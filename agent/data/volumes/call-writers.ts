@@ -2,7 +2,7 @@
 import { flag, list, nullable, object, text } from '../../../protocol/base/wire/shape.ts';
 import { queryCall } from '../../between/calls/question.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
-import { MAX_CALL_VOLUMES, volumeNameShape } from './call-volumes.ts';
+import { MAX_VOLUMES_PER_CALL, volumeNameShape } from './call-volumes.ts';
 
 const MAX_WRITERS = 1_000;
 
@@ -11,13 +11,13 @@ const label = nullable(text());
 const writer = object({
   container: text(),
   image: text(),
-  volumes: list(volumeNameShape, MAX_CALL_VOLUMES),
+  volumes: list(volumeNameShape, MAX_VOLUMES_PER_CALL),
   claim: label,
   service: label,
   stack: label,
   isOneOff: flag,
 });
-const request = object({ names: list(volumeNameShape, MAX_CALL_VOLUMES) });
+const request = object({ names: list(volumeNameShape, MAX_VOLUMES_PER_CALL) });
 
 export const volumeWritersCall = queryCall({
   call: 'writers',

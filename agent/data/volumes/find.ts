@@ -7,7 +7,7 @@ import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
 import { serviceNamed } from '../../../protocol/model/services/find.ts';
-import { folderPlansOf } from '../../../protocol/model/volumes/folders.ts';
+import { bindMountPlansOf } from '../../../protocol/model/volumes/folders.ts';
 import {
   externalVolumesToFind,
   specsChangedBy,
@@ -23,7 +23,7 @@ import { volumeWritersCall } from './call-writers.ts';
 /** Timeout for a host's answer. A deploy names the hosts that timed out. */
 const SEARCH_MS = 2_000;
 
-export async function findVolumes(member: VolumeContext, wanted: Command): Promise<VolumeFindings> {
+export async function gatherVolumeFindings(member: VolumeContext, wanted: Command): Promise<VolumeFindings> {
   const [findings, writers, folders] = await Promise.all([
     findCopies(member, wanted),
     findWriters(member, wanted),
@@ -39,7 +39,7 @@ async function findFolders(
   const { paths, services, hosts } = member.loop.read((state) => {
     const specs = wanted.command === 'deploy' ? specsChangedBy(state, wanted) : [];
     return {
-      paths: [...new Set(specs.flatMap(folderPlansOf).map(({ path }) => path))],
+      paths: [...new Set(specs.flatMap(bindMountPlansOf).map(({ path }) => path))],
       services: specs.flatMap(({ Name }) => serviceNamed(state, Name)?.id ?? []),
       hosts: [...liveHosts(state)],
     };

@@ -19,25 +19,25 @@ async function lastChangeBelow(folder: string): Promise<number> {
  * Ignores the top folder, which the rename of a set-aside volume has changed. Returns 0 if the time is
  * unknown, and the core then uses a time of its own.
  */
-export const lastWriteOfAside = (engine: Pick<Engine, 'volumeFolder'>, volume: string): Promise<number> =>
+export const lastSetAsideWrite = (engine: Pick<Engine, 'volumeFolder'>, volume: string): Promise<number> =>
   engine
     .volumeFolder(volume)
     .then(lastChangeBelow)
     .catch(() => 0);
 
 /** Returns 0 for a volume that is missing, and creates none. Throws if its files cannot be read. */
-export async function lastWriteOf(engine: Engine, volume: string): Promise<number> {
+export async function lastVolumeWrite(engine: Engine, volume: string): Promise<number> {
   if ((await engine.volumes([volume], false)).length === 0) return 0;
   const path = isBindPath(volume) ? realpathSync(volume) : await engine.volumeFolder(volume);
   const top = await lstat(path);
   return Math.max(top.ctimeMs, top.isDirectory() ? await lastChangeBelow(path) : 0);
 }
 
-export const lastWriteCall = queryCall({
+export const lastVolumeWriteCall = queryCall({
   call: 'lastWrite',
   wanted: oneVolumeShape,
   answer: object({ at: integer() }),
   here: async ({ engine }: { engine: Engine }, { volume }) => ({
-    at: Math.floor(await lastWriteOf(engine, volume)),
+    at: Math.floor(await lastVolumeWrite(engine, volume)),
   }),
 });

@@ -4,16 +4,16 @@
  */
 import { z } from 'zod';
 import { allowedRestoreHosts } from '../../../protocol/auction/placement/lost-data.ts';
-import type { LocateResult } from '../../../protocol/base/contract/backup.ts';
+import type { LocateVolumeResult } from '../../../protocol/base/contract/backup.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { isLostGivenUpSince, lostHostName } from '../../../protocol/model/volumes/lost.ts';
-import { isVolumeUsedBy, volumeUsers } from '../../../protocol/model/volumes/of-slot.ts';
+import { isVolumeUsedBy, servicesUsingVolume } from '../../../protocol/model/volumes/of-slot.ts';
 import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { RouteRequest } from '../../between/operations/own-routes.ts';
-import { readBody } from '../../features/inputs/body.ts';
-import { type ApiAnswer, type Core, submit } from '../../loop/core.ts';
+import { validateBody } from '../../features/inputs/body.ts';
+import { type ApiAnswer, type Core, submitCommand } from '../../loop/core.ts';
 import { askVolumes, type VolumeContext } from './call-volumes.ts';
 
 const LOOK_MS = 5_000;
@@ -31,8 +31,11 @@ const locateBody = z.strictObject({
 export async function locateVolume(
   member: Core & VolumeContext,
   request: RouteRequest,
-): Promise<ApiAnswer<LocateResult>> {
-  const { hostName, host, isShared, isGlobal, at, dryRun, hostnames } = readBody(locateBody, request.body);
+): Promise<ApiAnswer<LocateVolumeResult>> {
+  const { hostName, host, isShared, isGlobal, at, dryRun, hostnames } = validateBody(
+    locateBody,
+    request.body,
+  );
   const volume = request.params['volume'] ?? '';
   if (!isVolumeName(volume)) throw new ApiError('BAD_REQUEST', `'${volume}' is not a valid volume name`);
   const caller = request.caller.name;
@@ -45,16 +48,16 @@ export async function locateVolume(
   const isLost = member.loop.read((state) => lostHostName(state, volume) !== null);
   if (!isLost && member.loop.read((state) => isSettled(state, volume, Date.parse(at))))
     return { data: 'settled' };
-  if (hostnames && !dryRun) await submit(member, { command: 'nameTasks', volume, hostnames });
+  if (hostnames && !dryRun) await submitCommand(member, { command: 'nameTasks', volume, hostnames });
   if (!isThere) {
     const kept =
       isLost || dryRun
         ? {}
-        : await submit(member, { command: 'loseVolume', caller, volume, hostName, ...sharing });
+        : await submitCommand(member, { command: 'loseVolume', caller, volume, hostName, ...sharing });
     return { ...kept, data: 'lost' };
   }
   if (dryRun || (isGlobal && !isLost)) return { data: 'found' };
-  const kept = await submit(
+  const kept = await submitCommand(
     member,
     isGlobal
       ? { command: 'forgetVolume', caller, volume }
@@ -66,7 +69,7 @@ export async function locateVolume(
 /** True if tasks have the volume already, or an operator has let them start empty. */
 const isSettled = (state: State, volume: string, backupAt: number): boolean =>
   isLostGivenUpSince(state, volume, backupAt) ||
-  volumeUsers(state, volume).some((service) => isVolumeUsedBy(state, service, volume));
+  servicesUsingVolume(state, volume).some((service) => isVolumeUsedBy(state, service, volume));
 
 /** An empty volume or folder does not count: operators often create those when they set up a new host. */
 async function haveFiles(member: Core & VolumeContext, hosts: HostId[], volume: string): Promise<boolean> {

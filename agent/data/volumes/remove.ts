@@ -4,7 +4,7 @@
 import type { VolumeInfo } from '../../../protocol/base/contract/api.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { olderCopiesAdvice, unusedSinceText } from '../../../protocol/model/volumes/advice.ts';
+import { copyStaleSinceText, olderCopiesAdvice } from '../../../protocol/model/volumes/advice.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { HostAnswer } from '../../between/calls/ask-hosts.ts';
 import type { StoredVolume } from '../../drivers/engine/engine.ts';
@@ -16,7 +16,7 @@ type Copies = VolumeInfo['copies'];
  * take the place of the present one. A volume that is missing on its host may be removed even while a service
  * names it. `asked`: the hosts of all copies.
  */
-export function refuseUnsafeRemoval(
+export function refuseUnsafeVolumeRemoval(
   state: State,
   volume: VolumeInfo,
   doomed: Copies,
@@ -65,7 +65,7 @@ export function olderCopyNotes(state: State, volume: VolumeInfo): (next: HostId)
   const notes = new Map(
     others.map(({ host, hostId }) => [
       hostId,
-      `tasks now use the older copy of ${name} on ${host}, which is missing everything written on ${volume.host} since ${unusedSinceText(state, name, hostId)}`,
+      `tasks now use the older copy of ${name} on ${host}, which is missing everything written on ${volume.host} since ${copyStaleSinceText(state, name, hostId)}`,
     ]),
   );
   return (next) => [notes.get(next) ?? []].flat();

@@ -27,14 +27,14 @@ function stampOf(folder: string): string {
  * Marks the copy that is about to be installed, and the folder that it replaces, since the agent may die
  * before the rename.
  */
-export const markStagedSpare = ({ folder, real }: Folder): void =>
+export const markStagedReplaceable = ({ folder, real }: Folder): void =>
   writeFileSync(replaceableMarkPath(folder), [real, stagingFolder(real)].map(stampOf).join(' '));
 
 /**
  * Prepares the spare mark of a move's source before the last sync, so that each write which the target may
  * lack is newer than the mark. Returns the function that sets the mark.
  */
-export function prepareSpareMark(folder: string): () => void {
+export function prepareReplaceableMark(folder: string): () => void {
   const draft = hiddenSiblingPath(folder, 'stopped');
   writeFileSync(draft, stampOf(folder));
   return () => renameSync(draft, replaceableMarkPath(folder));
@@ -52,7 +52,7 @@ async function hasChangedSince(folder: string, ms: number): Promise<boolean> {
 }
 
 /** True for a copy that a move has brought or left, and that nobody has used or changed since. */
-export async function isUnchangedSpare(volume: string, { folder, real }: Folder): Promise<boolean> {
+export async function isReplaceableCopy(volume: string, { folder, real }: Folder): Promise<boolean> {
   if (!hasReplaceableMark(folder)) return false;
   const mark = replaceableMarkPath(folder);
   const stamps = readFileSync(mark, 'utf8');

@@ -1,6 +1,6 @@
 /** Finds the tasks that use a volume. */
 
-import { isWantedIn } from '../../../protocol/auction/slots/rollout-rows.ts';
+import { isWantedGeneration } from '../../../protocol/auction/slots/rollout-rows.ts';
 import { desiredSlots, onceHealthyClaim } from '../../../protocol/auction/slots/slots.ts';
 import type { RestartedTask } from '../../../protocol/base/contract/sessions.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
@@ -8,7 +8,7 @@ import { type Slot, slotIndex, slotService } from '../../../protocol/base/slot.t
 import type { State } from '../../../protocol/base/state.ts';
 import { isGlobal, isOneOff } from '../../../protocol/model/services/read.ts';
 import { lostVolumesOf } from '../../../protocol/model/volumes/lost.ts';
-import { anonymousUseOf, slotVolumes, volumeUsers } from '../../../protocol/model/volumes/of-slot.ts';
+import { anonymousUseOf, servicesUsingVolume, slotVolumes } from '../../../protocol/model/volumes/of-slot.ts';
 import { entriesOf } from '../../../protocol/rows/records/table.ts';
 
 /**
@@ -16,7 +16,7 @@ import { entriesOf } from '../../../protocol/rows/records/table.ts';
  * counts.
  */
 export const slotsWithVolume = (state: State, volume: string, host: HostId): Slot[] =>
-  volumeUsers(state, volume).flatMap((service) =>
+  servicesUsingVolume(state, volume).flatMap((service) =>
     desiredSlots(state, service).filter(
       (slot) =>
         (!isGlobal(service.spec) || slotIndex(slot) === host) &&
@@ -32,7 +32,7 @@ export const tasksToRestart = (state: State, volume: string, host: HostId): Rest
   slotsWithVolume(state, volume, host).flatMap((slot) => {
     const service = state.services.get(slotService(slot));
     const hasEnded = entriesOf(state.table, 'claim', slot).some(
-      ({ row, body }) => body.finished && service && isWantedIn(state, service, slot, row.group),
+      ({ row, body }) => body.finished && service && isWantedGeneration(state, service, slot, row.group),
     );
     if (!service || isOneOff(service) || hasEnded) return [];
     // The task stays down if it has other lost volumes. The task of a global service waits for

@@ -4,7 +4,7 @@
  */
 import { stoppedServiceVolumes } from '../../../protocol/auction/slots/stopped-data.ts';
 import { sameValue } from '../../../protocol/base/wire/same.ts';
-import { formerVolumesHere } from '../../../protocol/model/volumes/advice.ts';
+import { volumesFromBeforeRejoin } from '../../../protocol/model/volumes/advice.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { Loop } from '../../loop/loop.ts';
@@ -13,7 +13,7 @@ type Volumes = Pick<Engine, 'volumes'>;
 type Core = Pick<Loop, 'read' | 'post'>;
 
 export async function reportMissingVolumes(engine: Volumes, loop: Core): Promise<void> {
-  const wanted = loop.read((state) => [...stoppedServiceVolumes(state), ...formerVolumesHere(state)]);
+  const wanted = loop.read((state) => [...stoppedServiceVolumes(state), ...volumesFromBeforeRejoin(state)]);
   const found = wanted.length === 0 ? [] : await engine.volumes(wanted, false);
   const names = wanted.filter((name) => !found.some((one) => one.name === name)).sort();
   const known = loop.read(({ local }) => local.missingVolumes);
@@ -21,7 +21,7 @@ export async function reportMissingVolumes(engine: Volumes, loop: Core): Promise
 }
 
 /** Returns the function that ends the watch. */
-export function watchStoppedVolumes(engine: Volumes, loop: Core): () => void {
+export function watchForMissingVolumes(engine: Volumes, loop: Core): () => void {
   // An engine that does not answer is a problem of its own.
   return everySeconds(15, () => void reportMissingVolumes(engine, loop).catch(() => undefined));
 }

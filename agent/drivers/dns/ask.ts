@@ -2,8 +2,14 @@
 
 import { nsRecordType } from '../../../protocol/network/dns/types/ns.ts';
 import { readUpstreamAnswer, type UpstreamAnswer } from '../../../protocol/network/dns/upstream-answer.ts';
-import { CLASS_IN, HEADER_BYTES, OPT_BYTES, RCODE, writeOpt } from '../../../protocol/network/dns/wire.ts';
-import { buildDnsQuery, exchangeTcp, exchangeUdp, isTruncated, rcodeOf } from './exchange.ts';
+import {
+  CLASS_IN,
+  DNS_HEADER_BYTES,
+  OPT_BYTES,
+  RCODE,
+  writeOpt,
+} from '../../../protocol/network/dns/wire.ts';
+import { askDnsOverTcp, askDnsOverUdp, buildDnsQuery, isDnsTruncated, rcodeOf } from './exchange.ts';
 import type { DnsAddress } from './messages.ts';
 
 /** Timeouts for one upstream, and for all upstreams together. Resolvers in containers give up after 5 s. */
@@ -27,7 +33,7 @@ export interface DnsQuestion {
  * True if the answer is about the name. SERVFAIL, NOTIMP and REFUSED are about the upstream, so another
  * upstream may succeed.
  */
-export const isFinalAnswer = ({ rcode }: UpstreamAnswer): boolean =>
+export const isConclusiveDnsAnswer = ({ rcode }: UpstreamAnswer): boolean =>
   rcode !== RCODE.SERVFAIL && rcode !== RCODE.NOTIMP && rcode !== RCODE.REFUSED;
 
 /**
@@ -41,14 +47,14 @@ const ROOT: DnsQuestion = {
 };
 
 /** True if the upstream answers anything at all. */
-export const isUpstreamAlive = async (upstream: DnsAddress): Promise<boolean> =>
+export const isDnsUpstreamAlive = async (upstream: DnsAddress): Promise<boolean> =>
   (await ask(ROOT, upstream, ATTEMPT_MS)) !== undefined;
 
 /**
  * Asks the upstreams in turn. Undefined: none answered in time. With several upstreams, `unanswered` is
  * called for each that timed out.
  */
-export async function askUpstreams(
+export async function askDnsUpstreams(
   asked: DnsQuestion,
   upstreams: DnsAddress[],
   unanswered: (upstream: DnsAddress) => void,
@@ -60,7 +66,7 @@ export async function askUpstreams(
   for (let i = 0; i < attempts && upstreams.length > 0; i++) {
     const upstream = upstreams[i % upstreams.length]!;
     const found = await ask(asked, upstream, Math.min(timeoutMs, endMs - performance.now()));
-    if (found !== undefined && isFinalAnswer(found)) return found;
+    if (found !== undefined && isConclusiveDnsAnswer(found)) return found;
     if (found === undefined && upstreams.length > 1) unanswered(upstream);
     last = found ?? last;
     // Asking a single upstream again helps when a packet was lost, but does not change its answer.
@@ -83,14 +89,14 @@ async function ask(
   const opt = new Uint8Array(OPT_BYTES);
   writeOpt(opt, 0, RCODE.NOERROR, asked.dnssecOk);
   let query = buildDnsQuery(asked.question, asked.flags, opt);
-  let reply = await exchangeUdp(query, upstream, timeoutMs);
+  let reply = await askDnsOverUdp(query, upstream, timeoutMs);
   if (reply !== undefined && rcodeOf(reply) === RCODE.FORMERR) {
     query = buildDnsQuery(asked.question, asked.flags, new Uint8Array(0));
-    reply = await exchangeUdp(query, upstream, leftMs());
+    reply = await askDnsOverUdp(query, upstream, leftMs());
   }
-  const read = (packet: Buffer) => readUpstreamAnswer(packet, HEADER_BYTES + asked.question.length);
-  const found = reply && !isTruncated(reply) ? read(reply) : undefined;
+  const read = (packet: Buffer) => readUpstreamAnswer(packet, DNS_HEADER_BYTES + asked.question.length);
+  const found = reply && !isDnsTruncated(reply) ? read(reply) : undefined;
   if (reply === undefined || found !== undefined) return found;
-  const whole = await exchangeTcp(query, upstream, leftMs());
+  const whole = await askDnsOverTcp(query, upstream, leftMs());
   return whole && read(whole);
 }

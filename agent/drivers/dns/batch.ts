@@ -3,7 +3,7 @@
  * optional: it needs Linux and koffi's binary to call the C library.
  */
 import { getSystemErrorName } from 'node:util';
-import { MAX_UDP_BYTES } from '../../../protocol/network/dns/wire.ts';
+import { MAX_DNS_UDP_BYTES } from '../../../protocol/network/dns/wire.ts';
 import { DatagramBuffers, IPV4_FAMILY, MMSGHDR, toSockaddr } from './datagrams.ts';
 import type { DnsAddress } from './messages.ts';
 
@@ -64,7 +64,7 @@ function batchBy(koffi: typeof import('koffi').default): DatagramBatcher {
 
   const addressOf = (memory: ArrayBuffer): number => Number(koffi.address(memory));
   const questions = new DatagramBuffers(MAX_DATAGRAMS, MAX_QUESTION_BYTES, addressOf);
-  const replies = new DatagramBuffers(MAX_DATAGRAMS, MAX_UDP_BYTES, addressOf);
+  const replies = new DatagramBuffers(MAX_DATAGRAMS, MAX_DNS_UDP_BYTES, addressOf);
 
   return {
     open(at) {
@@ -82,7 +82,7 @@ function batchBy(koffi: typeof import('koffi').default): DatagramBatcher {
       for (let i = 0; i < received; i++) {
         let isOpen = true;
         take(questions.data(i), questions.from(i), (reply) => {
-          if (!isOpen || reply.length > MAX_UDP_BYTES) return false;
+          if (!isOpen || reply.length > MAX_DNS_UDP_BYTES) return false;
           replies.put(ready++, reply, questions, i);
           return true;
         });

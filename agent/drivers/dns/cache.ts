@@ -7,14 +7,14 @@ const MAX_BYTES = 8 * 1024 * 1024;
 /** estimated memory of a cache entry, without its records */
 const OVERHEAD_BYTES = 300;
 
-export interface CachedAnswer {
+export interface CachedDnsAnswer {
   finding: UpstreamAnswer;
   ageSeconds: number;
   isFresh: boolean;
 }
 
 export interface DnsCache {
-  find(key: string): CachedAnswer | undefined;
+  find(key: string): CachedDnsAnswer | undefined;
   keep(key: string, finding: UpstreamAnswer): void;
 }
 

@@ -4,7 +4,7 @@
  */
 
 const OUTCOMES = ['reply', 'forward', 'drop'] as const;
-export type CountedQueryOutcome = (typeof OUTCOMES)[number];
+export type DnsMetricOutcome = (typeof OUTCOMES)[number];
 
 /** The shared counters, one for each outcome. */
 export type DnsCounters = Float64Array<SharedArrayBuffer>;
@@ -12,7 +12,7 @@ export type DnsCounters = Float64Array<SharedArrayBuffer>;
 export const createDnsCounters = (): DnsCounters =>
   new Float64Array(new SharedArrayBuffer(OUTCOMES.length * Float64Array.BYTES_PER_ELEMENT));
 
-export const countQuery = (words: DnsCounters, outcome: CountedQueryOutcome): void => {
+export const countDnsQuery = (words: DnsCounters, outcome: DnsMetricOutcome): void => {
   words[OUTCOMES.indexOf(outcome)]! += 1;
 };
 
@@ -22,7 +22,7 @@ export interface DnsMetrics {
    * stalls
    */
   staleSeconds: number;
-  questions: Record<CountedQueryOutcome, number>;
+  questions: Record<DnsMetricOutcome, number>;
 }
 
 export function readQueryCounts(words: DnsCounters): DnsMetrics['questions'] {

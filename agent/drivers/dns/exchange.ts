@@ -2,15 +2,15 @@
 import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { connect, isIPv6 } from 'node:net';
-import { HEADER_BYTES, RCODE, readUint16 } from '../../../protocol/network/dns/wire.ts';
-import { createDeframer, frameDnsMessage } from './framing.ts';
+import { DNS_HEADER_BYTES, RCODE, readUint16 } from '../../../protocol/network/dns/wire.ts';
+import { createDnsDeframer, frameDnsMessage } from './framing.ts';
 import type { DnsAddress } from './messages.ts';
 
 const RESPONSE_BIT = 0x80;
 const ONE_QUESTION = Buffer.from('000100000000', 'hex');
 
 /** A query, and its question: name, type and class as sent over the wire. */
-export interface OutgoingQuery {
+export interface OutgoingDnsQuery {
   packet: Buffer;
   question: Buffer;
 }
@@ -20,7 +20,7 @@ export interface OutgoingQuery {
  * 5452). `flags` are the client's flags that also go upstream; `opt` describes EDNS and is empty for servers
  * without EDNS.
  */
-export function buildDnsQuery(question: Buffer, flags: number, opt: Uint8Array): OutgoingQuery {
+export function buildDnsQuery(question: Buffer, flags: number, opt: Uint8Array): OutgoingDnsQuery {
   const head = Buffer.alloc(4);
   head.writeUInt16BE(randomInt(0x10000));
   head.writeUInt16BE(flags, 2);
@@ -32,22 +32,22 @@ export function buildDnsQuery(question: Buffer, flags: number, opt: Uint8Array):
  * True if the reply has the id and question of the query. Other replies are late or forged; some servers
  * leave the question out of errors.
  */
-function answers({ packet, question }: OutgoingQuery, reply: Buffer): boolean {
-  if (reply.length < HEADER_BYTES || (reply[2]! & RESPONSE_BIT) === 0) return false;
+function answers({ packet, question }: OutgoingDnsQuery, reply: Buffer): boolean {
+  if (reply.length < DNS_HEADER_BYTES || (reply[2]! & RESPONSE_BIT) === 0) return false;
   if (reply.readUInt16BE(0) !== packet.readUInt16BE(0)) return false;
   const questions = readUint16(reply, 4);
   if (questions !== 1) return questions === 0 && rcodeOf(reply) !== RCODE.NOERROR;
-  const theirs = reply.subarray(HEADER_BYTES, HEADER_BYTES + question.length);
+  const theirs = reply.subarray(DNS_HEADER_BYTES, DNS_HEADER_BYTES + question.length);
   return lowerCased(theirs) === lowerCased(question);
 }
 
 const lowerCased = (bytes: Buffer): string => bytes.toString('latin1').toLowerCase();
 
 export const rcodeOf = (reply: Uint8Array): number => reply[3]! & 0x0f;
-export const isTruncated = (reply: Uint8Array): boolean => (reply[2]! & 0x02) !== 0;
+export const isDnsTruncated = (reply: Uint8Array): boolean => (reply[2]! & 0x02) !== 0;
 
-export function exchangeUdp(
-  asked: OutgoingQuery,
+export function askDnsOverUdp(
+  asked: OutgoingDnsQuery,
   upstream: DnsAddress,
   timeoutMs: number,
 ): Promise<Buffer | undefined> {
@@ -69,14 +69,14 @@ export function exchangeUdp(
   });
 }
 
-export function exchangeTcp(
-  asked: OutgoingQuery,
+export function askDnsOverTcp(
+  asked: OutgoingDnsQuery,
   upstream: DnsAddress,
   timeoutMs: number,
 ): Promise<Buffer | undefined> {
   const { promise, resolve } = Promise.withResolvers<Buffer | undefined>();
   const socket = connect(upstream.port, upstream.address, () => socket.write(frameDnsMessage(asked.packet)));
-  const take = createDeframer((reply) => answers(asked, reply) && resolve(Buffer.from(reply)));
+  const take = createDnsDeframer((reply) => answers(asked, reply) && resolve(Buffer.from(reply)));
   const timer = setTimeout(() => resolve(undefined), timeoutMs);
   socket.on('data', (chunk) => take(chunk) || resolve(undefined));
   socket.on('error', () => resolve(undefined));

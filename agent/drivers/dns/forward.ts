@@ -8,8 +8,8 @@ import {
   type UpstreamAnswer,
   upstreamReply,
 } from '../../../protocol/network/dns/upstream-answer.ts';
-import { DNS_FLAG, HEADER_BYTES, readEdns } from '../../../protocol/network/dns/wire.ts';
-import { askUpstreams, type DnsQuestion, isFinalAnswer, isUpstreamAlive } from './ask.ts';
+import { DNS_FLAG, DNS_HEADER_BYTES, readEdns } from '../../../protocol/network/dns/wire.ts';
+import { askDnsUpstreams, type DnsQuestion, isConclusiveDnsAnswer, isDnsUpstreamAlive } from './ask.ts';
 import { createDnsCache } from './cache.ts';
 import type { DnsAddress } from './messages.ts';
 
@@ -24,7 +24,7 @@ const TIMEOUT_MS = 1_800;
 /** Time until a question that no upstream answered is asked again (RFC 9520). */
 const FAILURE_MS = 1_000;
 
-export interface Forwarder {
+export interface DnsForwarder {
   /** true if there are upstreams */
   available(): boolean;
   /**
@@ -44,24 +44,24 @@ interface Flight {
   finding: Promise<UpstreamAnswer | undefined>;
 }
 
-export function createForwarder(
+export function createDnsForwarder(
   upstreams: () => DnsAddress[],
   nowMs: () => number = () => performance.now(),
-): Forwarder {
+): DnsForwarder {
   const cache = createDnsCache(nowMs);
   const flights = new Map<string, Flight>();
-  const silences = trackSilentUpstreams(isUpstreamAlive, nowMs);
+  const silences = trackSilentUpstreams(isDnsUpstreamAlive, nowMs);
   const waiting = createShares(MAX_OUTSTANDING_PER_CLIENT);
 
   function take(key: string, asked: DnsQuestion, from: DnsAddress[]): Flight | undefined {
     const known = flights.get(key);
     if (known !== undefined || flights.size >= MAX_OUTSTANDING) return known;
-    const finding = askUpstreams(asked, silences.order(from), silences.note);
+    const finding = askDnsUpstreams(asked, silences.order(from), silences.note);
     const flight = { sinceMs: nowMs(), finding };
     flights.set(key, flight);
     void finding.then((found) => {
       if (found === undefined) return setTimeout(() => flights.delete(key), FAILURE_MS).unref();
-      if (isFinalAnswer(found)) cache.keep(key, found);
+      if (isConclusiveDnsAnswer(found)) cache.keep(key, found);
       return flights.delete(key);
     });
     return flight;
@@ -84,7 +84,7 @@ export function createForwarder(
         const found = await (old === undefined
           ? flight.finding
           : Promise.race([flight.finding, sleep(timeoutMs, undefined, { ref: false })]));
-        if (old !== undefined && (found === undefined || !isFinalAnswer(found))) return old;
+        if (old !== undefined && (found === undefined || !isConclusiveDnsAnswer(found))) return old;
         return found
           ? upstreamReply(found, refusal, 0, limit)
           : servfailReply(refusal, EXTENDED_DNS_ERROR.noReachableAuthority);
@@ -98,7 +98,7 @@ export function createForwarder(
 function askedBy(refusal: Uint8Array): DnsQuestion {
   const questionEnd = questionEndOffset(refusal);
   return {
-    question: Buffer.from(refusal.subarray(HEADER_BYTES, questionEnd)),
+    question: Buffer.from(refusal.subarray(DNS_HEADER_BYTES, questionEnd)),
     flags: DNS_FLAG.recursionDesired | (refusal[3]! & DNS_FLAG.checkingDisabled),
     dnssecOk: questionEnd < refusal.length && readEdns(refusal, questionEnd + 1)?.dnssecOk === true,
   };

@@ -14,7 +14,7 @@ export function frameDnsMessage(message: Uint8Array): Buffer {
  * `longest`), so close the connection. While `isFull`, the remaining bytes are buffered; pass an empty chunk
  * to resume.
  */
-export function createDeframer(
+export function createDnsDeframer(
   take: (message: Buffer) => void,
   { longest = 0xffff, isFull = () => false }: { longest?: number; isFull?: () => boolean } = {},
 ): (chunk: Buffer) => boolean {

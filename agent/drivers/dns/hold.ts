@@ -11,7 +11,7 @@ const MAX_HELD = 1_000;
 /**
  * Delays these clients' queries that would get SERVFAIL, and answers them at `release` or after a timeout.
  */
-export function holdQueries(
+export function holdDnsQueries(
   clients: readonly string[],
   answer: DnsResponder,
 ): { respond: DnsResponder; release(): void } {

@@ -26,7 +26,7 @@ const isPresent = (): boolean =>
     .some((entry) => entry?.address === LINK_LOCAL_DNS);
 
 /** Adds the address if it is missing. Returns null, or one line with the reason of the failure. */
-export async function ensureLinkLocal(): Promise<string | null> {
+export async function ensureLinkLocalDns(): Promise<string | null> {
   if (isPresent()) return null;
   try {
     await execTool('ip', ['address', 'replace', `${LINK_LOCAL_DNS}/32`, 'dev', 'lo']);
@@ -40,7 +40,7 @@ export async function ensureLinkLocal(): Promise<string | null> {
  * Adds firewall rules that allow DNS queries from containers. Otherwise a default-deny firewall would block
  * all their lookups, also of internet names.
  */
-export async function openDnsFirewall(): Promise<void> {
+export async function allowDnsInFirewall(): Promise<void> {
   if (isPresent()) await syncAcceptRules(MARK, dnsAcceptRules(LINK_LOCAL_DNS), false);
 }
 
@@ -68,7 +68,7 @@ export async function checkHostNetworkDns(): Promise<string[]> {
 }
 
 /** Removes the address and its firewall rules unless an agent still answers there. Never rejects. */
-export async function removeLinkLocal(): Promise<void> {
+export async function removeLinkLocalDns(): Promise<void> {
   if (!isPresent() || (await isServed())) return;
   await syncAcceptRules(MARK, []).catch(() => undefined);
   await execTool('ip', ['address', 'delete', `${LINK_LOCAL_DNS}/32`, 'dev', 'lo']).catch(() => undefined);

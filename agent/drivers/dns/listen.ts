@@ -4,7 +4,7 @@
  */
 import { portHolderText } from '../../base/system/port-holder.ts';
 import type { DatagramBatcher } from './batch.ts';
-import type { DnsAddress, FailedAddress } from './messages.ts';
+import type { DnsAddress, DnsListenFailure } from './messages.ts';
 import type { DnsResponder } from './respond.ts';
 import { listenDnsTcp } from './tcp.ts';
 import { listenDnsUdp } from './udp.ts';
@@ -20,9 +20,9 @@ export async function openDnsListeners(
   listen: DnsAddress[],
   respond: DnsResponder,
   batch?: DatagramBatcher,
-): Promise<{ bound: DnsAddress[]; failed: FailedAddress[] }> {
+): Promise<{ bound: DnsAddress[]; failed: DnsListenFailure[] }> {
   const bound: DnsAddress[] = [];
-  const failed: FailedAddress[] = [];
+  const failed: DnsListenFailure[] = [];
   for (const wanted of listen) {
     try {
       bound.push(await listenOn(wanted, respond, batch));

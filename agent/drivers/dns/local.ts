@@ -7,7 +7,7 @@ import type { Identity } from '../../base/keys/keys.ts';
 import type { Settings } from '../../base/settings.ts';
 import { isContainerInterface } from '../../base/system/link-names.ts';
 import type { Log } from '../../base/system/log.ts';
-import { ensureLinkLocal, LINK_LOCAL_DNS, openDnsFirewall } from './link-local.ts';
+import { allowDnsInFirewall, ensureLinkLocalDns, LINK_LOCAL_DNS } from './link-local.ts';
 import { type Dns, startDns } from './server.ts';
 import { readWaitingDnsClients } from './waiting.ts';
 
@@ -19,9 +19,9 @@ export async function openDns(
   const isLinkLocal = settings.dns.some(({ address }) => address === LINK_LOCAL_DNS);
   const patient = isLinkLocal ? readWaitingDnsClients() : [];
   if (isLinkLocal) {
-    const why = await ensureLinkLocal();
+    const why = await ensureLinkLocalDns();
     if (why) log('warn', why);
-    await openDnsFirewall().catch((error: Error) =>
+    await allowDnsInFirewall().catch((error: Error) =>
       log(
         'warn',
         `cannot open the firewall for DNS, so containers may not be able to resolve names: ${error.message}`,
@@ -95,7 +95,7 @@ export function keepDnsFirewallOpen({ bound }: Dns, everyMs = OPEN_EVERY_MS): ()
     // Check again only after the last check has ended: two at once would add rules twice.
     for (;;) {
       await sleep(everyMs, undefined, { signal: closing.signal });
-      await openDnsFirewall().catch(() => undefined);
+      await allowDnsInFirewall().catch(() => undefined);
     }
   };
   const kept = keep().catch(() => undefined);
@@ -116,7 +116,7 @@ export function createSubnetUpdater(dns: Dns): (started?: string) => void {
   return (started) => {
     if (started !== undefined && known.check(started)) return;
     // Add the link-local address again: a program that configures the loopback device may have removed it.
-    if (dns.bound.some(({ address }) => address === LINK_LOCAL_DNS)) void ensureLinkLocal();
+    if (dns.bound.some(({ address }) => address === LINK_LOCAL_DNS)) void ensureLinkLocalDns();
     const subnets = localSubnets();
     if (subnets.join() === told) return;
     told = subnets.join();

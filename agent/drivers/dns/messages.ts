@@ -8,7 +8,7 @@ export interface DnsAddress {
   port: number;
 }
 
-export interface FailedAddress extends DnsAddress {
+export interface DnsListenFailure extends DnsAddress {
   reason: string;
 }
 
@@ -39,5 +39,5 @@ export type ToDnsWorker =
 /** The DNS thread's answer once every requested address is bound or has failed. */
 export interface DnsListenResult {
   bound: DnsAddress[];
-  failed: FailedAddress[];
+  failed: DnsListenFailure[];
 }

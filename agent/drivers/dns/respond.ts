@@ -2,15 +2,15 @@
 
 import { isLoopback } from '../../../protocol/model/services/options/dns.ts';
 import { answerDnsQuery, type Transport } from '../../../protocol/network/dns/answer.ts';
-import { planSearch } from '../../../protocol/network/dns/search.ts';
-import { MAX_TCP_BYTES, RCODE, setRcode, truncatedReply } from '../../../protocol/network/dns/wire.ts';
+import { planSearchDomains } from '../../../protocol/network/dns/search.ts';
+import { MAX_DNS_TCP_BYTES, RCODE, setRcode, truncatedReply } from '../../../protocol/network/dns/wire.ts';
 import type { MeshZone } from '../../../protocol/network/dns/zone.ts';
-import { type CountedQueryOutcome, countQuery } from './counters.ts';
-import { createForwarder, type Forwarder } from './forward.ts';
+import { countDnsQuery, type DnsMetricOutcome } from './counters.ts';
+import { createDnsForwarder, type DnsForwarder } from './forward.ts';
 import type { DnsAddress, DnsWorkerSettings } from './messages.ts';
 import { createDnsRateLimiter } from './rate-limit.ts';
 import { type ForwardQuery, trySearchDomains } from './search.ts';
-import { createUpstreamSource, isPrivateResolver, type ResolverConfig } from './upstreams.ts';
+import { isPrivateResolver, type ResolverConfig, resolverConfigReader } from './upstreams.ts';
 
 /** Sends the reply. True: the reply is still being sent, so its buffer must not be reused yet. */
 type Send = (reply: Uint8Array) => boolean;
@@ -21,24 +21,24 @@ export type DnsResponder = (packet: Buffer, transport: Transport, client: string
 /** The forwarders and search domains for names outside the mesh. */
 export interface ExternalDns {
   /** asks any upstream */
-  world: Forwarder;
+  world: DnsForwarder;
   /** asks the upstreams that may know private names */
-  site: Forwarder;
+  site: DnsForwarder;
   /**
    * like `site`, but without upstreams on this host: a local client may be such an upstream, and would get
    * its own query back
    */
-  siteBeyondHost: Forwarder;
+  siteBeyondHost: DnsForwarder;
   searchDomains(): readonly string[];
 }
 
 /** Makes the responder. `count` gets the outcome of each packet. */
-export function createResponder(
+export function createDnsResponder(
   zone: MeshZone,
   outside: ExternalDns,
-  count: (outcome: CountedQueryOutcome) => void = () => {},
+  count: (outcome: DnsMetricOutcome) => void = () => {},
 ): DnsResponder {
-  let out = Buffer.alloc(MAX_TCP_BYTES);
+  let out = Buffer.alloc(MAX_DNS_TCP_BYTES);
   const admit = createDnsRateLimiter(() => performance.now());
   return (packet, transport, client, send) => {
     zone.recursive = outside.world.available();
@@ -63,10 +63,13 @@ export function createResponder(
     // server of resolv.conf.
     if (isOfSite && !isAvailable && isLoopback(client)) setRcode(reply, RCODE.REFUSED);
     const search =
-      verdict === 'reply' ? undefined : planSearch(zone, packet, client, reply, outside.searchDomains());
+      verdict === 'reply'
+        ? undefined
+        : planSearchDomains(zone, packet, client, reply, outside.searchDomains());
     if (!isAvailable && !search?.names.length) {
       count('reply');
-      if (send(treatment === 'truncate' ? truncatedReply(reply) : reply)) out = Buffer.alloc(MAX_TCP_BYTES);
+      if (send(treatment === 'truncate' ? truncatedReply(reply) : reply))
+        out = Buffer.alloc(MAX_DNS_TCP_BYTES);
       return;
     }
     count('forward');
@@ -85,7 +88,7 @@ function forwarderFor(
   client: string,
   resolvers: readonly string[] | undefined,
   isOfSite: boolean,
-): Forwarder | undefined {
+): DnsForwarder | undefined {
   // The operator has chosen a service's own resolvers, so these may know private names too.
   if (resolvers) return world;
   const ofSite = isLoopback(client) ? siteBeyondHost : site;
@@ -97,21 +100,21 @@ function forwarderFor(
  * Makes a responder with the upstreams of the settings. `bound`: our own addresses, which must not be
  * upstreams.
  */
-export function responderFromSettings(
+export function dnsResponderFromSettings(
   zone: MeshZone,
   { upstreams, words }: Pick<DnsWorkerSettings, 'upstreams' | 'words'>,
   bound: () => DnsAddress[],
 ): DnsResponder {
-  const outside = createExternalDns(createUpstreamSource(upstreams, bound));
-  return createResponder(zone, outside, (outcome) => countQuery(words, outcome));
+  const outside = createExternalDns(resolverConfigReader(upstreams, bound));
+  return createDnsResponder(zone, outside, (outcome) => countDnsQuery(words, outcome));
 }
 
 export function createExternalDns(resolving: () => ResolverConfig): ExternalDns {
   const atSite = () => resolving().upstreams.filter(isPrivateResolver);
   return {
-    world: createForwarder(() => resolving().upstreams),
-    site: createForwarder(atSite),
-    siteBeyondHost: createForwarder(() => atSite().filter(({ address }) => !isLoopback(address))),
+    world: createDnsForwarder(() => resolving().upstreams),
+    site: createDnsForwarder(atSite),
+    siteBeyondHost: createDnsForwarder(() => atSite().filter(({ address }) => !isLoopback(address))),
     searchDomains: () => resolving().searchDomains,
   };
 }

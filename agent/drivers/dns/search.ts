@@ -1,7 +1,7 @@
 /** Looks up a container's short name both unchanged and with the host's search domains (rule N10). */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { cnameReply, type DomainSearch } from '../../../protocol/network/dns/search.ts';
-import { MAX_TCP_BYTES, RCODE, setRcode } from '../../../protocol/network/dns/wire.ts';
+import { cnameReply, type SearchDomainPlan } from '../../../protocol/network/dns/search.ts';
+import { MAX_DNS_TCP_BYTES, RCODE, setRcode } from '../../../protocol/network/dns/wire.ts';
 import { rcodeOf } from './exchange.ts';
 
 /** After this time a short name counts as unknown. It is long enough to repeat one lost packet. */
@@ -18,7 +18,7 @@ export type ForwardQuery = (refusal: Uint8Array, isOfSite: boolean, limit: numbe
  * is most often a service that is not deployed.
  */
 export async function trySearchDomains(
-  { isSingleLabel, names }: DomainSearch,
+  { isSingleLabel, names }: SearchDomainPlan,
   refusal: Uint8Array,
   limit: number,
   forward: ForwardQuery,
@@ -28,7 +28,7 @@ export async function trySearchDomains(
   if (rcodeOf(missing) !== RCODE.NXDOMAIN) return missing;
   const timeout = sleep(SEARCH_MS, undefined, { ref: false });
   const inTime = (reply: Promise<Uint8Array>) => Promise.race([reply, timeout]);
-  const replies = names.map((one) => inTime(forward(one.refusal, one.isOfSite, MAX_TCP_BYTES)));
+  const replies = names.map((one) => inTime(forward(one.refusal, one.isOfSite, MAX_DNS_TCP_BYTES)));
   let exists = false;
   for (const [at, completed] of names.entries()) {
     const reply = await replies[at];

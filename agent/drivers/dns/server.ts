@@ -15,7 +15,7 @@ import type { ZoneDelta } from '../../../protocol/network/dns/zone-view.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import { backoffMs } from '../../base/waiting.ts';
 import { createDnsCounters, createStallMeter, type DnsMetrics, readQueryCounts } from './counters.ts';
-import type { DnsAddress, DnsListenResult, DnsWorkerSettings, FailedAddress } from './messages.ts';
+import type { DnsAddress, DnsListenFailure, DnsListenResult, DnsWorkerSettings } from './messages.ts';
 import { startDnsThread } from './thread.ts';
 
 /**
@@ -54,7 +54,7 @@ export interface Dns {
   close(): Promise<void>;
   /** addresses that DNS listens on; their ports stay the same when the thread is replaced */
   bound: DnsAddress[];
-  failed: FailedAddress[];
+  failed: DnsListenFailure[];
   /** counts since the last call, or since the start */
   numbers(): DnsMetrics;
   /** the main thread's copy of the zone, for `explain` */

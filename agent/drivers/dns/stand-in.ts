@@ -4,7 +4,7 @@
  */
 import type { MeshZone } from '../../../protocol/network/dns/zone.ts';
 import type { DnsAddress, DnsWorkerSettings } from './messages.ts';
-import { responderFromSettings } from './respond.ts';
+import { dnsResponderFromSettings } from './respond.ts';
 import { listenDnsUdp } from './udp.ts';
 
 /**
@@ -16,7 +16,7 @@ export async function serveDnsOnMainThread(
   at: DnsAddress[],
   settings: DnsWorkerSettings,
 ): Promise<() => void> {
-  const respond = responderFromSettings(zone, settings, () => at);
+  const respond = dnsResponderFromSettings(zone, settings, () => at);
   const opened = await Promise.allSettled(at.map((address) => listenDnsUdp(address, respond)));
   return () => {
     for (const socket of opened) if (socket.status === 'fulfilled') socket.value.close();

@@ -4,7 +4,7 @@
  */
 import { createServer, type Server, type Socket } from 'node:net';
 import { limitConnections } from '../../base/system/connection-limit.ts';
-import { createDeframer, frameDnsMessage } from './framing.ts';
+import { createDnsDeframer, frameDnsMessage } from './framing.ts';
 import type { DnsAddress } from './messages.ts';
 import type { DnsResponder } from './respond.ts';
 
@@ -43,7 +43,7 @@ function serve(socket: Socket, respond: DnsResponder): void {
     if (socket.writable) socket.write(frameDnsMessage(reply));
     return false;
   };
-  const take = createDeframer((message) => respond(message, 'tcp', client, send), {
+  const take = createDnsDeframer((message) => respond(message, 'tcp', client, send), {
     longest: MAX_QUESTION_BYTES,
     isFull,
   });

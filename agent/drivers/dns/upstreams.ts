@@ -60,7 +60,7 @@ export interface ResolverConfig {
  * Returns the present settings: the `fixed` upstreams if given, else the host's, read again when their file
  * changes. `bound` are our own addresses, left out so that no question comes back to us.
  */
-export function createUpstreamSource(
+export function resolverConfigReader(
   fixed: DnsAddress[] | undefined,
   bound: () => DnsAddress[],
 ): () => ResolverConfig {

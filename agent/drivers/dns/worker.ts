@@ -6,10 +6,10 @@ import { type MessagePort, parentPort } from 'node:worker_threads';
 import { applyDelta, createMeshZone, setLocalSubnets } from '../../../protocol/network/dns/zone.ts';
 import { raiseThreadPriority } from '../../base/system/thread-priority.ts';
 import { createDatagramBatcher } from './batch.ts';
-import { holdQueries } from './hold.ts';
+import { holdDnsQueries } from './hold.ts';
 import { openDnsListeners } from './listen.ts';
 import type { DnsAddress, DnsListenResult, DnsWorkerSettings, ToDnsWorker } from './messages.ts';
-import { responderFromSettings } from './respond.ts';
+import { dnsResponderFromSettings } from './respond.ts';
 import { shortenTimeSlice } from './time-slice.ts';
 
 /** Answers take microseconds, so other threads are hardly delayed. */
@@ -20,9 +20,9 @@ async function serve(main: MessagePort, settings: DnsWorkerSettings): Promise<vo
   if (settings.zone !== undefined) applyDelta(zone, settings.zone);
   // Until listening has ended, count all requested addresses as our own.
   let bound = settings.listen;
-  const { respond, release } = holdQueries(
+  const { respond, release } = holdDnsQueries(
     zone.loaded ? [] : settings.patient,
-    responderFromSettings(zone, settings, () => bound),
+    dnsResponderFromSettings(zone, settings, () => bound),
   );
   const batch = settings.batch ? await createDatagramBatcher() : undefined;
   const listen = async (at: DnsAddress[]): Promise<DnsAddress[]> => {

@@ -7,7 +7,7 @@ import type { BindMountPlan, StaleBindMount } from '../../../protocol/base/engin
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
 import { writeStateFile } from '../../base/state-file.ts';
-import { isResponsive, mountContaining, readActiveMounts } from '../../base/system/mounts.ts';
+import { isMountResponsive, mountContaining, readActiveMounts } from '../../base/system/mounts.ts';
 import { StartBlocked } from './contract.ts';
 import { emptyFolderFlag, isPathMissing } from './folders.ts';
 import { isShareMounted } from './shared-folder.ts';
@@ -81,7 +81,7 @@ export class BindMountLedger {
    */
   async expectMeant(folders: readonly BindMountPlan[], host: string): Promise<void> {
     for (const folder of folders) {
-      const why = (await isResponsive(folder.path))
+      const why = (await isMountResponsive(folder.path))
         ? this.doubtAbout(folder, host)
         : `the file server of ${folder.path} does not answer`;
       if (why !== null)

@@ -6,10 +6,10 @@ import type {
   EngineEvent,
   EngineOp,
   HostRequirement,
-  VolumeWriter,
+  VolumeWriterContainer,
 } from '../../../protocol/base/engine.ts';
 import type { TagLookup, TagQuery } from '../../../protocol/views/queries/tags.ts';
-import type { CopyOptions } from './copy.ts';
+import type { ContainerCopyOptions } from './copy.ts';
 import type { ContainerCounters } from './counters.ts';
 import type { DockerTarget } from './docker/connection.ts';
 import type { DialEngine } from './docker/dial.ts';
@@ -21,7 +21,7 @@ import type { ContainerOwner } from './owner.ts';
 import type { EngineTiming } from './timing.ts';
 
 /** `description`: the engine's answer about the image, for clients of Docker's API */
-export type TagAnswer = TagLookup & { description?: unknown };
+export type TagLookupResult = TagLookup & { description?: unknown };
 
 /** A container uses the volume that was to be deleted. */
 export class VolumeInUse extends Error {}
@@ -35,7 +35,7 @@ export interface EngineLogLine extends LinePiece {
   at: string;
 }
 
-export interface LogOptions {
+export interface LogReadOptions {
   /** continue with new lines until `signal` aborts or the container is gone */
   follow: boolean;
   /** return only this many of the last lines */
@@ -69,7 +69,7 @@ export interface StoredVolume {
 export type FreezeMethod = 'pause' | 'stop';
 
 /** Docker's grace period for a container that sets none. */
-export const DEFAULT_GRACE_MS = 10_000;
+export const DEFAULT_STOP_GRACE_MS = 10_000;
 
 /** Keeps containers from writing a volume while its files are copied. New containers with the volume wait. */
 export interface VolumeFreeze {
@@ -106,7 +106,7 @@ export interface RegistryLogin {
  * `identitytoken`: a token that replaces the password from now on; `unchecked`: why the registry could not be
  * asked
  */
-export interface LoginCheck {
+export interface RegistryLoginResult {
   identitytoken?: string | undefined;
   unchecked?: string;
 }
@@ -124,7 +124,7 @@ export interface Engine {
    */
   perform(op: EngineOp): void;
   /** Output of one of our containers, oldest line first. Throws one line if there is no such container. */
-  logs(containerName: string, options: LogOptions): AsyncIterable<EngineLogLine>;
+  logs(containerName: string, options: LogReadOptions): AsyncIterable<EngineLogLine>;
   /**
    * Where this host reaches a TCP port of one of our running containers now. Rejects with one line if it
    * can't.
@@ -142,14 +142,14 @@ export interface Engine {
    * Resolves a tag to its digest at the registry. Never throws, and answers within 17 s. `login` wins over
    * the stored logins. Null: this engine has no images.
    */
-  readTag(query: TagQuery, login?: object): Promise<TagAnswer | null>;
+  readTag(query: TagQuery, login?: object): Promise<TagLookupResult | null>;
   /** Asks a registry whether it accepts a login. Rejects with one line if not. */
-  checkLogin(login: RegistryLogin): Promise<LoginCheck>;
+  checkLogin(login: RegistryLogin): Promise<RegistryLoginResult>;
   /**
    * Reads or writes files of one of our containers, see `copy.ts`. Rejects with one line if that is
    * impossible.
    */
-  copy(containerName: string, options: CopyOptions): Promise<ExecSession>;
+  copy(containerName: string, options: ContainerCopyOptions): Promise<ExecSession>;
   /** Always true for an engine that uses no images. Rejects with one line if the engine is down. */
   hasImage(image: string): Promise<boolean>;
   /** An image with its layers, as `loadImage` takes it. Rejects with one line. */
@@ -207,7 +207,7 @@ export interface Engine {
   /** True while this agent keeps the container with this id paused. */
   isFrozen?(id: string): boolean;
   /** Lists the running containers that write these volumes, of any owner. Absent: the engine cannot tell. */
-  writers?(volumes: readonly string[]): Promise<VolumeWriter[]>;
+  writers?(volumes: readonly string[]): Promise<VolumeWriterContainer[]>;
   /**
    * The bind mounts of this host. `find` describes these paths, and the running containers of these services.
    * Absent: the engine mounts nothing.
@@ -238,7 +238,7 @@ export interface Engine {
    * For a child process that reaches Docker itself. `containerFor` returns the container's id, and rejects as
    * `copy` does.
    */
-  docker?: { target: DockerTarget; containerFor(name: string, copy: CopyOptions): Promise<string> };
+  docker?: { target: DockerTarget; containerFor(name: string, copy: ContainerCopyOptions): Promise<string> };
   /** Closes connections and watchers, and leaves all containers alone. */
   close(): Promise<void>;
 }
@@ -281,7 +281,7 @@ export interface EngineSetup {
 export class StartBlocked extends Error {}
 
 /** Another copy has frozen the volume. */
-export class VolumeFrozen extends Error {
+export class VolumeAlreadyFrozen extends Error {
   constructor(volume: string) {
     super(`volume ${volume} is already being copied`);
   }

@@ -5,7 +5,7 @@
 import type { ContainerPathStat } from '../../../protocol/base/contract/api.ts';
 import type { ExecSession } from './exec.ts';
 
-export interface CopyOptions {
+export interface ContainerCopyOptions {
   /**
    * `look`: describe the path as JSON; `read`: the path and everything below it; `write`: unpack into that
    * folder
@@ -28,7 +28,7 @@ export const OUTPUT_ONLY_SESSION: Omit<ExecSession, 'output'> = {
  * Returns a session that only reports the result of a write. `failure` resolves to a one-line error, or null.
  * `noteOf` returns a line for the user after a success.
  */
-export const resultSession = (
+export const resultOnlySession = (
   failure: Promise<string | null>,
   noteOf?: () => string | undefined,
 ): ExecSession => ({
@@ -44,7 +44,7 @@ export const resultSession = (
  * Wraps work as a session without output, for data that travels by another connection. The work begins when
  * the output is read.
  */
-export const workSession = (work: () => Promise<void>): ExecSession => ({
+export const workAsSession = (work: () => Promise<void>): ExecSession => ({
   ...OUTPUT_ONLY_SESSION,
   output: { [Symbol.asyncIterator]: () => ({ next: async () => ({ done: true, value: await work() }) }) },
 });

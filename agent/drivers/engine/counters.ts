@@ -39,7 +39,7 @@ export function readKernelFile(path: string): string {
 }
 
 /** Reads a file like /proc/net/dev: the traffic of each device but the loopback. */
-export function readTraffic(path: string): Map<string, DeviceTraffic> {
+export function readDeviceTraffic(path: string): Map<string, DeviceTraffic> {
   const lines = readKernelFile(path).matchAll(/^ *([^\s:]+): *(\d+)(?: +\d+){7} +(\d+)/gm);
   const devices = new Map<string, DeviceTraffic>();
   for (const [, name = '', received, sent] of lines)

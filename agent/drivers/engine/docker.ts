@@ -9,12 +9,12 @@ import { BindMountLedger } from './bind-mount-ledger.ts';
 import { createAttachGate } from './callers.ts';
 import type { Engine, EngineSetup } from './contract.ts';
 import { anonymousVolumePaths } from './docker/anonymous.ts';
-import { checkLogin } from './docker/check-login.ts';
+import { checkRegistryLogin } from './docker/check-login.ts';
 import { connectDocker, type DockerApi, type DockerTarget } from './docker/connection.ts';
 import { dockerCopy, findContainerForCopy } from './docker/copy.ts';
 import { dockerCounters } from './docker/counters.ts';
 import { dialDocker } from './docker/dial.ts';
-import { dockerEndpoint } from './docker/endpoint.ts';
+import { containerEndpointFinder } from './docker/endpoint.ts';
 import type { DockerEvent } from './docker/events.ts';
 import { dockerExec } from './docker/exec.ts';
 import { dockerBindMounts } from './docker/folders.ts';
@@ -32,14 +32,14 @@ import { type DockerObserver, dockerObserver } from './docker/observe.ts';
 import { createPuller } from './docker/pull.ts';
 import { startDockerContainer } from './docker/start.ts';
 import { stopDockerContainer } from './docker/stop.ts';
-import { tagReader } from './docker/tags.ts';
-import { dockerUsage } from './docker/usage.ts';
+import { createTagResolver } from './docker/tags.ts';
+import { dockerContainerUsage } from './docker/usage.ts';
 import { dockerVolumeFolder, listDockerVolumes, removeDockerVolume } from './docker/volumes.ts';
 import { watchDocker } from './docker/watch.ts';
 import { createSoleWriterGuard, listVolumeWriters } from './docker/writers.ts';
 import { hostUsageReader } from './host-usage.ts';
 import { createEngineOpRunner, type EngineDriver } from './operations.ts';
-import { createEventReporter } from './reporter.ts';
+import { createEngineEventReporter } from './reporter.ts';
 
 /** A container whose first process was killed has ended after this time. */
 const DYING_MS = 3_000;
@@ -53,7 +53,7 @@ function connect(target: DockerTarget, { owner, timing }: EngineSetup) {
 
 const measurements = ({ connection, observer }: ReturnType<typeof connect>, log: EngineSetup['log']) => ({
   usage: hostUsageReader(),
-  containerUsage: () => dockerUsage(connection, observer),
+  containerUsage: () => dockerContainerUsage(connection, observer),
   listening: listeningPortsReader(connection, observer),
   counters: dockerCounters(connection, log),
 });
@@ -70,7 +70,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
   let startId = '';
   let confined: EngineConfinement = {};
   let learning: Promise<unknown> | undefined;
-  const events = createEventReporter((event) => {
+  const events = createEngineEventReporter((event) => {
     if (!closing.signal.aborted) listener(event);
   });
 
@@ -139,11 +139,11 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     perform,
     lacks,
     logs: (name, options) => dockerLogs(connection, observer, name, options, timing.callMs),
-    endpoint: dockerEndpoint(target, connection, observer, timing.callMs),
+    endpoint: containerEndpointFinder(target, connection, observer, timing.callMs),
     exec: (name, options) => dockerExec(starter, name, options),
     attach: starter.callers.attach,
-    checkLogin: (login) => checkLogin(connection, login, timing.callMs),
-    readTag: tagReader(connection, timing, logins),
+    checkLogin: (login) => checkRegistryLogin(connection, login, timing.callMs),
+    readTag: createTagResolver(connection, timing, logins),
     copy: async (name, options) =>
       dockerCopy(connection, (await observer.ours(name)).id, options, timing.callMs),
     ...dockerImageMethods(connection, timing),

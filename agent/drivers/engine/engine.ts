@@ -14,7 +14,7 @@ export type {
   Engine,
   EngineLogLine,
   EngineOptions,
-  LogOptions,
+  LogReadOptions,
   StoredVolume,
   VolumeFreeze,
 } from './contract.ts';
@@ -57,7 +57,7 @@ export function engineDialer(url: string): DialEngine {
 /**
  * Address of a Docker engine on this machine, whose networks belong to this kernel. Null for other engines.
  */
-export function localDocker(url: string): DockerTarget | null {
+export function localDockerTarget(url: string): DockerTarget | null {
   const address = readEngineUrl(url);
   return address.kind === 'docker' && address.target.socketPath !== undefined ? address.target : null;
 }

@@ -18,7 +18,7 @@ export const isPathMissing = (path: string): boolean =>
  * exist: an empty replacement would hide the loss of its data (rule D2). `name` is the volume's name, for the
  * error message.
  */
-export function ensureFolder(path: string, mayCreate: boolean, name = path): void {
+export function ensureBindFolder(path: string, mayCreate: boolean, name = path): void {
   recoverFolderSwap(path);
   if (!isPathMissing(path)) return;
   if (!mayCreate) throw new Error(missingVolumeError(name));

@@ -6,7 +6,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Writable } from 'node:stream';
-import { waitForDrain } from './writing.ts';
+import { waitForStreamDrain } from './writing.ts';
 
 export interface GuardedStdin {
   write(bytes: Uint8Array): Promise<void>;
@@ -40,7 +40,7 @@ export async function killOnBrokenStdin(socket: Writable, kill: string[]): Promi
   };
   return {
     async write(bytes) {
-      if (socket.writable && !socket.write(bytes)) await waitForDrain(socket);
+      if (socket.writable && !socket.write(bytes)) await waitForStreamDrain(socket);
     },
     end: () => void socket.end(),
     close: () => letGo(''),

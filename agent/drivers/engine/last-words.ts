@@ -6,7 +6,7 @@ import type { EngineLogLine } from './contract.ts';
 /** Number of lines to look at, because the last lines may be blank. */
 export const LAST_LINE_LOOKBACK = 10;
 
-export async function lastLineOf(lines: AsyncIterable<EngineLogLine>): Promise<string | undefined> {
+export async function lastLogLineOf(lines: AsyncIterable<EngineLogLine>): Promise<string | undefined> {
   let last: string | undefined;
   for await (const { line } of lines) last = plainLine(line) || last;
   return last;
@@ -18,5 +18,5 @@ const plainLine = (text: string): string =>
   oneLine(stripVTControlCharacters(text).replace(/[\x00-\x1f\x7f-\x9f]+/g, ' '));
 
 /** Output of a failed health check, or its exit code if there is no output. */
-export const failedCheckText = (output: string, exitCode: number): string =>
+export const failedHealthcheckText = (output: string, exitCode: number): string =>
   plainLine(output) || `exit code ${exitCode}`;

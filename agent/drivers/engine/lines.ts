@@ -1,5 +1,5 @@
 /** Longer lines come in pieces, so that output without newlines cannot fill the memory. */
-export const MAX_LINE_BYTES = 64 * 1024;
+export const MAX_LOG_LINE_BYTES = 64 * 1024;
 const NEWLINE = 10;
 
 export interface LinePiece {
@@ -19,7 +19,7 @@ export interface LineSplitter {
   end(): LinePiece[];
 }
 
-export function lineSplitter(longestBytes = MAX_LINE_BYTES): LineSplitter {
+export function lineSplitter(longestBytes = MAX_LOG_LINE_BYTES): LineSplitter {
   let rest: Buffer = Buffer.alloc(0);
 
   function push(chunk: Buffer): LinePiece[] {

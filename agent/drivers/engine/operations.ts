@@ -8,7 +8,7 @@ import type {
 } from '../../../protocol/base/engine.ts';
 import { type Semaphore, semaphore } from '../../base/semaphore.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
-import { backOff, delay } from '../../base/waiting.ts';
+import { createBackoff, delay } from '../../base/waiting.ts';
 import { StartBlocked } from './contract.ts';
 import { createKeyedQueue, type KeyedQueue } from './keyed-queue.ts';
 import type { EngineEventReporter } from './reporter.ts';
@@ -246,7 +246,7 @@ async function fence(context: OperationContext, name: string, isFrozen: boolean)
 /** Retries a stop until it succeeds. Returns the ended container if `op.keep` is set. */
 async function stopUntilGone(context: OperationContext, op: StopOp): Promise<ObservedContainer | null> {
   const { driver, stops, closing, timing, log } = context;
-  const pause = backOff(timing.stopRetryFirstMs, timing.stopRetryCeilingMs);
+  const pause = createBackoff(timing.stopRetryFirstMs, timing.stopRetryCeilingMs);
   for (let attempt = 1; !closing.aborted; attempt += 1) {
     try {
       expectUp(context);
@@ -294,7 +294,7 @@ async function inventory(context: OperationContext): Promise<void> {
   context.log(`cannot list the containers, retrying: ${first}`);
   context.isListingAgain = true;
   const { timing, closing } = context;
-  const pause = backOff(timing.stopRetryFirstMs, timing.stopRetryCeilingMs);
+  const pause = createBackoff(timing.stopRetryFirstMs, timing.stopRetryCeilingMs);
   do await delay(pause.next(), closing);
   while (!closing.aborted && (await list(context)) !== null);
   context.isListingAgain = false;

@@ -50,11 +50,11 @@ export function containerLabels(
  * Whether the labels come from an image that was made from one of our containers. Such an image passes its
  * labels on.
  */
-export const areLabelsInherited = (labels: Labels, ofImage: Labels): boolean =>
+export const areLabelsFromImage = (labels: Labels, ofImage: Labels): boolean =>
   [CLAIM_LABEL, CONTAINER_NAME_LABEL].every((label) => labels[label] === ofImage[label]);
 
 /** Reads from a container's labels which other containers it has joined, and its check. */
-export const joinedAndCheckOf = ({
+export const joinedAndCheckFromLabels = ({
   [JOINED_CONTAINERS_LABEL]: joined,
   [HTTP_CHECK_LABEL]: check,
   [CHECK_DOMAINS_LABEL]: checkOrigins,
@@ -64,15 +64,15 @@ export const joinedAndCheckOf = ({
   ...(checkOrigins !== undefined && { checkOrigins }),
 });
 
-export const claimOf = (labels: Labels): ClaimId => labels[CLAIM_LABEL] ?? '';
+export const claimFromLabels = (labels: Labels): ClaimId => labels[CLAIM_LABEL] ?? '';
 
 /** Names become parts of paths and requests, so only Docker's alphabet is allowed. */
 export const isContainerName = (name: string): boolean => /^[a-zA-Z0-9][a-zA-Z0-9_.-]{1,200}$/.test(name);
 
-export const foreignNameError = (name: string): string =>
+export const foreignContainerError = (name: string): string =>
   `name ${name} is taken by a container that is not shoal's`;
 export const otherClaimError = (name: string, claim: ClaimId): string =>
   `container ${name} is still running for another task (${claim}); it must be stopped first`;
 export const NO_MESH_ERROR = 'this host is not a member of a mesh: run shoal init or shoal join first';
-export const invalidNameError = (name: string): string =>
+export const badContainerNameError = (name: string): string =>
   `"${name}" is not a valid container name: use letters, digits and _ . - and start with a letter or digit`;

@@ -2,30 +2,30 @@ import { platform } from 'node:os';
 import { resolve } from 'node:path';
 import type { EngineEvent } from '../../../protocol/base/engine.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
-import { backOff, delay } from '../../base/waiting.ts';
+import { createBackoff, delay } from '../../base/waiting.ts';
 import { createAttachGate } from './callers.ts';
-import type { Engine, EngineLogLine, EngineSetup, LogOptions } from './contract.ts';
+import type { Engine, EngineLogLine, EngineSetup, LogReadOptions } from './contract.ts';
 import { hostUsageReader } from './host-usage.ts';
 import { createEngineOpRunner, type EngineDriver } from './operations.ts';
-import { processCopy } from './process/copy.ts';
-import { processExec } from './process/exec.ts';
+import { processEngineCopy } from './process/copy.ts';
+import { processEngineExec } from './process/exec.ts';
 import { createProcessFreezer, resumeProcess, signalContainer } from './process/freezes.ts';
 import {
   adoptProcesses,
   findOwnProcess,
   listOwnProcesses,
   type ProcessTable,
-  startProcess,
-  stopProcess,
+  startProcessContainer,
+  stopProcessContainer,
 } from './process/host.ts';
 import { dockerArch, processEngineInfo } from './process/identity.ts';
-import { processLogs } from './process/logs.ts';
+import { processEngineLogs } from './process/logs.ts';
 import { createPortAllocator } from './process/ports.ts';
 import type { ProcessRecord } from './process/state.ts';
 import type { SupervisedProcess } from './process/supervise.ts';
-import { processCounters, processUsage } from './process/usage.ts';
+import { processEngineCounters, processEngineUsage } from './process/usage.ts';
 import { ensureVolumeFolder, listProcessVolumes, removeProcessVolume } from './process/volumes.ts';
-import { createEventReporter } from './reporter.ts';
+import { createEngineEventReporter } from './reporter.ts';
 
 /**
  * The built-in engine. A container is a process of this host with its own folder below `dir`. Images are only
@@ -36,7 +36,7 @@ export function openProcessEngine(dir: string, { owner, log, timing }: EngineSet
   let listener: (event: EngineEvent) => void = () => undefined;
   let down: string | null = 'it was not started yet';
   let poll: NodeJS.Timeout | undefined;
-  const events = createEventReporter((event) => {
+  const events = createEngineEventReporter((event) => {
     if (!closing.signal.aborted) listener(event);
   });
   const host: ProcessTable = {
@@ -54,9 +54,9 @@ export function openProcessEngine(dir: string, { owner, log, timing }: EngineSet
     pull: async () => undefined,
     async start(plan, unwanted) {
       freezes.refuse(plan);
-      return startProcess(host, plan, unwanted);
+      return startProcessContainer(host, plan, unwanted);
     },
-    stop: (op) => stopProcess(host, op),
+    stop: (op) => stopProcessContainer(host, op),
     async fence(name, isFrozen) {
       const found = findOwnProcess(host, name);
       if (found) signalContainer(found, isFrozen ? 'SIGSTOP' : 'SIGCONT');
@@ -69,7 +69,7 @@ export function openProcessEngine(dir: string, { owner, log, timing }: EngineSet
 
   /** Opens the folder, and tries again while that fails. Then adopts the containers that run there. */
   async function open(): Promise<void> {
-    const pause = backOff(timing.reconnectFirstMs, timing.reconnectCeilingMs);
+    const pause = createBackoff(timing.reconnectFirstMs, timing.reconnectCeilingMs);
     let told = false;
     // Report later, because the caller of `start` may be in the middle of a step.
     await delay(0, closing.signal);
@@ -102,9 +102,9 @@ export function openProcessEngine(dir: string, { owner, log, timing }: EngineSet
     throw new Error(`there is no container ${name} of this mesh on this host`);
   };
 
-  async function* logs(name: string, options: LogOptions): AsyncIterable<EngineLogLine> {
+  async function* logs(name: string, options: LogReadOptions): AsyncIterable<EngineLogLine> {
     const container = oursOf(name);
-    yield* processLogs(container.folder, container.output, options);
+    yield* processEngineLogs(container.folder, container.output, options);
   }
 
   return {
@@ -118,9 +118,9 @@ export function openProcessEngine(dir: string, { owner, log, timing }: EngineSet
     readTag: async () => null,
     checkLogin: async () => ({ unchecked: 'this host pulls no images' }),
     endpoint: async (name, port) => processEndpoint(oursOf(name).stored, port),
-    exec: async (name, options) => processExec(oursOf(name), options),
+    exec: async (name, options) => processEngineExec(oursOf(name), options),
     attach: host.callers.attach,
-    copy: async (name, options) => processCopy(oursOf(name), options),
+    copy: async (name, options) => processEngineCopy(oursOf(name), options),
     hasImage: async () => true,
     imageLayers: async () => [],
     layerChains: async () => [],
@@ -131,8 +131,8 @@ export function openProcessEngine(dir: string, { owner, log, timing }: EngineSet
       throw new Error('this engine has no images');
     },
     usage: hostUsageReader(),
-    containerUsage: () => processUsage(host),
-    counters: (containers) => processCounters(host, containers),
+    containerUsage: () => processEngineUsage(host),
+    counters: (containers) => processEngineCounters(host, containers),
     volumes: async (names) => listProcessVolumes(host.root, names),
     async removeVolume(name) {
       freezes.refuseUsed(name);

@@ -21,7 +21,7 @@ export interface EngineEventReporter {
   tell(event: EngineEvent): void;
 }
 
-export function createEventReporter(report: (event: EngineEvent) => void): EngineEventReporter {
+export function createEngineEventReporter(report: (event: EngineEvent) => void): EngineEventReporter {
   const told = new Map<string, { container: ObservedContainer; text: string }>();
   let held: (() => void)[] = [];
   let underWay: Promise<void> | null = null;

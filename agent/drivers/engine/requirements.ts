@@ -5,14 +5,14 @@
 
 import { stat } from 'node:fs/promises';
 import type { HostRequirement } from '../../../protocol/base/engine.ts';
-import { emulatorNames, type MachineType, runsNatively } from '../../../protocol/base/formats/platform.ts';
+import { emulatorNames, type OsAndArch, runsNatively } from '../../../protocol/base/formats/platform.ts';
 import { parseMountRequirement } from '../../../protocol/model/services/shared-folders.ts';
-import { isResponsive } from '../../base/system/mounts.ts';
+import { isMountResponsive } from '../../base/system/mounts.ts';
 import { settledWithin } from '../../base/waiting.ts';
 import { isShareMounted } from './shared-folder.ts';
 
 /** Facts that only the engine knows. */
-export interface EngineTraits extends MachineType {
+export interface EngineTraits extends OsAndArch {
   runtimes: readonly string[];
 }
 
@@ -46,7 +46,7 @@ async function isHere(
   if (kind === 'path') return exists(name);
   if (kind === 'mount') {
     const { path, point } = parseMountRequirement(name);
-    return (await isResponsive(path)) && isShareMounted(path, point);
+    return (await isMountResponsive(path)) && isShareMounted(path, point);
   }
   if (kind === 'image') return hasImage(name);
   if (kind === 'gpu') return hasGpu(exists);

@@ -1,6 +1,6 @@
 /** Reads the engine's address as operators write it. */
 import type { DockerTarget } from './docker/connection.ts';
-import { dockerCertFolder, readCertificates } from './docker/tls.ts';
+import { dockerCertFolder, readDockerCerts } from './docker/tls.ts';
 
 export type EngineAddress =
   | { kind: 'none' }
@@ -18,7 +18,7 @@ export function readEngineUrl(url: string, env = process.env): EngineAddress {
   const tcp = url.match(/^tcp:\/\/(\[[0-9a-fA-F:]+\]|[^:/[\]]+):(\d{1,5})\/?$/);
   if (tcp?.[1] && tcp[2]) {
     const certificates = dockerCertFolder(env);
-    if (certificates !== undefined) readCertificates(certificates);
+    if (certificates !== undefined) readDockerCerts(certificates);
     const target = { url, host: tcp[1].replace(/[[\]]/g, ''), port: Number(tcp[2]) };
     return { kind: 'docker', target: certificates === undefined ? target : { ...target, certificates } };
   }

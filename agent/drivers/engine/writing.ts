@@ -1,7 +1,7 @@
 import type { Writable } from 'node:stream';
 
 /** Resolves when the stream can take more, or has ended. */
-export function waitForDrain(stream: Writable): Promise<void> {
+export function waitForStreamDrain(stream: Writable): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {
       stream.off('drain', done);

@@ -27,7 +27,7 @@ export const configFileStorage = (
 });
 
 /** Finds the login for a registry, as JSON. */
-export const loginReader =
+export const registryLoginReader =
   (core: Core) =>
   (registry: string): string | null => {
     const held = core.read?.((state) => loadObject(state, registryLoginType, registry)?.bytes);

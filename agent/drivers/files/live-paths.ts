@@ -15,7 +15,7 @@ import type {
 } from '../../../protocol/base/engine.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { identifyPath } from '../engine/bind-mount-ledger.ts';
-import { inodeIdOf, isMountable } from './project-path.ts';
+import { canMountDirectly, inodeIdOf } from './project-path.ts';
 import type { FileContent } from './write.ts';
 
 const RECORD = 'live.json';
@@ -24,28 +24,28 @@ const RECORD = 'live.json';
  * Creates the symlink to the project's path, unless that path cannot be mounted. Returns null if the plan has
  * no project path.
  */
-export function linkLivePath(
+export function linkDirectMount(
   place: string,
   { version, livePath: path }: FileMountPlan,
   { isFolder }: FileContent,
   confinement: EngineConfinement,
 ): DirectMount | null {
   if (path === undefined) return null;
-  const stats = isMountable(path, confinement) ? statSync(path) : null;
+  const stats = canMountDirectly(path, confinement) ? statSync(path) : null;
   const isAlike = isFolder ? stats?.isDirectory() : stats?.isFile();
   if (!stats || !isAlike) return { version, path, inode: null };
   symlinkSync(path, place);
   return { version, path, inode: identifyPath(path)?.id === '' ? '' : inodeIdOf(stats) };
 }
 
-export const recordLivePaths = (folder: string, paths: DirectMount[]): void =>
+export const recordDirectMounts = (folder: string, paths: DirectMount[]): void =>
   writeFileSync(join(folder, RECORD), JSON.stringify(paths), { mode: 0o600 });
 
 /**
  * Adds to each container of an event which project paths it has mounted. `roots` lists the folders that have
  * a subfolder for each container.
  */
-export function withLivePathRecords(event: EngineEvent, roots: () => string[]): EngineEvent {
+export function withDirectMounts(event: EngineEvent, roots: () => string[]): EngineEvent {
   function completed(container: ObservedContainer): ObservedContainer {
     const records = roots().flatMap((root) =>
       tryOr<DirectMount[][]>([], () => [

@@ -6,7 +6,7 @@ import { lstatSync, readdirSync, readFileSync, realpathSync, type Stats, statSyn
 import { join } from 'node:path';
 import type { EngineConfinement } from '../../../protocol/base/engine.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { isWithin } from '../../../protocol/base/formats/folder.ts';
+import { isPathWithin } from '../../../protocol/base/formats/folder.ts';
 import { fileIdentity, identityWithoutDevice } from '../../../protocol/base/formats/local-files.ts';
 import { MAX_PACKED_FILES, unpackFolder } from '../../../protocol/model/files/folder.ts';
 import type { FileContent } from './write.ts';
@@ -38,7 +38,7 @@ export const inodeIdOf = (stats: Stats): string => identityWithoutDevice(fileIde
  * user's files, nor with a snap, which sees only parts of its host, nor if the path has become a symlink,
  * which may lead anywhere.
  */
-export const isMountable = (path: string, { hasSelinux, isSnap }: EngineConfinement): boolean =>
+export const canMountDirectly = (path: string, { hasSelinux, isSnap }: EngineConfinement): boolean =>
   !hasSelinux && !isSnap && tryOr(false, () => realpathSync(path) === path);
 
 /**
@@ -47,7 +47,7 @@ export const isMountable = (path: string, { hasSelinux, isSnap }: EngineConfinem
  */
 export const hasEscapingSymlink = (root: string): boolean =>
   [...statTree(root).keys()].some((path) =>
-    tryOr(false, () => lstatSync(path).isSymbolicLink() && !isWithin(realpathSync(path), root)),
+    tryOr(false, () => lstatSync(path).isSymbolicLink() && !isPathWithin(realpathSync(path), root)),
   );
 
 /** Compares names and content. Only files of the expected size are read. */

@@ -5,14 +5,14 @@
 
 import { type FSWatcher, watch } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import type { PathStatus } from '../../../protocol/base/engine.ts';
+import type { ProjectPathStatus } from '../../../protocol/base/engine.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import type { IncomingEvent } from '../../../protocol/base/input.ts';
 import type { StateReader } from '../../../protocol/base/state.ts';
 import { sameValue } from '../../../protocol/base/wire/same.ts';
 import { readFileContent } from '../../../protocol/model/objects/files/content.ts';
 import { watchedProjectPaths } from '../../../protocol/reconcile/containers/project-paths.ts';
-import { isResponsive } from '../../base/system/mounts.ts';
+import { isMountResponsive } from '../../base/system/mounts.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import { inodeIdOf, matchesStoredCopy, statTree, type TreeStats } from './project-path.ts';
 
@@ -28,7 +28,7 @@ interface Core {
 const CHECK_MS = 60_000;
 
 interface Watched {
-  look: PathStatus;
+  look: ProjectPathStatus;
   /** the versions and the metadata from which `look` was computed */
   mark: string;
   watchers: FSWatcher[];
@@ -50,7 +50,7 @@ function close(watched: Watched | undefined): void {
   for (const watcher of watched?.watchers ?? []) watcher.close();
 }
 
-function compare(core: Core, path: string, listing: TreeStats, versions: string[]): PathStatus {
+function compare(core: Core, path: string, listing: TreeStats, versions: string[]): ProjectPathStatus {
   const differsFrom = versions.filter((id) => {
     const copy = core.read((state) => readFileContent(state, id));
     return copy !== null && !tryOr(false, () => matchesStoredCopy(path, listing, copy));
@@ -81,7 +81,7 @@ export function watchProjectPaths(core: Core): () => void {
   async function review(): Promise<void> {
     const wanted = new Map(core.read(watchedProjectPaths));
     for (const [path, watched] of all) if (!wanted.has(path) && all.delete(path)) close(watched);
-    for (const [path, versions] of wanted) if (await isResponsive(path)) lookAt(path, versions);
+    for (const [path, versions] of wanted) if (await isMountResponsive(path)) lookAt(path, versions);
     const looks = [...all.values()].map(({ look }) => look);
     const known = core.read(({ local }) => [...local.paths.values()].map(({ since: _, ...look }) => look));
     if (!sameValue(looks, known)) core.post({ kind: 'paths', looks });

@@ -10,7 +10,7 @@ import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { remappedRootIds, snapMountError } from '../engine/docker/confinement.ts';
 import type { Engine } from '../engine/engine.ts';
-import { linkLivePath, recordLivePaths, withLivePathRecords } from './live-paths.ts';
+import { linkDirectMount, recordDirectMounts, withDirectMounts } from './live-paths.ts';
 import { type FileContent, writeConfigFile } from './write.ts';
 
 export interface ConfigFileStorage {
@@ -45,7 +45,7 @@ export function withConfigsAndSecrets(engine: Engine, places: ConfigFileStorage)
       const running = event.containers.filter(({ state }) => state !== 'exited').map(({ name }) => name);
       keepOnly(places, new Set([...running, ...starting.values()]));
     }
-    report(withLivePathRecords(event, () => foldersOf(places)));
+    report(withDirectMounts(event, () => foldersOf(places)));
   }
 
   return {
@@ -86,12 +86,12 @@ function withMounts(
       const livePaths = own.flatMap(({ file, name }) => {
         const content = places.read(file.version);
         if (!content) throw new Error(`this host cannot read the content of ${file.target} any more`);
-        const live = linkLivePath(join(into, name), file, content, confinement);
+        const live = linkDirectMount(join(into, name), file, content, confinement);
         if (!live || live.inode === null)
           writeConfigFile(join(into, name), file, content, remappedRootIds(plan, confinement));
         return live ?? [];
       });
-      recordLivePaths(into, livePaths);
+      recordDirectMounts(into, livePaths);
     });
     return own.map(({ file, name }) => ({
       Type: 'bind',

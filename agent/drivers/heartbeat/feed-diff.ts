@@ -4,17 +4,17 @@
  */
 
 import { sameValue } from '../../../protocol/base/wire/same.ts';
-import type { HeartbeatFeed, HeartbeatPeer } from '../../../protocol/membership/heartbeat/types.ts';
+import type { HeartbeatFeedFromCore, HeartbeatPeer } from '../../../protocol/membership/heartbeat/types.ts';
 import type { ToHeartbeatWorker } from './messages.ts';
 
 export interface HeartbeatFeedDiff {
   /** undefined if only the digest has changed */
-  next(feed: HeartbeatFeed): ToHeartbeatWorker | undefined;
+  next(feed: HeartbeatFeedFromCore): ToHeartbeatWorker | undefined;
   /** the last feed with its peers, for a new worker */
   whole(): ToHeartbeatWorker | undefined;
 }
 
-export function createFeedDiff(): HeartbeatFeedDiff {
+export function createHeartbeatFeedDiff(): HeartbeatFeedDiff {
   let last: { own: ToHeartbeatWorker; peers: readonly HeartbeatPeer[] } | undefined;
   const whole = (): ToHeartbeatWorker | undefined => last && { ...last.own, peers: last.peers };
   return {

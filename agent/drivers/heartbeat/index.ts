@@ -6,14 +6,19 @@ import { DEFAULT_TUNABLES } from '../../../protocol/base/config.ts';
 import type { SocketAddress } from '../../../protocol/base/identity.ts';
 import type { HeartbeatCounters, HeartbeatTunables } from '../../../protocol/membership/heartbeat/machine.ts';
 import type {
-  HeartbeatFeed,
+  HeartbeatFeedFromCore,
   HeartbeatIdentity,
   HeartbeatReport,
 } from '../../../protocol/membership/heartbeat/types.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
-import { createFeedDiff } from './feed-diff.ts';
+import { createHeartbeatFeedDiff } from './feed-diff.ts';
 import type { FromHeartbeatWorker, HeartbeatWorkerData } from './messages.ts';
-import { createHeartbeatMemory, loadCounters, markMainLoopAlive, storeDigest } from './shared.ts';
+import {
+  createHeartbeatMemory,
+  loadHeartbeatCounters,
+  markMainLoopAlive,
+  storeHeartbeatDigest,
+} from './shared.ts';
 import { superviseWorker } from './supervise.ts';
 
 export interface HeartbeatOptions {
@@ -32,9 +37,9 @@ export interface HeartbeatOptions {
   spawn?(start: HeartbeatWorkerData): Worker;
 }
 
-export interface Heartbeat {
+export interface HeartbeatThread {
   readonly port: number;
-  feed(feed: HeartbeatFeed): void;
+  feed(feed: HeartbeatFeedFromCore): void;
   /** Call this at each turn of the main loop: heartbeats carry the time since the last call. */
   alive(): void;
   /** Datagrams sent, accepted and dropped since the start, in all threads so far. */
@@ -45,13 +50,13 @@ export interface Heartbeat {
 /**
  * Resolves once the socket is bound, and rejects if it cannot be. The thread does not keep the process alive.
  */
-export async function startHeartbeat(options: HeartbeatOptions): Promise<Heartbeat> {
+export async function startHeartbeatThread(options: HeartbeatOptions): Promise<HeartbeatThread> {
   checkOptions(options);
   const { identity, dhPrivateKey, report } = options;
   const words = createHeartbeatMemory();
   const tunables = { ...DEFAULT_TUNABLES, ...options.tunables };
   const spawn = options.spawn ?? spawnHeartbeatWorker;
-  const diff = createFeedDiff();
+  const diff = createHeartbeatFeedDiff();
   const bound = Promise.withResolvers<void>();
   let port = options.listen.port;
   let isBound = false;
@@ -103,12 +108,12 @@ export async function startHeartbeat(options: HeartbeatOptions): Promise<Heartbe
       return port;
     },
     feed(feed) {
-      storeDigest(words, feed.digest);
+      storeHeartbeatDigest(words, feed.digest);
       const news = diff.next(feed);
       if (news !== undefined) supervised.worker().postMessage(news);
     },
     alive,
-    counters: () => loadCounters(words),
+    counters: () => loadHeartbeatCounters(words),
     close,
   };
 }

@@ -4,11 +4,11 @@
  */
 import { createHmac, createSecretKey, diffieHellman, hkdfSync, type KeyObject } from 'node:crypto';
 import type { HostId } from '../../../protocol/base/identity.ts';
-import { MAC_BYTES } from '../../../protocol/membership/heartbeat/packet.ts';
+import { HEARTBEAT_TAG_BYTES } from '../../../protocol/membership/heartbeat/packet.ts';
 import type { HeartbeatIdentity, PairMac } from '../../../protocol/membership/heartbeat/types.ts';
 import { privateKeyObject, publicKeyObject } from '../../base/keys/node-crypto.ts';
 
-export interface PairKeys {
+export interface HostPairKeys {
   mac: PairMac;
   cipherKey(peer: HostId): KeyObject | undefined;
   /** sets the certified X25519 keys of all known peers; a shared key is derived when it is first needed */
@@ -26,7 +26,7 @@ interface Known {
   shared: Shared | null | undefined;
 }
 
-export function createPairKeys(identity: HeartbeatIdentity, dhPrivateKey: Uint8Array): PairKeys {
+export function createHostPairKeys(identity: HeartbeatIdentity, dhPrivateKey: Uint8Array): HostPairKeys {
   const privateKey = privateKeyObject('x25519', dhPrivateKey);
   let known = new Map<HostId, Known>();
   function sharedWith(peer: HostId): Shared | null {
@@ -38,7 +38,7 @@ export function createPairKeys(identity: HeartbeatIdentity, dhPrivateKey: Uint8A
   return {
     mac(peer, bytes) {
       const key = sharedWith(peer)?.mac;
-      return key && createHmac('sha256', key).update(bytes).digest().subarray(0, MAC_BYTES);
+      return key && createHmac('sha256', key).update(bytes).digest().subarray(0, HEARTBEAT_TAG_BYTES);
     },
     cipherKey: (peer) => sharedWith(peer)?.cipher,
     know(peers) {

@@ -3,7 +3,7 @@
 import type { SocketAddress } from '../../../protocol/base/identity.ts';
 import type { HeartbeatTunables } from '../../../protocol/membership/heartbeat/machine.ts';
 import type {
-  HeartbeatFeed,
+  HeartbeatFeedFromCore,
   HeartbeatIdentity,
   HeartbeatReport,
 } from '../../../protocol/membership/heartbeat/types.ts';
@@ -22,7 +22,9 @@ export interface HeartbeatWorkerData {
  * A feed without `peers` means that the peers have not changed: copying thousands between threads takes time.
  * The digest is in shared memory.
  */
-export type ToHeartbeatWorker = Omit<HeartbeatFeed, 'peers' | 'digest'> & { peers?: HeartbeatFeed['peers'] };
+export type ToHeartbeatWorker = Omit<HeartbeatFeedFromCore, 'peers' | 'digest'> & {
+  peers?: HeartbeatFeedFromCore['peers'];
+};
 
 export type FromHeartbeatWorker =
   | { kind: 'listening'; port: number }

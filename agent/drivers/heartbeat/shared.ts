@@ -44,17 +44,18 @@ export const mainLoopStallMs = (words: HeartbeatMemory): Millis =>
  * Stores the counter of the last datagram. A new worker continues from this value, since peers reject a
  * reused counter as a replay.
  */
-export const storeLastCounter = (words: HeartbeatMemory, counter: number): void => {
+export const storeDatagramCounter = (words: HeartbeatMemory, counter: number): void => {
   Atomics.store(words, LAST_COUNTER, counter | 0);
 };
 
-export const loadLastCounter = (words: HeartbeatMemory): number => Atomics.load(words, LAST_COUNTER) >>> 0;
+export const loadDatagramCounter = (words: HeartbeatMemory): number =>
+  Atomics.load(words, LAST_COUNTER) >>> 0;
 
 /**
  * Stores the digest of the rows in shared memory. The digest changes with each row, and a message would wake
  * the worker each time.
  */
-export function storeDigest(words: HeartbeatMemory, [high, low]: HeartbeatDigest): void {
+export function storeHeartbeatDigest(words: HeartbeatMemory, [high, low]: HeartbeatDigest): void {
   Atomics.store(words, DIGEST, high | 0);
   Atomics.store(words, DIGEST + 1, low | 0);
 }
@@ -63,20 +64,20 @@ export function storeDigest(words: HeartbeatMemory, [high, low]: HeartbeatDigest
  * The two halves may come from different digests. That is harmless: a repair starts only when digests differ
  * for a while.
  */
-export const loadDigest = (words: HeartbeatMemory): HeartbeatDigest => [
+export const loadHeartbeatDigest = (words: HeartbeatMemory): HeartbeatDigest => [
   Atomics.load(words, DIGEST) >>> 0,
   Atomics.load(words, DIGEST + 1) >>> 0,
 ];
 
 /** Adds this worker's counts since the last call to the shared totals of all workers so far. */
-export function addCounters(words: HeartbeatMemory, counters: HeartbeatCounters): void {
+export function addHeartbeatCounters(words: HeartbeatMemory, counters: HeartbeatCounters): void {
   COUNTERS.forEach((name, i) => {
     Atomics.add(words, FIRST_COUNTER + i, counters[name]);
     counters[name] = 0;
   });
 }
 
-export function loadCounters(words: HeartbeatMemory): HeartbeatCounters {
+export function loadHeartbeatCounters(words: HeartbeatMemory): HeartbeatCounters {
   const at = (name: (typeof COUNTERS)[number]): number =>
     Atomics.load(words, FIRST_COUNTER + COUNTERS.indexOf(name)) >>> 0;
   return {

@@ -11,17 +11,23 @@ import { createHeartbeat, stepHeartbeat } from '../../../protocol/membership/hea
 import type { HeartbeatInput, HeartbeatPeer } from '../../../protocol/membership/heartbeat/types.ts';
 import { raiseThreadPriority } from '../../base/system/thread-priority.ts';
 import { decryptHeartbeat, encryptHeartbeat } from './encryption.ts';
-import { createPairKeys } from './keys.ts';
+import { createHostPairKeys } from './keys.ts';
 import type { FromHeartbeatWorker, HeartbeatWorkerData, ToHeartbeatWorker } from './messages.ts';
-import { addCounters, loadDigest, loadLastCounter, mainLoopStallMs, storeLastCounter } from './shared.ts';
+import {
+  addHeartbeatCounters,
+  loadDatagramCounter,
+  loadHeartbeatDigest,
+  mainLoopStallMs,
+  storeDatagramCounter,
+} from './shared.ts';
 import { openDatagramSocket } from './socket.ts';
 
 const { listen, identity, dhPrivateKey, tunables, words }: HeartbeatWorkerData = workerData;
 const tell = (message: FromHeartbeatWorker): void => parentPort?.postMessage(message);
 
 raiseThreadPriority(constants.priority.PRIORITY_HIGH);
-const keys = createPairKeys(identity, dhPrivateKey);
-const machine = createHeartbeat(identity, keys.mac, tunables, loadLastCounter(words));
+const keys = createHostPairKeys(identity, dhPrivateKey);
+const machine = createHeartbeat(identity, keys.mac, tunables, loadDatagramCounter(words));
 const socket = openDatagramSocket(listen, {
   listening: (port) => tell({ kind: 'listening', port }),
   cannotListen: (code) => tell({ kind: 'cannotListen', code }),
@@ -43,7 +49,7 @@ parentPort?.on('message', ({ peers: changed, ...own }: ToHeartbeatWorker) => {
 planTick();
 
 function feed(own: ToHeartbeatWorker): void {
-  step({ ...clocks(), kind: 'feed', feed: { ...own, peers, digest: loadDigest(words) } });
+  step({ ...clocks(), kind: 'feed', feed: { ...own, peers, digest: loadHeartbeatDigest(words) } });
 }
 
 /**
@@ -51,7 +57,7 @@ function feed(own: ToHeartbeatWorker): void {
  * send datagrams.
  */
 function feedDigest(): void {
-  const [high, low] = loadDigest(words);
+  const [high, low] = loadHeartbeatDigest(words);
   if (high !== machine.feed.digest[0] || low !== machine.feed.digest[1]) feed(machine.feed);
 }
 
@@ -71,12 +77,12 @@ function tick(): void {
   clearTimeout(planned?.timer);
   planned = undefined;
   step({ ...clocks(), kind: 'tick', mainAgeMs: mainLoopStallMs(words) });
-  addCounters(words, machine.counters);
+  addHeartbeatCounters(words, machine.counters);
 }
 
 function step(input: HeartbeatInput): void {
   const effects = stepHeartbeat(machine, input);
-  storeLastCounter(words, machine.counter);
+  storeDatagramCounter(words, machine.counter);
   for (const effect of effects) {
     if (effect.kind === 'datagram') {
       const { host, bytes } = effect;

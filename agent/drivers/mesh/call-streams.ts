@@ -1,6 +1,6 @@
 /** Makes the streams of calls, and counts them and their unread bytes for each link. */
 import type { Stream } from '@libp2p/interface';
-import { type CallStream, createCallStream, type ReadLimits } from './frame-stream.ts';
+import { type CallStream, createCallStream, type StreamReadLimits } from './frame-stream.ts';
 import type { MeshLink } from './links.ts';
 import { bulkConnector, type PendingBulkTickets } from './second-connection.ts';
 
@@ -13,7 +13,7 @@ export function trackedCallStream(
   expected: PendingBulkTickets,
   link: MeshLink,
   stream: Stream,
-  limits: ReadLimits = {},
+  limits: StreamReadLimits = {},
 ): CallStream {
   link.calls += 1;
   stream.addEventListener('close', () => {
@@ -27,7 +27,7 @@ export function trackedCallStream(
  * Limits the unread bytes of all calls that a member has opened. Calls that this host opened do not count:
  * the logs of a hundred tasks may all wait for one slow reader.
  */
-export function limitUnreadBytes(link: MeshLink, stream: Stream): ReadLimits {
+export function limitUnreadBytes(link: MeshLink, stream: Stream): StreamReadLimits {
   let unread = 0;
   let isOver = false;
   stream.addEventListener('close', () => {

@@ -79,7 +79,7 @@ export function setKnownHosts(dialler: Dialler, targets: readonly PeerEndpoint[]
 }
 
 /** Dials a neighbour again after its link has ended, soon at first. */
-export function redial(dialler: Dialler, host: HostId): void {
+export function redialNeighbour(dialler: Dialler, host: HostId): void {
   const neighbour = dialler.neighbours.get(host);
   if (!neighbour) return;
   neighbour.failures = 0;

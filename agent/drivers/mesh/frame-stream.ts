@@ -49,7 +49,7 @@ export function encodeFrame(message: Uint8Array): Uint8Array {
   return out;
 }
 
-export interface ReadLimits {
+export interface StreamReadLimits {
   maxFrameBytes?: number;
   /** gets the change in bytes that have arrived and were not read */
   onUnread?: (change: number) => void;
@@ -63,7 +63,7 @@ export function readFrames(
   stream: Stream,
   onFrame: (message: Uint8Array) => Promise<void> | undefined,
   onEnd: (error?: Error) => void,
-  { maxFrameBytes = MAX_FRAME_BYTES, onUnread = () => {} }: ReadLimits = {},
+  { maxFrameBytes = MAX_FRAME_BYTES, onUnread = () => {} }: StreamReadLimits = {},
 ): void {
   const buffer = createPieces();
   let over = false;
@@ -119,7 +119,7 @@ export async function waitUntilWritable(stream: Stream): Promise<void> {
 }
 
 /** `joinedBytes`: small messages are coalesced up to this size, and sent at the next tick. */
-export function createCallStream(stream: Stream, limits: ReadLimits = {}, joinedBytes = 0): CallStream {
+export function createCallStream(stream: Stream, limits: StreamReadLimits = {}, joinedBytes = 0): CallStream {
   const unread: Uint8Array[] = [];
   const gone = new AbortController();
   const sending = joinWrites(stream, joinedBytes);

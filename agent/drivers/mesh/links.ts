@@ -163,7 +163,7 @@ function activate(table: LinkTable, guest: TrackedConnection, host: HostId): voi
   table.waiting.delete(host);
 }
 
-export function connectionClosed(table: LinkTable, connection: Connection): void {
+export function untrackConnection(table: LinkTable, connection: Connection): void {
   const guest = table.seen.get(connection);
   if (!guest || !table.guests.delete(guest)) return;
   // Reject later: the peer's last message, such as the reason of a refusal, may still be in the same packet.
@@ -189,7 +189,7 @@ export function waitForLink(table: LinkTable, host: HostId, signal: AbortSignal)
 }
 
 /** Closes every connection to this member at once. */
-export function dropHost(table: LinkTable, host: HostId): void {
+export function closeLinksTo(table: LinkTable, host: HostId): void {
   for (const guest of table.guests) {
     if (guest.host === host) guest.connection.abort(new Error('the connection to the host was lost'));
   }

@@ -17,7 +17,7 @@ import {
   type Dialler,
   isNeighbour,
   openStreamTo,
-  redial,
+  redialNeighbour,
   setKnownHosts,
   setNeighbours,
   stopDialling,
@@ -38,14 +38,14 @@ import { HANDSHAKE_PROTOCOL } from './handshake.ts';
 import {
   activeLink,
   awaitVerifiedLink,
-  connectionClosed,
+  closeLinksTo,
   createLinkTable,
-  dropHost,
   type LinkTable,
   type MeshLink,
+  untrackConnection,
 } from './links.ts';
 import { createLibp2pNode, listeningPort, startLibp2pNode } from './node.ts';
-import type { MeshOptions } from './options.ts';
+import type { TransportOptions } from './options.ts';
 import { createOutbox, dropOutboxStream, enqueueMessage, type Outbox, UNICAST_PROTOCOL } from './outbox.ts';
 import { closeReplacedLink } from './replaced.ts';
 import type { PendingBulkTickets } from './second-connection.ts';
@@ -54,7 +54,7 @@ import { answerHandshake, beginHandshake, type HandshakeContext } from './welcom
 
 export type { CallStream } from './frame-stream.ts';
 
-export interface Mesh {
+export interface MeshTransport {
   /** Starts listening. Throws one line when the address cannot be used. */
   start(): Promise<void>;
   /** Sets the ring neighbours. They are dialled until they answer, and carry the flood. */
@@ -101,7 +101,7 @@ const MAX_CALLS_PER_LINK = 256;
 const SHUNNED_MS = 60_000;
 
 interface Parts {
-  options: MeshOptions;
+  options: TransportOptions;
   log: (line: string) => void;
   table: LinkTable;
   welcoming: HandshakeContext;
@@ -118,7 +118,7 @@ interface Parts {
   closed: boolean;
 }
 
-export function createMesh(options: MeshOptions): Mesh {
+export function createMeshTransport(options: TransportOptions): MeshTransport {
   const parts = assemble(options);
   return {
     start: () => start(parts),
@@ -133,7 +133,7 @@ export function createMesh(options: MeshOptions): Mesh {
       );
     },
     call: (host, signal) => openCall(parts, host, signal),
-    drop: (host) => dropHost(parts.table, host),
+    drop: (host) => closeLinksTo(parts.table, host),
     overdueMs: (host) => {
       const link = activeLink(parts.table, host);
       return link ? ackOverdueMs(link) : 0;
@@ -147,7 +147,7 @@ export function createMesh(options: MeshOptions): Mesh {
   };
 }
 
-function assemble(options: MeshOptions): Parts {
+function assemble(options: TransportOptions): Parts {
   const log = options.log ?? (() => {});
   const ownHost = options.identity.host;
   const table = createLinkTable(
@@ -215,7 +215,7 @@ async function start(parts: Parts): Promise<void> {
   parts.node = node;
   node.addEventListener('connection:open', (event) => beginHandshake(welcoming, event.detail));
   node.addEventListener('connection:close', ({ detail }) => {
-    connectionClosed(table, detail);
+    untrackConnection(table, detail);
     // Remove non-members from the peer store at once: they can make any number of keys.
     if (table.seen.get(detail)?.host === undefined) node.peerStore.delete(detail.remotePeer).catch(() => {});
   });
@@ -248,7 +248,7 @@ async function start(parts: Parts): Promise<void> {
 function shun(parts: Parts, host: HostId): void {
   parts.log(`host ${host} is broadcasting too many messages: it is blocked for ${SHUNNED_MS / 1000} s`);
   parts.shunned.set(host, performance.now() + SHUNNED_MS);
-  dropHost(parts.table, host);
+  closeLinksTo(parts.table, host);
 }
 
 async function close(parts: Parts): Promise<void> {
@@ -296,7 +296,7 @@ function linkReplaced(parts: Parts, old: MeshLink, link: MeshLink): void {
 function linkDown(parts: Parts, link: MeshLink): void {
   removeFloodLink(parts.gossip, link);
   dropOutboxStream(parts.outbox, link);
-  redial(parts.dialler, link.host);
+  redialNeighbour(parts.dialler, link.host);
   // Do not report lost hosts while this host is closing the mesh itself.
   if (!parts.closed) parts.options.events.peerDown(link.host);
 }

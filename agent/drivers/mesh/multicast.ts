@@ -9,14 +9,14 @@ import { type TokenBucket, takeTokens } from '../../../protocol/base/budget.ts';
  * A multicast address for private use (RFC 2365). The port belongs to no single agent, so agents that share a
  * kernel can share it.
  */
-export const MULTICAST_GROUP = { address: '239.255.79.46', port: 7947 };
+export const DISCOVERY_MULTICAST_IP = { address: '239.255.79.46', port: 7947 };
 /** Rate limit for received announcements, since non-members may send any number. */
 const HEARD = { perSecond: 20, atOnce: 100 };
 const MAX_BYTES = 24 * 1024;
 /** Routers do not pass the announcements on. */
 const HOPS = 1;
 
-export interface Multicast {
+export interface DiscoverySocket {
   say(bytes: Uint8Array): void;
   close(): Promise<void>;
 }
@@ -25,11 +25,11 @@ export interface Multicast {
  * Opens the socket. `own` returns this host's present address, which selects the network and may change while
  * the agent runs.
  */
-export function openMulticast(
+export function openDiscoverySocket(
   own: () => string,
   heard: (bytes: Uint8Array, address: string) => void,
   log: (line: string) => void,
-): Multicast {
+): DiscoverySocket {
   const socket = createSocket({ type: 'udp4', reuseAddr: true });
   const budgets = new Map<string, TokenBucket>();
   let joined = '';
@@ -57,7 +57,7 @@ export function openMulticast(
     if (bytes.length <= MAX_BYTES && takeTokens(budgets, 'heard', 1, performance.now(), HEARD))
       heard(bytes, address);
   });
-  socket.bind(MULTICAST_GROUP.port, () => {
+  socket.bind(DISCOVERY_MULTICAST_IP.port, () => {
     isOpen = true;
     join();
   });
@@ -67,8 +67,8 @@ export function openMulticast(
       if (joined !== '')
         socket.send(
           bytes,
-          MULTICAST_GROUP.port,
-          MULTICAST_GROUP.address,
+          DISCOVERY_MULTICAST_IP.port,
+          DISCOVERY_MULTICAST_IP.address,
           (error) => error && complain(error),
         );
     },
@@ -78,7 +78,7 @@ export function openMulticast(
 
 function joinOn(socket: Socket, address: string): void {
   try {
-    socket.addMembership(MULTICAST_GROUP.address, address);
+    socket.addMembership(DISCOVERY_MULTICAST_IP.address, address);
   } catch (error) {
     // The socket has already joined through another address of the same network card.
     if ((error as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw error;

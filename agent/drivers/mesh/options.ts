@@ -6,7 +6,7 @@ import type { CallStream } from './frame-stream.ts';
 import type { IsMemberAliveAt } from './limits.ts';
 import type { HandshakeContext } from './welcome.ts';
 
-export interface MeshEvents {
+export interface TransportCallbacks {
   /**
    * A host is connected: certificates are verified, and the link works both ways. For an inbound link, `port`
    * is the peer's source port.
@@ -28,7 +28,7 @@ export interface MeshEvents {
   call(from: HostId, stream: CallStream): void;
 }
 
-export interface MeshOptions {
+export interface TransportOptions {
   /** Ed25519 */
   identity: { host: HostId; signing: { seed: Uint8Array } };
   mesh: MeshId;
@@ -37,7 +37,7 @@ export interface MeshOptions {
   crypto: Pick<Crypto, 'verify' | 'hash'>;
   /** port 0: the system chooses */
   listen: SocketAddress;
-  events: MeshEvents;
+  events: TransportCallbacks;
   admitter?: HandshakeContext['admitter'];
   /**
    * returns a peer's membership; called for each call, and for all connections once a second and when the

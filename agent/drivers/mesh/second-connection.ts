@@ -17,12 +17,12 @@ export type BulkConnector =
 /** The connections that this host expects, by their first bytes in hex. */
 export type PendingBulkTickets = Map<string, (socket: Socket) => void>;
 
-export const TICKET_BYTES = 16;
+export const BULK_TICKET_BYTES = 16;
 export const SOCKET_OPTIONS = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 15_000 };
 
 /** The first bytes of a bulk connection. A connection of libp2p begins with a different byte. */
 const MARK = Buffer.from('\0shoal bulk 1\n');
-const HELLO_BYTES = MARK.length + TICKET_BYTES;
+const HELLO_BYTES = MARK.length + BULK_TICKET_BYTES;
 const DIAL_MS = 3_000;
 /**
  * Limits for new connections that wait for their first bytes here. All others go to libp2p, which has limits

@@ -6,7 +6,10 @@ import { withTimeout } from '../../base/waiting.ts';
 
 const LOOKUP_MS = 5_000;
 
-/** Returns the present addresses of the seeds. A name that fails is left out, since `createSeeds` logs it. */
+/**
+ * Returns the present addresses of the seeds. A name that fails is left out, since `createSeedDialler` logs
+ * it.
+ */
 export async function resolveSeeds(seeds: SocketAddress[]): Promise<SocketAddress[]> {
   const lookups = seeds.map(async ({ address: name, port }) => {
     const found = await withTimeout(lookup(name, { all: true }), LOOKUP_MS).catch(() => []);
@@ -15,7 +18,7 @@ export async function resolveSeeds(seeds: SocketAddress[]): Promise<SocketAddres
   return (await Promise.all(lookups)).flat();
 }
 
-export interface Seeds {
+export interface SeedDialler {
   /**
    * dials all addresses of all names, except the addresses in `linked`; a name that is still being tried is
    * skipped
@@ -23,11 +26,11 @@ export interface Seeds {
   dial(linked: SocketAddress[]): void;
 }
 
-export function createSeeds(
+export function createSeedDialler(
   seeds: SocketAddress[],
   dial: (at: SocketAddress) => Promise<unknown>,
   log: (line: string) => void,
-): Seeds {
+): SeedDialler {
   const trying = new Set<SocketAddress>();
   const complaints = new Map<SocketAddress, string>();
   const complain = (seed: SocketAddress, why: string): void => {

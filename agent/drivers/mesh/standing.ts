@@ -6,14 +6,14 @@
 import type { State, StateReader } from '../../../protocol/base/state.ts';
 import { removedHostsToDial } from '../../../protocol/gossip/removed.ts';
 import { dialAddressOf } from '../../../protocol/membership/verdict/reachability.ts';
-import { isRevoked, restsOnRevoked } from '../../../protocol/membership/verdict/revoked.ts';
+import { isChainVoid, isRevoked } from '../../../protocol/membership/verdict/revoked.ts';
 import { hostState, knownHosts } from '../../../protocol/membership/verdict/view.ts';
 import { removedHosts } from '../../../protocol/rows/records/merge.ts';
 import type { MeshCertificate } from '../../../protocol/rows/trust/certificate.ts';
 import { keyId } from '../../../protocol/rows/trust/crypto.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import type { MembershipStatus } from './cutoff.ts';
-import type { Mesh } from './mesh.ts';
+import type { MeshTransport } from './mesh.ts';
 
 const VISIT_EVERY_S = 15;
 
@@ -21,14 +21,14 @@ export function membershipOfChain(state: State, chain: MeshCertificate[]): Membe
   // Most meshes have removed nobody, and each link is judged once a second.
   if (removedHosts(state.table).size === 0 && !state.table.kinds.has('revocation')) return 'member';
   if (chain[0] && isRevoked(state, keyId(chain[0].subject, state.crypto.hash))) return 'removed';
-  return restsOnRevoked(state, chain) ? 'void' : 'member';
+  return isChainVoid(state, chain) ? 'void' : 'member';
 }
 
 /**
  * Dials removed hosts until the returned function is called. Two sides that have removed each other would
  * otherwise never meet.
  */
-export const keepDiallingRemovedHosts = (mesh: Mesh, read: StateReader): (() => void) =>
+export const keepDiallingRemovedHosts = (mesh: MeshTransport, read: StateReader): (() => void) =>
   everySeconds(VISIT_EVERY_S, () => {
     for (const target of read(removedHostsToDial)) mesh.visit(target);
   });

@@ -3,7 +3,7 @@
  * of iptables, since `base/system/accept-rules.ts` has added accept rules there. Those rules do not affect
  * other tables.
  */
-import { isOurChain, readNftChains } from './ruleset.ts';
+import { isOurNftChain, readNftChains } from './ruleset.ts';
 
 /** Packets that must pass, in the syntax of each firewall. */
 export interface RequiredTraffic {
@@ -21,7 +21,9 @@ const OF_IPTABLES = /^ip6? (?:filter|raw|mangle|nat|security) [A-Z]+$/;
 /** Returns the commands that let the packets pass. Empty: no firewall was found that could be the cause. */
 export async function firewallFixCommand(passage: RequiredTraffic): Promise<string> {
   const here = (await readNftChains().catch(() => []))
-    .filter((chain) => chain.hook === passage.hook && /^(?:ip|inet) /.test(chain.table) && !isOurChain(chain))
+    .filter(
+      (chain) => chain.hook === passage.hook && /^(?:ip|inet) /.test(chain.table) && !isOurNftChain(chain),
+    )
     .map((chain) => ({ ...chain, name: `${chain.table} ${chain.name}` }))
     .filter(({ name }) => !OF_IPTABLES.test(name));
   if (here.some(({ name }) => name.startsWith(`inet ${FIREWALLD} `)))

@@ -17,7 +17,7 @@ const DEVICES = [...BRIDGES, 'docker0'];
  * Null: this host has none of these bridges. This asks `ip`, since Node does not list bridges without
  * containers.
  */
-export async function findBridge(): Promise<BridgeAddress | null> {
+export async function findBridgeAddress(): Promise<BridgeAddress | null> {
   const listed = await execTool('ip', ['-o', '-4', 'address', 'show']);
   for (const device of DEVICES) {
     const found = new RegExp(`^\\d+: ${device} +inet ([\\d.]+)/(\\d+)`, 'm').exec(listed);

@@ -1,7 +1,12 @@
 /** Keeps the Docker network of this host's block, to which the mesh's containers are attached. */
 
 import { readFile } from 'node:fs/promises';
-import { addressIn, blockCidr, type IpBlock, ipBlockOf } from '../../../protocol/base/addresses/range.ts';
+import {
+  addressInBlock,
+  blockCidr,
+  type IpBlock,
+  ipBlockOf,
+} from '../../../protocol/base/addresses/range.ts';
 import { BRIDGE_SUBNET_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { HostOverlay } from '../../../protocol/network/overlay/state.ts';
 import { BRIDGES } from '../../base/system/link-names.ts';
@@ -24,7 +29,7 @@ interface Network {
 /**
  * Finds or makes the network of a block. Networks of earlier blocks are removed once no container uses them.
  */
-export async function ensureBridge(
+export async function ensureBridgeNetwork(
   connection: DockerApi,
   block: IpBlock,
   mtu: number,
@@ -56,7 +61,7 @@ async function checkOwnKernel(connection: DockerApi): Promise<void> {
 }
 
 /** Removes our networks. True: none is left. False: containers still use one. */
-export async function removeBridges(connection: DockerApi): Promise<boolean> {
+export async function removeBridgeNetworks(connection: DockerApi): Promise<boolean> {
   let isLeft = false;
   for (const network of await listNetworks(connection))
     if (!(await removeNetwork(connection, network))) isLeft = true;
@@ -88,7 +93,7 @@ async function createNetwork(
 ): Promise<string> {
   const isFree = (bridge: string): boolean =>
     others.every(({ Options }) => Options[BRIDGE_OPTION] !== bridge);
-  const name = others.some(({ Name }) => Name === NAME) ? `${NAME}-${addressIn(block, 0)}` : NAME;
+  const name = others.some(({ Name }) => Name === NAME) ? `${NAME}-${addressInBlock(block, 0)}` : NAME;
   const body = {
     Name: name,
     CheckDuplicate: true,
@@ -98,7 +103,11 @@ async function createNetwork(
     // addresses below.
     IPAM: {
       Config: [
-        { Subnet: blockCidr(block), Gateway: addressIn(block, 1), IPRange: `${addressIn(block, 240)}/28` },
+        {
+          Subnet: blockCidr(block),
+          Gateway: addressInBlock(block, 1),
+          IPRange: `${addressInBlock(block, 240)}/28`,
+        },
       ],
     },
     Options: {

@@ -1,7 +1,7 @@
 /** Checks the network from one host: its own faults, and which hosts it reaches. */
 
 import { readFileSync } from 'node:fs';
-import { addressIn } from '../../../protocol/base/addresses/range.ts';
+import { addressInBlock } from '../../../protocol/base/addresses/range.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { dialAddressOf } from '../../../protocol/membership/verdict/reachability.ts';
@@ -9,7 +9,7 @@ import { blockOfHost } from '../../../protocol/model/leases.ts';
 import { errorText } from '../../base/system/error-text.ts';
 import { checkHostNetworkDns } from '../dns/link-local.ts';
 import { probeTcp } from '../mesh/probe.ts';
-import { askEcho, type EchoResult, type EchoServer, openEchoServer } from './echo.ts';
+import { type EchoServer, type LargePacketResult, openEchoServer, probeLargePackets } from './echo.ts';
 import type { FirewallCheck } from './firewall-check.ts';
 import { checkVethLookup } from './link-watch.ts';
 import type { OverlayDriver } from './network.ts';
@@ -28,7 +28,7 @@ export interface LocalCheckupReport {
   echo: { address: string; port: number } | null;
 }
 
-export interface CheckupTarget {
+export interface CheckupPeer {
   host: string;
   address: string;
   port: number;
@@ -36,12 +36,12 @@ export interface CheckupTarget {
 }
 
 /** Returns the addresses that this host's rows give for another host, or null if they have none. */
-export function checkupTargetOf(state: State, host: HostId, echoPort: number | null): CheckupTarget | null {
+export function checkupPeerOf(state: State, host: HostId, echoPort: number | null): CheckupPeer | null {
   const at = dialAddressOf(state, host);
   const block = blockOfHost(state, host);
   if (!at) return null;
   const echo =
-    echoPort === null || block === undefined ? null : { address: addressIn(block, 1), port: echoPort };
+    echoPort === null || block === undefined ? null : { address: addressInBlock(block, 1), port: echoPort };
   return { host, ...at, echo };
 }
 
@@ -50,11 +50,11 @@ export interface HostReachResult {
   /** round trip over the hosts' own network; null: not reached */
   underlayMicros: number | null;
   /** result over the containers' network; null: one of the two hosts is not on it */
-  overlay: EchoResult | null;
+  overlay: LargePacketResult | null;
 }
 
 export interface NetworkCheckup extends LocalCheckupReport {
-  reach(targets: readonly CheckupTarget[]): Promise<HostReachResult[]>;
+  reach(targets: readonly CheckupPeer[]): Promise<HostReachResult[]>;
   close(): void;
 }
 
@@ -67,7 +67,7 @@ export async function openNetworkCheckup(
   const blocked = await Promise.all([firewall.look(), checkHostNetworkDns()]);
   const faults = [...(network ? faultsOf(network) : []), ...blocked.flat(), ...engineFaults];
   if (block !== undefined) faults.push(...(await checkTcpCleanupSupport()), ...(await checkVethLookup()));
-  const address = block === undefined ? null : addressIn(block, 1);
+  const address = block === undefined ? null : addressInBlock(block, 1);
   const echo = address === null ? null : await echoAt(address, faults);
   return {
     faults,
@@ -98,16 +98,13 @@ function faultsOf(network: OverlayDriver): string[] {
 }
 
 /** Tries both networks, and a failed one once more: one missed answer shows no cause. */
-async function reach(
-  { host, address, port, echo }: CheckupTarget,
-  isFlat: boolean,
-): Promise<HostReachResult> {
+async function reach({ host, address, port, echo }: CheckupPeer, isFlat: boolean): Promise<HostReachResult> {
   const direct = async (): Promise<number | null> => {
     const started = performance.now();
     const outcome = await probeTcp(address, port, REACH_MS);
     return outcome === 'open' ? Math.round((performance.now() - started) * 1000) : null;
   };
-  const inside = async () => (isFlat && echo ? askEcho(echo.address, echo.port, REACH_MS) : null);
+  const inside = async () => (isFlat && echo ? probeLargePackets(echo.address, echo.port, REACH_MS) : null);
   const [underlayMicros, overlay] = await Promise.all([
     direct().then((micros) => micros ?? direct()),
     inside().then((first) => (first && 'fault' in first ? inside() : first)),

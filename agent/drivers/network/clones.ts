@@ -5,7 +5,7 @@
  */
 import { CLONE_MAC_PREFIX } from '../../../protocol/network/overlay/address.ts';
 import { BRIDGES, quotedList } from '../../base/system/link-names.ts';
-import { BLOCK_MASK } from './nft-text.ts';
+import { NFT_BLOCK_MASK } from './nft-text.ts';
 
 /** Matches the first five bytes of a frame's source. */
 const OF_CLONES = `@ll,48,40 0x${CLONE_MAC_PREFIX.replaceAll(':', '')}`;
@@ -25,7 +25,7 @@ export const CLONE_ROUTING_CHAINS = `chain clone_input {
   chain clone_forward {
     ct status dnat goto refuse
     ip daddr @resolvers ${DNS} accept
-    ip daddr ${BLOCK_MASK} != @blocks goto refuse
+    ip daddr ${NFT_BLOCK_MASK} != @blocks goto refuse
     goto within
   }`;
 

@@ -3,7 +3,7 @@
  * firewall deletes them; then no container with a published port can start.
  */
 import { readdir, readFile } from 'node:fs/promises';
-import { hasLegacyTables } from '../../base/system/accept-rules.ts';
+import { hasLegacyIptables } from '../../base/system/accept-rules.ts';
 import { execTool, type SystemTool, ToolTimedOut } from '../../base/system/tools.ts';
 import { type DockerApi, getField, stringField } from '../engine/docker/connection.ts';
 
@@ -14,7 +14,7 @@ const ASK_MS = 2_000;
  * iptables is too slow.
  */
 export async function findLostDockerChains(): Promise<string | null> {
-  const tools: SystemTool[] = hasLegacyTables()
+  const tools: SystemTool[] = hasLegacyIptables()
     ? ['iptables', 'iptables-nft', 'iptables-legacy']
     : ['iptables'];
   const found = await Promise.all(tools.map(missingOf));
@@ -47,7 +47,7 @@ export async function isForwardingDropped(): Promise<boolean> {
  * True if Docker uses iptables. Docker 28 and later say so; for older ones its command line and settings file
  * do.
  */
-export async function usesIptables(connection: DockerApi): Promise<boolean> {
+export async function dockerUsesIptables(connection: DockerApi): Promise<boolean> {
   const info = await connection.call('return its system info', ASK_MS, (docker) => docker.info());
   const driver = stringField(getField(info, 'FirewallBackend'), 'Driver');
   if (driver !== undefined) return driver.startsWith('iptables');

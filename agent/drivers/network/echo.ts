@@ -1,6 +1,6 @@
 /** A server for one check and its client, which send some packets of full size there and back. */
 import { connect, createServer, type Socket } from 'node:net';
-import { ECHO_PORTS } from '../../base/system/link-names.ts';
+import { MTU_CHECK_PORTS } from '../../base/system/link-names.ts';
 
 /** Enough for many packets of any usual size. */
 const BYTES = 32 * 1024;
@@ -12,7 +12,7 @@ export interface EchoServer {
 }
 
 /** Listens at this address only, on the first free of the ports that host firewalls are told to open. */
-export async function openEchoServer(address: string, port = ECHO_PORTS.first): Promise<EchoServer> {
+export async function openEchoServer(address: string, port = MTU_CHECK_PORTS.first): Promise<EchoServer> {
   const guests = new Set<Socket>();
   const server = createServer((guest) => {
     guests.add(guest);
@@ -27,7 +27,7 @@ export async function openEchoServer(address: string, port = ECHO_PORTS.first): 
     await promise;
   } catch (error) {
     const isTaken = error instanceof Error && 'code' in error && error.code === 'EADDRINUSE';
-    if (isTaken && port < ECHO_PORTS.last) return openEchoServer(address, port + 1);
+    if (isTaken && port < MTU_CHECK_PORTS.last) return openEchoServer(address, port + 1);
     throw error;
   }
   return {
@@ -43,10 +43,14 @@ export async function openEchoServer(address: string, port = ECHO_PORTS.first): 
  * The result. `silent`: the connection opened, but not even one byte came back. `lost`: only large packets
  * did not get through.
  */
-export type EchoResult = { micros: number } | { fault: 'closed' | 'silent' | 'lost' };
+export type LargePacketResult = { micros: number } | { fault: 'closed' | 'silent' | 'lost' };
 
-export function askEcho(address: string, port: number, timeoutMs: number): Promise<EchoResult> {
-  const { promise, resolve } = Promise.withResolvers<EchoResult>();
+export function probeLargePackets(
+  address: string,
+  port: number,
+  timeoutMs: number,
+): Promise<LargePacketResult> {
+  const { promise, resolve } = Promise.withResolvers<LargePacketResult>();
   const started = performance.now();
   let micros: number | null = null;
   let back = 0;

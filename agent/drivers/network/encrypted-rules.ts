@@ -3,8 +3,8 @@
  * WireGuard, and no packet of a container leaves unencrypted (rule X3).
  */
 import { isIPv4 } from 'node:net';
-import { addressIn } from '../../../protocol/base/addresses/range.ts';
-import type { NetworkPeer, NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
+import { addressInBlock } from '../../../protocol/base/addresses/range.ts';
+import type { OverlayPeer, OverlayPlan } from '../../../protocol/network/overlay/plan.ts';
 import { isWildcardAddress } from '../../base/system/address.ts';
 import {
   OVERLAY_DEVICES,
@@ -13,14 +13,14 @@ import {
   VXLAN_PORT,
   WIREGUARD_DEVICE,
 } from '../../base/system/link-names.ts';
-import { BLOCK_MASK, nftAddressSet } from './nft-text.ts';
+import { NFT_BLOCK_MASK, nftAddressSet } from './nft-text.ts';
 
-export const usesWireGuard = ({ isEncrypted, peers }: NetworkPlan): boolean =>
+export const usesWireGuard = ({ isEncrypted, peers }: OverlayPlan): boolean =>
   isEncrypted === true || peers.some(({ encryption }) => encryption !== undefined);
 
 /** Lists the addresses from which other hosts' tunnel packets come out of WireGuard. */
-export const wireGuardSources = (peers: readonly NetworkPeer[]): string[] =>
-  peers.flatMap(({ block, encryption }) => (encryption ? addressIn(block, 0) : []));
+export const wireGuardSources = (peers: readonly OverlayPeer[]): string[] =>
+  peers.flatMap(({ block, encryption }) => (encryption ? addressInBlock(block, 0) : []));
 
 /**
  * Makes the sets and chains. `links`: devices of the plain routes that still exist during a changeover.
@@ -34,10 +34,10 @@ export const wireGuardSources = (peers: readonly NetworkPeer[]): string[] =>
  * also lowers TCP's segment size, since a client outside may get no ICMP (rule X4). And it drops this host's
  * errors about a client's packet from the tunnel, which would quote that packet outside.
  */
-export function encryptionRules(plan: NetworkPlan, links: readonly string[]): string {
+export function encryptionNftRules(plan: OverlayPlan, links: readonly string[]): string {
   if (!usesWireGuard(plan)) return '';
   const { block, peers } = plan;
-  const own = addressIn(block, 0);
+  const own = addressInBlock(block, 0);
   const changed = peers.flatMap(({ address, encryption }) =>
     encryption?.takesPlain === false ? address : [],
   );
@@ -65,9 +65,9 @@ export function encryptionRules(plan: NetworkPlan, links: readonly string[]): st
   chain leaving {
     type filter hook postrouting priority 110; policy accept;
     oifname "${VXLAN_DEVICE}" tcp flags & syn == syn tcp option maxseg size set rt mtu
-    ${outside} ip saddr ${BLOCK_MASK} == @blocks drop
-    ${outside} ip daddr ${BLOCK_MASK} == @blocks drop
-    ${outside} meta l4proto icmp ct state related ct original ip daddr ${BLOCK_MASK} == @blocks drop
+    ${outside} ip saddr ${NFT_BLOCK_MASK} == @blocks drop
+    ${outside} ip daddr ${NFT_BLOCK_MASK} == @blocks drop
+    ${outside} meta l4proto icmp ct state related ct original ip daddr ${NFT_BLOCK_MASK} == @blocks drop
   }`;
 }
 
@@ -75,7 +75,7 @@ export function encryptionRules(plan: NetworkPlan, links: readonly string[]): st
  * Lists the hosts of other sites, which may connect to this one inside WireGuard (rule X8). An agent that
  * listens on one address gets these connections too, since a refusal would mean that it is down.
  */
-function agentsOf({ peers, listen }: NetworkPlan): string {
+function agentsOf({ peers, listen }: OverlayPlan): string {
   const ends = wireGuardSources(peers.filter(({ way }) => way !== undefined));
   if (ends.length === 0 || !listen) return '';
   const toListener = `chain agent_address {

@@ -9,7 +9,7 @@
  * the replies back (rule L7).
  */
 import { ipBlockOf } from '../../../protocol/base/addresses/range.ts';
-import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
+import type { OverlayPlan } from '../../../protocol/network/overlay/plan.ts';
 import {
   LOW_SOURCE_PORT_FWMARK,
   MIN_EPHEMERAL_PORT,
@@ -35,7 +35,7 @@ const OTHER_END = 'ip daddr & 255.255.255.0';
  * Makes the rules, which replace the earlier ones. Packets are taken from a container's link, or a little
  * later from the bridge if `wiring` does not list that link.
  */
-export function fastPathRules({ peers, circles, residents }: NetworkPlan, wiring: FastPathDevices): string {
+export function fastPathRules({ peers, circles, residents }: OverlayPlan, wiring: FastPathDevices): string {
   // Only routing tells a sender that its packet is too large for the way to a host.
   const tunnelled = peers.filter(({ path, mtu }) => path === 'vxlan' && wiring.mtu <= mtu - VXLAN_OVERHEAD);
   const blocks = new Set(tunnelled.map(({ block }) => block));

@@ -4,27 +4,27 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { addressIn, type IpBlock } from '../../../protocol/base/addresses/range.ts';
+import { addressInBlock, type IpBlock } from '../../../protocol/base/addresses/range.ts';
 import { WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
-import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
+import type { OverlayPlan } from '../../../protocol/network/overlay/plan.ts';
 import type { Settings } from '../../base/settings.ts';
-import { hasLegacyTables } from '../../base/system/accept-rules.ts';
+import { hasLegacyIptables } from '../../base/system/accept-rules.ts';
 import {
   BRIDGES,
-  ECHO_PORTS,
+  MTU_CHECK_PORTS,
   VXLAN_DEVICE,
   VXLAN_PORT,
   WIREGUARD_DEVICE,
 } from '../../base/system/link-names.ts';
 import type { Log } from '../../base/system/log.ts';
 import { ToolTimedOut } from '../../base/system/tools.ts';
-import { isUpstreamAlive } from '../dns/ask.ts';
+import { isDnsUpstreamAlive } from '../dns/ask.ts';
 import { describeLostChains, lostChainsError } from '../engine/docker/chains-gone.ts';
 import { connectDocker, type DockerTarget } from '../engine/docker/connection.ts';
-import { localDocker } from '../engine/engine.ts';
+import { localDockerTarget } from '../engine/engine.ts';
 import { firewallFixCommand, type RequiredTraffic } from './blocked-by.ts';
-import { type BridgeAddress, findBridge } from './bridge-address.ts';
-import { findLostDockerChains, isForwardingDropped, usesIptables } from './docker-chains.ts';
+import { type BridgeAddress, findBridgeAddress } from './bridge-address.ts';
+import { dockerUsesIptables, findLostDockerChains, isForwardingDropped } from './docker-chains.ts';
 import { usesWireGuard } from './encrypted-rules.ts';
 import { probeDnsFromBridge } from './from-container.ts';
 import type { OverlayDriver } from './network.ts';
@@ -69,7 +69,7 @@ interface Options {
 /** Opens the check. It does nothing without a local Docker engine or without root. */
 export function openFirewallCheck(options: Omit<Options, 'port'> & { settings: Settings }): FirewallCheck {
   const { settings } = options;
-  const docker = localDocker(settings.engine);
+  const docker = localDockerTarget(settings.engine);
   if (docker && process.getuid?.() === 0)
     return watchFirewall(docker, { ...options, port: settings.listen.port });
   return {
@@ -101,7 +101,7 @@ function watchFirewall(docker: DockerTarget, options: Options): FirewallCheck {
       hadChains = true;
       return false;
     }
-    return ((await usesIptables(connection)) || hadChains) && (await findLostDockerChains()) !== null;
+    return ((await dockerUsesIptables(connection)) || hadChains) && (await findLostDockerChains()) !== null;
   };
   const chainsFaults = async (): Promise<string[]> =>
     (await areChainsGone()) ? [await describeLostChains(connection, await isForwardingDropped())] : [];
@@ -137,7 +137,7 @@ function watchFirewall(docker: DockerTarget, options: Options): FirewallCheck {
   const watch = async (): Promise<never> => {
     for (;;) {
       await look();
-      const usual = hasLegacyTables() ? LOOK_AT_LEGACY_MS : LOOK_EVERY_MS;
+      const usual = hasLegacyIptables() ? LOOK_AT_LEGACY_MS : LOOK_EVERY_MS;
       await sleep(faults.length > 0 || isUnsure ? LOOK_AGAIN_MS : usual, undefined, { signal: over.signal });
     }
   };
@@ -175,13 +175,13 @@ function watchFirewall(docker: DockerTarget, options: Options): FirewallCheck {
  * cause.
  */
 async function blockedFaults({ resolver, network, port }: Options): Promise<string[]> {
-  const bridge = await findBridge();
+  const bridge = await findBridgeAddress();
   if (resolver === undefined || !bridge) return [];
   const { plan, lost } = network?.status() ?? { plan: null, lost: [] as IpBlock[] };
   // Containers of other hosts ask at this host's own address on the overlay network.
-  const own = plan ? [resolver, addressIn(plan.block, 1)] : [resolver];
+  const own = plan ? [resolver, addressInBlock(plan.block, 1)] : [resolver];
   const peers = (plan?.peers ?? []).filter(({ block }) => !lost.includes(block)).slice(0, NEIGHBOURS);
-  const others = peers.map(({ block }) => addressIn(block, 1));
+  const others = peers.map(({ block }) => addressInBlock(block, 1));
   const tried = await tryResolvers(bridge, [...own, ...others]);
   if (tried === null) return [];
   const { answered, heard } = tried;
@@ -225,17 +225,17 @@ async function tryResolvers(bridge: BridgeAddress, resolvers: string[]) {
 
 /** Returns the resolvers that answer this host itself. */
 async function answering(resolvers: string[]): Promise<string[]> {
-  const heard = await Promise.all(resolvers.map((address) => isUpstreamAlive({ address, port: 53 })));
+  const heard = await Promise.all(resolvers.map((address) => isDnsUpstreamAlive({ address, port: 53 })));
   return resolvers.filter((_, at) => heard[at]);
 }
 
 /** With encryption, the tunnel's own packets still pass the firewall, after WireGuard has decrypted them. */
-const tunnelPorts = (plan: NetworkPlan | null): number[] =>
+const tunnelPorts = (plan: OverlayPlan | null): number[] =>
   plan && usesWireGuard(plan) ? [VXLAN_PORT, WIREGUARD_PORT] : [VXLAN_PORT];
 
 const WHAT = {
   questions: 'the firewall of this host blocks DNS queries from containers, so they cannot resolve names',
-  tunnel: (plan: NetworkPlan | null) =>
+  tunnel: (plan: OverlayPlan | null) =>
     `containers on other hosts cannot be reached, perhaps because of this host's firewall: it must allow UDP ${tunnelPorts(plan).join(' and ')} and the packets inside that tunnel`,
   ways: 'the firewall of this host blocks packets from its containers to those of other hosts',
 };
@@ -247,10 +247,10 @@ const opened = async (passage: RequiredTraffic): Promise<string> =>
  * Lists the packets to this host that agent and tunnel need, as `base/system/accept-rules.ts` does for
  * iptables.
  */
-function inputOf(resolver: string, plan: NetworkPlan | null, port: number): RequiredTraffic {
+function inputOf(resolver: string, plan: OverlayPlan | null, port: number): RequiredTraffic {
   const names = `ip daddr ${resolver} meta l4proto { tcp, udp } th dport 53`;
   if (!plan) return { hook: 'input', nft: [names], firewalld: ['--zone=docker --add-interface=docker0'] };
-  const ports = `{ 53, ${port}, ${ECHO_PORTS.first}-${ECHO_PORTS.last} }`;
+  const ports = `{ 53, ${port}, ${MTU_CHECK_PORTS.first}-${MTU_CHECK_PORTS.last} }`;
   const inside = `ip saddr ${plan.range} ip daddr ${plan.range} meta l4proto { tcp, udp } th dport ${ports}`;
   const devices = [VXLAN_DEVICE, BRIDGES[0], ...(usesWireGuard(plan) ? [WIREGUARD_DEVICE] : [])];
   const firewalld = devices.map((device) => `--zone=docker --add-interface=${device}`);

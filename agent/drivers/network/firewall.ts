@@ -3,21 +3,21 @@
  * drop in any chain is final; `base/system/accept-rules.ts` accepts packets that other rules would drop.
  */
 
-import { addressIn, blockCidr } from '../../../protocol/base/addresses/range.ts';
+import { addressInBlock, blockCidr } from '../../../protocol/base/addresses/range.ts';
 import { METRICS_PORT } from '../../../protocol/base/contract/names.ts';
-import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
+import type { OverlayPlan } from '../../../protocol/network/overlay/plan.ts';
 import {
   BRIDGES,
+  MESH_PORT_FWMARK,
   NFT_TABLE,
   OVERLAY_DEVICES,
-  PORT_FWMARK,
   quotedList,
   VXLAN_DEVICE,
   VXLAN_PORT,
 } from '../../base/system/link-names.ts';
 import { waitingDnsRules } from '../dns/waiting.ts';
 import { CLONE_BRIDGE_CHAINS, CLONE_ROUTING_CHAINS, MATCH_FROM_CLONES } from './clones.ts';
-import { encryptionRules, wireGuardSources } from './encrypted-rules.ts';
+import { encryptionNftRules, wireGuardSources } from './encrypted-rules.ts';
 import { MATCH_KEEPALIVE_PROBE } from './keepalive.ts';
 import type { VethAddresses } from './link-addresses.ts';
 import { directRouteDevices } from './links.ts';
@@ -27,7 +27,7 @@ import {
   multicastRules,
   NON_IPV4_FRAME_RULES,
 } from './multicast-rules.ts';
-import { BLOCK_MASK, nftAddressSet, nftBlockSet, nftDeleteTable, nftVerdictMap } from './nft-text.ts';
+import { NFT_BLOCK_MASK, nftAddressSet, nftBlockSet, nftDeleteTable, nftVerdictMap } from './nft-text.ts';
 import {
   clientSnatRules,
   localReplyRoutingRules,
@@ -44,18 +44,18 @@ export const NFT_DELETE_FIREWALL = nftDeleteTable('ip', NFT_TABLE) + nftDeleteTa
  * bridge; '': unknown.
  */
 export const firewallRules = (
-  plan: NetworkPlan,
+  plan: OverlayPlan,
   links = directRouteDevices(plan),
   mac = '',
   addresses: VethAddresses = new Map(),
 ): string => NFT_DELETE_FIREWALL + routingRulesOf(plan, links) + bridgeRulesOf(plan, mac, addresses);
 
-const routingRulesOf = (plan: NetworkPlan, links: string[]): string => `
+const routingRulesOf = (plan: OverlayPlan, links: string[]): string => `
 table ip ${NFT_TABLE} {
   ${nftAddressSet('hosts', [...plan.peers.flatMap(({ address, way }) => (way ? [] : address)), ...wireGuardSources(plan.peers)])}
   ${nftAddressSet(
     'resolvers',
-    plan.peers.map(({ block }) => addressIn(block, 1)),
+    plan.peers.map(({ block }) => addressInBlock(block, 1)),
   )}
   ${nftAddressSet(
     'enclosed',
@@ -64,7 +64,7 @@ table ip ${NFT_TABLE} {
   ${blocksOf(plan)}
   ${memberSetRules(plan)}
   ${serviceIpFilterRules(plan)}
-  ${encryptionRules(plan, links)}
+  ${encryptionNftRules(plan, links)}
   ${CLONE_ROUTING_CHAINS}
   ${waitingDnsRules(plan.patient ?? [])}
   ${nftAddressSet('nameless', plan.leaving ?? [])}
@@ -94,11 +94,11 @@ table ip ${NFT_TABLE} {
     ${matchOutOfWindow(plan)} drop
     ${MATCH_FROM_CLONES} goto clone_forward
     ${MATCH_BRIDGED_MULTICAST} accept
-    ip saddr @enclosed ip daddr ${BLOCK_MASK} != @blocks drop
+    ip saddr @enclosed ip daddr ${NFT_BLOCK_MASK} != @blocks drop
     ${shortWays(plan, links)}
     ct status dnat accept
-    ct mark ${PORT_FWMARK}-${PORT_FWMARK + 0xffff} accept
-    ip daddr ${BLOCK_MASK} == @blocks ip saddr ${BLOCK_MASK} != @blocks drop
+    ct mark ${MESH_PORT_FWMARK}-${MESH_PORT_FWMARK + 0xffff} accept
+    ip daddr ${NFT_BLOCK_MASK} == @blocks ip saddr ${NFT_BLOCK_MASK} != @blocks drop
     ${waysOf(links)}
     ip daddr @resolvers meta l4proto { tcp, udp } th dport 53 accept
     ${plan.metricsReaders ? `ip daddr @resolvers tcp dport ${METRICS_PORT} accept` : ''}
@@ -106,12 +106,12 @@ table ip ${NFT_TABLE} {
   }
   chain postrouting {
     type nat hook postrouting priority 90; policy accept;
-    oifname != { ${quotedList(OVERLAY_DEVICES)} } ip saddr ${BLOCK_MASK} == @blocks ip daddr ${BLOCK_MASK} != @blocks masquerade
+    oifname != { ${quotedList(OVERLAY_DEVICES)} } ip saddr ${NFT_BLOCK_MASK} == @blocks ip daddr ${NFT_BLOCK_MASK} != @blocks masquerade
     ${clientSnatRules(plan)}
   }
 }`;
 
-const bridgeRulesOf = (plan: NetworkPlan, mac: string, addresses: VethAddresses): string => `
+const bridgeRulesOf = (plan: OverlayPlan, mac: string, addresses: VethAddresses): string => `
 table bridge ${NFT_TABLE} {
   ${blocksOf(plan)}
   ${memberSetRules(plan)}
@@ -151,16 +151,16 @@ const repeatedToLeaving =
  * Matches open connections to containers of failed hosts. TCP treats an ICMP error as temporary, so only a
  * reset ends them (rule L11).
  */
-const openToFailed = `ip daddr ${BLOCK_MASK} != @present ip daddr ${BLOCK_MASK} == @blocks oifname != { ${quotedList(BRIDGES)} } meta l4proto tcp ct state established`;
+const openToFailed = `ip daddr ${NFT_BLOCK_MASK} != @present ip daddr ${NFT_BLOCK_MASK} == @blocks oifname != { ${quotedList(BRIDGES)} } meta l4proto tcp ct state established`;
 
 /**
  * Accepts nearly all packets between hosts early, and only those that later rules would accept too. The
  * sender's host checks the networks; the receiver's host checks that the sender is in the mesh.
  */
-function shortWays({ block }: NetworkPlan, links: readonly string[]): string {
+function shortWays({ block }: OverlayPlan, links: readonly string[]): string {
   const [own, others] = [quotedList(BRIDGES), quotedList([VXLAN_DEVICE, ...links])];
   return `iifname { ${own} } oifname { ${others} } ip saddr vmap @residents
-    iifname { ${others} } oifname { ${own} } ip saddr != ${blockCidr(block)} ip saddr ${BLOCK_MASK} == @blocks accept`;
+    iifname { ${others} } oifname { ${own} } ip saddr != ${blockCidr(block)} ip saddr ${NFT_BLOCK_MASK} == @blocks accept`;
 }
 
 /**
@@ -169,21 +169,21 @@ function shortWays({ block }: NetworkPlan, links: readonly string[]): string {
  */
 function waysOf(links: readonly string[]): string {
   const ways = quotedList([...OVERLAY_DEVICES, ...links]);
-  return `ip saddr ${BLOCK_MASK} == @blocks iifname != { ${ways} } drop
-    ip saddr ${BLOCK_MASK} == @blocks ip daddr ${BLOCK_MASK} == @blocks oifname != { ${ways} } reject with icmp type host-unreachable`;
+  return `ip saddr ${NFT_BLOCK_MASK} == @blocks iifname != { ${ways} } drop
+    ip saddr ${NFT_BLOCK_MASK} == @blocks ip daddr ${NFT_BLOCK_MASK} == @blocks oifname != { ${ways} } reject with icmp type host-unreachable`;
 }
 
 /**
  * Checks a container's networks on its own host, which knows them before the container runs. The bridge
  * tracks no connections and needs none, since both ends are on this host.
  */
-const WITHIN = ({ block }: NetworkPlan): string =>
-  `ip saddr ${blockCidr(block)} ip daddr ${BLOCK_MASK} == @blocks goto within`;
+const WITHIN = ({ block }: OverlayPlan): string =>
+  `ip saddr ${blockCidr(block)} ip daddr ${NFT_BLOCK_MASK} == @blocks goto within`;
 
 /** Lists the mesh's blocks. Other addresses of its range are not ours to filter. */
-const blocksOf = ({ leased }: NetworkPlan): string => nftBlockSet('blocks', leased);
+const blocksOf = ({ leased }: OverlayPlan): string => nftBlockSet('blocks', leased);
 
-function memberSetRules({ circles, residents }: NetworkPlan): string {
+function memberSetRules({ circles, residents }: OverlayPlan): string {
   const used = new Set(residents.flatMap((resident) => resident.circles));
   return [
     ...[...used].map((at) => nftAddressSet(`circle${at}`, circles[at]?.members ?? [])),

@@ -4,7 +4,7 @@
  */
 
 import { type ChildProcess, spawn } from 'node:child_process';
-import { PROBE_VETH_PREFIX } from '../../base/system/link-names.ts';
+import { FIREWALL_CHECK_VETH_PREFIX } from '../../base/system/link-names.ts';
 import { resetOomScore } from '../../base/system/oom.ts';
 import { execTool, ToolTimedOut } from '../../base/system/tools.ts';
 import { type BridgeAddress, lastAddressOfSubnet } from './bridge-address.ts';
@@ -82,7 +82,7 @@ async function* linesOf(child: ChildProcess): AsyncGenerator<string> {
 /** Attaches the process to the bridge, as Docker attaches a container. */
 async function attach({ pid }: ChildProcess, bridge: BridgeAddress): Promise<void> {
   // `dns/local.ts` recognises links of containers by the beginning `veth`.
-  const outer = `${PROBE_VETH_PREFIX}${pid}`;
+  const outer = `${FIREWALL_CHECK_VETH_PREFIX}${pid}`;
   await execTool(
     'ip',
     ['-batch', '-'],

@@ -3,7 +3,7 @@
  * behind the core's plan (rule C13).
  */
 import { type IpBlock, ipBlockOf } from '../../../protocol/base/addresses/range.ts';
-import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
+import type { OverlayPlan } from '../../../protocol/network/overlay/plan.ts';
 import { servingAddresses } from './tcp-flows.ts';
 
 /** A container gets this long to accept its last connections. Cached DNS answers expire in the same time. */
@@ -11,7 +11,7 @@ const LINGER_MS = 1_000;
 
 export interface ServingTracker {
   /** to be called whenever the rules of a plan are loaded */
-  follow(plan: NetworkPlan): void;
+  follow(plan: OverlayPlan): void;
   /** lists the containers of a block that get new connections, or did a moment ago */
   within(block: IpBlock): string[];
 }

@@ -4,17 +4,17 @@
  */
 import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
-import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
+import type { OverlayPlan } from '../../../protocol/network/overlay/plan.ts';
 import {
+  ACCEPT_RULE_COMMENT,
   crossSiteAcceptRule,
   overlayAcceptRules,
-  RULE_COMMENT,
   syncAcceptRules,
   syncLegacyAcceptRules,
   WIREGUARD_ACCEPT_RULE,
 } from '../../base/system/accept-rules.ts';
 import type { Log } from '../../base/system/log.ts';
-import { openDnsFirewall } from '../dns/link-local.ts';
+import { allowDnsInFirewall } from '../dns/link-local.ts';
 import { usesWireGuard } from './encrypted-rules.ts';
 import { directRouteDevices, programTunnel } from './links.ts';
 import { createHairpinEnabler } from './return-routes.ts';
@@ -26,9 +26,9 @@ import type { WireGuard } from './wireguard.ts';
 
 export interface KernelNetwork {
   /** true if everything is programmed except the list of containers, which changes all the time */
-  isProgrammed(plan: NetworkPlan): boolean;
+  isProgrammed(plan: OverlayPlan): boolean;
   /** programs the rules only, when the rest is in place */
-  programRules(plan: NetworkPlan): Promise<void>;
+  programRules(plan: OverlayPlan): Promise<void>;
   /** why this host does not use the fast path; null if nothing prevents it */
   hindrance(): string | null;
   /** what may have changed since the last call */
@@ -37,7 +37,7 @@ export interface KernelNetwork {
    * Brings the kernel in line with the plan. Docker's bridge must exist, since routes name its address as
    * their source. Returns true if everything was programmed again, as after a failure.
    */
-  lookOver(plan: NetworkPlan, touched: KernelChanges): Promise<boolean>;
+  lookOver(plan: OverlayPlan, touched: KernelChanges): Promise<boolean>;
 }
 
 const FORWARDS = '/proc/sys/net/ipv4/ip_forward';
@@ -53,7 +53,7 @@ async function forward(): Promise<void> {
 }
 
 /** Returns everything but the lists of containers. */
-function keyOf({ circles: _circles, residents: _residents, ...rest }: NetworkPlan): string {
+function keyOf({ circles: _circles, residents: _residents, ...rest }: OverlayPlan): string {
   return JSON.stringify({
     ...rest,
     translations: undefined,
@@ -76,7 +76,7 @@ export function openKernelNetwork(
   const reflect = createHairpinEnabler();
   let programmed = '';
   /** the plan whose containers the tables know */
-  let ruled: NetworkPlan | null = null;
+  let ruled: OverlayPlan | null = null;
   let hindrance: string | null = null;
 
   const explainSpeed = (): void => {
@@ -85,7 +85,7 @@ export function openKernelNetwork(
     const news = hindrance === null ? 'the fast path again' : `the slow path: ${hindrance}`;
     log('info', `packets between containers take ${news}`);
   };
-  const rule = async (plan: NetworkPlan): Promise<void> => {
+  const rule = async (plan: OverlayPlan): Promise<void> => {
     ruled = null;
     await tables.program(plan);
     ruled = plan;
@@ -109,7 +109,7 @@ export function openKernelNetwork(
       if (isCleared || isRewired || touched.rules || plan !== ruled || tables.isBehind()) await rule(plan);
       // Docker changes its own table with every container. Check the other tables only after somebody has
       // deleted rules.
-      if (isCleared) await openDnsFirewall();
+      if (isCleared) await allowDnsInFirewall();
       const servesMetrics = plan.metricsReaders !== undefined;
       const openings = overlayAcceptRules(
         plan.range,
@@ -119,8 +119,8 @@ export function openKernelNetwork(
       );
       if (usesWireGuard(plan)) openings.push(WIREGUARD_ACCEPT_RULE);
       if (plan.peers.some(({ way }) => way)) openings.push(crossSiteAcceptRule(underlay.listen.port));
-      if (isCleared || touched.rules) await syncAcceptRules(RULE_COMMENT, openings, isCleared);
-      else await syncLegacyAcceptRules(RULE_COMMENT, openings);
+      if (isCleared || touched.rules) await syncAcceptRules(ACCEPT_RULE_COMMENT, openings, isCleared);
+      else await syncLegacyAcceptRules(ACCEPT_RULE_COMMENT, openings);
       await forward();
       await wireGuard.program(plan, touched.links);
       const hasNewTunnel = (isNew || touched.links) && (await programTunnel(plan, underlay, isNew));

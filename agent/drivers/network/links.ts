@@ -4,9 +4,19 @@
  */
 import { readdir, readlink } from 'node:fs/promises';
 import { networkInterfaces } from 'node:os';
-import { addressIn, blockCidr, type IpBlock, overlapsBlock } from '../../../protocol/base/addresses/range.ts';
-import { contains, parseIpv4, parseSubnet, type Subnet } from '../../../protocol/base/addresses/subnet.ts';
-import type { NetworkPeer, NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
+import {
+  addressInBlock,
+  blockCidr,
+  type IpBlock,
+  overlapsBlock,
+} from '../../../protocol/base/addresses/range.ts';
+import {
+  parseIpv4,
+  parseSubnet,
+  type Subnet,
+  subnetContains,
+} from '../../../protocol/base/addresses/subnet.ts';
+import type { OverlayPeer, OverlayPlan } from '../../../protocol/network/overlay/plan.ts';
 import { isWildcardAddress } from '../../base/system/address.ts';
 import {
   IP_ROUTE_PROTO,
@@ -35,7 +45,7 @@ export interface TunnelEntries {
  * the forwarding entries too, which no other program changes.
  */
 export async function programTunnel(
-  plan: NetworkPlan,
+  plan: OverlayPlan,
   underlay: Underlay,
   isChanged: boolean,
 ): Promise<boolean> {
@@ -74,11 +84,11 @@ export async function removeTunnel(): Promise<void> {
  * contains what it was made from, and is written last.
  */
 async function raiseTunnel(
-  { mac, block }: NetworkPlan,
+  { mac, block }: OverlayPlan,
   underlay: Underlay,
   found: TunnelState['tunnel'],
 ): Promise<boolean> {
-  const [end, mtu, { listen }] = [addressIn(block, 0), underlay.mtu(), underlay];
+  const [end, mtu, { listen }] = [addressInBlock(block, 0), underlay.mtu(), underlay];
   // Let the kernel choose the source address by its routes, as heartbeats do: other hosts accept no other
   // address.
   const from = isWildcardAddress(listen.address) ? '' : `local ${listen.address} `;
@@ -113,16 +123,16 @@ async function hasVmxnet3(): Promise<boolean> {
  * Lists the entries for the other hosts' blocks. A block that is already a network of this host keeps its
  * route, which may be the host's only way to others.
  */
-export function wantedTunnelEntries(plan: NetworkPlan, subnets = ownSubnets()): TunnelEntries {
-  const gateway = addressIn(plan.block, 1);
+export function wantedTunnelEntries(plan: OverlayPlan, subnets = ownSubnets()): TunnelEntries {
+  const gateway = addressInBlock(plan.block, 1);
   const links: TunnelEntries = { neighbours: [], forwarding: [], routes: [] };
-  const elsewhere = blocksRoutedElsewhere(
+  const elsewhere = blocksWithRouteClash(
     plan,
     subnets.map(({ subnet }) => subnet),
   );
   for (const peer of plan.peers) {
     if (elsewhere.includes(peer.block)) continue;
-    const end = addressIn(peer.block, 0);
+    const end = addressInBlock(peer.block, 0);
     links.neighbours.push(`${end} lladdr ${peer.mac}`);
     // Without WireGuard's route to that end the tunnel would lead into itself, and the kernel drops the
     // packet (rule X3).
@@ -139,7 +149,7 @@ export function wantedTunnelEntries(plan: NetworkPlan, subnets = ownSubnets()): 
  * Finds the mesh's blocks that this host already has other routes to; those routes stay. A route wider than
  * the whole range, such as 10.0.0.0/8, does not count.
  */
-export function blocksRoutedElsewhere({ leased, range }: NetworkPlan, taken: readonly Subnet[]): IpBlock[] {
+export function blocksWithRouteClash({ leased, range }: OverlayPlan, taken: readonly Subnet[]): IpBlock[] {
   const mask = parseSubnet(range)?.mask ?? 0;
   const narrow = taken.filter((subnet) => subnet.mask > mask);
   return leased.filter((block) => narrow.some((subnet) => overlapsBlock(subnet, block)));
@@ -162,13 +172,15 @@ const ownSubnets = (): OwnSubnet[] =>
 /**
  * Returns the device whose link the peer is on. Undefined: routers lie between, which do not know our blocks.
  */
-function linkTo({ address, path }: NetworkPeer, subnets: OwnSubnet[]): string | undefined {
+function linkTo({ address, path }: OverlayPeer, subnets: OwnSubnet[]): string | undefined {
   const number = parseIpv4(address) ?? 0;
-  return path === 'host-gw' ? subnets.find(({ subnet }) => contains(subnet, number))?.device : undefined;
+  return path === 'host-gw'
+    ? subnets.find(({ subnet }) => subnetContains(subnet, number))?.device
+    : undefined;
 }
 
 /** Lists the devices through which packets of other hosts' containers come without the tunnel. */
-export function directRouteDevices({ peers }: NetworkPlan, known?: OwnSubnet[]): string[] {
+export function directRouteDevices({ peers }: OverlayPlan, known?: OwnSubnet[]): string[] {
   // Listing the host's networks waits for the kernel while Docker makes links.
   if (peers.every(({ path }) => path === 'vxlan')) return [];
   const subnets = known ?? ownSubnets();

@@ -4,7 +4,7 @@
  * frame leaves (rule L12).
  */
 import { blockCidr, ipBlockOf } from '../../../protocol/base/addresses/range.ts';
-import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
+import type { OverlayPlan } from '../../../protocol/network/overlay/plan.ts';
 import { BRIDGES, quotedList } from '../../base/system/link-names.ts';
 import type { VethAddresses } from './link-addresses.ts';
 import { nftElements } from './nft-text.ts';
@@ -17,7 +17,7 @@ const TO_GROUP = 'meta pkttype { broadcast, multicast }';
  */
 export const MATCH_BRIDGED_MULTICAST = `${TO_GROUP} iifname { ${quotedList(BRIDGES)} } oifname { ${quotedList(BRIDGES)} }`;
 
-export const matchLocalMulticast = ({ block }: NetworkPlan): string =>
+export const matchLocalMulticast = ({ block }: OverlayPlan): string =>
   `${TO_GROUP} ip saddr ${blockCidr(block)}`;
 
 /**
@@ -32,7 +32,7 @@ export const NON_IPV4_FRAME_RULES = `meta protocol arp accept
  * Returns the chain `hearing`, which passes these frames only within a network. A container whose veth is not
  * known yet receives none, but its own frames pass by their source address.
  */
-export function multicastRules({ block, residents }: NetworkPlan, addresses: VethAddresses): string {
+export function multicastRules({ block, residents }: OverlayPlan, addresses: VethAddresses): string {
   const linkSet = (name: string, isMember: (address: string) => boolean): string => {
     const links = [...addresses].flatMap(([link, address]) => (isMember(address) ? `"${link}"` : []));
     return `set ${name} { type ifname; ${nftElements(links)} }`;

@@ -7,24 +7,24 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { blockCidr, type IpBlock } from '../../../protocol/base/addresses/range.ts';
 import { WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
 import {
-  type NetworkPeer,
-  type NetworkPlan,
+  type OverlayPeer,
+  type OverlayPlan,
   WIREGUARD_OVERHEAD_BYTES,
 } from '../../../protocol/network/overlay/plan.ts';
 import type { HostOverlay } from '../../../protocol/network/overlay/state.ts';
-import { RULE_COMMENT, syncAcceptRules } from '../../base/system/accept-rules.ts';
+import { ACCEPT_RULE_COMMENT, syncAcceptRules } from '../../base/system/accept-rules.ts';
 import { errorText } from '../../base/system/error-text.ts';
 import { VXLAN_DEVICE, VXLAN_OVERHEAD, VXLAN_PORT } from '../../base/system/link-names.ts';
 import type { Log } from '../../base/system/log.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import { explainLostChains } from '../engine/docker/chains-gone.ts';
 import { connectDocker, DockerFailed, type DockerTarget } from '../engine/docker/connection.ts';
-import { ensureBridge, removeBridges } from './bridge.ts';
+import { ensureBridgeNetwork, removeBridgeNetworks } from './bridge.ts';
 import { trackServingContainers } from './in-service.ts';
 import { hasGlobalIpv6 } from './ipv6.ts';
 import { openKernelNetwork } from './kernel.ts';
-import { blocksRoutedElsewhere, removeTunnel } from './links.ts';
-import { openPublishedPorts, removePublishedPorts } from './open-ports.ts';
+import { blocksWithRouteClash, removeTunnel } from './links.ts';
+import { openPortsDriver, removePublishedPorts } from './open-ports.ts';
 import { type OverlayPathStatus, watchOverlayPaths } from './paths.ts';
 import type { FirewallMonitor } from './rule-changes.ts';
 import { removeNftTables } from './tables.ts';
@@ -57,14 +57,14 @@ const ENCRYPTED_PATH_NEWS: Record<OverlayPathStatus, string> = {
   routed: 'cannot be reached: this host has another route to those addresses',
 };
 
-function logPath(log: Log, { block, address, encryption }: NetworkPeer, news: OverlayPathStatus): void {
+function logPath(log: Log, { block, address, encryption }: OverlayPeer, news: OverlayPathStatus): void {
   const text = (encryption?.sends ? ENCRYPTED_PATH_NEWS : PATH_NEWS)[news];
   log(news === 'reached' ? 'info' : 'warn', `containers of ${address} at ${blockCidr(block)} ${text}`);
 }
 
 export interface OverlayDriver {
   /** replaces the last plan; never throws */
-  program(plan: NetworkPlan): void;
+  program(plan: OverlayPlan): void;
   /** checks at once, after something that may have undone the plan */
   look(): void;
   /** lists the containers of a block to which the kernel leads new connections, or did a moment ago */
@@ -77,7 +77,7 @@ export interface OverlayDriver {
    * fast path is off
    */
   status(): {
-    plan: NetworkPlan | null;
+    plan: OverlayPlan | null;
     trouble: string;
     lost: IpBlock[];
     blocked: string[];
@@ -103,17 +103,17 @@ type Bridge = Omit<HostOverlay, 'lost'>;
 
 /** A plan, and variants of it without the hosts to whose blocks this host has other routes. */
 interface Parts {
-  whole: NetworkPlan;
-  withPorts: NetworkPlan;
+  whole: OverlayPlan;
+  withPorts: OverlayPlan;
   /** `withPorts` without its published ports */
-  now: NetworkPlan;
+  now: OverlayPlan;
   /** the hosts that were left out */
-  routed: NetworkPeer[];
+  routed: OverlayPeer[];
 }
 
-function partsOf(whole: NetworkPlan, { taken, listen }: Underlay): Parts {
-  const elsewhere = blocksRoutedElsewhere(whole, taken);
-  const isElsewhere = ({ block }: NetworkPeer): boolean => elsewhere.includes(block);
+function partsOf(whole: OverlayPlan, { taken, listen }: Underlay): Parts {
+  const elsewhere = blocksWithRouteClash(whole, taken);
+  const isElsewhere = ({ block }: OverlayPeer): boolean => elsewhere.includes(block);
   const withPorts = {
     ...whole,
     listen,
@@ -145,7 +145,7 @@ export function openOverlayDriver(options: OverlayDriverOptions): OverlayDriver 
   });
   const wireGuard = openWireGuard(options.wireGuard, underlay, log, () => look());
   const kernel = openKernelNetwork(underlay, changes, wireGuard, log, () => next());
-  const ports = openPublishedPorts(connection, log, () => next());
+  const ports = openPortsDriver(connection, log, () => next());
   const followFlows = createTcpFlowCleaner(log);
   const inService = trackServingContainers();
   const tell = (): void => {
@@ -165,7 +165,7 @@ export function openOverlayDriver(options: OverlayDriverOptions): OverlayDriver 
     told = news;
     report(up, null);
   };
-  const succeed = (found: Bridge, { peers }: NetworkPlan, routed: NetworkPeer[]): void => {
+  const succeed = (found: Bridge, { peers }: OverlayPlan, routed: OverlayPeer[]): void => {
     if (problem !== '') log('info', 'the overlay network works again');
     problem = '';
     const encryptedTo = peers.flatMap(({ block, encryption }) => (encryption?.sends ? block : []));
@@ -185,13 +185,13 @@ export function openOverlayDriver(options: OverlayDriverOptions): OverlayDriver 
 
   /** Asks Docker only when its networks may have changed, or when it did not answer last time. */
   const bridgeFor = async (
-    { block, isEncrypted }: NetworkPlan,
+    { block, isEncrypted }: OverlayPlan,
     { links }: KernelChanges,
   ): Promise<Bridge> => {
     if (isBridgeSure && bridge?.block === block && bridge.former.length === 0 && !links) return bridge;
     isBridgeSure = false;
     const mtu = underlay.mtu() - VXLAN_OVERHEAD - (isEncrypted ? WIREGUARD_OVERHEAD_BYTES : 0);
-    const found = await ensureBridge(connection, block, mtu).catch(async (error) => {
+    const found = await ensureBridgeNetwork(connection, block, mtu).catch(async (error) => {
       throw await explainLostChains(connection, error);
     });
     isBridgeSure = true;
@@ -273,9 +273,9 @@ export function openOverlayDriver(options: OverlayDriverOptions): OverlayDriver 
       await removePublishedPorts();
       await removeTunnel();
       await removeWireGuardDevice();
-      if (await removeBridges(connection)) {
+      if (await removeBridgeNetworks(connection)) {
         await removeNftTables();
-        await syncAcceptRules(RULE_COMMENT, []);
+        await syncAcceptRules(ACCEPT_RULE_COMMENT, []);
       } else log('info', 'the Docker network shoal is kept on this host, because containers still use it');
     },
     close: async () => {

@@ -1,5 +1,5 @@
 /** Parts of rules in the language of nftables, which several of our tables use. */
-import { addressIn, type IpBlock } from '../../../protocol/base/addresses/range.ts';
+import { addressInBlock, type IpBlock } from '../../../protocol/base/addresses/range.ts';
 import type { LocalNetworkMember } from '../../../protocol/network/overlay/member-sets.ts';
 
 /** Deletes a table. It is added first, since deleting a missing table is an error. */
@@ -17,17 +17,17 @@ export const nftAddressSet = (name: string, addresses: readonly string[]): strin
   `set ${name} { type ipv4_addr; ${sized(addresses)} }`;
 
 /**
- * Returns a set of blocks, to be matched after `BLOCK_MASK`. An interval set would be shorter, but it is
+ * Returns a set of blocks, to be matched after `NFT_BLOCK_MASK`. An interval set would be shorter, but it is
  * empty for a moment after the transaction that creates it, and packets would then meet the wrong rules.
  */
 export const nftBlockSet = (name: string, blocks: readonly IpBlock[]): string =>
   nftAddressSet(
     name,
-    blocks.map((block) => addressIn(block, 0)),
+    blocks.map((block) => addressInBlock(block, 0)),
   );
 
-/** Masks an address to its block: `ip daddr ${BLOCK_MASK} == @blocks`. */
-export const BLOCK_MASK = '& 255.255.255.0';
+/** Masks an address to its block: `ip daddr ${NFT_BLOCK_MASK} == @blocks`. */
+export const NFT_BLOCK_MASK = '& 255.255.255.0';
 
 /**
  * Makes a map that leads from the address of each container to a chain with one rule for each of its

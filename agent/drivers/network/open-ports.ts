@@ -3,14 +3,14 @@
  * routes.
  */
 import type { IngressPort } from '../../../protocol/network/overlay/ingress-ports.ts';
-import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
+import type { OverlayPlan } from '../../../protocol/network/overlay/plan.ts';
 import { errorText } from '../../base/system/error-text.ts';
 import { NFT_PORTS_TABLE } from '../../base/system/link-names.ts';
 import type { Log } from '../../base/system/log.ts';
 import { execTool } from '../../base/system/tools.ts';
 import type { DockerApi } from '../engine/docker/connection.ts';
 import { findPortPublisher } from '../engine/docker/port-taken.ts';
-import { openPortReservations, portName } from './port-reservations.ts';
+import { openPortReservations, portWithProtocol } from './port-reservations.ts';
 import { NFT_DELETE_PORTS, onlyAddsPortTasks, publishedPortRules } from './ports.ts';
 import {
   addProxyBackendRoute,
@@ -24,7 +24,7 @@ import { openUdpFlowCleaner } from './stale-flows.ts';
 
 export interface PortsDriver {
   /** brings this host to the plan; `isTouched`: others may have changed its rules or the tunnel */
-  program(plan: NetworkPlan, isTouched: boolean): Promise<void>;
+  program(plan: OverlayPlan, isTouched: boolean): Promise<void>;
   /** one line for each port that does not work here, with what to do */
   faults(): string[];
   close(): void;
@@ -37,7 +37,7 @@ export interface PortsDriver {
 const GROW_MS = 1_000;
 
 /** `again`: asks for another call of `program`, after one that has put a change off. */
-export function openPublishedPorts(docker: DockerApi, log: Log, again: () => void): PortsDriver {
+export function openPortsDriver(docker: DockerApi, log: Log, again: () => void): PortsDriver {
   const held = openPortReservations(
     (line) => log('warn', line),
     ({ protocol, port }) => findPortPublisher(docker, { protocol, published: port }),
@@ -49,13 +49,13 @@ export function openPublishedPorts(docker: DockerApi, log: Log, again: () => voi
   const reflectOwn = createHairpinEnabler();
   const flows = openUdpFlowCleaner(log);
   let problem = '';
-  let before: NetworkPlan | undefined;
+  let before: OverlayPlan | undefined;
   let changedAt = Number.NEGATIVE_INFINITY;
   let putOff: NodeJS.Timeout | undefined;
   /** the plan that is in place, with all its ports */
-  let done: NetworkPlan | null = null;
+  let done: OverlayPlan | null = null;
 
-  const lead = async (plan: NetworkPlan, isTouched: boolean): Promise<void> => {
+  const lead = async (plan: OverlayPlan, isTouched: boolean): Promise<void> => {
     const peers = JSON.stringify([plan.peers, plan.backends && plan.block]);
     if (peers !== ways || isTouched) {
       ways = '';
@@ -66,11 +66,11 @@ export function openPublishedPorts(docker: DockerApi, log: Log, again: () => voi
     }
     await reflectOwn(plan.block, plan.entries ?? []);
   };
-  const bring = async (plan: NetworkPlan, entries: IngressPort[], isTouched: boolean): Promise<void> => {
+  const bring = async (plan: OverlayPlan, entries: IngressPort[], isTouched: boolean): Promise<void> => {
     const names = await held.hold(entries);
     // Once there were ports, keep the rules: connections of a removed service may still end in order.
     const isUsed = entries.length > 0 || plan.backends !== undefined || before !== undefined;
-    const open = entries.filter((entry) => names.has(portName(entry)));
+    const open = entries.filter((entry) => names.has(portWithProtocol(entry)));
     const rules = isUsed
       ? publishedPortRules({ living: before?.living ?? [], ...plan }, open)
       : NFT_DELETE_PORTS;

@@ -10,9 +10,9 @@ import { interfaceAddress } from '../../base/system/address.ts';
 import { errorText } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
 import { acquireProcessLock } from '../../base/system/process-lock.ts';
-import { checkTools } from '../../base/system/tools.ts';
+import { expectNetworkTools } from '../../base/system/tools.ts';
 import type { DockerTarget } from '../engine/docker/connection.ts';
-import { localDocker } from '../engine/engine.ts';
+import { localDockerTarget } from '../engine/engine.ts';
 import { type OverlayDriver, openOverlayDriver } from './network.ts';
 import { type FirewallMonitor, monitorFirewall } from './rule-changes.ts';
 import { readMtu, readRoutedSubnets, type Underlay } from './underlay.ts';
@@ -93,7 +93,7 @@ export async function openOverlayNetwork(options: OverlayNetworkOptions): Promis
 
 async function open(options: OverlayNetworkOptions, path: 'vxlan' | 'host-gw'): Promise<OverlayNetwork> {
   const { settings, name = CLAIM } = options;
-  const docker = localDocker(settings.engine);
+  const docker = localDockerTarget(settings.engine);
   const { advertise } = settings;
   if (!docker)
     throw new NeverHere(
@@ -103,7 +103,7 @@ async function open(options: OverlayNetworkOptions, path: 'vxlan' | 'host-gw'): 
     throw new NeverHere(
       `it needs an IPv4 address at which other hosts reach this one, but ${advertise} is not one`,
     );
-  await checkTools();
+  await expectNetworkTools();
   const taken = await readRoutedSubnets();
   const range = settings.networkRange ?? findFreeRange(taken);
   if (!range)
@@ -144,13 +144,13 @@ const driverOf = (
 /** Removes the remains of an overlay network that this host had. Without root there cannot be any. */
 export async function removeOverlayLeftovers(settings: Settings, log: Log): Promise<void> {
   if (process.getuid?.() !== 0) return;
-  const docker = localDocker(settings.engine);
+  const docker = localDockerTarget(settings.engine);
   const { holder, release } = await acquireProcessLock(CLAIM);
   // Another agent of this machine has an overlay network now.
   if (!docker || holder !== null) return release();
   const changes = monitorFirewall();
   try {
-    await checkTools();
+    await expectNetworkTools();
     // This driver gets no plan, so its key is never used.
     const sealingSeed = new Uint8Array(32);
     const network = driverOf({ settings, sealingSeed, changes, log, report: () => undefined }, docker, []);

@@ -6,8 +6,8 @@
 
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { addressIn, type IpBlock } from '../../../protocol/base/addresses/range.ts';
-import type { NetworkPeer } from '../../../protocol/network/overlay/plan.ts';
+import { addressInBlock, type IpBlock } from '../../../protocol/base/addresses/range.ts';
+import type { OverlayPeer } from '../../../protocol/network/overlay/plan.ts';
 import { probeTcp } from '../mesh/probe.ts';
 import { loadTcpInfoBinding, tcpInfo } from '../mesh/tcp-info.ts';
 
@@ -36,7 +36,7 @@ export type OverlayPathStatus = 'reached' | 'silent' | 'blocked' | 'routed' | 'n
 
 export interface OverlayPathWatch {
   /** sets the hosts to watch; new ones count as reached until a check fails */
-  follow(peers: readonly NetworkPeer[], routed: readonly NetworkPeer[]): void;
+  follow(peers: readonly OverlayPeer[], routed: readonly OverlayPeer[]): void;
   /** blocks of hosts whose containers cannot be reached, sorted */
   lost(): IpBlock[];
   /** blocks of hosts to which large packets are lost, sorted */
@@ -46,7 +46,7 @@ export interface OverlayPathWatch {
 
 /** Starts watching. `changed` is called for every path that is lost or works again. */
 export function watchOverlayPaths(
-  changed: (peer: NetworkPeer, news: OverlayPathStatus) => void,
+  changed: (peer: OverlayPeer, news: OverlayPathStatus) => void,
 ): OverlayPathWatch {
   const watched = new Map<string, AbortController>();
   const lost = new Map<string, IpBlock>();
@@ -58,17 +58,17 @@ export function watchOverlayPaths(
     narrow.delete(key);
   };
 
-  const lose = (key: string, peer: NetworkPeer, news: OverlayPathStatus): void => {
+  const lose = (key: string, peer: OverlayPeer, news: OverlayPathStatus): void => {
     lost.set(key, peer.block);
     changed(peer, news);
   };
 
-  const watch = async (key: string, peer: NetworkPeer, signal: AbortSignal): Promise<void> => {
+  const watch = async (key: string, peer: OverlayPeer, signal: AbortSignal): Promise<void> => {
     const pause = (ms: number) => sleep(ms, undefined, { signal, ref: false });
     const { answerMs, reachedMs, lostMs } = peer.way ? BETWEEN_SITES : WITHIN_SITE;
     await pause(FIRST_MS);
     for (let misses = 0, blamed = 0, largeMisses = 0; ; ) {
-      const outcome = await sendFullPacket({ ...peer, address: addressIn(peer.block, 1) }, answerMs);
+      const outcome = await probePathMtu({ ...peer, address: addressInBlock(peer.block, 1) }, answerMs);
       if (signal.aborted) return;
       misses = outcome === 'silent' ? misses + 1 : 0;
       largeMisses = outcome === 'narrow' ? largeMisses + 1 : 0;
@@ -115,7 +115,7 @@ type MtuProbeResult = 'reached' | 'narrow' | 'silent';
 const FILLER = 0xff;
 
 /** Checks whether a packet of full size reaches the port of another agent (rule V31). */
-export async function sendFullPacket(
+export async function probePathMtu(
   { address, port, mtu }: { address: string; port: number; mtu: number },
   timeoutMs: number,
 ): Promise<MtuProbeResult> {

@@ -21,7 +21,7 @@ export interface PortReservations {
   close(): void;
 }
 
-export const portName = ({ protocol, port }: Port): string => `${port}/${protocol}`;
+export const portWithProtocol = ({ protocol, port }: Port): string => `${port}/${protocol}`;
 
 /** `containerWith`: names the container of this host that has a port, if one has it. */
 export function openPortReservations(
@@ -31,7 +31,7 @@ export function openPortReservations(
   const held = new Map<string, () => void>();
   const faults = new Map<string, string>();
   const take = async (port: Port): Promise<void> => {
-    const name = portName(port);
+    const name = portWithProtocol(port);
     try {
       held.set(name, await bind(port));
       faults.delete(name);
@@ -46,14 +46,14 @@ export function openPortReservations(
   return {
     hold: async (all) => {
       const wanted = all.slice(0, MAX_RESERVED_PORTS);
-      const names = new Set(wanted.map(portName));
+      const names = new Set(wanted.map(portWithProtocol));
       for (const name of faults.keys()) if (!names.has(name)) faults.delete(name);
       for (const [name, release] of held) {
         if (names.has(name)) continue;
         release();
         held.delete(name);
       }
-      await Promise.all(wanted.filter((port) => !held.has(portName(port))).map(take));
+      await Promise.all(wanted.filter((port) => !held.has(portWithProtocol(port))).map(take));
       if (all.length > MAX_RESERVED_PORTS)
         faults.set('more', `only the first ${MAX_RESERVED_PORTS} published ports are open`);
       return new Set(held.keys());

@@ -8,30 +8,30 @@
  * A packet that is on its way through these rules while they are replaced finds their maps empty. Such
  * packets are dropped, so that TCP sends them again.
  */
-import { addressIn, blockCidr, ipBlockOf } from '../../../protocol/base/addresses/range.ts';
+import { addressInBlock, blockCidr, ipBlockOf } from '../../../protocol/base/addresses/range.ts';
 import {
+  BACKEND_LOOPBACK_RANGE,
   BACKEND_PORTS,
-  BACKEND_RANGE,
-  GRPC_PORTS,
-  type LocalBackend,
+  GRPC_BACKEND_PORTS,
+  type LoopbackBackend,
 } from '../../../protocol/network/overlay/backends.ts';
 import type { IngressPort } from '../../../protocol/network/overlay/ingress-ports.ts';
-import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
+import type { OverlayPlan } from '../../../protocol/network/overlay/plan.ts';
 import {
   BRIDGES,
+  MESH_PORT_FWMARK,
   NFT_PORTS_TABLE,
-  PORT_FWMARK,
   quotedList,
   VXLAN_DEVICE,
 } from '../../base/system/link-names.ts';
-import { BLOCK_MASK, nftBlockSet, nftDeleteTable, nftElements } from './nft-text.ts';
+import { NFT_BLOCK_MASK, nftBlockSet, nftDeleteTable, nftElements } from './nft-text.ts';
 import { blockMarkNumber } from './return-routes.ts';
 
 /**
  * Makes one transaction that replaces all rules. `open`: ports that this host may open, since nobody else has
  * them.
  */
-export function publishedPortRules(plan: NetworkPlan, open: readonly IngressPort[]): string {
+export function publishedPortRules(plan: OverlayPlan, open: readonly IngressPort[]): string {
   const own = open.map((entry) => (entry.isSpread ? entry : { ...entry, to: nearest(plan, entry.to) }));
   const portSet = (name: string, hasTasks: boolean): string => {
     const ports = own.filter(({ to }) => to.length > 0 === hasTasks);
@@ -60,8 +60,8 @@ table ip ${NFT_PORTS_TABLE} {
   }
   chain marks {
     type filter hook prerouting priority -150; policy accept;
-    ${fromPeers(plan, 'ct state new', 'ct mark set', (range, block) => PORT_FWMARK + blockMarkNumber(range, block))}
-    ct direction reply ct mark ${PORT_FWMARK + 1}-${PORT_FWMARK + 0xffff} meta mark set ct mark
+    ${fromPeers(plan, 'ct state new', 'ct mark set', (range, block) => MESH_PORT_FWMARK + blockMarkNumber(range, block))}
+    ct direction reply ct mark ${MESH_PORT_FWMARK + 1}-${MESH_PORT_FWMARK + 0xffff} meta mark set ct mark
   }
   chain arriving { type nat hook prerouting priority -110; policy accept; ${LEAD} }
   chain backends {
@@ -69,14 +69,14 @@ table ip ${NFT_PORTS_TABLE} {
   }
   chain departing {
     type nat hook output priority -110; policy accept;
-    ip daddr ${BACKEND_RANGE} tcp dport { ${[...BACKEND_PORTS, ...GRPC_PORTS].join(', ')} } goto backends
+    ip daddr ${BACKEND_LOOPBACK_RANGE} tcp dport { ${[...BACKEND_PORTS, ...GRPC_BACKEND_PORTS].join(', ')} } goto backends
     ${LEAD}
   }
   chain tunnelled { type filter hook prerouting priority -90; policy accept; ${tunnelled(plan)} }
-  chain forward { type filter hook forward priority -20; policy accept; ct mark ${PORT_FWMARK} jump refuse_ended; }
-  chain output { type filter hook output priority -20; policy accept; ${DROP_MISSED} ${endShut(plan)}${endUnhealthy(plan)}ct mark ${PORT_FWMARK} jump refuse_ended; }
+  chain forward { type filter hook forward priority -20; policy accept; ct mark ${MESH_PORT_FWMARK} jump refuse_ended; }
+  chain output { type filter hook output priority -20; policy accept; ${DROP_MISSED} ${endShut(plan)}${endUnhealthy(plan)}ct mark ${MESH_PORT_FWMARK} jump refuse_ended; }
   chain input { type filter hook input priority -20; policy accept; ${DROP_MISSED} meta l4proto . th dport @shut goto refuse; }
-  chain postrouting { type nat hook postrouting priority 80; policy accept; ct mark ${PORT_FWMARK} jump mask; }
+  chain postrouting { type nat hook postrouting priority 80; policy accept; ct mark ${MESH_PORT_FWMARK} jump mask; }
   chain mask {
     ${masks(plan).join('\n    ')}
   }
@@ -89,16 +89,16 @@ export const NFT_DELETE_PORTS = nftDeleteTable('ip', NFT_PORTS_TABLE);
 /**
  * True if the ports are the same, and the only difference is more tasks behind ports that already had tasks.
  */
-export function onlyAddsPortTasks(before: NetworkPlan, now: NetworkPlan): boolean {
-  const portsOf = ({ entries = [], backends = [] }: NetworkPlan) => [...entries, ...backends];
-  const shapeOf = (plan: NetworkPlan): string =>
+export function onlyAddsPortTasks(before: OverlayPlan, now: OverlayPlan): boolean {
+  const portsOf = ({ entries = [], backends = [] }: OverlayPlan) => [...entries, ...backends];
+  const shapeOf = (plan: OverlayPlan): string =>
     JSON.stringify([
       plan.block,
       plan.leased,
       plan.peers,
       portsOf(plan).map(({ to, ...port }) => [port, to.length > 0]),
     ]);
-  const tasksOf = (plan: NetworkPlan) =>
+  const tasksOf = (plan: OverlayPlan) =>
     [plan.living, ...portsOf(plan).map(({ to }) => to)].map((to) => new Set(to));
   const later = tasksOf(now);
   return (
@@ -122,7 +122,7 @@ const DROP_MISSED =
   'ct state new ct status & dnat == 0 meta l4proto . th dport @served fib daddr type local drop;';
 
 /** This host's own tasks, or all if none runs here. */
-function nearest({ block }: NetworkPlan, to: readonly string[]): string[] {
+function nearest({ block }: OverlayPlan, to: readonly string[]): string[] {
   const own = to.filter((address) => ipBlockOf(address) === block);
   return own.length > 0 ? own : [...to];
 }
@@ -139,26 +139,26 @@ function chainOf(entry: IngressPort): string {
 /**
  * Ends the connections that the proxy has opened before a service got its access rule, such as WebSockets.
  */
-function endShut({ backends = [] }: NetworkPlan): string {
+function endShut({ backends = [] }: OverlayPlan): string {
   const shut = backends.flatMap(({ prefix, isShut }) => (isShut ? `${prefix}0-${prefix}9` : []));
   return shut.length === 0
     ? ''
-    : `ct mark ${PORT_FWMARK} ct direction original ct original ip daddr { ${shut.join(', ')} } meta l4proto tcp reject with tcp reset; `;
+    : `ct mark ${MESH_PORT_FWMARK} ct direction original ct original ip daddr { ${shut.join(', ')} } meta l4proto tcp reject with tcp reset; `;
 }
 
 /**
  * Ends the proxy's gRPC connections to unhealthy tasks. One stream would keep such a connection open, and new
  * calls would use it (rule E26).
  */
-function endUnhealthy({ backends = [] }: NetworkPlan): string {
+function endUnhealthy({ backends = [] }: OverlayPlan): string {
   const tasks = new Set(backends.flatMap(({ unhealthy = [] }) => unhealthy));
   if (tasks.size === 0) return '';
-  const isGrpc = `meta l4proto tcp ct original ip daddr ${BACKEND_RANGE} ct original proto-dst { ${GRPC_PORTS.join(', ')} }`;
+  const isGrpc = `meta l4proto tcp ct original ip daddr ${BACKEND_LOOPBACK_RANGE} ct original proto-dst { ${GRPC_BACKEND_PORTS.join(', ')} }`;
   return `ip daddr { ${[...tasks].join(', ')} } ${isGrpc} reject with tcp reset; `;
 }
 
 /** Connections of the proxy go to all tasks in turn, since DNS may lead all visitors to one host. */
-const backendRule = ({ prefix, ...tasks }: LocalBackend): string[] =>
+const backendRule = ({ prefix, ...tasks }: LoopbackBackend): string[] =>
   tasks.to.length === 0 ? [] : [`ip daddr ${prefix}0-${prefix}9 ${handOver('tcp', tasks, 'inc')}`];
 
 function handOver(
@@ -167,7 +167,7 @@ function handOver(
   order: 'random' | 'inc',
 ): string {
   const tasks = to.map((address, at) => `${at} : ${address} . ${targets?.[address] ?? target}`).join(', ');
-  return `ct mark set ${PORT_FWMARK} meta l4proto ${protocol} dnat ip addr . port to numgen ${order} mod ${to.length} map { ${tasks} }`;
+  return `ct mark set ${MESH_PORT_FWMARK} meta l4proto ${protocol} dnat ip addr . port to numgen ${order} mod ${to.length} map { ${tasks} }`;
 }
 
 /**
@@ -175,14 +175,14 @@ function handOver(
  * They identify that host by its MAC address.
  */
 function fromPeers(
-  { peers, range }: NetworkPlan,
+  { peers, range }: OverlayPlan,
   condition: string,
   setting: string,
   numbered: (range: string, block: number) => number,
 ): string {
   if (peers.length === 0) return '';
   const values = peers.map(({ mac, block }) => `${mac} : ${numbered(range, block)}`);
-  const taken = `iifname "${VXLAN_DEVICE}" ip saddr ${BLOCK_MASK} != @blocks ${condition}`;
+  const taken = `iifname "${VXLAN_DEVICE}" ip saddr ${NFT_BLOCK_MASK} != @blocks ${condition}`;
   return `${taken} ${setting} ether saddr map { ${values.join(', ')} } accept
     ${taken} ether saddr { ${peers.map(({ mac }) => mac).join(', ')} } drop`;
 }
@@ -191,21 +191,21 @@ function fromPeers(
  * Sends connections through the tunnel even to hosts with a direct route: only then can the task's host tell
  * which host has forwarded them.
  */
-function tunnelled({ peers, range }: NetworkPlan): string {
+function tunnelled({ peers, range }: OverlayPlan): string {
   const direct = peers.filter(({ path }) => path === 'host-gw');
   if (direct.length === 0) return '';
   const marks = direct.map(
-    ({ block }) => `${blockCidr(block)} : ${PORT_FWMARK + blockMarkNumber(range, block)}`,
+    ({ block }) => `${blockCidr(block)} : ${MESH_PORT_FWMARK + blockMarkNumber(range, block)}`,
   );
-  return `ct mark ${PORT_FWMARK} ct direction original ip saddr ${BLOCK_MASK} != @blocks meta mark set ip daddr map { ${marks.join(', ')} };`;
+  return `ct mark ${MESH_PORT_FWMARK} ct direction original ip saddr ${NFT_BLOCK_MASK} != @blocks meta mark set ip daddr map { ${marks.join(', ')} };`;
 }
 
 /**
  * Applies source NAT to clients whose replies would otherwise not return through this host: this host itself,
  * containers on the task's bridge, and the host that runs the task.
  */
-function masks({ block, peers }: NetworkPlan): string[] {
-  const snat = `snat to ${addressIn(block, 1)}`;
+function masks({ block, peers }: OverlayPlan): string[] {
+  const snat = `snat to ${addressInBlock(block, 1)}`;
   return [
     `fib saddr type local ${snat}`,
     `ip saddr ${blockCidr(block)} ip daddr ${blockCidr(block)} ${snat}`,

@@ -7,14 +7,19 @@
 import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { z } from 'zod';
-import { addressIn, type IpBlock, ipBlockOf, parseRange } from '../../../protocol/base/addresses/range.ts';
-import { BACKEND_RANGE } from '../../../protocol/network/overlay/backends.ts';
-import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
+import {
+  addressInBlock,
+  type IpBlock,
+  ipBlockOf,
+  parseAddressRange,
+} from '../../../protocol/base/addresses/range.ts';
+import { BACKEND_LOOPBACK_RANGE } from '../../../protocol/network/overlay/backends.ts';
+import type { OverlayPlan } from '../../../protocol/network/overlay/plan.ts';
 import {
   BRIDGES,
   IP_ROUTE_PROTO,
-  PORT_FWMARK,
-  PORT_FWMARK_RANGE,
+  MESH_PORT_FWMARK,
+  MESH_PORT_FWMARK_RANGE,
   VXLAN_DEVICE,
   VXLAN_OVERHEAD,
 } from '../../base/system/link-names.ts';
@@ -36,12 +41,12 @@ const KEPT = 'protocol kernel';
  */
 const OWN_PACKETS = [
   `priority ${PRIORITY + 1} nop`,
-  `priority ${PRIORITY - 1} fwmark ${PORT_FWMARK_RANGE} iif lo goto ${PRIORITY + 1}`,
+  `priority ${PRIORITY - 1} fwmark ${MESH_PORT_FWMARK_RANGE} iif lo goto ${PRIORITY + 1}`,
 ];
 
 /** Numbers the hosts for marks, zones and routing tables, which have 16 bits; 0 stands for none. */
 export const blockMarkNumber = (range: string, block: IpBlock): number =>
-  ((block - (parseRange(range)?.first ?? 0)) % 0xffff) + 1;
+  ((block - (parseAddressRange(range)?.first ?? 0)) % 0xffff) + 1;
 
 const links = z.array(z.object({ ifname: z.string(), master: z.string().optional() }));
 const rules = z.array(
@@ -51,14 +56,14 @@ const rules = z.array(
 /**
  * Brings rules and routes to the plan. The tunnel must exist: its routes were deleted with an earlier one.
  */
-export async function programReturnRoutes({ peers, range }: NetworkPlan): Promise<void> {
+export async function programReturnRoutes({ peers, range }: OverlayPlan): Promise<void> {
   const held = await heldRules();
-  const marks = new Map(peers.map((peer) => [PORT_FWMARK + blockMarkNumber(range, peer.block), peer]));
+  const marks = new Map(peers.map((peer) => [MESH_PORT_FWMARK + blockMarkNumber(range, peer.block), peer]));
   const wanted = [...OWN_PACKETS, ...[...marks.keys()].map((mark) => ruleOf(PRIORITY, mark))];
   const lines = [
     ...[...marks].map(
       ([mark, { block, mtu }]) =>
-        `route replace default via ${addressIn(block, 0)} dev ${VXLAN_DEVICE} onlink table ${mark} proto ${IP_ROUTE_PROTO} mtu ${mtu - VXLAN_OVERHEAD}`,
+        `route replace default via ${addressInBlock(block, 0)} dev ${VXLAN_DEVICE} onlink table ${mark} proto ${IP_ROUTE_PROTO} mtu ${mtu - VXLAN_OVERHEAD}`,
     ),
     ...wanted.filter((rule) => !held.includes(rule)).map((rule) => `rule add ${rule} ${KEPT}`),
     ...deletions(held.filter((rule) => !wanted.includes(rule))),
@@ -85,22 +90,22 @@ async function heldRules(): Promise<string[]> {
   return listed.flatMap(({ priority, fwmark, nop }) => {
     const mark = Number(fwmark);
     if (priority === PRIORITY + 1 && nop === null) return `priority ${priority} nop`;
-    if (mark >>> 16 !== PORT_FWMARK >>> 16) return [];
+    if (mark >>> 16 !== MESH_PORT_FWMARK >>> 16) return [];
     if (priority === PRIORITY || priority === FORMER_PRIORITY) return ruleOf(priority, mark);
-    const own = `priority ${priority} fwmark ${PORT_FWMARK_RANGE} iif lo`;
+    const own = `priority ${priority} fwmark ${MESH_PORT_FWMARK_RANGE} iif lo`;
     if (priority === PRIORITY - 1) return `${own} goto ${PRIORITY + 1}`;
     return priority === FORMER_PRIORITY - 1 ? own : [];
   });
 }
 
-const BACKEND_ROUTE = ['local', BACKEND_RANGE, 'dev', 'lo'];
+const BACKEND_ROUTE = ['local', BACKEND_LOOPBACK_RANGE, 'dev', 'lo'];
 
 /**
  * Lets the proxy's connections to backends begin at this host's address in the overlay network, to which all
  * tasks can reply.
  */
-export async function addProxyBackendRoute({ block }: NetworkPlan): Promise<void> {
-  await execTool('ip', ['route', 'replace', ...BACKEND_ROUTE, 'src', addressIn(block, 1)]);
+export async function addProxyBackendRoute({ block }: OverlayPlan): Promise<void> {
+  await execTool('ip', ['route', 'replace', ...BACKEND_ROUTE, 'src', addressInBlock(block, 1)]);
 }
 
 export async function removeReturnRoutes(): Promise<void> {

@@ -16,7 +16,7 @@ export interface NftChain {
 export const readNftChains = async (): Promise<NftChain[]> =>
   parseNftChains(await execTool('nft', ['-s', '-t', 'list', 'ruleset']));
 
-export const isOurChain = ({ table }: NftChain): boolean =>
+export const isOurNftChain = ({ table }: NftChain): boolean =>
   [NFT_TABLE, NFT_PORTS_TABLE, NFT_SERVICE_IP_TABLE].includes(table.split(' ')[1] ?? '');
 
 /** Lists the chains in the output of `nft list ruleset`. */

@@ -2,8 +2,8 @@
  * Finds rules of other programs that the fast path would skip. A host with such rules takes no fast path, so
  * that they still apply.
  */
-import { contains, parseSubnet } from '../../../protocol/base/addresses/subnet.ts';
-import { isOurChain, type NftChain } from './ruleset.ts';
+import { parseSubnet, subnetContains } from '../../../protocol/base/addresses/subnet.ts';
+import { isOurNftChain, type NftChain } from './ruleset.ts';
 
 /** Netfilter hooks on the slow path between a container and the tunnel, by nftables family. */
 const HOOKS: Readonly<Record<string, readonly string[]>> = {
@@ -54,7 +54,7 @@ export function chainSkippedByFastPath(chains: readonly NftChain[], range: strin
   };
   return chains.find((chain) => {
     const isOnTheWay = HOOKS[chain.table.split(' ')[0] ?? '']?.includes(chain.hook ?? '');
-    if (!isOnTheWay || isOurChain(chain)) return false;
+    if (!isOnTheWay || isOurNftChain(chain)) return false;
     const outcome = outcomeOf(chain);
     return outcome === 'acts' || (outcome === 'returns' && chain.isDropping);
   });
@@ -68,5 +68,5 @@ function returnsAll(rule: string, range: string): boolean {
   const [whole, senders = '0.0.0.0/0'] = /^(?:ip saddr (\S+) )?(?:counter )?return$/.exec(rule) ?? [];
   const [outer, inner] = [parseSubnet(senders), parseSubnet(range)];
   if (whole === undefined || !outer || !inner) return false;
-  return outer.mask <= inner.mask && contains(outer, inner.address);
+  return outer.mask <= inner.mask && subnetContains(outer, inner.address);
 }

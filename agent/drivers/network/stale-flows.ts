@@ -6,7 +6,7 @@
 import { networkInterfaces } from 'node:os';
 import type { IngressPort } from '../../../protocol/network/overlay/ingress-ports.ts';
 import { errorText } from '../../base/system/error-text.ts';
-import { PORT_FWMARK } from '../../base/system/link-names.ts';
+import { MESH_PORT_FWMARK } from '../../base/system/link-names.ts';
 import type { Log } from '../../base/system/log.ts';
 import { execTool } from '../../base/system/tools.ts';
 import { deleteFlows, type FlowTuple } from './conntrack.ts';
@@ -68,7 +68,7 @@ function deleteStaleFlows(udp: readonly IngressPort[], living: readonly string[]
     const asked = entryAt(original);
     if (asked) return !serves(asked, reply);
     // The port is no longer published.
-    if (mark === PORT_FWMARK) return true;
+    if (mark === MESH_PORT_FWMARK) return true;
     // A task has sent first, and its source was masqueraded to the published port. The client's datagrams
     // count as replies.
     const answered = entryAt(reply);

@@ -4,9 +4,9 @@
  */
 import type { IpBlock } from '../../../protocol/base/addresses/range.ts';
 import { sameValue } from '../../../protocol/base/wire/same.ts';
-import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
+import type { OverlayPlan } from '../../../protocol/network/overlay/plan.ts';
 import type { VipTranslation } from '../../../protocol/network/overlay/translations.ts';
-import { hasLegacyTables } from '../../base/system/accept-rules.ts';
+import { hasLegacyIptables } from '../../base/system/accept-rules.ts';
 import { errorText } from '../../base/system/error-text.ts';
 import { NFT_SERVICE_IP_TABLE, NFT_TABLE } from '../../base/system/link-names.ts';
 import { execTool } from '../../base/system/tools.ts';
@@ -20,7 +20,7 @@ import { type FastPathDevices, listContainerVeths, readFastPathDevices } from '.
 
 export interface NftTables {
   /** brings the tables to the plan; starts no process if it would write the same rules again */
-  program(plan: NetworkPlan): Promise<void>;
+  program(plan: OverlayPlan): Promise<void>;
   /** reads the devices again, for the next `program` */
   rewire(block: IpBlock): Promise<void>;
   /**
@@ -78,7 +78,7 @@ export function openNftTables(again: () => void): NftTables {
     refusal = errorText(error);
   };
   /** Returns the translations to load. Undefined: the kernel keeps those that it has. */
-  const dueTranslations = ({ translations }: NetworkPlan): readonly VipTranslation[] | undefined => {
+  const dueTranslations = ({ translations }: OverlayPlan): readonly VipTranslation[] | undefined => {
     clearTimeout(putOff);
     putOff = undefined;
     if (!translations || !translated) return translations;
@@ -88,7 +88,7 @@ export function openNftTables(again: () => void): NftTables {
     putOff = setTimeout(again, wait).unref();
     return undefined;
   };
-  const program = async (plan: NetworkPlan): Promise<void> => {
+  const program = async (plan: OverlayPlan): Promise<void> => {
     const used = wiring && veto === null ? withoutGone(wiring) : null;
     const rules =
       firewallRules(plan, undefined, mac, links.follow(plan.residents)) +
@@ -136,7 +136,7 @@ export function openNftTables(again: () => void): NftTables {
       veto = skipped
         ? `this host has its own firewall rules, which the fast path would skip (see \`nft list chain ${skipped.table} ${skipped.name}\`)`
         : null;
-      if (hasLegacyTables())
+      if (hasLegacyIptables())
         veto = 'this host uses iptables-legacy, whose firewall rules the fast path would skip';
       const has = (family: string): boolean => chains.some(({ table }) => table === `${family} ${NFT_TABLE}`);
       const hadShortcut = hasShortcut;

@@ -5,7 +5,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type IpBlock, ipBlockOf } from '../../../protocol/base/addresses/range.ts';
-import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
+import type { OverlayPlan } from '../../../protocol/network/overlay/plan.ts';
 import { containersBehindVips } from '../../../protocol/network/overlay/translations.ts';
 import { errorText } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
@@ -35,7 +35,7 @@ export const checkTcpCleanupSupport = (): Promise<string[]> =>
   );
 
 /** Returns the function to call whenever the rules of a plan are loaded. It works in the background. */
-export function createTcpFlowCleaner(log: Log): (plan: NetworkPlan) => void {
+export function createTcpFlowCleaner(log: Log): (plan: OverlayPlan) => void {
   let fault = '';
   const fail = (error: unknown): void => {
     if (fault !== faultOf(error)) log('warn', faultOf(error));
@@ -52,7 +52,7 @@ export function servingAddresses({
   translations = [],
   entries = [],
   backends = [],
-}: NetworkPlan): Set<string> {
+}: OverlayPlan): Set<string> {
   const ofPorts = [...entries, ...backends].flatMap(({ to }) => to);
   return new Set([...translations.flatMap(containersBehindVips), ...ofPorts]);
 }
@@ -61,7 +61,7 @@ export function servingAddresses({
  * Deletes unanswered flows to tasks that have left. Connection tracking sends each repeated SYN to the same
  * task as the first; without its entry, the current rules choose again.
  */
-function followTasks(fail: (error: unknown) => void): (plan: NetworkPlan) => void {
+function followTasks(fail: (error: unknown) => void): (plan: OverlayPlan) => void {
   let before = new Set<string>();
   let gone = new Set<string>();
   const forget = (): void => {
@@ -96,7 +96,7 @@ async function probe(
 /** `resting`: the container gets no new connections, but the firewall lets its open ones pass. */
 type Standing = 'serving' | 'unhealthy' | 'resting' | 'gone';
 
-function standingsIn(plan: NetworkPlan): Map<string, Standing> {
+function standingsIn(plan: OverlayPlan): Map<string, Standing> {
   const { living = [], circles, backends = [] } = plan;
   const standings = new Map<string, Standing>();
   for (const task of [...living, ...circles.flatMap(({ members }) => members)])
@@ -111,7 +111,7 @@ function standingsIn(plan: NetworkPlan): Map<string, Standing> {
  * container has gone or turned unhealthy, and when its address serves again, since a new container may have
  * it by then.
  */
-function followContainers(fail: (error: unknown) => void): (plan: NetworkPlan) => void {
+function followContainers(fail: (error: unknown) => void): (plan: OverlayPlan) => void {
   /** the containers that have served, until they are gone */
   const followed = new Map<string, Standing>();
   const lastClients = openLastClients();
@@ -187,7 +187,7 @@ function openLastClients() {
   };
 }
 
-function followHosts(fail: (error: unknown) => void): (plan: NetworkPlan) => void {
+function followHosts(fail: (error: unknown) => void): (plan: OverlayPlan) => void {
   /** the boot of the host of each block; null: it has failed */
   const boots = new Map<IpBlock, number | null | undefined>();
   return ({ leased, peers, block: own }) => {

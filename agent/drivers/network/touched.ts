@@ -5,7 +5,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { hasLegacyTables } from '../../base/system/accept-rules.ts';
+import { hasLegacyIptables } from '../../base/system/accept-rules.ts';
 import { IP_ROUTE_PROTO, OVERLAY_DEVICES } from '../../base/system/link-names.ts';
 import type { FirewallMonitor } from './rule-changes.ts';
 import type { Underlay } from './underlay.ts';
@@ -36,7 +36,7 @@ export function watchKernelChanges(
   const isMoved = changeOf(() => `${underlay.address()} ${underlay.mtu()}`);
   const isRelinked = changeOf(linkTraces);
   const isInFlux = changeOf(() => listContainerVeths().join());
-  const isLegacyNew = changeOf(() => (hasLegacyTables() ? 'legacy' : ''));
+  const isLegacyNew = changeOf(() => (hasLegacyIptables() ? 'legacy' : ''));
   let wasInFlux = false;
   let looks = 0;
   return {

@@ -5,8 +5,8 @@
  * Connection tracking keeps a UDP flow with its first task for as long as packets come. So each task has a
  * zone for such flows, and a flow that is led to another task counts as a new one.
  */
-import { addressIn, blockCidr, type IpBlock } from '../../../protocol/base/addresses/range.ts';
-import { SERVICE_RANGE, serviceAddressIn } from '../../../protocol/base/addresses/service-block.ts';
+import { addressInBlock, blockCidr, type IpBlock } from '../../../protocol/base/addresses/range.ts';
+import { SERVICE_IP_RANGE, serviceAddressIn } from '../../../protocol/base/addresses/service-block.ts';
 import { hash32 } from '../../../protocol/base/random.ts';
 import { sameValue } from '../../../protocol/base/wire/same.ts';
 import { containersBehindVips, type VipTranslation } from '../../../protocol/network/overlay/translations.ts';
@@ -53,7 +53,7 @@ table ip ${NFT_SERVICE_IP_TABLE} {
 function rulesOf(step: Step, translations: readonly VipTranslation[]): string {
   const { name, hook, statement, type, argumentFor } = step;
   const slots = translations.flatMap(({ block, slots }) =>
-    slots.map(([number, task]) => `${addressIn(block, number)} : ${argumentFor(task)}`),
+    slots.map(([number, task]) => `${addressInBlock(block, number)} : ${argumentFor(task)}`),
   );
   const served = translations.filter(({ to }) => to.length > 0);
   const chainOf = (block: IpBlock): string => `${name}_${block}`;
@@ -63,7 +63,7 @@ function rulesOf(step: Step, translations: readonly VipTranslation[]): string {
   ${served.map((one) => `chain ${chainOf(one.block)} { ${anyTask(step, one)}; }`).join('\n  ')}
   chain ${name} {
     ${hook}
-    ip daddr != ${SERVICE_RANGE} accept
+    ip daddr != ${SERVICE_IP_RANGE} accept
     iifname != { ${quotedList(BRIDGES)} } accept
     ${statement} ip daddr map @slot_${name}
     ip daddr @slot_${name} accept

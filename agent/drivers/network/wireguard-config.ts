@@ -1,8 +1,8 @@
 /** Writes WireGuard's configuration, and reads what the device holds of it. */
 import { hkdfSync } from 'node:crypto';
-import { addressIn, type IpBlock } from '../../../protocol/base/addresses/range.ts';
+import { addressInBlock, type IpBlock } from '../../../protocol/base/addresses/range.ts';
 import { WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
-import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
+import type { OverlayPlan } from '../../../protocol/network/overlay/plan.ts';
 import { publicKeyOf } from '../../base/keys/node-crypto.ts';
 
 /** Keeps the way through a NAT router open. It also makes a new peer begin the handshake at once. */
@@ -34,7 +34,7 @@ export interface WireGuardPeer {
   end: string;
 }
 
-export const wireGuardPeers = ({ peers, isBehindNat }: NetworkPlan): WireGuardPeer[] =>
+export const wireGuardPeers = ({ peers, isBehindNat }: OverlayPlan): WireGuardPeer[] =>
   peers.flatMap(({ block, address, way, isWaiting = false, encryption }) => {
     if (!encryption?.key) return [];
     return {
@@ -43,7 +43,7 @@ export const wireGuardPeers = ({ peers, isBehindNat }: NetworkPlan): WireGuardPe
       address: way === 'tunnel' ? null : address,
       keepaliveS: isBehindNat && way === 'public' ? BEHIND_NAT_KEEPALIVE_S : KEEPALIVE_S,
       isWaiting,
-      end: `${addressIn(block, 0)}/32`,
+      end: `${addressInBlock(block, 0)}/32`,
     };
   });
 
@@ -52,7 +52,7 @@ export const wireGuardPeers = ({ peers, isBehindNat }: NetworkPlan): WireGuardPe
  * session with this host (rule X7), and one that turns out to be behind NAT is not at the address that was
  * written for it.
  */
-export function outdatedPeers(
+export function wireGuardPeersToReset(
   before: readonly WireGuardPeer[],
   peers: readonly WireGuardPeer[],
 ): WireGuardPeer[] {

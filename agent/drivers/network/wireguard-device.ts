@@ -6,7 +6,7 @@ import { connect } from 'node:net';
 import { INSTALL_WIREGUARD_ADVICE } from '../../../protocol/base/words/encryption.ts';
 import { errorText } from '../../base/system/error-text.ts';
 import { WIREGUARD_DEVICE } from '../../base/system/link-names.ts';
-import { execTool, isInstalled, ToolTimedOut } from '../../base/system/tools.ts';
+import { execTool, isToolInstalled, ToolTimedOut } from '../../base/system/tools.ts';
 import { applyWireGuardConfig, type WireGuardOptions } from './wireguard-file.ts';
 
 const FOLDER = `/sys/class/net/${WIREGUARD_DEVICE}`;
@@ -34,8 +34,8 @@ export function wireGuardDetector(options: WireGuardOptions): (fresh?: boolean) 
   let tried = { at: Number.NEGATIVE_INFINITY, hadGo: false };
   const next = async (before: WireGuardSupport | undefined, fresh: boolean): Promise<WireGuardSupport> => {
     if (before && 'driver' in before) return before;
-    if (!isInstalled('wg')) return MISSING;
-    const hadGo = isInstalled('wireguard-go');
+    if (!isToolInstalled('wg')) return MISSING;
+    const hadGo = isToolInstalled('wireguard-go');
     // A kernel does not get WireGuard by itself, so only a new program or a command is worth another trial.
     const isDue =
       before === MISSING ? tried.at < 0 || hadGo !== tried.hadGo : performance.now() - tried.at > AGAIN_MS;
@@ -77,7 +77,7 @@ async function makeTrial(): Promise<WireGuardBackend | null> {
     return 'kernel';
   } catch (error) {
     if (error instanceof ToolTimedOut) throw error;
-    if (!isInstalled('wireguard-go') || !existsSync('/dev/net/tun')) return null;
+    if (!isToolInstalled('wireguard-go') || !existsSync('/dev/net/tun')) return null;
     await createWireGuardDevice('wireguard-go', TRIAL);
     return 'wireguard-go';
   }

@@ -4,9 +4,9 @@
  */
 
 import { z } from 'zod';
-import { addressIn, type IpBlock } from '../../../protocol/base/addresses/range.ts';
+import { addressInBlock, type IpBlock } from '../../../protocol/base/addresses/range.ts';
 import { WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
-import { type NetworkPlan, WIREGUARD_OVERHEAD_BYTES } from '../../../protocol/network/overlay/plan.ts';
+import { type OverlayPlan, WIREGUARD_OVERHEAD_BYTES } from '../../../protocol/network/overlay/plan.ts';
 import type { HostOverlay } from '../../../protocol/network/overlay/state.ts';
 import { errorText } from '../../base/system/error-text.ts';
 import { IP_ROUTE_PROTO, WIREGUARD_DEVICE } from '../../base/system/link-names.ts';
@@ -16,12 +16,12 @@ import { usesWireGuard } from './encrypted-rules.ts';
 import { runIpBatch } from './links.ts';
 import type { Underlay } from './underlay.ts';
 import {
-  outdatedPeers,
   parseWireGuardDump,
   type WireGuardKeys,
   type WireGuardPeer,
   wireGuardConfig,
   wireGuardPeers,
+  wireGuardPeersToReset,
 } from './wireguard-config.ts';
 import {
   createWireGuardDevice,
@@ -46,7 +46,7 @@ export interface WireGuard {
    * Brings the device to the plan. Never throws: the tunnel must lead to WireGuard even when that is down
    * (rule X3).
    */
-  program(plan: NetworkPlan, isTouched: boolean): Promise<void>;
+  program(plan: OverlayPlan, isTouched: boolean): Promise<void>;
   /**
    * Configures a trial device, unless that has worked before. Resolves with what this host lacks, or null.
    */
@@ -85,7 +85,7 @@ export function openWireGuard(
     timer = setTimeout(look, ms).unref();
   };
 
-  const bring = async (able: WireGuardSupport, plan: NetworkPlan, isTouched: boolean): Promise<void> => {
+  const bring = async (able: WireGuardSupport, plan: OverlayPlan, isTouched: boolean): Promise<void> => {
     if ('lack' in able) throw new Error(`this host has ${lackHere(able)}`);
     const { driver } = able;
     const peers = wireGuardPeers(plan);
@@ -171,7 +171,7 @@ async function configure(
     parseWireGuardDump(await execTool('wg', ['show', WIREGUARD_DEVICE, 'dump']), keys, peers);
   const held = isNew ? null : await read();
   if (held?.isRight) return held.greeted;
-  for (const { key } of outdatedPeers(before, peers))
+  for (const { key } of wireGuardPeersToReset(before, peers))
     await execTool('wg', ['set', WIREGUARD_DEVICE, 'peer', key, 'remove']);
   await applyWireGuardConfig(WIREGUARD_DEVICE, wireGuardConfig(keys, peers), options);
   return (await read()).greeted;
@@ -188,7 +188,7 @@ async function route(block: IpBlock, mtu: number, peers: readonly WireGuardPeer[
   const questions = `address show dev ${WIREGUARD_DEVICE}\nroute show dev ${WIREGUARD_DEVICE}\n`;
   const answers = (await execTool('ip', ['-json', '-4', '-batch', '-'], questions)).trim().split('\n');
   const [addresses, ways] = answers.map((line): unknown => JSON.parse(line));
-  const own = addressIn(block, 0);
+  const own = addressInBlock(block, 0);
   const former = devices
     .parse(addresses)
     .flatMap(({ addr_info }) => addr_info.filter(({ local }) => local !== own));

@@ -4,8 +4,8 @@
  */
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
-import { addressIn, type IpBlock } from '../../../protocol/base/addresses/range.ts';
-import { OVERLAY_DEVICES, PROBE_VETH_PREFIX, VXLAN_DEVICE } from '../../base/system/link-names.ts';
+import { addressInBlock, type IpBlock } from '../../../protocol/base/addresses/range.ts';
+import { FIREWALL_CHECK_VETH_PREFIX, OVERLAY_DEVICES, VXLAN_DEVICE } from '../../base/system/link-names.ts';
 import { execTool } from '../../base/system/tools.ts';
 
 export interface FastPathDevices {
@@ -36,7 +36,9 @@ export async function readFastPathDevices(block: IpBlock): Promise<FastPathDevic
   const all = devices.parse(JSON.parse(await execTool('ip', ['-json', 'address', 'show'])));
   const ours = all.filter(({ ifname }) => OVERLAY_DEVICES.includes(ifname));
   const tunnel = ours.find(({ ifname }) => ifname === VXLAN_DEVICE);
-  const bridge = ours.find(({ addr_info }) => addr_info.some(({ local }) => local === addressIn(block, 1)));
+  const bridge = ours.find(({ addr_info }) =>
+    addr_info.some(({ local }) => local === addressInBlock(block, 1)),
+  );
   if (!tunnel || !bridge) return null;
   const links = all.filter(({ master, ifname }) => master === bridge.ifname && isOfContainer(ifname));
   return {
@@ -49,7 +51,7 @@ export async function readFastPathDevices(block: IpBlock): Promise<FastPathDevic
 }
 
 const isOfContainer = (device: string): boolean =>
-  /^veth\w+$/.test(device) && !device.startsWith(PROBE_VETH_PREFIX);
+  /^veth\w+$/.test(device) && !device.startsWith(FIREWALL_CHECK_VETH_PREFIX);
 
 /** Lists the links of containers on any bridge, without starting a process. */
 export const listContainerVeths = (): string[] =>

@@ -1,15 +1,15 @@
 /** Sends one message to one target, in one try. */
 import type { AlertMessage, AlertTarget } from '../../../protocol/base/contract/notify.ts';
-import { DeliveryRefused, deliveryErrorText } from './fault.ts';
+import { AlertRefused, deliveryErrorText } from './fault.ts';
 import { sendWebhook } from './http.ts';
-import { ALERT_BUILDERS } from './requests.ts';
+import { ALERT_REQUEST_BUILDERS } from './requests.ts';
 
 const TIMEOUT_MS = 10_000;
 /** A mail server may check a mail before it confirms it. */
 const MAIL_MS = 90_000;
 
 /** `warning`: only some recipients got the message. No text contains any part of the address. */
-export type DeliveryResult =
+export type AlertDeliveryResult =
   { ok: true; warning?: string } | { ok: false; error: string; retryAfterMs?: number };
 
 /** Never throws. `stop` ends the try before its timeout. */
@@ -17,24 +17,24 @@ export async function deliverAlert(
   target: AlertTarget,
   message: AlertMessage,
   stop?: AbortSignal,
-): Promise<DeliveryResult> {
+): Promise<AlertDeliveryResult> {
   const ms = target.kind === 'mail' ? MAIL_MS : TIMEOUT_MS;
   const timeout = AbortSignal.timeout(ms);
   const signal = stop ? AbortSignal.any([stop, timeout]) : timeout;
   const sendOnce = async (one: AlertMessage): Promise<string | null | undefined> =>
     target.kind === 'mail'
       ? (await import('./mail.ts')).sendAlertMail(target, one, signal)
-      : sendWebhook(new URL(target.url), ALERT_BUILDERS[target.kind](one), signal).then(() => null);
+      : sendWebhook(new URL(target.url), ALERT_REQUEST_BUILDERS[target.kind](one), signal).then(() => null);
   try {
     // A message that is refused for its text would hold up all later ones.
     const warning = await sendOnce(message).catch((error) =>
-      error instanceof DeliveryRefused && error.isOfText && hasDetails(message)
+      error instanceof AlertRefused && error.isOfText && hasDetails(message)
         ? sendOnce(titleAlone(message))
         : Promise.reject(error),
     );
     return { ok: true, ...(warning && { warning }) };
   } catch (error) {
-    if (error instanceof DeliveryRefused)
+    if (error instanceof AlertRefused)
       return { ok: false, error: error.message, ...(error.waitMs > 0 && { retryAfterMs: error.waitMs }) };
     return {
       ok: false,

@@ -7,7 +7,7 @@
  * A delivery error with a message that shoal has written. `waitMs`: the pause that the receiver asks for.
  * `isOfText`: the receiver rejected this content, and may accept another message.
  */
-export class DeliveryRefused extends Error {
+export class AlertRefused extends Error {
   readonly waitMs: number;
   readonly isOfText: boolean;
 

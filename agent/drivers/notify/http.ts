@@ -2,7 +2,7 @@
 import { request as httpRequest, type IncomingMessage, STATUS_CODES } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { ALERT_DIAL_OPTIONS } from './connect.ts';
-import { DeliveryRefused } from './fault.ts';
+import { AlertRefused } from './fault.ts';
 
 const MAX_WAIT_MS = 3_600_000;
 
@@ -33,7 +33,7 @@ export async function sendWebhook(
   const { statusCode: status = 0 } = answer;
   if (status >= 200 && status < 300) return;
   const words = `${status} ${STATUS_CODES[status] ?? ''}`.trim();
-  throw new DeliveryRefused(
+  throw new AlertRefused(
     `its server answered ${words}${adviceFor(status)}`,
     waitOf(answer),
     [400, 413, 422].includes(status),

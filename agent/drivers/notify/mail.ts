@@ -7,7 +7,7 @@ import { createTransport } from 'nodemailer';
 import type { AlertMessage, AlertTarget } from '../../../protocol/base/contract/notify.ts';
 import { settledWithin, withTimeout } from '../../base/waiting.ts';
 import { ALERT_DIAL_OPTIONS } from './connect.ts';
-import { DeliveryRefused } from './fault.ts';
+import { AlertRefused } from './fault.ts';
 import { alertTitle, longAlertBody } from './text.ts';
 
 const CONNECT_MS = 10_000;
@@ -38,7 +38,7 @@ export async function sendAlertMail(
   try {
     connection.on('error', () => undefined);
     const connected = once(connection, secure ? 'secureConnect' : 'connect', { signal });
-    if (!(await settledWithin(connected, CONNECT_MS))) throw new DeliveryRefused(NO_CONNECTION);
+    if (!(await settledWithin(connected, CONNECT_MS))) throw new AlertRefused(NO_CONNECTION);
     await connected;
     const security = { secure, secured: secure, ignoreTLS, requireTLS: !!auth && !ignoreTLS };
     // Relays refuse the default greeting of a host whose name has no dot.
@@ -77,16 +77,16 @@ const REFUSED: Record<string, string> = {
 };
 
 /** nodemailer replaces the code of a socket's error, so only the text tells of a certificate. */
-function refusalOf(error: unknown): DeliveryRefused | null {
+function refusalOf(error: unknown): AlertRefused | null {
   const { code, responseCode, message } = Object(error);
   if (['ESOCKET', 'ETLS'].includes(code) && /certificate/i.test(message))
-    return new DeliveryRefused(
+    return new AlertRefused(
       'the certificate of its server is not valid: give the agents its CA with NODE_EXTRA_CA_CERTS, or add ?tls=off to send in plain text',
     );
   const hasCode = Number.isInteger(responseCode);
   const words = REFUSED[code] ?? (hasCode ? 'its server refused the connection' : undefined);
   if (!words) return null;
-  return new DeliveryRefused(
+  return new AlertRefused(
     hasCode ? `${words} (SMTP ${responseCode})` : words,
     0,
     code === 'EMESSAGE' && responseCode >= 500,

@@ -62,7 +62,7 @@ function discord(message: AlertMessage): WebhookRequest {
   return json({ content, allowed_mentions: { parse: [] }, flags: SUPPRESS_EMBEDS });
 }
 
-export const ALERT_BUILDERS: Record<
+export const ALERT_REQUEST_BUILDERS: Record<
   Exclude<AlertTargetKind, 'mail'>,
   (message: AlertMessage) => WebhookRequest
 > = {

@@ -70,7 +70,7 @@ function mailFault(url: URL, { to = [], from }: Given): string | null {
 }
 
 /** Returns warnings about a target: a loopback address, or no encryption. */
-export function targetWarnings({ url: address }: AlertTarget): string[] {
+export function alertTargetWarnings({ url: address }: AlertTarget): string[] {
   const url = new URL(address);
   const isLocal = /^(localhost|127\.[\d.]+|\[::1\])$/.test(url.hostname);
   const isPlain = url.protocol === 'http:' || (isMail(url) && url.search !== '');

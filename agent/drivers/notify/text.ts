@@ -2,7 +2,7 @@
 
 import type { AlertItem, AlertMessage } from '../../../protocol/base/contract/notify.ts';
 import { isCommandOfFixes } from '../../../protocol/base/formats/problem-groups.ts';
-import { shorten } from '../../../protocol/base/text/shorten.ts';
+import { elideMiddle } from '../../../protocol/base/text/shorten.ts';
 import { describeFixEffect } from '../../../protocol/base/words/fixes.ts';
 
 const FIELD_CHARACTERS = 400;
@@ -14,7 +14,10 @@ const MAX_ITEMS = 100;
  * of the alert or a header.
  */
 const line = (text: string, most = FIELD_CHARACTERS): string =>
-  shorten(text.replace(/[\p{Cc}\p{Zl}\p{Zp}\u202a-\u202e\u2066-\u2069]+/gu, ' ').trim(), most).toWellFormed();
+  elideMiddle(
+    text.replace(/[\p{Cc}\p{Zl}\p{Zp}\u202a-\u202e\u2066-\u2069]+/gu, ' ').trim(),
+    most,
+  ).toWellFormed();
 
 function headOf({ state, severity, text }: AlertItem): string {
   const firing = severity === 'critical' ? 'Critical' : 'Warning';

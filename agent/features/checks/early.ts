@@ -33,7 +33,7 @@ const DOCKER_GRACE_MS = 10_000;
 const ORDERLY_ENDS = [0, 130, 143];
 
 /** What the early checks of one container have found. */
-export interface EarlyCheckResult {
+export interface EarlyHealthResult {
   hasPassed?: true;
   hasClosedPort?: true;
   lastCheckAt?: number;
@@ -45,11 +45,11 @@ interface Starting extends Pick<WatchedContainer, 'container' | 'isPaused' | 'si
   readPorts: ReadListeningPorts;
 }
 
-export async function runEarlyCheck(
+export async function runEarlyHealthCheck(
   engine: Engine,
   subject: Starting,
   plan: EarlyHealthCheck,
-  result: EarlyCheckResult,
+  result: EarlyHealthResult,
 ): Promise<void> {
   const { container, signal, isStarting, isPaused, readPorts } = subject;
   const timeoutMs = nanosToMs(container.healthcheck?.Timeout) || DOCKER_TIMEOUT_MS;
@@ -126,7 +126,7 @@ async function succeeds(
  * Docker has a result and the grace period is over. Any other end after a pass is a crash of its own.
  */
 export function mayCheckHaveKilled(
-  { lastCheckAt, hasPassed }: EarlyCheckResult,
+  { lastCheckAt, hasPassed }: EarlyHealthResult,
   before: ObservedContainer,
   ended: ObservedContainer,
 ): boolean {

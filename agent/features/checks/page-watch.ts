@@ -3,17 +3,17 @@
  */
 
 import {
-  isPageServed,
-  isPageWorking,
-  isSameResponse,
+  type FrontPageProbes,
+  type FrontPageResponse,
+  isFrontPageServed,
+  isFrontPageWorking,
+  isSamePageResponse,
   NO_HTTP_STATUS,
-  type PageProbes,
-  type PageResponse,
 } from '../../../protocol/base/formats/probed.ts';
 import type { Millis } from '../../../protocol/base/time.ts';
-import type { PageTarget } from '../../../protocol/views/queries/front-pages.ts';
-import type { ProbePlan } from '../../../protocol/views/queries/probed.ts';
-import { judgeFrontPage, PAGE_TIMEOUT_MS, PORT_PAGE_TIMEOUT_MS } from '../domains/front-page.ts';
+import type { FrontPageRequest } from '../../../protocol/views/queries/front-pages.ts';
+import type { FrontPageProbePlan } from '../../../protocol/views/queries/probed.ts';
+import { FRONT_PAGE_TIMEOUT_MS, judgeFrontPage, PORT_FRONT_PAGE_TIMEOUT_MS } from '../domains/front-page.ts';
 
 /**
  * The first pauses after a change are short, since a gateway may reach the new version of its backend only
@@ -38,21 +38,21 @@ const MIN_ERRORS: Record<number, number> = { 500: 2, 502: 11 };
 
 export interface FrontPageWatch {
   /** the result that the container's claim publishes */
-  probed: PageProbes;
+  probed: FrontPageProbes;
   /** the result of the task that this one replaces */
-  inherited: PageProbes | undefined;
+  inherited: FrontPageProbes | undefined;
   dueAt: Millis;
   isBusy?: boolean;
   /**
    * the probes since the plan's key changed: the number of rounds, and each page's last answer with how often
    * it came in a row
    */
-  series?: { key: number; rounds: number; runs: { answer: PageResponse; count: number }[] };
+  series?: { key: number; rounds: number; runs: { answer: FrontPageResponse; count: number }[] };
 }
 
-export async function probePagesIfDue(
+export async function probeFrontPagesIfDue(
   watch: FrontPageWatch,
-  plan: ProbePlan | null,
+  plan: FrontPageProbePlan | null,
   now: Millis,
   judge = judgeFrontPage,
 ): Promise<void> {
@@ -69,17 +69,21 @@ export async function probePagesIfDue(
   series.rounds += 1;
   const asked = plan.pages().map(async (page, at) => {
     const before = baselineOf(watch, plan, page);
-    const hasWorked = before !== undefined && isPageWorking(before) && !plan.isRollback;
-    const firstMs = page.route ? PAGE_TIMEOUT_MS : PORT_PAGE_TIMEOUT_MS;
+    const hasWorked = before !== undefined && isFrontPageWorking(before) && !plan.isRollback;
+    const firstMs = page.route ? FRONT_PAGE_TIMEOUT_MS : PORT_FRONT_PAGE_TIMEOUT_MS;
     const ms = watch.probed.key === key ? LATE_ANSWER_MS : firstMs;
     const answer = await judge(`${plan.address}:${page.port}`, page, hasWorked, ms);
     const run = series.runs[at];
-    const count = run && isSameResponse(run.answer, answer) ? run.count + 1 : 1;
+    const count = run && isSamePageResponse(run.answer, answer) ? run.count + 1 : 1;
     series.runs[at] = { answer, count };
     const known = watch.probed.pages.find(({ url }) => url === page.url)?.answer;
     const lasting = lastingAnswer(answer, count, known);
     return {
-      result: { url: page.url, answer: known && isSameResponse(known, lasting) ? known : lasting, before },
+      result: {
+        url: page.url,
+        answer: known && isSamePageResponse(known, lasting) ? known : lasting,
+        before,
+      },
       isInDoubt: !lasting.flaw && (answer.flaw !== undefined || answer.status === 500),
       pauseMs: pauseAfter(answer.flaw ? answer : lasting, count),
     };
@@ -95,24 +99,29 @@ export async function probePagesIfDue(
 /** Returns the page's answer under the last earlier release that served it. */
 function baselineOf(
   { probed, inherited }: FrontPageWatch,
-  { release }: ProbePlan,
-  page: PageTarget,
-): PageResponse | undefined {
+  { release }: FrontPageProbePlan,
+  page: FrontPageRequest,
+): FrontPageResponse | undefined {
   const last = probed.release === '' ? inherited : probed;
   const found = last?.pages.find(({ url }) => url === page.url);
-  return found && last?.release !== release && isPageServed(found.answer) ? found.answer : found?.before;
+  return found && last?.release !== release && isFrontPageServed(found.answer) ? found.answer : found?.before;
 }
 
 /** A flaw counts once it repeats. Silence and status 503 neither begin nor end a server error. */
-function lastingAnswer(answer: PageResponse, count: number, known: PageResponse | undefined): PageResponse {
+function lastingAnswer(
+  answer: FrontPageResponse,
+  count: number,
+  known: FrontPageResponse | undefined,
+): FrontPageResponse {
   if (answer.flaw) return count >= PAGE_FLAW_STREAK ? answer : { ...answer, flaw: undefined };
   if (count >= (MIN_ERRORS[answer.status] ?? Number.POSITIVE_INFINITY))
     return { ...answer, flaw: 'server-error' };
-  return known?.flaw === 'server-error' && !isPageServed(answer) ? known : answer;
+  return known?.flaw === 'server-error' && !isFrontPageServed(answer) ? known : answer;
 }
 
-function pauseAfter(answer: PageResponse, count: number): Millis {
-  if (isPageServed(answer) || answer.status === NO_HTTP_STATUS) return FIRST_PAUSES_MS[count - 1] ?? REST_MS;
+function pauseAfter(answer: FrontPageResponse, count: number): Millis {
+  if (isFrontPageServed(answer) || answer.status === NO_HTTP_STATUS)
+    return FIRST_PAUSES_MS[count - 1] ?? REST_MS;
   return Math.min(
     count * FAILING_STEP_MS,
     answer.status < 500 ? MAX_REJECTED_PAUSE_MS : MAX_FAILING_PAUSE_MS,

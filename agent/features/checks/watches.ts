@@ -5,8 +5,8 @@ import { readHttpCheck } from '../../../protocol/base/formats/check.ts';
 import { HTTP_PORT } from '../../../protocol/base/formats/route.ts';
 import { nanosToMs } from '../../../protocol/base/time.ts';
 import type { ContainerCheckPlan } from '../../../protocol/views/queries/checks.ts';
-import { directRequestTarget } from '../../../protocol/views/queries/front-pages.ts';
-import { backOff, delay } from '../../base/waiting.ts';
+import { unproxiedRequest } from '../../../protocol/views/queries/front-pages.ts';
+import { createBackoff, delay } from '../../base/waiting.ts';
 import { probeTcp } from '../../drivers/mesh/probe.ts';
 import { probeHttp } from '../domains/probe.ts';
 
@@ -52,7 +52,7 @@ export function startHealthWatch(subject: WatchedContainer): HealthFinding {
 
 /** Only a refusal counts. An agent that cannot reach the container at all must hold no update up. */
 async function untilListening({ checked, signal, tell }: WatchedContainer): Promise<void> {
-  const pauses = backOff(50, 1_000);
+  const pauses = createBackoff(50, 1_000);
   for (; !signal.aborted; await delay(pauses.next(), signal, false)) {
     const { address = null, ports = [] } = checked() ?? {};
     const outcomes = await Promise.all(
@@ -114,7 +114,7 @@ async function faultOf(
   const asked = `GET ${path} at port ${port}`;
   if (address === null) return { probe: `${asked}: the container has no address` };
   let refusal: Fault | null = null;
-  for (const target of [...targets, directRequestTarget(`localhost:${port}`, path)]) {
+  for (const target of [...targets, unproxiedRequest(`localhost:${port}`, path)]) {
     const { status, flaw, error } = await probeHttp(`${address}:${port}`, target, ms);
     if (error !== undefined) return refusal ?? { probe: `${asked}: ${error}` };
     if (status >= 500) return { probe: `${asked} answered ${status}` };

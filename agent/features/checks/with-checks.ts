@@ -12,14 +12,14 @@ import {
   type PreTrafficCheck,
   preTrafficCheckOf,
 } from '../../../protocol/views/queries/pre-traffic-check.ts';
-import { probePlanner, recordedProbeResults } from '../../../protocol/views/queries/probed.ts';
+import { frontPageProbePlanner, recordedProbeResults } from '../../../protocol/views/queries/probed.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import { delay } from '../../base/waiting.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { Loop } from '../../loop/loop.ts';
-import { type EarlyCheckResult, mayCheckHaveKilled, runEarlyCheck } from './early.ts';
-import { visitUntilHealthy } from './first-visit.ts';
-import { type FrontPageWatch, probePagesIfDue } from './page-watch.ts';
+import { type EarlyHealthResult, mayCheckHaveKilled, runEarlyHealthCheck } from './early.ts';
+import { repeatPreTrafficCheck } from './first-visit.ts';
+import { type FrontPageWatch, probeFrontPagesIfDue } from './page-watch.ts';
 import { type ListeningPorts, type ReadListeningPorts, watchListeningPorts } from './ports.ts';
 import { type HealthFinding, startHealthWatch, type WatchedContainer } from './watches.ts';
 
@@ -34,7 +34,7 @@ interface Watched {
   /** the engine's own last report */
   seen: ObservedContainer;
   found: HealthFinding;
-  early: EarlyCheckResult;
+  early: EarlyHealthResult;
   listening?: ListeningPorts;
   readPorts: ReadListeningPorts;
   /** present until the container of a new version has passed its first visit */
@@ -95,7 +95,7 @@ function planVisit(one: Watched, read: () => PreTrafficCheck | null, changed: ()
         visit.isSlow = true;
         if (one.visit === visit) changed();
       });
-      void visitUntilHealthy(read, one.stop.signal, (fault) => {
+      void repeatPreTrafficCheck(read, one.stop.signal, (fault) => {
         one.visit = fault === null ? undefined : { ...visit, fault };
         changed();
       });
@@ -111,14 +111,14 @@ function pageProber(watched: Map<string, Watched>, changed: (one: Watched) => vo
   return (state) => {
     const now = performance.now();
     const mark = `${state.table.changes} ${state.pace.newsAt}`;
-    const planOf = probePlanner(state);
+    const planOf = frontPageProbePlanner(state);
     for (const one of watched.values()) {
       const { pages } = one;
       if (!pages || pages.isBusy || (one.plannedAt === mark && now < pages.dueAt)) continue;
       one.plannedAt = mark;
       const plan = planOf(one.seen);
       const known = pages.probed;
-      void probePagesIfDue(pages, plan, now).then(() => sameValue(known, pages.probed) || changed(one));
+      void probeFrontPagesIfDue(pages, plan, now).then(() => sameValue(known, pages.probed) || changed(one));
     }
   };
 }
@@ -182,9 +182,12 @@ function beginEarlyCheck(
   if (!plan) return;
   const isStarting = (): boolean =>
     !subject.signal.aborted && one.seen.health === 'starting' && !isBeingStopped(core, one.seen.name);
-  void runEarlyCheck(engine, { ...subject, isStarting, readPorts: one.readPorts }, plan, one.early).then(
-    changed,
-  );
+  void runEarlyHealthCheck(
+    engine,
+    { ...subject, isStarting, readPorts: one.readPorts },
+    plan,
+    one.early,
+  ).then(changed);
 }
 
 export function withHealthChecks(engine: Engine, core: Core): Engine {

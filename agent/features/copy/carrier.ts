@@ -5,12 +5,12 @@
 import type { Duplex } from 'node:stream';
 import { runAsBulkChild } from '../../between/bulk/child.ts';
 import { bulkLinkMethods, receivePayload, sendPayload } from '../../between/bulk/payload.ts';
-import { type CopyOptions, feedSession, readSessionOutput } from '../../drivers/engine/copy.ts';
+import { type ContainerCopyOptions, feedSession, readSessionOutput } from '../../drivers/engine/copy.ts';
 import { connectDocker, type DockerTarget } from '../../drivers/engine/docker/connection.ts';
 import { dockerCopy } from '../../drivers/engine/docker/copy.ts';
 import { ENGINE_TIMING } from '../../drivers/engine/timing.ts';
 
-const open = (target: DockerTarget, id: string, options: CopyOptions) =>
+const open = (target: DockerTarget, id: string, options: ContainerCopyOptions) =>
   dockerCopy(connectDocker(target), id, options, ENGINE_TIMING.callMs);
 
 const methodsOf = (link: Duplex) => ({

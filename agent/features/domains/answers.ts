@@ -7,12 +7,16 @@ import {
   countResponseForm,
   deniesAccess,
   EMPTY_BODY_FORM,
-  emptyResponseCounts,
+  emptyStatusCounts,
   type ResponseClass,
   type StatusCountTable,
   WITH_BODY_FORM,
 } from '../../../protocol/network/domains/answers.ts';
-import { MAX_TRACKED_PATHS, pathPrefixKeys, withoutIds } from '../../../protocol/network/domains/paths.ts';
+import {
+  MAX_TRACKED_URL_PATHS,
+  maskUrlPathIds,
+  pathPrefixKeys,
+} from '../../../protocol/network/domains/paths.ts';
 
 interface Line {
   domain: string;
@@ -39,7 +43,7 @@ const MIN_IN_A_ROW = 5;
 const MAX_PLACE_LENGTH = 200;
 
 const placeOf = ({ domain, path }: Line): string =>
-  domain + withoutIds(path.slice(0, MAX_PLACE_LENGTH).split('/', 3).join('/'));
+  domain + maskUrlPathIds(path.slice(0, MAX_PLACE_LENGTH).split('/', 3).join('/'));
 
 function bodyOf({ method, status, size }: Line): string | null {
   if (status !== 200 || method === 'HEAD' || size === undefined) return null;
@@ -52,7 +56,7 @@ function bodyOf({ method, status, size }: Line): string | null {
  */
 function targetOf({ domain, path, location }: Line): string | null {
   const url = location === undefined ? null : URL.parse(location, `http://${domain}${path}`);
-  return url && `to ${hash32(url.host + withoutIds(url.pathname).replace(/\/#|\/$/g, ''))}`;
+  return url && `to ${hash32(url.host + maskUrlPathIds(url.pathname).replace(/\/#|\/$/g, ''))}`;
 }
 
 export function createStatusTally() {
@@ -67,7 +71,7 @@ export function createStatusTally() {
     if (line.waited === null || line.status >= 400) return;
     runs.delete(line.domain);
     working.set(placeOf(line), line.status);
-    if (working.size > MAX_TRACKED_PATHS) working.delete(working.keys().next().value ?? '');
+    if (working.size > MAX_TRACKED_URL_PATHS) working.delete(working.keys().next().value ?? '');
   }
 
   /** The probe cannot ask a backend behind a gateway, so only visitors show that it rejects its domain. */
@@ -101,7 +105,7 @@ export function createStatusTally() {
     const body = bodyOf(line);
     const target = answerClass === 'redirect' && targetOf(line);
     for (const path of [ALL_PATHS_KEY, ...pathPrefixKeys(line.method, line.path)]) {
-      paths[path] ??= emptyResponseCounts();
+      paths[path] ??= emptyStatusCounts();
       countResponse(paths[path], answerClass, line.waited ?? 0);
       if (answerClass === 'refused' && deniesAccess(line.status)) paths[path].denied += 1;
       if (path === ALL_PATHS_KEY) continue;

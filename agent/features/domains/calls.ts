@@ -23,9 +23,10 @@ async function ask(stream: CallStream, call: string, peer: CalledHost): Promise<
   return receiveMessage(stream);
 }
 
-export const serveProxy = (own: ProxyStatus, stream: CallStream): Promise<void> => replyToCall(stream, own);
+export const serveProxyStatus = (own: ProxyStatus, stream: CallStream): Promise<void> =>
+  replyToCall(stream, own);
 
-export const remoteProxy = async (stream: CallStream, peer: CalledHost): Promise<ProxyStatus> =>
+export const remoteProxyStatus = async (stream: CallStream, peer: CalledHost): Promise<ProxyStatus> =>
   status(await ask(stream, 'proxy', peer), 'proxy');
 
 /** This host takes the targets from its own rows, so a caller cannot make it probe other addresses. */

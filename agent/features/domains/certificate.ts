@@ -1,6 +1,6 @@
 /** Reads certificates and keys in PEM, and checks that they match each other and their domain. */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
-import { isWildcard } from '../../../protocol/base/formats/route.ts';
+import { isWildcardDomain } from '../../../protocol/base/formats/route.ts';
 import type { TlsCertificate } from '../../../protocol/network/domains/documents.ts';
 import { utcMinuteText } from '../../../protocol/views/queries/domains.ts';
 
@@ -47,14 +47,16 @@ const isKnownKey = ({ asymmetricKeyType: type, asymmetricKeyDetails: details }: 
  * Makes the stored document of a certificate. `authority` is the CA, or null for a certificate that an
  * operator supplied. Throws a one-line error if the certificate cannot serve the domain.
  */
-export function readCertificate(name: string, pair: Pair, authority: string | null): TlsCertificate {
+export function toStoredCertificate(name: string, pair: Pair, authority: string | null): TlsCertificate {
   const all = certificatesIn(pair.chain, 'the chain');
   const key = keyIn(pair.key);
   const leaf = all.find((one) => one.checkPrivateKey(key));
   if (!leaf) throw new Error('the key does not match the certificate: use the key that it was ordered with');
   if (!isKnownKey(key)) throw new Error('Caddy does not support this kind of key: use RSA, P-256 or P-384');
   const names = (leaf.subjectAltName ?? '').toLowerCase().replaceAll('dns:', '');
-  if (!(isWildcard(name) ? names.split(', ').includes(name) : leaf.checkHost(name, { subject: 'never' })))
+  if (
+    !(isWildcardDomain(name) ? names.split(', ').includes(name) : leaf.checkHost(name, { subject: 'never' }))
+  )
     throw new Error(
       `the certificate is for ${names || 'no name'}: use one with ${name} in its subjectAltName`,
     );
@@ -74,7 +76,7 @@ export function readCertificate(name: string, pair: Pair, authority: string | nu
 }
 
 /** Says why clients may reject a stored chain. It is no fault, since they may trust a private CA. */
-export function chainWarnings(name: string, chain: string): string[] {
+export function tlsChainWarnings(name: string, chain: string): string[] {
   const all = certificatesIn(chain, 'the chain');
   const leaf = all[0]!;
   if (leaf.verify(leaf.publicKey))

@@ -8,7 +8,7 @@ import { connect } from 'node:tls';
 import { sampleDomainName } from '../../../protocol/base/formats/route.ts';
 import { mayServeHttp } from '../../../protocol/base/formats/web-port.ts';
 import type { IngressTests } from '../../../protocol/views/queries/entry.ts';
-import { directRequestTarget } from '../../../protocol/views/queries/front-pages.ts';
+import { unproxiedRequest } from '../../../protocol/views/queries/front-pages.ts';
 import { probeTcp } from '../../drivers/mesh/probe.ts';
 import { probeHttp } from './probe.ts';
 
@@ -48,7 +48,7 @@ export async function checkIngress({
  */
 async function tryHttp({ address }: Target, port: number): Promise<string[]> {
   const endpoint = `${address}:${port}`;
-  const { status } = await probeHttp(endpoint, directRequestTarget(endpoint), QUICK_MS);
+  const { status } = await probeHttp(endpoint, unproxiedRequest(endpoint), QUICK_MS);
   return [500, 502, 503, 504].includes(status) ? [`port ${port} answers GET / with status ${status}`] : [];
 }
 

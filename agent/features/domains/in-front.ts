@@ -5,10 +5,10 @@ import { isIP } from 'node:net';
 import type { DomainInfo } from '../../../protocol/base/contract/domains.ts';
 import { CLOUDFLARE_RANGES } from '../../../protocol/network/domains/trusted.ts';
 import { UNTRUSTED_PROXY_HEADER } from './proxy/config.ts';
-import { isInRanges } from './ranges.ts';
+import { isInCidrRanges } from './ranges.ts';
 import type { HttpAnswer } from './request.ts';
 
-export type VisitedDomain = Pick<DomainInfo, 'name' | 'isPlain' | 'orderedBy'>;
+export type CheckedDomain = Pick<DomainInfo, 'name' | 'isPlain' | 'orderedBy'>;
 
 export interface DomainFindings {
   faults: string[];
@@ -40,7 +40,7 @@ export function httpsFault(address: string, { http, https }: MeshIdAnswers): str
   if (!/^(EPROTO|ECONNRESET|ERR_SSL)/.test(https))
     return `${address} does not answer HTTPS: allow TCP 443 in its firewall, or forward that port`;
   const isCloudflare =
-    isInRanges(CLOUDFLARE_RANGES, address) ||
+    isInCidrRanges(CLOUDFLARE_RANGES, address) ||
     (typeof http === 'object' && http.headers.server === 'cloudflare');
   return isCloudflare
     ? 'the TLS handshake with Cloudflare fails, and its free certificate only covers names one level below the zone: use such a name, or set the record to "DNS only"'
@@ -49,13 +49,13 @@ export function httpsFault(address: string, { http, https }: MeshIdAnswers): str
 
 export function judgeForeignAddress(
   address: string,
-  domain: VisitedDomain,
+  domain: CheckedDomain,
   answers: MeshIdAnswers,
   { mesh, trusted }: { mesh: string; trusted: readonly string[] },
 ): DomainFindings {
   const [http, https] = [answers.http, answers.https].map((one) => (typeof one === 'string' ? null : one));
   const isCloudflare =
-    isInRanges(CLOUDFLARE_RANGES, address) || (https ?? http)?.headers.server === 'cloudflare';
+    isInCidrRanges(CLOUDFLARE_RANGES, address) || (https ?? http)?.headers.server === 'cloudflare';
   const isUpgraded = http?.headers.location?.startsWith('https://') ?? false;
   const lacksHttps = !domain.isPlain && !https && (isUpgraded || http?.text === mesh);
   const ofHttps = lacksHttps && httpsFault(address, answers);
@@ -80,7 +80,7 @@ export function judgeForeignAddress(
     ? `answers with status ${last.status} instead of forwarding to this mesh`
     : 'does not answer';
   const forward = 'make it forward ports 80 and 443 to the hosts, /.well-known/ included';
-  if (isInRanges(trusted, address) || http?.text === mesh)
+  if (isInCidrRanges(trusted, address) || http?.text === mesh)
     return fault(`the CDN or load balancer at ${address} ${outcome}: ${forward}`);
   if (last || trusted.length > 0)
     return fault(
@@ -95,7 +95,7 @@ export function judgeForeignAddress(
 function untrusted({ headers }: HttpAnswer, needsTls: boolean): DomainFindings {
   const [sender = '', scheme] = String(headers[UNTRUSTED_PROXY_HEADER]).split(' ');
   if (isIP(sender) === 0) return { faults: [], notes: [] };
-  const [who, entry] = isInRanges(CLOUDFLARE_RANGES, sender)
+  const [who, entry] = isInCidrRanges(CLOUDFLARE_RANGES, sender)
     ? ['Cloudflare', 'cloudflare']
     : [`the CDN or load balancer at ${sender}`, sender];
   const fix = `add ${entry} to \`shoal domain set --trusted-proxies\``;
@@ -104,7 +104,7 @@ function untrusted({ headers }: HttpAnswer, needsTls: boolean): DomainFindings {
     : { faults: [], notes: [`tasks see the address of ${who} instead of the client's address: ${fix}`] };
 }
 
-function cloudflareFault({ isPlain, orderedBy }: VisitedDomain, answer: HttpAnswer | null): string {
+function cloudflareFault({ isPlain, orderedBy }: CheckedDomain, answer: HttpAnswer | null): string {
   if (answer === null)
     return 'DNS points to Cloudflare, which did not answer in time: check that it can reach ports 80 and 443 of the hosts';
   if (!TLS_STATUSES.includes(answer.status))

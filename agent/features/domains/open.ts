@@ -9,27 +9,27 @@ import { ingressTests } from '../../../protocol/views/queries/entry.ts';
 import type { Settings } from '../../base/settings.ts';
 import type { Log } from '../../base/system/log.ts';
 import { type AskContext, askHosts, type HostAnswer } from '../../between/calls/ask-hosts.ts';
-import type { EngineLogLine, LogOptions } from '../../drivers/engine/contract.ts';
+import type { EngineLogLine, LogReadOptions } from '../../drivers/engine/contract.ts';
 import type { DockerApi } from '../../drivers/engine/docker/connection.ts';
-import { loginReader } from '../../drivers/files/from-core.ts';
+import { registryLoginReader } from '../../drivers/files/from-core.ts';
 import { checkServiceAddresses } from '../../drivers/network/try-addresses.ts';
 import type { Loop } from '../../loop/loop.ts';
 import type { ImageManager } from '../images/open.ts';
-import { startOrderer } from './acme/orderer.ts';
-import { obtainInThread } from './acme/thread.ts';
-import { remoteProxy } from './calls.ts';
+import { startCertificateOrderer } from './acme/orderer.ts';
+import { obtainCertificateInThread } from './acme/thread.ts';
+import { remoteProxyStatus } from './calls.ts';
 import { checkIngress } from './checkup.ts';
-import { REQUESTS_FILE } from './proxy/admin.ts';
+import { REQUEST_LOG_FILE } from './proxy/admin.ts';
 import { caddyLog } from './proxy/container.ts';
-import { type HostProxy, openProxy, type ProxyStatus } from './proxy/proxy.ts';
-import { countRequests, type RequestCounter } from './requests.ts';
+import { type HostProxy, openHostProxy, type ProxyStatus } from './proxy/proxy.ts';
+import { openRequestCounter, type RequestCounter } from './requests.ts';
 
 const ASK_MS = 1_500;
 
 export interface DomainsRuntime extends HostProxy {
   requests: RequestCounter;
   /** null: this host has no proxy */
-  proxyLog(options: LogOptions): Promise<AsyncIterable<EngineLogLine> | null>;
+  proxyLog(options: LogReadOptions): Promise<AsyncIterable<EngineLogLine> | null>;
   /** asks all live hosts that are to run a proxy */
   proxies(): Promise<HostAnswer<ProxyStatus>[]>;
   /** tests published ports and domains from this host, and returns one line for each fault */
@@ -37,7 +37,7 @@ export interface DomainsRuntime extends HostProxy {
 }
 
 /** `docker`: null if this host has no Docker engine of its own. */
-export function openDomains(
+export function openDomainsRuntime(
   member: AskContext & { loop: Loop; identity: { mesh: MeshId }; images: ImageManager },
   docker: DockerApi | null,
   { dataDir, socket, challengeDelayMs }: Pick<Settings, 'dataDir' | 'socket' | 'challengeDelayMs'>,
@@ -49,20 +49,27 @@ export function openDomains(
   const place = docker && {
     docker,
     name,
-    logins: loginReader(loop),
+    logins: registryLoginReader(loop),
     watchArrival: images.watch,
     folder: resolve(dataDir, 'proxy'),
     api: resolve(socket),
   };
-  const proxy = openProxy(loop, place, identity.mesh, log);
+  const proxy = openHostProxy(loop, place, identity.mesh, log);
   const isServing = (): boolean => proxy.status().image !== undefined;
-  const requests = countRequests(resolve(dataDir, 'proxy', REQUESTS_FILE), loop.post, isServing);
+  const requests = openRequestCounter(resolve(dataDir, 'proxy', REQUEST_LOG_FILE), loop.post, isServing);
   const hosts = (): HostId[] =>
     loop.read((state) => liveHosts(state).filter((host) => hasProxy(state, host)));
   const proxies = () =>
-    askHosts(member, hosts(), ASK_MS, { here: async () => proxy.status(), there: remoteProxy });
+    askHosts(member, hosts(), ASK_MS, { here: async () => proxy.status(), there: remoteProxyStatus });
   const closing = new AbortController();
-  startOrderer({ loop, log, challengeDelayMs, signal: closing.signal, proxies, obtain: obtainInThread });
+  startCertificateOrderer({
+    loop,
+    log,
+    challengeDelayMs,
+    signal: closing.signal,
+    proxies,
+    obtain: obtainCertificateInThread,
+  });
   return {
     ...proxy,
     proxies,

@@ -6,9 +6,13 @@
 import { once } from 'node:events';
 import http, { type IncomingMessage } from 'node:http';
 import https from 'node:https';
-import { MAX_URL_LENGTH, NO_HTTP_STATUS, type PageResponse } from '../../../protocol/base/formats/probed.ts';
+import {
+  type FrontPageResponse,
+  MAX_FRONT_PAGE_URL_LENGTH,
+  NO_HTTP_STATUS,
+} from '../../../protocol/base/formats/probed.ts';
 import { routeFor } from '../../../protocol/network/domains/routes.ts';
-import type { RequestTarget } from '../../../protocol/views/queries/front-pages.ts';
+import type { VisitorRequest } from '../../../protocol/views/queries/front-pages.ts';
 import { errorText } from '../../base/system/error-text.ts';
 import { MAX_TIMER_MS } from '../../base/waiting.ts';
 
@@ -21,7 +25,7 @@ const MAX_BYTES = 1_000_000;
 /** Accepts what the proxy accepts from a task. */
 const LENIENT = { insecureHTTPParser: true, maxHeaderSize: MAX_BYTES, rejectUnauthorized: false };
 
-export interface ProbeAnswer extends PageResponse {
+export interface HttpProbeAnswer extends FrontPageResponse {
   /** why there is no answer */
   error?: string;
   isTimedOut?: boolean;
@@ -32,7 +36,11 @@ type Cookies = Map<string, string>;
 /**
  * Follows redirects for as long as the proxy would pass them to the same route. `endpoint` is `address:port`.
  */
-export async function probeHttp(endpoint: string, target: RequestTarget, ms: number): Promise<ProbeAnswer> {
+export async function probeHttp(
+  endpoint: string,
+  target: VisitorRequest,
+  ms: number,
+): Promise<HttpProbeAnswer> {
   const signal = AbortSignal.timeout(Math.min(Math.ceil(ms), MAX_TIMER_MS));
   const cookies: Cookies = new Map();
   let to: string | undefined;
@@ -42,7 +50,7 @@ export async function probeHttp(endpoint: string, target: RequestTarget, ms: num
       const location =
         REDIRECTS.includes(status) && headers.location && URL.parse(headers.location, asked.url);
       if (!location) return { status, to, flaw: undefined };
-      to = `${location.protocol}//${location.host}${location.pathname}`.slice(0, MAX_URL_LENGTH);
+      to = `${location.protocol}//${location.host}${location.pathname}`.slice(0, MAX_FRONT_PAGE_URL_LENGTH);
       const next = redirected(asked, location);
       if (!next) return { status, to, flaw: undefined };
       if (redirects === MAX_REDIRECTS) return { status, to, flaw: 'loop' };
@@ -59,7 +67,10 @@ export async function probeHttp(endpoint: string, target: RequestTarget, ms: num
  * Returns null if the address belongs to another name or route. The proxy leads from HTTP to HTTPS, but not
  * back.
  */
-function redirected(target: RequestTarget, { protocol, host, pathname, search }: URL): RequestTarget | null {
+function redirected(
+  target: VisitorRequest,
+  { protocol, host, pathname, search }: URL,
+): VisitorRequest | null {
   const { name, route, routes = [] } = target;
   const own = new URL(target.url);
   if (!route || host !== name || ![own.protocol, 'http:'].includes(protocol)) return null;
@@ -79,7 +90,7 @@ function keepCookies(cookies: Cookies, lines: string[] = []): void {
   }
 }
 
-function headersOf({ url, name, route }: RequestTarget, cookies: Cookies): Record<string, string> {
+function headersOf({ url, name, route }: VisitorRequest, cookies: Cookies): Record<string, string> {
   const headers: Record<string, string> = { host: name, 'user-agent': 'shoal-check' };
   if (!route) return headers;
   headers['accept'] = '*/*';
@@ -92,7 +103,7 @@ function headersOf({ url, name, route }: RequestTarget, cookies: Cookies): Recor
   return headers;
 }
 
-async function get(endpoint: string, target: RequestTarget, cookies: Cookies, signal: AbortSignal) {
+async function get(endpoint: string, target: VisitorRequest, cookies: Cookies, signal: AbortSignal) {
   const [host, port] = endpoint.split(':');
   const options = { ...LENIENT, host, port, path: target.path, headers: headersOf(target, cookies) };
   const request = (target.route?.isTls ? https : http).get({ ...options, agent: false, signal });

@@ -4,7 +4,7 @@ import { Resolver } from 'node:dns/promises';
 import { isIPv4 } from 'node:net';
 import { sampleDomainName } from '../../../protocol/base/formats/route.ts';
 import { type FormerAddress, staleRecordsFault } from '../../../protocol/network/domains/retired.ts';
-import { type DomainFindings, judgeForeignAddress, reachesMesh, type VisitedDomain } from './in-front.ts';
+import { type CheckedDomain, type DomainFindings, judgeForeignAddress, reachesMesh } from './in-front.ts';
 import { MESH_ID_PATH } from './proxy/config.ts';
 import { askHttp } from './request.ts';
 
@@ -23,7 +23,7 @@ export interface DomainCheckContext {
 }
 
 export async function checkDomainDns(
-  domain: VisitedDomain,
+  domain: CheckedDomain,
   around: DomainCheckContext,
 ): Promise<DomainFindings & { addresses: string[]; pointsHere?: boolean; isAbandoned?: boolean }> {
   const name = sampleDomainName(domain.name);
@@ -92,7 +92,7 @@ export async function resolveAddresses(name: string, ms = DNS_MS): Promise<strin
  */
 async function findingsAt(
   address: string,
-  domain: VisitedDomain,
+  domain: CheckedDomain,
   around: DomainCheckContext,
   ms: number,
 ): Promise<DomainFindings> {

@@ -12,7 +12,7 @@ function parse(range: string): { address: string; bits: number } | null {
 }
 
 /** Returns why a text cannot stand for trusted proxies, or null. */
-export function trustedRangeFault(range: string): string | null {
+export function trustedProxyRangeFault(range: string): string | null {
   const parsed = parse(range);
   if (parsed === null)
     return `trusted proxy '${range}': write an address, a range such as 10.0.0.0/24, cloudflare or private`;
@@ -38,7 +38,7 @@ export function allowedRangeFault(range: string): string | null {
     : `'${range}' is not the start of a range: write ${address} for that address, or ${first}/${bits}`;
 }
 
-export function isInRanges(ranges: readonly string[], address: string): boolean {
+export function isInCidrRanges(ranges: readonly string[], address: string): boolean {
   const list = new BlockList();
   for (const range of ranges.flatMap((one) => parse(one) ?? []))
     list.addSubnet(range.address, range.bits, familyOf(range.address));

@@ -34,7 +34,7 @@ const ABANDONED = [0, 499];
  */
 const HUNG_SECONDS = 4;
 
-export function addTotals(
+export function addRequestTotals(
   sums: Map<string, RequestTotals>,
   { domain, all, failed, ms }: RequestTotals,
 ): void {
@@ -43,7 +43,11 @@ export function addTotals(
 }
 
 /** `isServing`: false while this host has no domains, so that it reads nothing. */
-export function countRequests(path: string, post: Loop['post'], isServing: () => boolean): RequestCounter {
+export function openRequestCounter(
+  path: string,
+  post: Loop['post'],
+  isServing: () => boolean,
+): RequestCounter {
   const totals = new Map<string, RequestTotals>();
   /**
    * The core tests for significance, so it gets the lines of a fair sample and of outages, and no estimates.
@@ -78,7 +82,7 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
     if (isOld) return;
     const isFailure = status >= 500 || hasHung;
     const ms = isOfTask ? waited : Number(duration) * 1_000 || 0;
-    addTotals(estimates, { domain, all: weight, failed: isFailure ? weight : 0, ms: ms * weight });
+    addRequestTotals(estimates, { domain, all: weight, failed: isFailure ? weight : 0, ms: ms * weight });
   });
 
   async function tell(): Promise<void> {
@@ -90,7 +94,7 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
     if (estimates.size === 0) return;
     const news = [...estimates.values()];
     recent = [...lately(), ...news.map((one) => ({ ...one, at: performance.now() }))];
-    for (const one of news) addTotals(totals, one);
+    for (const one of news) addRequestTotals(totals, one);
     post({ kind: 'requests', counts: answers.take() });
     estimates.clear();
   }
@@ -101,7 +105,7 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
     totals: () => [...totals.values()],
     lastMinute() {
       const sums = new Map<string, RequestTotals>();
-      for (const one of lately()) addTotals(sums, one);
+      for (const one of lately()) addRequestTotals(sums, one);
       return [...sums.values()].map((one) => ({ ...one, ms: Math.round(one.ms) }));
     },
     close() {

@@ -6,7 +6,7 @@ import type { State } from '../../../protocol/base/state.ts';
 import { shortList } from '../../../protocol/base/text/few-of.ts';
 import { domainOfflineWarning, remainingEntranceHosts } from '../../../protocol/network/domains/retired.ts';
 import { publicAddressesOf } from '../../../protocol/network/domains/zones/hosts.ts';
-import { domainVisitTargets } from '../../../protocol/views/queries/visits.ts';
+import { domainsToTestVisit } from '../../../protocol/views/queries/visits.ts';
 import { domainRecordsInfo } from '../../../protocol/views/queries/zones.ts';
 import type { Core } from '../../loop/core.ts';
 import { resolveAddresses } from './public-dns.ts';
@@ -18,7 +18,7 @@ function namesToCheck(state: State, going: readonly HostId[]): string[] {
     const { records, faults } = domainRecordsInfo(state, name);
     return hasSuccessor && records !== undefined && records.state !== 'foreign' && faults.length === 0;
   };
-  return domainVisitTargets(state).flatMap(({ name }) => (follows(name) ? [] : name));
+  return domainsToTestVisit(state).flatMap(({ name }) => (follows(name) ? [] : name));
 }
 
 /**

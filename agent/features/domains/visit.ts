@@ -7,29 +7,29 @@ import { isIP } from 'node:net';
 import { isPublicIpv4 } from '../../../protocol/base/formats/public-address.ts';
 import { sampleDomainName } from '../../../protocol/base/formats/route.ts';
 import { shortList } from '../../../protocol/base/text/few-of.ts';
-import type { DomainVisitAction, DomainVisitResult } from '../../../protocol/control/duties/types/visit.ts';
+import type { TestVisitAction, TestVisitResult } from '../../../protocol/control/duties/types/visit.ts';
 import { staleRecordsFault } from '../../../protocol/network/domains/retired.ts';
 import { CLOUDFLARE_RANGES } from '../../../protocol/network/domains/trusted.ts';
 import { authHostHeader, authServiceText } from '../../../protocol/network/domains/visits.ts';
 import {
   describePageError,
-  rejectionText,
-  type ServedPageTarget,
+  type ServedFrontPage,
+  visitorRejectionText,
 } from '../../../protocol/views/queries/front-pages.ts';
 import type {
-  AddressTimeout,
+  AuthServiceTest,
   DomainToVisit,
-  SignInTarget,
-  VisitorVantage,
+  TestVisitTimeout,
+  TestVisitVantage,
 } from '../../../protocol/views/queries/visits.ts';
-import { judgeFrontPage, PORT_PAGE_TIMEOUT_MS } from './front-page.ts';
+import { judgeFrontPage, PORT_FRONT_PAGE_TIMEOUT_MS } from './front-page.ts';
 import { httpsFault, type MeshIdAnswers, NO_ROUTE_CODES, reachesMesh } from './in-front.ts';
 import { FAKE_DOMAIN, FAKE_VISITOR_IP, probeHttp } from './probe.ts';
 import { askForMeshId, resolveAddresses } from './public-dns.ts';
-import { isInRanges } from './ranges.ts';
+import { isInCidrRanges } from './ranges.ts';
 import { askHttp } from './request.ts';
 
-type Finding = Omit<DomainVisitResult[number], 'name'>;
+type Finding = Omit<TestVisitResult[number], 'name'>;
 type Fault = Finding['fault'];
 
 const SIGN_IN_MS = 1_500;
@@ -43,7 +43,7 @@ const admits = (status = 0): boolean => status >= 200 && status < 300;
  * Asks the sign-in service as the proxy does, for a visitor without a session and a path that no policy opens
  * on purpose.
  */
-export async function trySignIn({ ask, endpoints, names, paths }: SignInTarget): Promise<Fault> {
+export async function probeSignInService({ ask, endpoints, names, paths }: AuthServiceTest): Promise<Fault> {
   async function statusAt(endpoint: string, name: string, uri: string): Promise<number | undefined> {
     const [host, port] = endpoint.split(':');
     const headers = {
@@ -74,11 +74,11 @@ export async function trySignIn({ ask, endpoints, names, paths }: SignInTarget):
   return `${authServiceText(ask)} answers a request without a session with status ${admitting}, which admits everybody: give --ask the path that checks sessions, such as /api/authz/forward-auth for Authelia or /outpost.goauthentik.io/auth/caddy for Authentik`;
 }
 
-export async function visitSignIn(target: SignInTarget): Promise<DomainVisitResult[number]> {
+export async function diagnoseSignInService(target: AuthServiceTest): Promise<TestVisitResult[number]> {
   const name = authServiceText(target.ask);
-  const fault = await trySignIn(target);
+  const fault = await probeSignInService(target);
   if (!fault || target.names.length === 0) return { name, fault };
-  const tries = [...target.names, FAKE_DOMAIN].map((one) => trySignIn({ ...target, names: [one] }));
+  const tries = [...target.names, FAKE_DOMAIN].map((one) => probeSignInService({ ...target, names: [one] }));
   const faults = await Promise.all(tries);
   return { name, fault, isForAnyName: faults.every(Boolean) };
 }
@@ -90,19 +90,19 @@ const isSilent = ({ http, https }: MeshIdAnswers): boolean =>
 
 /** Any other address may be of a VPN or a network that only the visitors are in. */
 const isOnInternet = (address: string): boolean =>
-  isIP(address) === 6 ? isInRanges(['2000::/3'], address) : isPublicIpv4(address);
+  isIP(address) === 6 ? isInCidrRanges(['2000::/3'], address) : isPublicIpv4(address);
 
 /** `reached` has the addresses that have ever led this host to its mesh. */
 export function judgeDomainVisit(
   target: DomainToVisit,
   all: Tried[],
-  { own, others }: VisitorVantage,
+  { own, others }: TestVisitVantage,
   reached: ReadonlySet<string>,
 ): Fault {
   // Silence proves nothing at some addresses: many routers lack hairpin NAT, and a host may not know its
   // router's address.
   const isTelling = ({ address }: Tried): boolean => {
-    if (reached.has(address) || isInRanges(CLOUDFLARE_RANGES, address)) return true;
+    if (reached.has(address) || isInCidrRanges(CLOUDFLARE_RANGES, address)) return true;
     if (own.includes(address) || !isOnInternet(address)) return false;
     return others.includes(address) || own.some((one) => isOnInternet(one) && isIP(one) === isIP(address));
   };
@@ -126,11 +126,11 @@ const TIMED_OUT = ['ABORT_ERR', 'ETIMEDOUT'];
 /**
  * Returns the addresses that failed, if all of them timed out. A refusal is no sign of an overloaded host.
  */
-export function visitTimeouts(
+export function timedOutAddresses(
   { hasCertificate }: DomainToVisit,
   tried: Tried[],
   reached: ReadonlySet<string>,
-): AddressTimeout[] | undefined {
+): TestVisitTimeout[] | undefined {
   const failed = tried.flatMap(({ address, http, https }) => {
     const code = hasCertificate ? https : http;
     return typeof code === 'string' && !NO_ROUTE_CODES.includes(code) ? { address, code } : [];
@@ -141,7 +141,7 @@ export function visitTimeouts(
 
 const everReached = new Set<string>();
 
-async function tryName(target: DomainToVisit, vantage: VisitorVantage): Promise<Finding> {
+async function tryName(target: DomainToVisit, vantage: TestVisitVantage): Promise<Finding> {
   const name = sampleDomainName(target.name);
   const addresses = await resolveAddresses(name, VISIT_MS);
   if (addresses === null) return { fault: undefined };
@@ -157,14 +157,14 @@ async function tryName(target: DomainToVisit, vantage: VisitorVantage): Promise<
   const ofFormer = reaching.length === 0 && staleRecordsFault(addresses, vantage.former);
   if (ofFormer) return { fault: ofFormer, isLasting: true };
   const fault = judgeDomainVisit(target, tried, vantage, everReached);
-  return { fault, timeouts: visitTimeouts(target, tried, everReached) };
+  return { fault, timeouts: timedOutAddresses(target, tried, everReached) };
 }
 
 async function tryEach<T extends { name: string }>(
   targets: readonly T[],
   tryOne: (target: T) => Promise<Finding>,
-): Promise<DomainVisitResult> {
-  const result: DomainVisitResult = [];
+): Promise<TestVisitResult> {
+  const result: TestVisitResult = [];
   for (let at = 0; at < targets.length; at += NAMES_AT_ONCE) {
     const tries = targets
       .slice(at, at + NAMES_AT_ONCE)
@@ -174,25 +174,25 @@ async function tryEach<T extends { name: string }>(
   return result;
 }
 
-export const visitPages = (pages: readonly ServedPageTarget[]): Promise<DomainVisitResult> =>
+export const probeServedFrontPages = (pages: readonly ServedFrontPage[]): Promise<TestVisitResult> =>
   tryEach(pages, async (page) => {
     const answer = await judgeFrontPage(page.serving[0] ?? '', page, false);
-    return { fault: rejectionText(page.service, page, answer) };
+    return { fault: visitorRejectionText(page.service, page, answer) };
   });
 
 /**
  * Only status 500 counts in single answers, since 502 and 503 are usual while a backend starts, or during
  * maintenance.
  */
-export async function serverErrorsOf(pages: readonly ServedPageTarget[]): Promise<string[]> {
+export async function probeForServerErrors(pages: readonly ServedFrontPage[]): Promise<string[]> {
   const answers = await Promise.all(
-    pages.map((page) => probeHttp(page.serving[0] ?? '', page, PORT_PAGE_TIMEOUT_MS)),
+    pages.map((page) => probeHttp(page.serving[0] ?? '', page, PORT_FRONT_PAGE_TIMEOUT_MS)),
   );
   const failing = pages.filter((_, at) => answers[at]?.status === 500);
   return [...new Set(failing.map((page) => describePageError(page.service, page, 500)))];
 }
 
-export function actOnVisit(action: DomainVisitAction): Promise<DomainVisitResult> {
-  if ('signIns' in action) return Promise.all(action.signIns.map(visitSignIn));
+export function actOnDomainVisit(action: TestVisitAction): Promise<TestVisitResult> {
+  if ('signIns' in action) return Promise.all(action.signIns.map(diagnoseSignInService));
   return tryEach(action.names, (one) => tryName(one, action.vantage));
 }

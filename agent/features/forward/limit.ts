@@ -9,7 +9,7 @@ import type { ExecOutput, ExecSession } from '../../drivers/engine/engine.ts';
 const open = new Set<symbol>();
 
 /** Counts a session until it is closed or its output has ended. Throws ApiError at the limit. */
-export async function withForwardLimit(begin: () => Promise<ExecSession>): Promise<ExecSession> {
+export async function withPortForwardLimit(begin: () => Promise<ExecSession>): Promise<ExecSession> {
   if (open.size >= MAX_FORWARDED_CONNECTIONS)
     throw new ApiError(
       'UNREACHABLE',

@@ -5,7 +5,7 @@ import { Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Engine, ExecOutput, ExecSession } from '../../drivers/engine/engine.ts';
-import { waitForDrain } from '../../drivers/engine/writing.ts';
+import { waitForStreamDrain } from '../../drivers/engine/writing.ts';
 
 interface ForwardOptions {
   port: number;
@@ -66,7 +66,7 @@ function sessionOf(socket: Socket, received: Readable): ExecSession {
     output: output(),
     exitCode: async () => 0,
     async write(bytes) {
-      if (!socket.write(bytes)) await waitForDrain(socket);
+      if (!socket.write(bytes)) await waitForStreamDrain(socket);
     },
     endInput: () => void socket.end(),
     resize: () => undefined,

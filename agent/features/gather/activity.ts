@@ -6,13 +6,13 @@ import type { TaskInfo } from '../../../protocol/base/contract/api.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { slotOf } from '../../../protocol/base/slot.ts';
 import {
-  type SlotActivity,
-  type TaskActivityContext,
-  taskActivityCall,
+  type SlotStartProgress,
+  type StartProgressContext,
+  startProgressCall,
 } from '../../between/calls/activity.ts';
 import type { AskContext } from '../../between/calls/ask-hosts.ts';
 
-export interface ActivityContext extends AskContext, Omit<TaskActivityContext, 'loop'> {}
+export interface ProgressGatherContext extends AskContext, Omit<StartProgressContext, 'loop'> {}
 
 /** Shortest time between two questions to a host, however many commands wait. */
 const AGAIN_MS = 1_000;
@@ -22,19 +22,19 @@ const ASK_MS = 4_000;
 interface Heard {
   askAt: number;
   heardAt: number;
-  tasks: SlotActivity[];
+  tasks: SlotStartProgress[];
 }
 
-const heardBy = new WeakMap<ActivityContext, Map<HostId, Heard>>();
+const heardBy = new WeakMap<ProgressGatherContext, Map<HostId, Heard>>();
 
-async function ask(member: ActivityContext, host: HostId, heard: Heard): Promise<void> {
+async function ask(member: ProgressGatherContext, host: HostId, heard: Heard): Promise<void> {
   heard.askAt = Number.POSITIVE_INFINITY;
-  const [asked] = await taskActivityCall.ask(member, [host], ASK_MS, {});
+  const [asked] = await startProgressCall.ask(member, [host], ASK_MS, {});
   if (asked && 'answer' in asked) Object.assign(heard, { heardAt: performance.now(), tasks: asked.answer });
   heard.askAt = performance.now() + AGAIN_MS;
 }
 
-export function withActivity(member: ActivityContext, tasks: TaskInfo[]): TaskInfo[] {
+export function withStartProgress(member: ProgressGatherContext, tasks: TaskInfo[]): TaskInfo[] {
   const hosts = heardBy.get(member) ?? new Map<HostId, Heard>();
   heardBy.set(member, hosts);
   const now = performance.now();

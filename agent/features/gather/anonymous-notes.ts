@@ -6,11 +6,11 @@
 import type { DeployResult } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { slotService } from '../../../protocol/base/slot.ts';
-import { changesVersion } from '../../../protocol/base/wait/standing.ts';
+import { groupsChangeGeneration } from '../../../protocol/base/wait/standing.ts';
 import {
   anonymousVolumeNote,
+  dataWithoutVolumeNote,
   prefilledVolumeNote,
-  unmountedDataNote,
 } from '../../../protocol/base/words/anonymous-note.ts';
 import { addNotes } from '../../../protocol/control/notes/findings.ts';
 import { containerOptions } from '../../../protocol/model/services/options/index.ts';
@@ -29,7 +29,7 @@ const LOOK_MS = 2_000;
  * Adds the notes to the results of a deploy. A path whose data is kept is named once. A path that starts
  * empty again is named at each update.
  */
-export async function withAnonymousNotes<R extends DeployResult>(
+export async function withAnonymousVolumeNotes<R extends DeployResult>(
   { engine, loop }: Core & { engine: Engine },
   specs: readonly ServiceSpec[],
   results: readonly R[],
@@ -41,7 +41,7 @@ export async function withAnonymousNotes<R extends DeployResult>(
     if (!spec || !['created', 'updated'].includes(result.result) || !mayTell(spec)) return result;
     const paths =
       (await engine.unnamedPaths?.(spec.TaskTemplate.ContainerSpec.Image, containerOptions(spec))) ?? [];
-    const isRenewed = result.result === 'created' || changesVersion(result.changed);
+    const isRenewed = result.result === 'created' || groupsChangeGeneration(result.changed);
     const copy = { ...result };
     for (const [path, isKept] of paths) {
       if (known.some((one) => one.path === path && slotService(one.slot) === result.id)) continue;
@@ -51,7 +51,7 @@ export async function withAnonymousNotes<R extends DeployResult>(
     }
     const declared = [...paths].map(([path]) => path);
     if (isRenewed && redisSavesWithoutMount(spec.TaskTemplate, declared))
-      addNotes(copy, 'unmounted-data', [unmountedDataNote(result.service)]);
+      addNotes(copy, 'unmounted-data', [dataWithoutVolumeNote(result.service)]);
     return copy;
   };
   return Promise.all(

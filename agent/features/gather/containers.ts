@@ -58,7 +58,7 @@ export function serviceContainers(state: State, service: Service): TaskContainer
 
 const RUNS = new Set<TaskState>(['running', 'unhealthy', 'starting', 'stopping']);
 
-export interface TaskTarget {
+export interface ServiceOrSlot {
   service: Service;
   /** null: all of its tasks */
   slot: string | null;
@@ -67,7 +67,7 @@ export interface TaskTarget {
 /**
  * Finds SERVICE or SERVICE.REPLICA. A service's own name may contain dots, so the whole text is tried first.
  */
-export function findTaskTarget(state: State, target: string): TaskTarget | Failure {
+export function findServiceOrSlot(state: State, target: string): ServiceOrSlot | Failure {
   const whole = findService(state, target);
   if (!isFailure(whole)) return { service: whole, slot: null };
   const at = target.lastIndexOf('.');
@@ -87,7 +87,7 @@ export function findTaskTarget(state: State, target: string): TaskTarget | Failu
 
 /** Finds a running container by SERVICE, SERVICE.REPLICA, a task's name or a container's id. */
 export function findRunningContainer(state: State, target: string): TaskContainer | Failure {
-  const found = findTaskTarget(state, target);
+  const found = findServiceOrSlot(state, target);
   if (!isFailure(found)) return bestOf(state, found, target);
   const all = [...state.services.values()].flatMap((each) => serviceContainers(state, each));
   const byId =
@@ -96,7 +96,7 @@ export function findRunningContainer(state: State, target: string): TaskContaine
 }
 
 /** Picks a container of this host that serves, else one of another host, else one that does not serve yet. */
-function bestOf(state: State, { service, slot }: TaskTarget, target: string): TaskContainer | Failure {
+function bestOf(state: State, { service, slot }: ServiceOrSlot, target: string): TaskContainer | Failure {
   const tasks = serviceTasks(state, service);
   const isMeant = (task: string): boolean => slot === null || task === `${service.name}.${slot}`;
   const meant = tasks.filter(({ name }) => isMeant(name));

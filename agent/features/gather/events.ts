@@ -9,8 +9,8 @@ import { isOperator } from '../../../protocol/model/objects/readers.ts';
 import { errorText } from '../../base/system/error-text.ts';
 import { delay } from '../../base/waiting.ts';
 import { type AskContext, hostsNotLeft } from '../../between/calls/ask-hosts.ts';
-import { followEventRing, remoteEvents } from '../../between/calls/events.ts';
-import { calledHostOf, openCallTo, shouldHostAnswer } from '../../between/calls/reach.ts';
+import { followEventRing, remoteMeshEvents } from '../../between/calls/events.ts';
+import { calledHostOf, isHostExpectedUp, openCallTo } from '../../between/calls/reach.ts';
 import type { EventRing } from '../../loop/events.ts';
 import { createEventMerger, type EventMerger } from './event-merger.ts';
 
@@ -44,7 +44,7 @@ interface Gathering {
 }
 
 /** Writes the events in order. While following, it runs until the signal aborts. */
-export async function gatherEvents(
+export async function gatherMeshEvents(
   member: EventsContext,
   query: EventQuery,
   signal: AbortSignal,
@@ -86,7 +86,7 @@ async function read(
   const isSelf = host === member.identity.host;
   const source = isSelf
     ? followEventRing(member.events, request, signal)
-    : remoteEvents(await openCallTo(member, host, signal), request, calledHostOf(member, host));
+    : remoteMeshEvents(await openCallTo(member, host, signal), request, calledHostOf(member, host));
   for await (const event of source) {
     told(event);
     // Skip a worker's events that name a user, since workers do not authenticate users.
@@ -124,7 +124,7 @@ async function followOne(gathering: Gathering, host: HostId): Promise<void> {
   let fromMs = query.sinceMs;
   let isSaid = false;
   while (!signal.aborted) {
-    const wait = host !== member.identity.host && !shouldHostAnswer(member, host);
+    const wait = host !== member.identity.host && !isHostExpectedUp(member, host);
     try {
       if (wait) throw new Error(`it is ${member.loop.read((state) => hostState(state, host))}`);
       await read(gathering, host, fromMs, signal, (event) => {

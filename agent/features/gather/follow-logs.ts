@@ -6,7 +6,7 @@
 import type { LogLine } from '../../../protocol/base/contract/api.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { isoText } from '../../../protocol/base/time.ts';
-import { firstRunSince, isRunOver } from '../../../protocol/base/words/job-words.ts';
+import { firstRunSince, isJobRunOver } from '../../../protocol/base/words/job-words.ts';
 import { MAX_RETAINED_PER_SLOT } from '../../../protocol/reconcile/containers/kept.ts';
 import { haveAllTasksFinished } from '../../../protocol/views/queries/ended.ts';
 import { jobInfo } from '../../../protocol/views/queries/jobs.ts';
@@ -14,7 +14,13 @@ import { delay } from '../../base/waiting.ts';
 import { serviceContainers, type TaskContainer } from './containers.ts';
 import { type EndedTaskSearch, searchEndedTasks } from './ended.ts';
 import { lastLines, mergeLogs } from './in-order.ts';
-import { createLogReader, hasEnded, type LogQuery, type LogReader, type LogsContext } from './log-reader.ts';
+import {
+  createLogReader,
+  hasContainerEnded,
+  type LogQuery,
+  type LogReader,
+  type LogsContext,
+} from './log-reader.ts';
 
 const LOOK_MS = 500;
 
@@ -41,7 +47,7 @@ export async function* readServiceLog(
 }
 
 /** Follows the log until the signal aborts or the service and all its containers are gone. */
-export async function followLogs(
+export async function followServiceLog(
   member: LogsContext,
   serviceId: string,
   query: LogQuery,
@@ -95,7 +101,7 @@ const isAllOver = ({ member, serviceId, query: { run } }: Following): boolean =>
     const service = state.services.get(serviceId);
     if (!service) return false;
     const job = jobInfo(state, service);
-    return job && run !== undefined ? isRunOver(job, run) : haveAllTasksFinished(state, service);
+    return job && run !== undefined ? isJobRunOver(job, run) : haveAllTasksFinished(state, service);
   });
 
 /** Lists each container once, by its id. Null: the service is gone. */
@@ -119,12 +125,12 @@ function sourcesOf({ member, serviceId, query, ended }: Following): TaskContaine
 }
 
 const isLastEnded = (source: TaskContainer, all: readonly TaskContainer[]): boolean =>
-  hasEnded(source) &&
+  hasContainerEnded(source) &&
   !all.some(
     (one) =>
       one.task === source.task &&
       one.hostId === source.hostId &&
-      hasEnded(one) &&
+      hasContainerEnded(one) &&
       one.sinceMs > source.sinceMs,
   );
 
@@ -143,7 +149,7 @@ async function beginning(following: Following): Promise<LogLine[]> {
   const service = member.loop.read(({ services }) => services.get(serviceId));
   if (query.sinceMs === undefined || query.withIds || query.previous || !service) return [];
   const sources = sourcesOf(following) ?? [];
-  const ended = sources.filter(hasEnded);
+  const ended = sources.filter(hasContainerEnded);
   const [oldest] = (ended.length > 0 ? ended : sources).toSorted((a, b) => a.sinceMs - b.sinceMs);
   if (!oldest) return [];
   const whole = { ...query, follow: false, sinceMs: undefined, tail: undefined, silent: new Set<HostId>() };
@@ -183,7 +189,7 @@ async function logsOfEnded(
 ): Promise<AsyncIterable<LogLine>[]> {
   const { tail } = following.query;
   const logs = byTask(sources).map(async (containers) => {
-    const ended = containers.filter(hasEnded);
+    const ended = containers.filter(hasContainerEnded);
     if (ended.length === 0) return [];
     if (tail === undefined) return ended.map((source) => following.reader.read(source));
     const left = tail - (await countLines(following, containers));
@@ -198,7 +204,7 @@ async function countLines(
 ): Promise<number> {
   const counter = createLogReader(member, { ...query, follow: false, silent: new Set() }, signal);
   let count = 0;
-  for (const source of containers.filter((one) => !hasEnded(one)))
+  for (const source of containers.filter((one) => !hasContainerEnded(one)))
     for await (const { stream } of counter.read(source)) if (stream !== 'shoal') count += 1;
   return count;
 }

@@ -4,7 +4,7 @@
 import type { LogLine } from '../../../protocol/base/contract/api.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { delay } from '../../base/waiting.ts';
-import { followLogs, readServiceLog } from './follow-logs.ts';
+import { followServiceLog, readServiceLog } from './follow-logs.ts';
 import { mergeLogs } from './in-order.ts';
 import type { LogQuery, LogReadOutcome, LogsContext } from './log-reader.ts';
 import type { TaskSelection } from './targets.ts';
@@ -50,7 +50,7 @@ export async function readSelectedLogs(
   let reading = 0;
   const begin = async ({ service, slot, hostId }: TaskSelection): Promise<void> => {
     reading += 1;
-    await followLogs(member, service.id, { ...query, slot, hostId }, signal, write);
+    await followServiceLog(member, service.id, { ...query, slot, hostId }, signal, write);
     reading -= 1;
   };
   const look = (): boolean => {

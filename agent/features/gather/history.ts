@@ -9,7 +9,7 @@ import type { HostId } from '../../../protocol/base/identity.ts';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import { domainsOf } from '../../../protocol/network/domains/routes.ts';
 import { type AskContext, askHosts, hostsNotLeft } from '../../between/calls/ask-hosts.ts';
-import { remoteHistory } from '../history/call.ts';
+import { remoteUsageHistory } from '../history/call.ts';
 import {
   DOMAIN_USAGE_PREFIX,
   HOST_USAGE_KEY,
@@ -21,7 +21,7 @@ import type { UsageHistory } from '../history/open.ts';
 import { sumPointsOfHosts, type UsagePoint } from '../history/point.ts';
 import { type UsageRange, usageRangeTimes } from '../history/range.ts';
 
-export interface HistoryContext extends AskContext {
+export interface UsageHistoryContext extends AskContext {
   history: Pick<UsageHistory, 'read'>;
 }
 
@@ -31,8 +31,8 @@ const GATHER_MS = 4_000;
 type Points = (UsagePoint | null)[];
 
 /** With neither `service` nor `host`, the answer has all hosts and services. */
-export async function gatherHistory(
-  member: HistoryContext,
+export async function gatherUsageHistory(
+  member: UsageHistoryContext,
   range: UsageRange,
   { service, host }: { service: string | undefined; host: HostId | undefined },
 ): Promise<UsageHistoryInfo> {
@@ -109,10 +109,10 @@ export async function gatherHistory(
   };
 }
 
-async function ask(member: HistoryContext, hosts: HostId[], range: UsageRange, names: string[] | null) {
+async function ask(member: UsageHistoryContext, hosts: HostId[], range: UsageRange, names: string[] | null) {
   const asked = await askHosts(member, hosts, GATHER_MS, {
     here: () => member.history.read(range, names),
-    there: (stream, peer) => remoteHistory(stream, { range, names }, peer),
+    there: (stream, peer) => remoteUsageHistory(stream, { range, names }, peer),
   });
   return {
     answers: asked.flatMap((one) => ('answer' in one ? [{ host: one.host, ...one.answer }] : [])),
@@ -121,7 +121,7 @@ async function ask(member: HistoryContext, hosts: HostId[], range: UsageRange, n
 }
 
 /** For each silent host, the longest series that another host has kept from its heartbeats. */
-async function seenByOthers(member: HistoryContext, silent: HostId[], range: UsageRange) {
+async function seenByOthers(member: UsageHistoryContext, silent: HostId[], range: UsageRange) {
   if (silent.length === 0) return [];
   const others = hostsNotLeft(member).filter((host) => !silent.includes(host));
   const names = silent.map((host) => PEER_USAGE_PREFIX + host);

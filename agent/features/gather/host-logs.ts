@@ -2,7 +2,7 @@
 import { flag, integer, object, optional } from '../../../protocol/base/wire/shape.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { recentLog } from '../../base/system/log.ts';
+import { recentAgentLog } from '../../base/system/log.ts';
 import { receiveLogLines, sendLogLines } from '../../between/calls/logs.ts';
 import { acceptCall, beginCall, type CalledHost, refuseCall } from '../../between/calls/opening.ts';
 import type { EngineLogLine } from '../../drivers/engine/engine.ts';
@@ -30,7 +30,7 @@ export async function openHostLog(
   member: ProxyLogContext | null | undefined,
   options: Options,
 ): Promise<HostLog> {
-  if (!options.proxy) return recentLog.read(options);
+  if (!options.proxy) return recentAgentLog.read(options);
   const log = await member?.domains.proxyLog(options).catch((error) => {
     throw new ApiError('UNREACHABLE', `the log of the proxy cannot be read: ${firstLineOf(error)}`);
   });

@@ -7,8 +7,8 @@ import type { LogLine, TaskState } from '../../../protocol/base/contract/api.ts'
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { errorText } from '../../base/system/error-text.ts';
 import type { AskContext } from '../../between/calls/ask-hosts.ts';
-import { LogFailed, remoteLogs } from '../../between/calls/logs.ts';
-import { openCallTo, shouldHostAnswer } from '../../between/calls/reach.ts';
+import { LogReadFailed, remoteLogs } from '../../between/calls/logs.ts';
+import { isHostExpectedUp, openCallTo } from '../../between/calls/reach.ts';
 import type { Engine, EngineLogLine as EngineLine } from '../../drivers/engine/engine.ts';
 import type { TaskContainer } from './containers.ts';
 import { joinLogPieces } from './whole-lines.ts';
@@ -88,7 +88,8 @@ const CLOCKS_MS = 2_000;
 const BEGINNING_MS = 250;
 
 const GOES_ON = new Set<TaskState>(['running', 'unhealthy', 'starting']);
-export const hasEnded = ({ state }: TaskContainer): boolean => state === 'finished' || state === 'failed';
+export const hasContainerEnded = ({ state }: TaskContainer): boolean =>
+  state === 'finished' || state === 'failed';
 
 export function createLogReader(member: LogsContext, query: LogQuery, signal: AbortSignal): LogReader {
   const beganMs = Date.now();
@@ -144,7 +145,7 @@ export function createLogReader(member: LogsContext, query: LogQuery, signal: Ab
   }
 
   async function* linesOf(source: TaskContainer, range: Range): AsyncGenerator<EngineLine> {
-    const options = { follow: query.follow && !hasEnded(source), ...range };
+    const options = { follow: query.follow && !hasContainerEnded(source), ...range };
     if (source.hostId === member.identity.host) {
       yield* member.engine.logs(source.container, { ...options, signal });
       return;
@@ -171,7 +172,7 @@ export function createLogReader(member: LogsContext, query: LogQuery, signal: Ab
   }
 
   function* tellProblem(source: TaskContainer, progress: Progress, error: unknown): Generator<LogLine> {
-    if (!(error instanceof LogFailed) && source.hostId !== member.identity.host) {
+    if (!(error instanceof LogReadFailed) && source.hostId !== member.identity.host) {
       yield* problem(source, error);
       return;
     }
@@ -196,9 +197,9 @@ export function createLogReader(member: LogsContext, query: LogQuery, signal: Ab
     const progress = read.get(containerId);
     if (!progress) return true;
     if (progress.isReading || !progress.resumable || performance.now() < progress.notBefore) return false;
-    const isUnfinished = hasEnded(source) && !progress.isWhole && !progress.failed;
+    const isUnfinished = hasContainerEnded(source) && !progress.isWhole && !progress.failed;
     if (!isUnfinished && !GOES_ON.has(state)) return false;
-    return hostId === member.identity.host || shouldHostAnswer(member, hostId);
+    return hostId === member.identity.host || isHostExpectedUp(member, hostId);
   }
 
   return {

@@ -6,7 +6,7 @@
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import {
   digestOf,
-  familiarImage,
+  familiarImageName,
   imageNameFault,
   withoutDigest,
 } from '../../../protocol/base/formats/image-name.ts';
@@ -46,7 +46,7 @@ interface Named {
 }
 
 /** `tags`: the findings for the same command. */
-export async function findPlatforms(
+export async function findImagePlatforms(
   member: PlatformsContext,
   wanted: Command,
   tags: TagLookups,
@@ -63,7 +63,7 @@ export async function findPlatforms(
     Promise.all(from('registry').map((image) => readPinned(member, image))),
     member.images.platforms(from('this host')).catch(() => null),
     loadedPlatforms(member, from('all hosts'), tags),
-    findEmulated(member, specs),
+    findEmulatedPlatforms(member, specs),
   ]);
   const ofRegistries = [...Object.values(tags), ...pinned].flatMap((found) =>
     found && 'digest' in found && found.platforms ? [[found.digest, found.platforms]] : [],
@@ -121,7 +121,7 @@ function namedBy(image: string, held: ServiceSpec | undefined, isOwn: boolean): 
   const present = held?.TaskTemplate.ContainerSpec.Image ?? '';
   if (digestOf(image) !== null) return present === image ? [] : [{ image, source: 'registry' }];
   const keepsDigest =
-    digestOf(present) !== null && familiarImage(withoutDigest(present)) === familiarImage(image);
+    digestOf(present) !== null && familiarImageName(withoutDigest(present)) === familiarImageName(image);
   return keepsDigest ? [] : [{ image, source: 'all hosts' }];
 }
 
@@ -174,7 +174,7 @@ async function loadedPlatforms(
 }
 
 /** Asks the hosts only if a service names a `platform` that none of its hosts has. */
-export async function findEmulated(
+export async function findEmulatedPlatforms(
   member: PlatformsContext,
   specs: readonly ServiceSpec[],
 ): Promise<Pick<PlatformFindings, 'emulated'>> {

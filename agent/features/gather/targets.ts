@@ -13,7 +13,7 @@ import {
 } from '../../../protocol/model/services/find.ts';
 import type { Service } from '../../../protocol/model/services/read.ts';
 import { serviceTasks } from '../../../protocol/views/queries/tasks.ts';
-import { findTaskTarget } from './containers.ts';
+import { findServiceOrSlot } from './containers.ts';
 
 /** Tasks of one service: `slot` and `hostId` limit them; null means all. */
 export interface TaskSelection {
@@ -29,7 +29,7 @@ interface Meant {
 
 /** Reads a list such as `shop_web,shop_db.2,h3`. Names cannot contain a comma. */
 export function selectTasks(state: State, names: string): TaskSelection[] | Failure {
-  const found = names.split(',').map((name) => resolveTargetName(state, name));
+  const found = names.split(',').map((name) => resolveTaskSelector(state, name));
   return found.find(isFailure) ?? found.flatMap((meant) => (isFailure(meant) ? [] : meant.chosen));
 }
 
@@ -48,11 +48,11 @@ export const isTaskSelected = (
  * Finds what one name means. A service wins over a task, a stack and a host of the same name, so that a new
  * stack does not change what a command means. `stack:shop` and `host:h2` choose explicitly.
  */
-export function resolveTargetName(state: State, name: string): Meant | Failure {
+export function resolveTaskSelector(state: State, name: string): Meant | Failure {
   const [, kind, rest = ''] = /^(stack|host):(.*)$/.exec(name) ?? [];
   if (kind === 'stack') return stackMeant(state, rest);
   if (kind === 'host') return hostMeant(state, rest);
-  const target = findTaskTarget(state, name);
+  const target = findServiceOrSlot(state, name);
   if (!isFailure(target)) {
     return { kind: target.slot === null ? 'service' : 'task', chosen: [{ ...target, hostId: null }] };
   }

@@ -21,10 +21,10 @@ import {
   refuseCall,
 } from '../../between/calls/opening.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import { MAX_SERIES, SERIES_NAME_BYTES, USAGE_RINGS } from './layout.ts';
+import { MAX_USAGE_SERIES, SERIES_NAME_BYTES, USAGE_RINGS } from './layout.ts';
 import type { StoredUsage, UsageHistory } from './open.ts';
 import { FIGURE_INDEXES } from './point.ts';
-import { MAX_POINTS, type UsageRange } from './range.ts';
+import { MAX_USAGE_POINTS, type UsageRange } from './range.ts';
 
 const MAX_NAMES = 10_000;
 
@@ -34,7 +34,7 @@ const request = object({
     firstStep: integer(0, 2 ** 32),
     lastStep: integer(0, 2 ** 32),
     stride: integer(1),
-    points: integer(1, MAX_POINTS),
+    points: integer(1, MAX_USAGE_POINTS),
   }),
   names: nullable(list(text(), MAX_NAMES)),
 });
@@ -45,7 +45,7 @@ const figures: Validator<number[]> = (value, path) => {
   throw new ShapeError(`${path}: expected ${FIGURE_INDEXES.length} amounts`);
 };
 
-const head = object({ count: integer(0, MAX_SERIES), fault: nullable(text()) });
+const head = object({ count: integer(0, MAX_USAGE_SERIES), fault: nullable(text()) });
 const point = object({
   means: figures,
   counts: figures,
@@ -53,9 +53,13 @@ const point = object({
   firstTick: integer(),
   lastTick: integer(),
 });
-const series = object({ name: text(SERIES_NAME_BYTES), points: list(nullable(point), MAX_POINTS) });
+const series = object({ name: text(SERIES_NAME_BYTES), points: list(nullable(point), MAX_USAGE_POINTS) });
 
-export async function serveHistory(history: UsageHistory, given: unknown, stream: CallStream): Promise<void> {
+export async function serveUsageHistory(
+  history: UsageHistory,
+  given: unknown,
+  stream: CallStream,
+): Promise<void> {
   const { range, names } = request(given, 'request');
   if (range.lastStep >= range.firstStep + range.points * range.stride)
     return refuseCall(stream, 'BAD_REQUEST', 'the range has more steps than its points hold');
@@ -68,7 +72,7 @@ export async function serveHistory(history: UsageHistory, given: unknown, stream
 }
 
 /** Throws `CallRefused`, or a one-line error when the stream breaks. */
-export async function remoteHistory(
+export async function remoteUsageHistory(
   stream: CallStream,
   question: { range: UsageRange; names: string[] | null },
   peer: CalledHost,

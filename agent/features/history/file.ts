@@ -3,21 +3,21 @@
  * deleted at any time.
  */
 import {
-  decodeColumns,
-  decodePoint,
-  encodeColumn,
-  encodePoint,
+  decodeUsageColumns,
+  decodeUsagePoint,
+  encodeUsageColumn,
+  encodeUsagePoint,
   isValidSeriesName,
-  MAX_SERIES,
-  NAME_TABLE_BYTES,
-  POINT_BYTES,
-  ROW_BYTES,
+  MAX_USAGE_SERIES,
   SERIES_NAME_BYTES,
+  SERIES_NAME_TABLE_BYTES,
+  USAGE_POINT_BYTES,
   USAGE_RINGS,
+  USAGE_ROW_BYTES,
   type UsageColumn,
   usageRowOffset,
 } from './layout.ts';
-import { joinPoints, sampleToPoint, USAGE_TICK_MS, type UsagePoint, type UsageSample } from './point.ts';
+import { joinUsagePoints, sampleToPoint, USAGE_TICK_MS, type UsagePoint, type UsageSample } from './point.ts';
 import type { UsageRange } from './range.ts';
 
 /** The part of a `FileHandle` that is used. */
@@ -36,7 +36,7 @@ async function fill(file: UsageFile, bytes: Buffer, position: number): Promise<B
 }
 
 /** One writer uses this buffer again and again, so that ticks leave no garbage. */
-export const scratchBytes = (): Buffer => Buffer.alloc(NAME_TABLE_BYTES);
+export const createUsageBuffer = (): Buffer => Buffer.alloc(SERIES_NAME_TABLE_BYTES);
 
 /**
  * Adds one sample to each named series. Returns the names that found no room; earlier names get room first.
@@ -48,7 +48,7 @@ export async function writeUsageTick(
   samples: ReadonlyMap<string, UsageSample>,
 ): Promise<string[]> {
   const hour = Math.floor(tick / HOUR_TICKS);
-  const columns = decodeColumns(await fill(file, scratch, 0));
+  const columns = decodeUsageColumns(await fill(file, scratch, 0));
   const placed: [UsageColumn, UsagePoint][] = [];
   const leftOut: string[] = [];
   for (const [name, sample] of samples) {
@@ -60,16 +60,19 @@ export async function writeUsageTick(
     }
     const column = { name, index, usedHour: hour };
     if (known?.usedHour !== hour)
-      await file.write(encodeColumn(column), 0, SERIES_NAME_BYTES, index * SERIES_NAME_BYTES);
+      await file.write(encodeUsageColumn(column), 0, SERIES_NAME_BYTES, index * SERIES_NAME_BYTES);
     columns.set(name, column);
     placed.push([column, sampleToPoint(tick, sample)]);
   }
-  const bytes = scratch.subarray(0, Math.max(0, ...placed.map(([{ index }]) => index + 1)) * POINT_BYTES);
+  const bytes = scratch.subarray(
+    0,
+    Math.max(0, ...placed.map(([{ index }]) => index + 1)) * USAGE_POINT_BYTES,
+  );
   for (const ring of USAGE_RINGS) {
     const row = { ring, step: Math.floor(tick / ring.ticks) };
     await fill(file, bytes, usageRowOffset(row));
     for (const [column, point] of placed)
-      encodePoint(bytes, column, row, joinPoints(decodePoint(bytes, column, row), point));
+      encodeUsagePoint(bytes, column, row, joinUsagePoints(decodeUsagePoint(bytes, column, row), point));
     await file.write(bytes, 0, bytes.length, usageRowOffset(row));
   }
   return leftOut;
@@ -84,7 +87,7 @@ function takeColumn(
   busy: ReadonlyMap<string, unknown>,
   hour: number,
 ): number | undefined {
-  if (columns.size < MAX_SERIES) {
+  if (columns.size < MAX_USAGE_SERIES) {
     const taken = new Set([...columns.values()].map(({ index }) => index));
     for (let index = 0; ; index++) if (!taken.has(index)) return index;
   }
@@ -107,25 +110,29 @@ export async function readUsageRange(
   isWanted: (name: string) => boolean,
 ): Promise<Map<string, (UsagePoint | null)[]>> {
   const ring = USAGE_RINGS[range.ring]!;
-  const columns = [...decodeColumns(await fill(file, scratchBytes(), 0)).values()].filter(({ name }) =>
-    isWanted(name),
+  const columns = [...decodeUsageColumns(await fill(file, createUsageBuffer(), 0)).values()].filter(
+    ({ name }) => isWanted(name),
   );
   const found = new Map<string, (UsagePoint | null)[]>();
   if (columns.length === 0) return found;
-  const buffer = Buffer.alloc(ROWS_AT_ONCE * ROW_BYTES);
+  const buffer = Buffer.alloc(ROWS_AT_ONCE * USAGE_ROW_BYTES);
   const end = range.lastStep + 1;
   let step = Math.max(range.firstStep, range.lastStep - ring.steps);
   while (step < end) {
     const rows = Math.min(ROWS_AT_ONCE, end - step, ring.steps + 1 - (step % (ring.steps + 1)));
-    const bytes = await fill(file, buffer.subarray(0, rows * ROW_BYTES), usageRowOffset({ ring, step }));
+    const bytes = await fill(
+      file,
+      buffer.subarray(0, rows * USAGE_ROW_BYTES),
+      usageRowOffset({ ring, step }),
+    );
     for (let row = 0; row < rows; row++, step++) {
       const at = Math.floor((step - range.firstStep) / range.stride);
-      const bytesOfRow = bytes.subarray(row * ROW_BYTES);
+      const bytesOfRow = bytes.subarray(row * USAGE_ROW_BYTES);
       for (const column of columns) {
-        const point = decodePoint(bytesOfRow, column, { ring, step });
+        const point = decodeUsagePoint(bytesOfRow, column, { ring, step });
         if (!point) continue;
         const points = found.get(column.name) ?? Array<UsagePoint | null>(range.points).fill(null);
-        points[at] = joinPoints(points[at], point);
+        points[at] = joinUsagePoints(points[at], point);
         found.set(column.name, points);
       }
     }

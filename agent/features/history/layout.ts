@@ -13,11 +13,11 @@
 import { crc32 } from 'node:zlib';
 import { FIGURE_INDEXES, type UsagePoint } from './point.ts';
 
-export const MAX_SERIES = 170;
+export const MAX_USAGE_SERIES = 170;
 export const SERIES_NAME_BYTES = 256;
-export const NAME_TABLE_BYTES = MAX_SERIES * SERIES_NAME_BYTES;
-export const POINT_BYTES = 28;
-export const ROW_BYTES = MAX_SERIES * POINT_BYTES;
+export const SERIES_NAME_TABLE_BYTES = MAX_USAGE_SERIES * SERIES_NAME_BYTES;
+export const USAGE_POINT_BYTES = 28;
+export const USAGE_ROW_BYTES = MAX_USAGE_SERIES * USAGE_POINT_BYTES;
 
 /** A ring keeps `steps` whole steps of `ticks` ticks each, and the step that has begun. */
 export interface UsageRing {
@@ -40,7 +40,7 @@ export interface UsageRow {
 }
 
 export const usageRowOffset = ({ ring, step }: UsageRow): number =>
-  NAME_TABLE_BYTES + (ring.firstRow + (step % (ring.steps + 1))) * ROW_BYTES;
+  SERIES_NAME_TABLE_BYTES + (ring.firstRow + (step % (ring.steps + 1))) * USAGE_ROW_BYTES;
 
 /** The place of a series in all rows. */
 export interface UsageColumn {
@@ -58,7 +58,7 @@ const NAME_AT = 9;
 export const isValidSeriesName = (name: string): boolean =>
   Buffer.byteLength(name) <= SERIES_NAME_BYTES - NAME_AT;
 
-export function encodeColumn({ name, usedHour }: UsageColumn): Buffer {
+export function encodeUsageColumn({ name, usedHour }: UsageColumn): Buffer {
   const bytes = Buffer.alloc(SERIES_NAME_BYTES);
   bytes.writeUInt32LE(usedHour, 4);
   bytes[8] = bytes.write(name, NAME_AT);
@@ -67,9 +67,9 @@ export function encodeColumn({ name, usedHour }: UsageColumn): Buffer {
 }
 
 /** Returns the columns by name. A damaged name frees its column. */
-export function decodeColumns(names: Buffer): Map<string, UsageColumn> {
+export function decodeUsageColumns(names: Buffer): Map<string, UsageColumn> {
   const columns = new Map<string, UsageColumn>();
-  for (let index = 0; index < MAX_SERIES; index++) {
+  for (let index = 0; index < MAX_USAGE_SERIES; index++) {
     const at = index * SERIES_NAME_BYTES;
     const length = names[at + 8];
     if (!length) continue;
@@ -82,13 +82,13 @@ export function decodeColumns(names: Buffer): Map<string, UsageColumn> {
 }
 
 const placeOf = (bytes: Buffer, { index }: UsageColumn): Buffer =>
-  bytes.subarray(index * POINT_BYTES, (index + 1) * POINT_BYTES);
+  bytes.subarray(index * USAGE_POINT_BYTES, (index + 1) * USAGE_POINT_BYTES);
 
 const checkOf = (place: Buffer, { name }: UsageColumn, { step }: UsageRow): number =>
   crc32(place.subarray(CHECK_BYTES), (crc32(name, FORMAT) + step) >>> 0);
 
 /** Writes a point into the bytes of its row. */
-export function encodePoint(bytes: Buffer, column: UsageColumn, row: UsageRow, point: UsagePoint): void {
+export function encodeUsagePoint(bytes: Buffer, column: UsageColumn, row: UsageRow, point: UsagePoint): void {
   const place = placeOf(bytes, column);
   const start = row.step * row.ring.ticks;
   for (const at of FIGURE_INDEXES) {
@@ -102,7 +102,7 @@ export function encodePoint(bytes: Buffer, column: UsageColumn, row: UsageRow, p
 }
 
 /** Null if the row has no intact point of this series and step. */
-export function decodePoint(bytes: Buffer, column: UsageColumn, row: UsageRow): UsagePoint | null {
+export function decodeUsagePoint(bytes: Buffer, column: UsageColumn, row: UsageRow): UsagePoint | null {
   const place = placeOf(bytes, column);
   const check = place.readUInt32LE();
   if (check === 0 || check !== checkOf(place, column, row)) return null;

@@ -7,7 +7,11 @@ import { slotService, splitClaimId } from '../../../protocol/base/slot.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { directPeers, hostBody, hostState } from '../../../protocol/membership/verdict/view.ts';
 import { isContainerInterface } from '../../base/system/link-names.ts';
-import { type ContainerCounters, type DeviceTraffic, readTraffic } from '../../drivers/engine/counters.ts';
+import {
+  type ContainerCounters,
+  type DeviceTraffic,
+  readDeviceTraffic,
+} from '../../drivers/engine/counters.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { hostUsageReader } from '../../drivers/engine/host-usage.ts';
 import type { Loop } from '../../loop/loop.ts';
@@ -54,7 +58,7 @@ export function createUsageMeter(
     last = { at, counters, traffic, totals: requests?.totals() ?? [] };
     const tookMs = at - (before?.at ?? at);
     const figuresOfContainer = (id: string) =>
-      containerFigures(before?.counters.get(id), counters.get(id), tookMs, nowMs);
+      containerUsageFigures(before?.counters.get(id), counters.get(id), tookMs, nowMs);
     const autoscaled = running.filter(({ isAutoscaled }) => isAutoscaled);
     const cpu: Record<string, CpuRate> = {};
     for (const { id } of before ? autoscaled : []) {
@@ -127,7 +131,7 @@ const seenOf = (state: State): [string, UsageFigures][] =>
  * devices count only on a host without a card.
  */
 function hostTraffic(): Map<string, DeviceTraffic> {
-  const outer = [...readTraffic('/proc/net/dev')].filter(
+  const outer = [...readDeviceTraffic('/proc/net/dev')].filter(
     ([name]) => !isContainerInterface(name) && !name.startsWith('veth'),
   );
   const cards = outer.filter(([name]) => existsSync(`/sys/class/net/${name}/device`));
@@ -140,7 +144,7 @@ const AT_START = { cpuMs: 0, receivedBytes: 0, sentBytes: 0 };
  * The figures of a container between two readings. `tookMs` is by the monotonic clock, and `nowMs` is Unix
  * time.
  */
-export function containerFigures(
+export function containerUsageFigures(
   before: ContainerCounters | undefined,
   now: ContainerCounters | undefined,
   tookMs: number,

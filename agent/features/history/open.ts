@@ -11,8 +11,8 @@ import { oneLineOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import type { EventRing } from '../../loop/events.ts';
-import { readUsageRange, scratchBytes, writeUsageTick } from './file.ts';
-import { MAX_SERIES } from './layout.ts';
+import { createUsageBuffer, readUsageRange, writeUsageTick } from './file.ts';
+import { MAX_USAGE_SERIES } from './layout.ts';
 import { HOST_USAGE_KEY, PEER_USAGE_PREFIX, SERVICE_USAGE_PREFIX } from './names.ts';
 import {
   FIGURE_INDEXES,
@@ -51,7 +51,7 @@ export const deleteUsageHistory = (dataDir: string): void => rmSync(pathOf(dataD
 
 export function openUsageHistory({ dataDir, measure, events, log }: Sources): UsageHistory {
   const path = pathOf(dataDir);
-  const scratch = scratchBytes();
+  const scratch = createUsageBuffer();
   const restarts = new Map<string, number>();
   let fault: string | null = null;
   let lastTick: number | undefined;
@@ -115,7 +115,7 @@ function noRoom(leftOut: string[]): string | null {
     .filter((name) => name.startsWith(SERVICE_USAGE_PREFIX))
     .map((name) => name.slice(SERVICE_USAGE_PREFIX.length));
   if (names.length === 0) return null;
-  return `the usage of ${shortList(names, 1)} is not recorded, since a host stores at most ${MAX_SERIES} series: run fewer services on it`;
+  return `the usage of ${shortList(names, 1)} is not recorded, since a host stores at most ${MAX_USAGE_SERIES} series: run fewer services on it`;
 }
 
 async function readFile(

@@ -31,7 +31,7 @@ export const sampleToPoint = (tick: number, { figures, restarts }: UsageSample):
 });
 
 /** Joins two points of one series on one host. */
-export function joinPoints(earlier: UsagePoint | null | undefined, later: UsagePoint): UsagePoint {
+export function joinUsagePoints(earlier: UsagePoint | null | undefined, later: UsagePoint): UsagePoint {
   // A point that begins after the new one was written while the clock was ahead.
   if (!earlier || earlier.firstTick >= later.firstTick) return later;
   const counts = FIGURE_INDEXES.map((at) => earlier.counts[at]! + later.counts[at]!);

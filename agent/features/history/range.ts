@@ -15,7 +15,7 @@ export interface UsageRange {
   points: number;
 }
 
-export const MAX_POINTS = 1_000;
+export const MAX_USAGE_POINTS = 1_000;
 /** All hosts have written a tick this long after its end. Otherwise the last sum would lack some hosts. */
 const WRITTEN_MS = 4_000;
 /**

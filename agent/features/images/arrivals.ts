@@ -1,6 +1,6 @@
 /** Notes which images shoal brings to this host, and under which names (rule N22). */
 
-import { digestOf, familiarImage } from '../../../protocol/base/formats/image-name.ts';
+import { digestOf, familiarImageName } from '../../../protocol/base/formats/image-name.ts';
 import { DEPLOY_IMAGE_HOLD_MS, type ManagedImage } from '../../../protocol/reconcile/images/removal.ts';
 import type { ImageStore } from '../../drivers/engine/docker/image-store.ts';
 import type { TrackImageArrival } from '../../drivers/engine/docker/pull.ts';
@@ -45,7 +45,7 @@ export function trackImageArrivals(
       await bring();
       const found = before && (await store.find(image).catch(() => null));
       if (!before || !found) return;
-      const name = familiarImage(image);
+      const name = familiarImageName(image);
       const isUsers = before.some(
         ({ id, names }) => (id === found.id || names.includes(name)) && !notes.has(id),
       );
@@ -55,7 +55,7 @@ export function trackImageArrivals(
       if (from) await store.tag(from, image);
       const found = await store.find(image);
       if (!found) return;
-      const given = [image, tag].map(familiarImage);
+      const given = [image, tag].map(familiarImageName);
       add(
         found.id,
         'built',
@@ -63,7 +63,7 @@ export function trackImageArrivals(
       );
     },
     hold(image) {
-      const note = [...notes.values()].find(({ names }) => names.includes(familiarImage(image)));
+      const note = [...notes.values()].find(({ names }) => names.includes(familiarImageName(image)));
       if (!note) return;
       notes.set(note.id, { ...note, heldUntil: Date.now() + DEPLOY_IMAGE_HOLD_MS });
       changed();

@@ -2,9 +2,9 @@
 import { MAX_LAYER_CHAINS } from '../../../protocol/base/formats/image-archive.ts';
 import { list, object, optional, text } from '../../../protocol/base/wire/shape.ts';
 import { remoteBulkSession, type StartBulkCarrier, serveBulkSession } from '../../between/bulk/session.ts';
-import { serveSession } from '../../between/calls/exec.ts';
+import { serveExecSession } from '../../between/calls/exec.ts';
 import type { CalledHost } from '../../between/calls/opening.ts';
-import { feedSession, readSessionOutput, workSession } from '../../drivers/engine/copy.ts';
+import { feedSession, readSessionOutput, workAsSession } from '../../drivers/engine/copy.ts';
 import type { Engine, ExecSession } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import type { ImageArrivals } from './arrivals.ts';
@@ -17,14 +17,18 @@ const PROGRAM = new URL('./carrier.ts', import.meta.url);
 /** `chains`: the layers that the caller has */
 const wanted = object({ image: text(500), chains: optional(list(text(16), MAX_LAYER_CHAINS)) });
 
-export async function serveImage(engine: Engine, request: unknown, stream: CallStream): Promise<void> {
+export async function serveImageDownload(
+  engine: Engine,
+  request: unknown,
+  stream: CallStream,
+): Promise<void> {
   const { image, chains = [] } = wanted(request, 'request');
   const target = engine.docker?.target;
   const give = () => sendImageArchive(engine, image, chains);
   // A host asks all others in turn, so a refusal must not cost a process.
-  if (!target || !(await engine.hasImage(image).catch(() => false))) return serveSession(give, stream);
+  if (!target || !(await engine.hasImage(image).catch(() => false))) return serveExecSession(give, stream);
   return serveBulkSession<ImageSubprocess>(request, stream, PROGRAM, async (carrier) =>
-    carrier ? workSession(() => carrier.remote.give(target, image, chains)) : give(),
+    carrier ? workAsSession(() => carrier.remote.give(target, image, chains)) : give(),
   );
 }
 
@@ -41,7 +45,7 @@ export interface ImageLoadContext {
 type Load = (taker: ImageLoadContext, count: (bytes: number) => void, id: string | null) => Promise<void>;
 
 /** Throws CallRefused when the other host does not have the image. */
-export async function remoteImage(
+export async function remoteImageDownload(
   stream: CallStream,
   image: string,
   chains: string[],

@@ -26,7 +26,7 @@ const image = object({
 });
 
 /** Sends a message for each image, since a message has a size limit. */
-export async function serveImages(
+export async function serveImageListOrPrune(
   images: Pick<ImageManager, 'list' | 'prune'>,
   request: unknown,
   stream: CallStream,
@@ -43,7 +43,7 @@ export async function serveImages(
   await stream.end();
 }
 
-export async function remoteImages(
+export async function remoteImageListOrPrune(
   stream: CallStream,
   peer: CalledHost,
   prune: boolean,

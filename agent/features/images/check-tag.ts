@@ -6,7 +6,7 @@ import type {
 } from '../../../protocol/control/duties/types/image-check.ts';
 import type { Engine } from '../../drivers/engine/contract.ts';
 
-export async function checkTag(
+export async function actOnImageCheck(
   engine: Engine,
   { query }: ImageCheckAction,
 ): Promise<ActionOutcome<ImageCheckResult>> {

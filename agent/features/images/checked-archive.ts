@@ -5,7 +5,7 @@
  */
 import { createHash } from 'node:crypto';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { familiarImage, imageRegistry } from '../../../protocol/base/formats/image-name.ts';
+import { familiarImageName, imageRegistry } from '../../../protocol/base/formats/image-name.ts';
 import { tarSplitter } from '../../../protocol/base/formats/tar.ts';
 
 const BLOCK = 512;
@@ -14,12 +14,12 @@ const DATA_FILE = /^(blobs\/sha256\/[0-9a-f]{64}|[0-9a-f]{64}\/layer\.tar)$/;
 const MAX_JSON_BYTES = 16 * 1024 * 1024;
 
 /** Both methods return the bytes for the engine, or throw a one-line error. */
-export interface ArchiveCheck {
+export interface ImageArchiveSanitizer {
   add(bytes: Uint8Array): Uint8Array[];
   end(): Uint8Array[];
 }
 
-export function checkArchive(image: string, id: string): ArchiveCheck {
+export function imageArchiveSanitizer(image: string, id: string): ImageArchiveSanitizer {
   const split = tarSplitter();
   const documents = new Map<string, Buffer>();
   let jsonBytes = 0;
@@ -80,7 +80,7 @@ function manifestFiles(documents: Map<string, Buffer>, image: string, id: string
   const files = [tarFile('config.json', config), tarJsonFile('manifest.json', [manifest])];
   if (root.equals(config)) return files;
   const { mediaType } = parsed(root);
-  const annotations = { 'io.containerd.image.name': fullName(familiarImage(image)) };
+  const annotations = { 'io.containerd.image.name': fullName(familiarImageName(image)) };
   const index = { schemaVersion: 2, manifests: [{ mediaType, digest: id, size: root.length, annotations }] };
   return [
     ...files,

@@ -14,10 +14,10 @@ import {
 } from '../../../protocol/reconcile/images/needs.ts';
 import {
   diskPressureOf,
+  type EngineImage,
   type ImagePruneContext,
   imageUseOf,
   mayRemoveImage,
-  type StoredImage,
   withImageNeeds,
 } from '../../../protocol/reconcile/images/removal.ts';
 import { createSerialQueue } from '../../base/serial-queue.ts';
@@ -156,10 +156,10 @@ function waitLine({ read }: Parts): string[] {
   return why === null ? [] : [`is not removing images for now: ${why}`];
 }
 
-const needsOf = ({ find, ledger }: Parts, { id, names }: StoredImage): ImageNeed[] =>
+const needsOf = ({ find, ledger }: Parts, { id, names }: EngineImage): ImageNeed[] =>
   find(id, [...names, ...(ledger.notes.get(id)?.names ?? [])]);
 
-function describe(parts: Parts, image: StoredImage): HostImages['images'][number] {
+function describe(parts: Parts, image: EngineImage): HostImages['images'][number] {
   const { id, names, bytes } = image;
   const note = parts.ledger.notes.get(id);
   const needs = needsOf(parts, image);
@@ -197,7 +197,7 @@ async function sweep(parts: Parts, isAsked: boolean): Promise<HostImages> {
 async function removeIfDue(
   parts: Parts,
   id: string,
-  listed: StoredImage | undefined,
+  listed: EngineImage | undefined,
   isAsked: boolean,
 ): Promise<HostImages['images'][number] | null> {
   const { store, ledger, read, log } = parts;

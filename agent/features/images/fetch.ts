@@ -5,15 +5,15 @@ import { hostName, liveHosts } from '../../../protocol/membership/verdict/view.t
 import { isOperator } from '../../../protocol/model/objects/readers.ts';
 import { imageNeeds } from '../../../protocol/reconcile/images/needs.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { type CallerContext, calledHostOf, openCallTo } from '../../between/calls/reach.ts';
+import { calledHostOf, openCallTo, type PeerCallContext } from '../../between/calls/reach.ts';
 import type { OnImageProgress } from '../../drivers/engine/docker/pull.ts';
-import { type ImageLoadContext, remoteImage } from './call-image.ts';
+import { type ImageLoadContext, remoteImageDownload } from './call-image.ts';
 
 /**
  * Lists the hosts to ask, operators first, each with the id that its copy of a build must match. An
  * operator's copy is trusted, because the classic image store cannot prove an id of the containerd store.
  */
-export function imageSources(state: State, image: string) {
+export function imageSourceHosts(state: State, image: string) {
   const build = imageNeeds(state).find((need) => need.image === image && need.builtId !== null);
   return liveHosts(state)
     .filter((host) => host !== state.self)
@@ -30,11 +30,11 @@ export function imageSources(state: State, image: string) {
  * error.
  */
 export async function fetchImageFromMesh(
-  caller: CallerContext & ImageLoadContext,
+  caller: PeerCallContext & ImageLoadContext,
   image: string,
   count: OnImageProgress,
 ): Promise<void> {
-  const hosts = caller.loop.read((state) => imageSources(state, image));
+  const hosts = caller.loop.read((state) => imageSourceHosts(state, image));
   const reasons: string[] = [];
   const chains = await caller.engine.layerChains();
   for (const { host, name, id } of hosts) {
@@ -43,7 +43,7 @@ export async function fetchImageFromMesh(
       const over = new AbortController();
       try {
         const stream = await openCallTo(caller, host, over.signal);
-        const load = await remoteImage(stream, image, offered, calledHostOf(caller, host));
+        const load = await remoteImageDownload(stream, image, offered, calledHostOf(caller, host));
         hasBegun = true;
         await load(caller, (bytes) => count({ bytes, from: name }), id);
       } finally {

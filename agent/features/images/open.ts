@@ -3,7 +3,7 @@
  * unused ones.
  */
 
-import { familiarImage, isImageId } from '../../../protocol/base/formats/image-name.ts';
+import { familiarImageName, isImageId } from '../../../protocol/base/formats/image-name.ts';
 import { parseUploadName } from '../../../protocol/base/formats/upload-name.ts';
 import { imageNeeds } from '../../../protocol/reconcile/images/needs.ts';
 import type { Settings } from '../../base/settings.ts';
@@ -49,7 +49,7 @@ const NO_IMAGES: ImageManager = {
 };
 
 /** `inbox.read` is null until the loop runs. */
-export function openImages(
+export function openImageManager(
   { engine, dataDir }: Settings,
   inbox: { read: Loop['read'] | null },
   log: Log,
@@ -102,7 +102,7 @@ export async function retagImageById(
 ): Promise<boolean> {
   const built = read(imageNeeds).flatMap((need) => (need.image === image ? (need.builtId ?? []) : []));
   if (built.length === 0) return false;
-  const noted = [...notes.values()].filter(({ names }) => names.includes(familiarImage(image)));
+  const noted = [...notes.values()].filter(({ names }) => names.includes(familiarImageName(image)));
   // A deployer can write the id of any image into a name, so only an image that has arrived under that name
   // gets it (rule A12).
   const trusted = parseUploadName(image) ? [] : built;
@@ -112,7 +112,7 @@ export async function retagImageById(
     // Equal builds share an image. A name that is not noted would count as a user's, and keep the image for
     // ever.
     const note = notes.get(id);
-    if (note) notes.set(id, { ...note, names: [...new Set([...note.names, familiarImage(image)])] });
+    if (note) notes.set(id, { ...note, names: [...new Set([...note.names, familiarImageName(image)])] });
     return true;
   }
   return false;

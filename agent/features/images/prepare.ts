@@ -16,8 +16,8 @@ import type { DockerApi } from '../../drivers/engine/docker/connection.ts';
 import { ensureImage } from '../../drivers/engine/docker/image.ts';
 import { createPuller } from '../../drivers/engine/docker/pull.ts';
 import { ENGINE_TIMING } from '../../drivers/engine/timing.ts';
-import { loginReader } from '../../drivers/files/from-core.ts';
-import { readBody } from '../inputs/body.ts';
+import { registryLoginReader } from '../../drivers/files/from-core.ts';
+import { validateBody } from '../inputs/body.ts';
 import type { ImageLoadContext } from './call-image.ts';
 import { fetchImageFromMesh } from './fetch.ts';
 import type { ImageTransfers } from './transfers.ts';
@@ -51,7 +51,7 @@ export type ImagePullContext = AskContext &
 export const prepareImage =
   (member: ImagePullContext, body: unknown): Operation<Partial<PreparedImage>> =>
   async (report) => {
-    const { image, policy, platform } = readBody(pullBody, body);
+    const { image, policy, platform } = validateBody(pullBody, body);
     const { docker } = member;
     if (!docker) return {};
     const { track, transferOf } = member.images;
@@ -61,8 +61,11 @@ export const prepareImage =
     });
     await track(image, async (count) => {
       if (policy !== 'mesh') {
-        const pull = createPuller(docker, ENGINE_TIMING, loginReader(member.loop), (_image, _origin, bring) =>
-          bring(count),
+        const pull = createPuller(
+          docker,
+          ENGINE_TIMING,
+          registryLoginReader(member.loop),
+          (_image, _origin, bring) => bring(count),
         );
         await ensureImage(docker, image, ENGINE_TIMING.callMs, pull, { policy, platform });
       } else if (!(await member.engine.hasImage(image))) await fetchImageFromMesh(member, image, count);

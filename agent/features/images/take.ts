@@ -1,12 +1,12 @@
 import { PassThrough } from 'node:stream';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { createTrailerVerifier } from '../../between/bulk/trailer.ts';
-import { resultSession } from '../../drivers/engine/copy.ts';
+import { resultOnlySession } from '../../drivers/engine/copy.ts';
 import type { Engine, ExecSession } from '../../drivers/engine/engine.ts';
-import { waitForDrain } from '../../drivers/engine/writing.ts';
-import { type ArchiveCheck, checkArchive } from './checked-archive.ts';
+import { waitForStreamDrain } from '../../drivers/engine/writing.ts';
+import { type ImageArchiveSanitizer, imageArchiveSanitizer } from './checked-archive.ts';
 
-const UNCHECKED: ArchiveCheck = { add: (bytes) => [bytes], end: () => [] };
+const UNCHECKED: ImageArchiveSanitizer = { add: (bytes) => [bytes], end: () => [] };
 
 /**
  * Loads an image from an archive. An archive that comes over a call has a checksum trailer. The engine sees
@@ -33,7 +33,7 @@ export function loadImageArchive(
     .catch(firstLineOf);
   // Otherwise a sender would wait for ever for an engine that has stopped reading.
   void failure.then(() => layers.destroy());
-  const check = id === null ? UNCHECKED : checkArchive(image, id);
+  const check = id === null ? UNCHECKED : imageArchiveSanitizer(image, id);
   function pass(next: () => Uint8Array[]): void {
     try {
       if (layers.writable) for (const piece of next()) layers.write(piece);
@@ -42,11 +42,11 @@ export function loadImageArchive(
     }
   }
   return {
-    ...resultSession(failure),
+    ...resultOnlySession(failure),
     async write(bytes) {
       const data = hasTrailer ? tail.add(bytes) : bytes;
       pass(() => check.add(data));
-      if (layers.writableNeedDrain) await waitForDrain(layers);
+      if (layers.writableNeedDrain) await waitForStreamDrain(layers);
     },
     endInput: () => {
       if (hasTrailer && !tail.isWhole())

@@ -1,6 +1,6 @@
 /** Counts the bytes of the images that are on their way to this host. */
 
-import type { ImageProgress, OnImageProgress } from '../../drivers/engine/docker/pull.ts';
+import type { ImageTransferProgress, OnImageProgress } from '../../drivers/engine/docker/pull.ts';
 import type { ImageManager } from './open.ts';
 
 export interface ImageTransfers {
@@ -13,7 +13,7 @@ export interface ImageTransfers {
 }
 
 /** Lets `watch` count each pull. */
-export function withImageTransfers(images: ImageManager): ImageManager & ImageTransfers {
+export function withTransferProgress(images: ImageManager): ImageManager & ImageTransfers {
   const transfers = createTransfers();
   return {
     ...images,
@@ -24,13 +24,13 @@ export function withImageTransfers(images: ImageManager): ImageManager & ImageTr
 
 const mebibytes = (bytes: number): string => (bytes / 2 ** 20).toFixed(1);
 
-function transferText({ bytes, totalBytes, from, isUnpacking }: ImageProgress): string {
+function transferText({ bytes, totalBytes, from, isUnpacking }: ImageTransferProgress): string {
   const amount = `${mebibytes(bytes)}${totalBytes ? ` of ${mebibytes(totalBytes)}` : ''} MiB`;
   return `${amount}${from ? ` from ${from}` : ''}${isUnpacking ? ', unpacks' : ''}`;
 }
 
 function createTransfers(): ImageTransfers {
-  const open = new Set<{ image: string; last?: ImageProgress; moves: number }>();
+  const open = new Set<{ image: string; last?: ImageTransferProgress; moves: number }>();
   return {
     async track(image, bring) {
       const entry: Parameters<typeof open.add>[0] = { image, moves: 0 };

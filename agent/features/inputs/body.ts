@@ -5,7 +5,7 @@ import { labelsShape } from '../../../protocol/model/objects/types/shapes.ts';
 import { ApiError } from '../../base/api-error.ts';
 
 /** Checks a request body. The error names the wrong key. */
-export function readBody<T>(shape: z.ZodType<T>, body: unknown): T {
+export function validateBody<T>(shape: z.ZodType<T>, body: unknown): T {
   const result = shape.safeParse(body);
   if (result.success) return result.data;
   const issue = result.error.issues[0];

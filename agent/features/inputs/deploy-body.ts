@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { PULL_CHOICES, type ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { MAX_REFUSED_DIGESTS } from '../../../protocol/model/services/auto-release.ts';
-import { fileBody } from './file-input.ts';
+import { fileInputShape } from './file-input.ts';
 
 /** Milliseconds until something expires. */
 export const lifetimeShape = z
@@ -29,7 +29,7 @@ export const legacyDefaultsShape = z.object({
 });
 
 /** The core checks each specification; this schema only requires at least one. */
-export const deployBody = z.strictObject({
+export const deployBodyShape = z.strictObject({
   stack: z
     .string()
     .regex(/^[a-z0-9][a-z0-9_-]*$/i, "a stack's name may contain letters, digits, '-' and '_'")
@@ -52,5 +52,5 @@ export const deployBody = z.strictObject({
   succeeds: z.record(z.string(), z.array(z.string()).max(100)).optional(),
   succeededAt: z.record(z.string(), z.number().int().nonnegative()).optional(),
   refused: z.record(z.string(), z.array(z.string().max(140)).max(MAX_REFUSED_DIGESTS)).optional(),
-  files: z.array(fileBody).optional(),
+  files: z.array(fileInputShape).optional(),
 });

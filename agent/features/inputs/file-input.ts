@@ -14,7 +14,7 @@ import { ApiError } from '../../base/api-error.ts';
 
 const content = z.base64();
 
-export const fileBody = z.strictObject({
+export const fileInputShape = z.strictObject({
   kind: z.enum(FILE_KINDS),
   name: z.string(),
   content: content.optional(),
@@ -69,7 +69,7 @@ function inputOf(
 }
 
 /** Describes one version of a file for a backup. A backup without keys has no sealed content. */
-export const toBackupFile = (
+export const toFileInBackup = (
   state: State,
   { id, kind, name, stack }: Pick<FileVersion, 'id' | 'kind' | 'name' | 'stack'>,
   isWithKeys: boolean,

@@ -2,7 +2,7 @@
 import { ApiError } from '../../base/api-error.ts';
 import type { Core } from '../../loop/core.ts';
 
-export function refuseWorker(member: Core): void {
+export function refuseOnWorker(member: Core): void {
   if (member.loop.read((state) => state.identity.role) === 'operator') return;
   throw new ApiError('NOT_ALLOWED', 'this host joined as a worker: run the command on an operator host');
 }

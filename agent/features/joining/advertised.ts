@@ -58,10 +58,10 @@ function writeKept(dataDir: string, kept: Kept): void {
 }
 
 /** Forgets the addresses of an earlier membership. */
-export const resetAddress = (dataDir: string, publicAddress?: string): void =>
+export const resetAdvertisedAddress = (dataDir: string, publicAddress?: string): void =>
   writeKept(dataDir, { publicAddress });
 
-export const isAddressStored = (dataDir: string): boolean => readKept(dataDir).address !== undefined;
+export const hasStoredHostAddress = (dataDir: string): boolean => readKept(dataDir).address !== undefined;
 
 /** The router of a virtual machine may have a private address, which is of no use to other sites. */
 export function storedPublicAddress(dataDir: string): string | undefined {

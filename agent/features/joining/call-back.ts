@@ -31,9 +31,9 @@ const AGAIN_MS = 30_000;
 /** With sites, a host that was reached asks again too, since its router may have got another address. */
 const RECHECK_MS = 120_000;
 
-export type CallBackContext = AskContext & Core & { loop: Pick<Loop, 'post'>; address: AdvertisedAddress };
+export type DialBackContext = AskContext & Core & { loop: Pick<Loop, 'post'>; address: AdvertisedAddress };
 
-export const callBackCall = queryCall({
+export const dialBackCall = queryCall({
   call: 'callBack',
   wanted: emptyRequestShape,
   answer: flag,
@@ -80,13 +80,13 @@ function callersOf(state: State): HostId[] {
 }
 
 /** Undefined: no member has answered. */
-export async function canBeCalledBack(member: CallBackContext): Promise<boolean | undefined> {
+export async function canBeDialledBack(member: DialBackContext): Promise<boolean | undefined> {
   const { loop, identity } = member;
   const callers = loop.read(callersOf);
   if (callers.length === 0)
     return loop.read((state) => state.gossip.peers.size > 0 || isOnlyMember(state)) || undefined;
   const answers = answeredOnly(
-    await callBackCall.ask({ ...member, from: identity.host }, callers, ANSWER_MS, {}),
+    await dialBackCall.ask({ ...member, from: identity.host }, callers, ANSWER_MS, {}),
   );
   return answers.length === 0 ? undefined : answers.some(({ answer }) => answer);
 }
@@ -109,7 +109,7 @@ const isAddressWithdrawn = (state: State): boolean =>
   state.facts.noCallBack === true && operatorLabels(state, state.self)[PUBLIC_ADDRESS_LABEL] === null;
 
 /** Keeps `noCallBack` in this host's record up to date, until the returned function is called. */
-export function watchReachability(member: CallBackContext): () => void {
+export function watchOwnReachability(member: DialBackContext): () => void {
   const { loop, address } = member;
   let seen = '';
   let againAt = Infinity;
@@ -120,7 +120,7 @@ export function watchReachability(member: CallBackContext): () => void {
     if (situation === null || isAsking || (situation === seen && performance.now() < againAt)) return;
     seen = situation;
     isAsking = true;
-    const isReached = await canBeCalledBack(member);
+    const isReached = await canBeDialledBack(member);
     isAsking = false;
     const restMs = loop.read(hasSites) ? RECHECK_MS : Infinity;
     againAt = performance.now() + (isReached ? restMs : AGAIN_MS);

@@ -33,14 +33,14 @@ interface Trial {
   silences: number;
 }
 
-export interface MemberCheck {
+export interface MemberLinksReport {
   /** one line on the live members with which this host cannot work; null if there are none */
   fault: string | null;
   /** lines on members that could not be checked */
   notes: string[];
 }
 
-export async function checkMemberLinks(member: JoinContext, deadline: number): Promise<MemberCheck> {
+export async function checkMemberLinks(member: JoinContext, deadline: number): Promise<MemberLinksReport> {
   const trials = new Map<HostId, Trial>();
   let known = 0;
   for (; ; await sleep(LOOK_MS)) {
@@ -108,7 +108,7 @@ function verdictOf(
   member: JoinContext,
   open: UnreachedMember[],
   trials: ReadonlyMap<HostId, Trial>,
-): MemberCheck {
+): MemberLinksReport {
   const own = member.address.now();
   const port = member.mesh.address.port;
   const lines = (standing: UnreachedMember['standing']): string[] => {

@@ -8,20 +8,20 @@ import type { State } from '../../../protocol/base/state.ts';
 import { shortList } from '../../../protocol/base/text/few-of.ts';
 import {
   ENCRYPT_COMMAND,
-  SITES_NEED_ENCRYPTION,
+  SITES_NEED_ENCRYPTION_TEXT,
   WIREGUARD_PORT,
 } from '../../../protocol/base/words/encryption.ts';
 import { reachabilityOf } from '../../../protocol/membership/verdict/reachability.ts';
 import { hasSites, siteOf } from '../../../protocol/membership/verdict/sites.ts';
 import { liveHosts, sortedNames } from '../../../protocol/membership/verdict/view.ts';
 import { blockOfHost } from '../../../protocol/model/leases.ts';
-import { ENCRYPTION_NAME, encryptionType } from '../../../protocol/model/objects/types/encryption.ts';
-import { isEncrypted } from '../../../protocol/network/overlay/encrypted.ts';
+import { ENCRYPTION_OBJECT_NAME, encryptionType } from '../../../protocol/model/objects/types/encryption.ts';
+import { isMeshEncryptionOn } from '../../../protocol/network/overlay/encrypted.ts';
 import { errorText } from '../../base/system/error-text.ts';
 import { retry, until } from '../../base/waiting.ts';
 import type { FirewallCheck } from '../../drivers/network/firewall-check.ts';
 import type { OverlayDriver } from '../../drivers/network/network.ts';
-import { type Core, submit } from '../../loop/core.ts';
+import { type Core, submitCommand } from '../../loop/core.ts';
 
 const LOOK_MS = 200;
 /** A member finds WireGuard within 4 s of its installation. */
@@ -43,7 +43,7 @@ async function lackOf({ network, firewall }: EncryptionContext): Promise<string 
 
 /** Returns a message if the mesh is encrypted and this host's containers would be cut off. */
 export async function whyCannotJoinEncrypted(member: EncryptionContext): Promise<string | null> {
-  const lack = member.loop.read(isEncrypted) ? await lackOf(member) : null;
+  const lack = member.loop.read(isMeshEncryptionOn) ? await lackOf(member) : null;
   return (
     lack &&
     `the mesh's network is encrypted, and this host's containers would be cut off from it, since ${lack}`
@@ -51,10 +51,10 @@ export async function whyCannotJoinEncrypted(member: EncryptionContext): Promise
 }
 
 const turnOn = (member: Core): Promise<unknown> =>
-  submit(member, {
+  submitCommand(member, {
     command: 'putObject',
     type: encryptionType.type,
-    name: ENCRYPTION_NAME,
+    name: ENCRYPTION_OBJECT_NAME,
     value: { isOn: true },
   });
 
@@ -68,7 +68,7 @@ export async function encryptNewMesh(member: EncryptionContext, isAsked: boolean
   const lack = await lackOf(member);
   if (lack !== null)
     throw new Error(
-      hasSite ? `${SITES_NEED_ENCRYPTION}, but ${lack}` : `--encrypt cannot be used, since ${lack}`,
+      hasSite ? `${SITES_NEED_ENCRYPTION_TEXT}, but ${lack}` : `--encrypt cannot be used, since ${lack}`,
     );
   await turnOn(member);
 }
@@ -79,13 +79,13 @@ export async function encryptNewMesh(member: EncryptionContext, isAsked: boolean
  */
 export async function encryptForSite(member: EncryptionContext): Promise<void> {
   const { loop } = member;
-  if (loop.read((state) => siteOf(state, state.self) === '' || isEncrypted(state))) return;
+  if (loop.read((state) => siteOf(state, state.self) === '' || isMeshEncryptionOn(state))) return;
   const lack = await lackOf(member);
-  if (lack !== null) throw new Error(`${SITES_NEED_ENCRYPTION}, but ${lack}`);
+  if (lack !== null) throw new Error(`${SITES_NEED_ENCRYPTION_TEXT}, but ${lack}`);
   if (loop.read(({ identity }) => identity.role) === 'worker')
-    throw new Error(`${SITES_NEED_ENCRYPTION}: run \`${ENCRYPT_COMMAND}\` on an operator host first`);
+    throw new Error(`${SITES_NEED_ENCRYPTION_TEXT}: run \`${ENCRYPT_COMMAND}\` on an operator host first`);
   await retry(() => turnOn(member), { everyMs: LOOK_MS, forMs: FIND_MS }).catch((error) => {
-    throw new Error(`${SITES_NEED_ENCRYPTION}, but ${errorText(error)}`);
+    throw new Error(`${SITES_NEED_ENCRYPTION_TEXT}, but ${errorText(error)}`);
   });
 }
 

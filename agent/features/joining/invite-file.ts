@@ -70,13 +70,13 @@ export function keepPendingIdentity(dataDir: string, fresh: Identity): Identity 
 const usedPath = (dataDir: string, id: string): string => join(dataDir, 'used-invites', id);
 
 /** Records why this host must not try an invite again, and deletes the key of its attempts. */
-export function markInviteUsed(dataDir: string, id: string, why: string): void {
+export function markInviteSpent(dataDir: string, id: string, why: string): void {
   writePrivateFile(usedPath(dataDir, id), `${why}\n`);
   rmSync(pendingDir(dataDir), { recursive: true, force: true });
 }
 
 /** Undefined if the invite may be tried. */
-export function whyInviteUsed(dataDir: string, id: string): string | undefined {
+export function whyInviteSpent(dataDir: string, id: string): string | undefined {
   const path = usedPath(dataDir, id);
   return existsSync(path) ? readFileSync(path, 'utf8').trim() : undefined;
 }

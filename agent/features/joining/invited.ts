@@ -4,7 +4,7 @@ import type { State } from '../../../protocol/base/state.ts';
 import { publicIpOf, reachabilityOf } from '../../../protocol/membership/verdict/reachability.ts';
 import { hostAddressOf, hostBody } from '../../../protocol/membership/verdict/view.ts';
 import { retry } from '../../base/waiting.ts';
-import type { Mesh } from '../../drivers/mesh/mesh.ts';
+import type { MeshTransport } from '../../drivers/mesh/mesh.ts';
 import { JOIN_TIMEOUT_MS } from './timeouts.ts';
 
 const OTHERS_IN_INVITE = 3;
@@ -33,7 +33,7 @@ function publicDoorOf(state: State, host: HostId): SocketAddress[] {
 }
 
 export interface InvitedDialContext {
-  mesh: Pick<Mesh, 'dial'>;
+  mesh: Pick<MeshTransport, 'dial'>;
   closing: AbortSignal;
 }
 

@@ -1,6 +1,6 @@
 /** Takes a host with a new identity into its mesh, and out again if that fails. */
 
-import { inviteUsedUpMessage, ownInviteUseLimit } from '../../../protocol/control/invites/list.ts';
+import { ownInviteUseLimit, whyLostInviteRace } from '../../../protocol/control/invites/list.ts';
 import { isInviteRevoked } from '../../../protocol/control/invites/records.ts';
 import { inviteUsesOfMember } from '../../../protocol/control/invites/uses.ts';
 import {
@@ -12,8 +12,8 @@ import { type Identity, saveIdentity } from '../../base/keys/keys.ts';
 import type { Settings } from '../../base/settings.ts';
 import { delay, settledWithin, until } from '../../base/waiting.ts';
 import { resolveSeeds } from '../../drivers/mesh/seeds.ts';
-import { type Core, submit } from '../../loop/core.ts';
-import { type CallBackContext, canBeCalledBack } from './call-back.ts';
+import { type Core, submitCommand } from '../../loop/core.ts';
+import { canBeDialledBack, type DialBackContext } from './call-back.ts';
 import { checkMemberLinks } from './check.ts';
 import { type EncryptionContext, encryptForSite, whyCannotJoinEncrypted } from './encryption.ts';
 import { isPendingIdentity } from './invite-file.ts';
@@ -37,7 +37,7 @@ const CALL_BACK_PAUSE_MS = 300;
  * mesh.
  */
 export async function performJoin(
-  member: JoinContext & EncryptionContext & CallBackContext & { identity: Identity },
+  member: JoinContext & EncryptionContext & DialBackContext & { identity: Identity },
   addresses: string[],
   { dataDir, seeds }: Pick<Settings, 'dataDir' | 'seeds'>,
   force: boolean,
@@ -58,7 +58,7 @@ export async function performJoin(
   const fault = [unreached, await whyCannotJoinEncrypted(member)].filter(Boolean).join('; ') || null;
   if (member.loop.read(ownInviteUseLimit) !== undefined) await delay(RIVALS_MS);
   checkRevoked(member);
-  const surplus = member.loop.read(inviteUsedUpMessage);
+  const surplus = member.loop.read(whyLostInviteRace);
   if (surplus !== null) throw new InviteRefused(surplus);
   if (fault !== null && !force) throw new Error(`${fault}; \`shoal join --force\` joins anyway`);
   await encryptForSite(member);
@@ -82,13 +82,13 @@ function checkSite({ loop }: Core, force: boolean, findings: string[] = []): voi
 }
 
 /** Returns a line if no member can connect to this host, although they have to. */
-async function findNat(member: CallBackContext): Promise<string[]> {
+async function findNat(member: DialBackContext): Promise<string[]> {
   const { loop, address } = member;
   let isReached: boolean | undefined;
   // A member can answer once it has this host's record.
   for (let tries = 0; isReached === undefined && tries < CALL_BACK_TRIES; tries++) {
     await delay(tries * CALL_BACK_PAUSE_MS);
-    isReached = await canBeCalledBack(member);
+    isReached = await canBeDialledBack(member);
   }
   if (isReached !== false) return [];
   const { publicAddress, port } = loop.read(({ facts }) => facts);
@@ -111,6 +111,9 @@ export async function withdrawJoin(member: JoinContext, addresses: string[]): Pr
   const { loop } = member;
   await reconnectToMembers(member, addresses);
   if (loop.read((state) => state.gossip.peers.size === 0)) return;
-  await settledWithin(submit({ loop }, { command: 'leave', force: true, withdrawn: true }), WITHDRAW_MS);
+  await settledWithin(
+    submitCommand({ loop }, { command: 'leave', force: true, withdrawn: true }),
+    WITHDRAW_MS,
+  );
   await delay(FAREWELL_MS);
 }

@@ -48,7 +48,7 @@ function readAdmissions(dataDir: string, self: HostId): Buffer[] {
   }
 }
 
-export function openAdmitter(
+export function openAdmissionPolicy(
   dataDir: string,
   self: HostId,
   core: { read: Loop['read'] | null },

@@ -10,7 +10,7 @@ import { isHostJoining } from '../../../protocol/membership/verdict/unproven.ts'
 import { knownHosts } from '../../../protocol/membership/verdict/view.ts';
 import { errorText } from '../../base/system/error-text.ts';
 import { until } from '../../base/waiting.ts';
-import type { Mesh } from '../../drivers/mesh/mesh.ts';
+import type { MeshTransport } from '../../drivers/mesh/mesh.ts';
 import { probeTcp } from '../../drivers/mesh/probe.ts';
 import type { Core } from '../../loop/core.ts';
 import type { AdvertisedAddress } from './advertised.ts';
@@ -24,7 +24,7 @@ import {
 } from './timeouts.ts';
 
 export interface JoinContext extends Core {
-  mesh: Mesh;
+  mesh: MeshTransport;
   address: AdvertisedAddress;
 }
 

@@ -3,7 +3,7 @@
  */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { HOST_SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { SITE_NAME_PATTERN } from '../../../protocol/base/formats/site-name.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
 import type { Settings } from '../../base/settings.ts';
@@ -22,5 +22,5 @@ export function ownHostLabels({
   labels,
 }: Pick<Settings, 'dataDir' | 'labels'>): Record<string, string> {
   const site = existsSync(pathOf(dataDir)) ? readFileSync(pathOf(dataDir), 'utf8').trim() : '';
-  return SITE_NAME_PATTERN.test(site) ? { ...labels, [SITE_LABEL]: site } : labels;
+  return SITE_NAME_PATTERN.test(site) ? { ...labels, [HOST_SITE_LABEL]: site } : labels;
 }

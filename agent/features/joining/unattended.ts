@@ -8,13 +8,13 @@ import type { Identity } from '../../base/keys/keys.ts';
 import { errorText } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
-import { backOff, settledWithin } from '../../base/waiting.ts';
+import { createBackoff, settledWithin } from '../../base/waiting.ts';
 import {
   type InviteFromFile,
   inviteIdOf,
-  markInviteUsed,
+  markInviteSpent,
   readInviteFile,
-  whyInviteUsed,
+  whyInviteSpent,
 } from './invite-file.ts';
 import { JOIN_RETRY_BUDGET_MS } from './timeouts.ts';
 
@@ -34,7 +34,7 @@ export class AutoJoiner {
   readonly #file: string;
   readonly #dataDir: string;
   readonly #log: Log;
-  readonly #pauses = backOff(MIN_PAUSE_MS, MAX_PAUSE_MS);
+  readonly #pauses = createBackoff(MIN_PAUSE_MS, MAX_PAUSE_MS);
   /** reasons by invite, in case the disk cannot be written */
   readonly #used = new Map<string, string>();
   #next = { id: '', at: 0 };
@@ -76,7 +76,7 @@ export class AutoJoiner {
 
   async #look(joiner: JoinHooks): Promise<void> {
     const invite = readInviteFile(this.#file);
-    const why = this.#used.get(invite.id) ?? whyInviteUsed(this.#dataDir, invite.id);
+    const why = this.#used.get(invite.id) ?? whyInviteSpent(this.#dataDir, invite.id);
     if (why !== undefined) return this.#say('will not use', `${why}; to join, save a new invite there`);
     if (invite.id !== this.#next.id) {
       this.#pauses.reset();
@@ -105,7 +105,7 @@ export class AutoJoiner {
   #markUsed(id: string, why: string): void {
     this.#used.set(id, why);
     try {
-      markInviteUsed(this.#dataDir, id, why);
+      markInviteSpent(this.#dataDir, id, why);
     } catch (error) {
       this.#log('warn', `delete ${this.#file}, or this host may use it after a restart: ${errorText(error)}`);
     }

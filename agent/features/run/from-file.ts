@@ -5,11 +5,11 @@
 import { z } from 'zod';
 import type { ApiRoutes } from '../../../protocol/base/contract/api.ts';
 import type { FileInput } from '../../../protocol/base/contract/files.ts';
-import type { RunOverrides, ServiceToRun } from '../../../protocol/base/contract/run.ts';
+import type { OneOffOverrides, ServiceToRun } from '../../../protocol/base/contract/run.ts';
 import { PULL_CHOICES, type ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { dependsOnText, readDependsOn } from '../../../protocol/base/formats/depends-on.ts';
 import {
-  ADMIN_RUN_LABEL,
+  ADMIN_ONE_OFF_LABEL,
   DEPENDS_ON_LABEL,
   ENCRYPTED_NETWORKS_LABEL,
   EXTERNAL_VOLUMES_LABEL,
@@ -20,19 +20,19 @@ import { fileUses, withFileNames } from '../../../protocol/model/files/uses.ts';
 import { checkSpec } from '../../../protocol/model/services/check.ts';
 import { withSpecLabels } from '../../../protocol/model/services/write.ts';
 import { ApiError } from '../../base/api-error.ts';
-import { deployBody } from '../inputs/deploy-body.ts';
-import { fileBody } from '../inputs/file-input.ts';
+import { deployBodyShape } from '../inputs/deploy-body.ts';
+import { fileInputShape } from '../inputs/file-input.ts';
 import { oneOffSpec } from './spec.ts';
 
-export const serviceOfFileShape = z.strictObject({
-  stack: deployBody.shape.stack.unwrap(),
-  spec: deployBody.shape.services.element,
-  files: z.array(fileBody).optional(),
+export const serviceToRunShape = z.strictObject({
+  stack: deployBodyShape.shape.stack.unwrap(),
+  spec: deployBodyShape.shape.services.element,
+  files: z.array(fileInputShape).optional(),
   pull: z.enum(PULL_CHOICES).optional(),
 });
 
 /** Throws ApiError if the specification is wrong, or is not that of the service `name`. */
-export function checkServiceOfFile(name: string, { spec }: ServiceToRun): void {
+export function checkServiceToRun(name: string, { spec }: ServiceToRun): void {
   const checked = checkSpec(spec);
   if ('why' in checked) throw new ApiError('BAD_SPEC', checked.why);
   if (spec.Name !== name)
@@ -59,7 +59,7 @@ function withCopies(spec: ServiceSpec, given: readonly FileInput[], prefix: stri
 /** `mark`: as for `oneOffSpec`. */
 export function oneOffDeployFromFile(
   { stack, spec, files = [], pull }: ServiceToRun,
-  settings: RunOverrides,
+  settings: OneOffOverrides,
   mark: string,
   isByAdmin: boolean,
 ): ApiRoutes['POST /deploy']['body'] {
@@ -68,7 +68,7 @@ export function oneOffDeployFromFile(
     [STACK_LABEL]: stack,
     // The names of the copies do not tell whose secrets they are, so an admin's run is marked. The guards
     // treat this label as root access, like any label that declares no reach.
-    [ADMIN_RUN_LABEL]: isByAdmin ? 'true' : undefined,
+    [ADMIN_ONE_OFF_LABEL]: isByAdmin ? 'true' : undefined,
     [EXTERNAL_VOLUMES_LABEL]: spec.Labels?.[EXTERNAL_VOLUMES_LABEL],
     [ENCRYPTED_NETWORKS_LABEL]: spec.Labels?.[ENCRYPTED_NETWORKS_LABEL],
     [DEPENDS_ON_LABEL]: withoutRestarts(spec.Labels?.[DEPENDS_ON_LABEL]),

@@ -5,7 +5,7 @@
 
 import { randomInt } from 'node:crypto';
 import { z } from 'zod';
-import type { RunProgress, RunResult } from '../../../protocol/base/contract/run.ts';
+import type { OneOffProgress, OneOffResult } from '../../../protocol/base/contract/run.ts';
 import { failure } from '../../../protocol/base/failures/errors.ts';
 import { restrictedUser } from '../../../protocol/base/formats/rights.ts';
 import { isOneOff } from '../../../protocol/model/services/parts.ts';
@@ -18,13 +18,13 @@ import type { OnProgress } from '../../between/operations/operation.ts';
 import type { LocalApi, RouteRequest } from '../../between/operations/own-routes.ts';
 import type { OperationFollowers, PlannedOperation } from '../../between/operations/registry.ts';
 import type { ApiAnswer } from '../../loop/core.ts';
-import { followLogs } from '../gather/follow-logs.ts';
+import { followServiceLog } from '../gather/follow-logs.ts';
 import type { LogsContext } from '../gather/log-reader.ts';
-import { readBody } from '../inputs/body.ts';
+import { validateBody } from '../inputs/body.ts';
 import { requireService } from '../inputs/named-service.ts';
-import { checkServiceOfFile, oneOffDeployFromFile, serviceOfFileShape } from './from-file.ts';
+import { checkServiceToRun, oneOffDeployFromFile, serviceToRunShape } from './from-file.ts';
 import { removeLeftoverOneOffs } from './leftovers.ts';
-import { type ImageQueryContext, refuseSecondServer } from './second-server.ts';
+import { type ImageQueryContext, refuseSecondDbServer } from './second-server.ts';
 import { oneOffSpec } from './spec.ts';
 import { awaitOneOffExit } from './wait.ts';
 
@@ -37,7 +37,7 @@ const LOOK_MS = 250;
 
 const runBody = z.strictObject({
   service: z.string().min(1),
-  fromFile: serviceOfFileShape.optional(),
+  fromFile: serviceToRunShape.optional(),
   dryRun: z.boolean().optional(),
   entrypoint: z.array(z.string()).optional(),
   command: z.array(z.string()).optional(),
@@ -48,15 +48,15 @@ const runBody = z.strictObject({
   attach: z.strictObject({ input: z.boolean().optional(), tty: z.boolean().optional() }).optional(),
 });
 
-type PlannedRun = PlannedOperation<ApiAnswer<RunResult>, RunProgress>;
+type PlannedRun = PlannedOperation<ApiAnswer<OneOffResult>, OneOffProgress>;
 
 interface Run {
   routes: LocalApi;
   /** name of the one-off service */
   name: string;
-  report: OnProgress<RunProgress>;
+  report: OnProgress<OneOffProgress>;
   cancelled: AbortSignal;
-  followers: OperationFollowers<RunProgress>;
+  followers: OperationFollowers<OneOffProgress>;
 }
 
 /**
@@ -73,9 +73,9 @@ export function beginOneOffRun(
   request: RouteRequest,
   routes: LocalApi,
 ): PlannedRun {
-  const wanted = readBody(runBody, request.body);
+  const wanted = validateBody(runBody, request.body);
   const { fromFile, attach } = wanted;
-  if (fromFile) checkServiceOfFile(wanted.service, fromFile);
+  if (fromFile) checkServiceToRun(wanted.service, fromFile);
   const original = fromFile ? undefined : member.loop.read((state) => requireService(state, wanted.service));
   return {
     title: `run a one-off command for ${original?.name ?? wanted.service}`,
@@ -92,7 +92,7 @@ export function beginOneOffRun(
         ? oneOffDeployFromFile(fromFile, settings, mark, !restrictedUser(request.caller.user))
         : { services: [oneOffSpec(service.spec, settings, mark)] };
       const spec = body.services[0]!;
-      await refuseSecondServer(member, spec);
+      await refuseSecondDbServer(member, spec);
       if (wanted.dryRun) {
         await routes.call('POST /deploy/plan', { body });
         return { data: { exitCode: 0 } };
@@ -137,7 +137,7 @@ export function resumeOneOffRun(member: LogsContext, request: RouteRequest, rout
 }
 
 /** Runs `job` for as long as a client follows, and then removes the service. */
-async function keep(run: Run, job: (stop: AbortSignal) => Promise<number>): Promise<ApiAnswer<RunResult>> {
+async function keep(run: Run, job: (stop: AbortSignal) => Promise<number>): Promise<ApiAnswer<OneOffResult>> {
   const { name, cancelled } = run;
   cancelled.throwIfAborted();
   const over = new AbortController();
@@ -195,7 +195,7 @@ async function passOutput(
     silent: new Set<string>(),
   };
   stop.throwIfAborted();
-  const passed = followLogs(member, id, query, stop, async (log) => {
+  const passed = followServiceLog(member, id, query, stop, async (log) => {
     if (await until(() => followers.count() > 0, { everyMs: LOOK_MS, signal: stop }))
       await followers.pass({ log });
   });

@@ -7,7 +7,7 @@
 import { runningClaims } from '../../../protocol/auction/slots/slots.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import type { Service } from '../../../protocol/model/services/read.ts';
-import { databasesAtRisk, startsDatabase } from '../../../protocol/views/queries/second-server.ts';
+import { databasesSharedWithOneOff, startsDatabase } from '../../../protocol/views/queries/second-server.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { type AskContext, answeredOnly } from '../../between/calls/ask-hosts.ts';
 import { platformsCall } from '../images/call-platforms.ts';
@@ -28,8 +28,8 @@ async function imageCommandsOf(member: ImageQueryContext, server: Service): Prom
 }
 
 /** Throws ApiError if the command would be a second server on the files of a database. */
-export async function refuseSecondServer(member: ImageQueryContext, oneOff: ServiceSpec): Promise<void> {
-  for (const { server, volume } of member.loop.read((state) => databasesAtRisk(state, oneOff))) {
+export async function refuseSecondDbServer(member: ImageQueryContext, oneOff: ServiceSpec): Promise<void> {
+  for (const { server, volume } of member.loop.read((state) => databasesSharedWithOneOff(state, oneOff))) {
     if (!startsDatabase(oneOff, server.spec, await imageCommandsOf(member, server))) continue;
     const { name } = server;
     throw new ApiError(

@@ -3,19 +3,19 @@
  * clients and proxies find the service.
  */
 
-import type { RunOverrides } from '../../../protocol/base/contract/run.ts';
+import type { OneOffOverrides } from '../../../protocol/base/contract/run.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import {
+  ALLOW_OTHER_WRITERS_LABEL,
   AWAITS_ATTACH_LABEL,
   DATA_FOLDERS_LABEL,
   LABEL_PREFIX,
   ONE_OFF_LABEL,
-  OTHER_WRITERS_LABEL,
   PULL_POLICY_LABEL,
   READS_FOLDERS_LABEL,
   SELINUX_LABEL,
   SHARED_FOLDERS_LABEL,
-  SHARED_MOUNTS_LABEL,
+  SHARED_MOUNT_POINTS_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 
@@ -38,10 +38,10 @@ const keptLabels = ({ Labels = {} }: ServiceSpec): [string, string][] =>
       PULL_POLICY_LABEL,
       SELINUX_LABEL,
       SHARED_FOLDERS_LABEL,
-      SHARED_MOUNTS_LABEL,
+      SHARED_MOUNT_POINTS_LABEL,
       READS_FOLDERS_LABEL,
       DATA_FOLDERS_LABEL,
-      OTHER_WRITERS_LABEL,
+      ALLOW_OTHER_WRITERS_LABEL,
     ].includes(key),
   );
 
@@ -54,7 +54,7 @@ const withoutAliases = (networks: unknown): unknown =>
     : networks;
 
 /** `mark`: end of the name, different for each command of a service. The `host` in `oneOff` is an id. */
-export const oneOffSpec = (service: ServiceSpec, oneOff: RunOverrides, mark: string): ServiceSpec => {
+export const oneOffSpec = (service: ServiceSpec, oneOff: OneOffOverrides, mark: string): ServiceSpec => {
   // A caller may read the output from the log, so the engine's own log driver must keep it.
   const { ForceUpdate: _, LogDriver: _driver, Networks, ...task } = service.TaskTemplate;
   const { Hostname: _hostname, Labels = {}, ...container } = task.ContainerSpec;

@@ -6,7 +6,7 @@
 import { hash } from 'node:crypto';
 import { chmodSync, existsSync, readFileSync } from 'node:fs';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { admittedUsers } from '../../../protocol/control/users/admitted.ts';
+import { usersAllowedNow } from '../../../protocol/control/users/admitted.ts';
 import { writeStateFile } from '../../base/state-file.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
@@ -22,14 +22,14 @@ export interface SshAccount {
 export const usersSocketPath = (home: string): string => `${home}/run/users.sock`;
 
 /** Names a key as `ssh-keygen -l` does. */
-export const fingerprintOf = (key: string): string =>
+export const sshKeyFingerprint = (key: string): string =>
   `SHA256:${hash('sha256', Buffer.from(key.split(' ')[1] ?? '', 'base64'), 'base64').replace(/=$/, '')}`;
 
 /** An sshd may accept variables from its clients, and `NODE_OPTIONS` would run their code. */
 const CLEAN = String.raw`exec /usr/bin/env -i PATH=/usr/bin:/bin SSH_ORIGINAL_COMMAND=\"$SSH_ORIGINAL_COMMAND\"`;
 
 const lineOf = (home: string, key: string): string =>
-  `restrict,command="${CLEAN} /usr/local/bin/shoal __connect --socket ${usersSocketPath(home)} --as ${fingerprintOf(key)}" ${key}\n`;
+  `restrict,command="${CLEAN} /usr/local/bin/shoal __connect --socket ${usersSocketPath(home)} --as ${sshKeyFingerprint(key)}" ${key}\n`;
 
 const textOf = (file: string): string => tryOr('', () => readFileSync(file, 'utf8'));
 
@@ -58,7 +58,7 @@ export function openSshAccount({ loop }: Core, home: string | null): SshAccount 
       ? null
       : 'its agent is not listening on the socket for user logins: see `shoal host logs HOST`';
   };
-  const update = () => write(loop.read(admittedUsers).flatMap(({ keys }) => keys));
+  const update = () => write(loop.read(usersAllowedNow).flatMap(({ keys }) => keys));
   return {
     update: async () =>
       update() ??

@@ -11,7 +11,7 @@ import { isOperator } from '../../../protocol/model/objects/readers.ts';
 import type { Log } from '../../base/system/log.ts';
 import type { AskContext } from '../../between/calls/ask-hosts.ts';
 import { commandCall } from '../../between/calls/order.ts';
-import { type EventRing, readEvent } from '../../loop/events.ts';
+import { type EventRing, parseMeshEvent } from '../../loop/events.ts';
 
 type Parts = AskContext & { events: EventRing };
 
@@ -20,7 +20,7 @@ const MAX_AT_ONCE = 100;
 
 export const storeAuditEventsCall = commandCall(
   'keepEvents',
-  object({ events: list(readEvent, MAX_AT_ONCE) }),
+  object({ events: list(parseMeshEvent, MAX_AT_ONCE) }),
   async ({ events: ring }: Parts, { events }) => {
     for (const event of events) ring.add(event);
   },

@@ -1,7 +1,7 @@
 /** Asks the operator hosts whom they admit, by the call `users`. */
 
 import { dictionary, integer, nullable, object, text } from '../../../protocol/base/wire/shape.ts';
-import { admittedUsers } from '../../../protocol/control/users/admitted.ts';
+import { usersAllowedNow } from '../../../protocol/control/users/admitted.ts';
 import { releaseLevelOf } from '../../../protocol/membership/verdict/level.ts';
 import { hostName, presentHosts } from '../../../protocol/membership/verdict/view.ts';
 import { isOperator } from '../../../protocol/model/objects/readers.ts';
@@ -20,7 +20,7 @@ export const admittedUsersCall = queryCall({
   wanted: emptyRequestShape,
   answer: object({ fault: nullable(text(1_000)), stamps: dictionary(integer(), 1_000) }),
   here: async ({ account, loop }: SshAccountContext) => ({
-    stamps: Object.fromEntries(loop.read(admittedUsers).map(({ name, stamp }) => [name, stamp])),
+    stamps: Object.fromEntries(loop.read(usersAllowedNow).map(({ name, stamp }) => [name, stamp])),
     fault: await account.update(),
   }),
 });

@@ -10,66 +10,66 @@ import { nullable, object, text } from '../../../protocol/base/wire/shape.ts';
 import type { EndedContainer } from '../../../protocol/views/queries/ended.ts';
 import { errorText } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
-import { taskActivityCall } from '../../between/calls/activity.ts';
+import { startProgressCall } from '../../between/calls/activity.ts';
 import { serveAttach } from '../../between/calls/attach.ts';
-import { type CheckupContext, serveCheckup } from '../../between/calls/checkup.ts';
+import { type NetworkCheckupContext, serveNetworkCheckup } from '../../between/calls/checkup.ts';
 import { serveDockerProxy } from '../../between/calls/docker.ts';
 import { serveEndedContainers } from '../../between/calls/ended.ts';
-import { serveEvents } from '../../between/calls/events.ts';
+import { serveMeshEvents } from '../../between/calls/events.ts';
 import { serveExec } from '../../between/calls/exec.ts';
 import { cpuLoadCall } from '../../between/calls/load.ts';
 import { serveLogs } from '../../between/calls/logs.ts';
 import { stoppingTasksCall } from '../../between/calls/old-tasks.ts';
 import { refuseCall } from '../../between/calls/opening.ts';
-import { restartCall } from '../../between/calls/restart.ts';
-import { usageCall } from '../../between/calls/usage.ts';
+import { restartTaskCall } from '../../between/calls/restart.ts';
+import { containerUsageCall } from '../../between/calls/usage.ts';
 import { serveOperation } from '../../between/operations/call.ts';
 import { backupProgressCall } from '../../data/backups/progress.ts';
 import type { BackupContext } from '../../data/backups/request.ts';
 import type { CloneStepContext } from '../../data/clone/steps.ts';
 import { serveMirrorCall } from '../../data/mirror/serve.ts';
-import { serveMove } from '../../data/move/call-move.ts';
+import { serveVolumeMove } from '../../data/move/call-move.ts';
 import { partialMovesCall } from '../../data/move/call-partial.ts';
 import { moveVolume } from '../../data/move/move.ts';
-import { serveTakeVolumes } from '../../data/move/target.ts';
+import { serveMoveTarget } from '../../data/move/target.ts';
 import type { MoveContext } from '../../data/move/way.ts';
-import { composeProjectCall } from '../../data/replace-compose/call.ts';
-import type { ReplaceContext } from '../../data/replace-compose/journal.ts';
+import { composeCountsCall } from '../../data/replace-compose/call.ts';
+import type { ComposeReplaceContext } from '../../data/replace-compose/journal.ts';
 import { replaceCompose } from '../../data/replace-compose/replace.ts';
 import { writeFromBackup } from '../../data/restore/write.ts';
-import { standbysCall } from '../../data/standby/ask.ts';
-import { removeStandbyCall, serveStandby } from '../../data/standby/calls.ts';
+import { listStandbysCall } from '../../data/standby/ask.ts';
+import { removeStandbyCall, serveStandbySyncs } from '../../data/standby/calls.ts';
 import { failOverCall } from '../../data/standby/fail-over.ts';
 import { serveFolderIdentity } from '../../data/standby/folders.ts';
 import type { StandbyContext } from '../../data/standby/open.ts';
 import { serveVolumeData } from '../../data/tar/call-data.ts';
 import type { VolumeArrivals } from '../../data/volumes/arrivals.ts';
-import { presentFilesCall } from '../../data/volumes/call-files.ts';
-import { acceptFolderCall, bindMountsCall } from '../../data/volumes/call-folders.ts';
-import { removeVolumeCall, volumesCall } from '../../data/volumes/call-volumes.ts';
+import { existingPathsCall } from '../../data/volumes/call-files.ts';
+import { acceptReplacedFolderCall, bindMountsCall } from '../../data/volumes/call-folders.ts';
+import { lookUpVolumesCall, removeVolumeCall } from '../../data/volumes/call-volumes.ts';
 import { volumeWritersCall } from '../../data/volumes/call-writers.ts';
-import { lastWriteCall } from '../../data/volumes/last-write.ts';
+import { lastVolumeWriteCall } from '../../data/volumes/last-write.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import { serveCopy } from '../../features/copy/call.ts';
-import { serveIngressCheck, serveProxy } from '../../features/domains/calls.ts';
+import { serveContainerCopy } from '../../features/copy/call.ts';
+import { serveIngressCheck, serveProxyStatus } from '../../features/domains/calls.ts';
 import type { DomainsRuntime } from '../../features/domains/open.ts';
 import { requestTotalsCall } from '../../features/domains/requests.ts';
-import { reachAddressesCall } from '../../features/domains/zones/reach.ts';
-import { serveForward } from '../../features/forward/call.ts';
+import { probePublicIpsCall } from '../../features/domains/zones/reach.ts';
+import { servePortForward } from '../../features/forward/call.ts';
 import { type ProxyLogContext, serveHostLogs } from '../../features/gather/host-logs.ts';
 import { unmetRequirementsCall } from '../../features/gather/lacks.ts';
-import { serveHistory } from '../../features/history/call.ts';
+import { serveUsageHistory } from '../../features/history/call.ts';
 import type { UsageHistory } from '../../features/history/open.ts';
-import { serveImage } from '../../features/images/call-image.ts';
-import { serveImages } from '../../features/images/call-images.ts';
+import { serveImageDownload } from '../../features/images/call-image.ts';
+import { serveImageListOrPrune } from '../../features/images/call-images.ts';
 import { platformsCall } from '../../features/images/call-platforms.ts';
 import type { ImageManager } from '../../features/images/open.ts';
 import { prepareImage } from '../../features/images/prepare.ts';
-import { callBackCall } from '../../features/joining/call-back.ts';
+import { dialBackCall } from '../../features/joining/call-back.ts';
 import { storeAuditEventsCall } from '../../features/users/audit.ts';
 import { admittedUsersCall, type SshAccountContext } from '../../features/users/hosts.ts';
-import { addressesInServiceCall } from '../../features/withdrawal.ts';
+import { servingAddressesCall } from '../../features/withdrawal.ts';
 import type { EventRing } from '../../loop/events.ts';
 
 /** The parts that the calls need of a member that has started. */
@@ -77,11 +77,11 @@ type Parts = BackupContext &
   CloneStepContext &
   StandbyContext &
   MoveContext &
-  ReplaceContext &
+  ComposeReplaceContext &
   ProxyLogContext &
   SshAccountContext & { history: UsageHistory; events: EventRing };
 
-export interface CallContext extends CheckupContext {
+export interface CallHandlerContext extends NetworkCheckupContext {
   engine: Engine & VolumeArrivals;
   images: Pick<ImageManager, 'list' | 'prune'>;
   events: EventRing;
@@ -96,7 +96,7 @@ export interface CallContext extends CheckupContext {
 }
 
 type Serve = (
-  context: CallContext,
+  context: CallHandlerContext,
   request: unknown,
   stream: CallStream,
   caller: Caller,
@@ -111,7 +111,7 @@ const forAdmins = (action: string, serve: Serve): Call => ({ needs: 'admin', act
 
 class StillStarting extends Error {}
 
-function started({ member }: CallContext): Parts {
+function started({ member }: CallHandlerContext): Parts {
   const found = member();
   if (!found) throw new StillStarting('its agent is still starting: try again in a few seconds');
   return found;
@@ -123,7 +123,7 @@ const onceStarted =
     serve(started(context), request, stream);
 
 const moveCall: Call = forAdmins('move the volumes of other hosts', (context, request, stream, caller, by) =>
-  serveMove(
+  serveVolumeMove(
     async (wanted) => moveVolume(started(context), wanted, { by, caller: caller.name }),
     request,
     stream,
@@ -131,29 +131,31 @@ const moveCall: Call = forAdmins('move the volumes of other hosts', (context, re
 );
 
 export const HOST_CALLS: Record<string, Call> = {
-  activity: forReaders(onceStarted(taskActivityCall.serve)),
+  activity: forReaders(onceStarted(startProgressCall.serve)),
   oldTasks: forReaders(onceStarted(stoppingTasksCall.serve)),
   callBack: forReaders((context, request, stream, _caller, from) =>
-    callBackCall.serve({ loop: started(context).loop, from }, request, stream),
+    dialBackCall.serve({ loop: started(context).loop, from }, request, stream),
   ),
   ended: forReaders(({ endedOf }, request, stream) => serveEndedContainers(endedOf, request, stream)),
-  events: forReaders(({ events }, request, stream) => serveEvents(events, request, stream)),
-  history: forReaders((context, request, stream) => serveHistory(started(context).history, request, stream)),
+  events: forReaders(({ events }, request, stream) => serveMeshEvents(events, request, stream)),
+  history: forReaders((context, request, stream) =>
+    serveUsageHistory(started(context).history, request, stream),
+  ),
   // Workers fetch images too, since they run tasks.
-  image: forReaders(({ engine }, request, stream) => serveImage(engine, request, stream)),
-  inService: forReaders(addressesInServiceCall.serve),
+  image: forReaders(({ engine }, request, stream) => serveImageDownload(engine, request, stream)),
+  inService: forReaders(servingAddressesCall.serve),
   logs: forReaders(({ engine }, request, stream) => serveLogs(engine, request, stream)),
   platforms: forReaders(onceStarted(platformsCall.serve)),
-  proxy: forReaders(({ domains }, _request, stream) => serveProxy(domains().status(), stream)),
+  proxy: forReaders(({ domains }, _request, stream) => serveProxyStatus(domains().status(), stream)),
   requests: forReaders(({ domains }, request, stream) =>
     requestTotalsCall.serve({ domains: domains() }, request, stream),
   ),
   standby: forReaders((context, request, stream, _caller, from) =>
-    serveStandby(started(context), request, stream, from),
+    serveStandbySyncs(started(context), request, stream, from),
   ),
   standbyFolder: forReaders(onceStarted(serveFolderIdentity)),
-  standbys: forReaders(onceStarted(standbysCall.serve)),
-  usage: forReaders(usageCall.serve),
+  standbys: forReaders(onceStarted(listStandbysCall.serve)),
+  usage: forReaders(containerUsageCall.serve),
 
   exec: forAdmins('run commands on other hosts', ({ engine }, request, stream) =>
     serveExec(engine, request, stream),
@@ -162,31 +164,33 @@ export const HOST_CALLS: Record<string, Call> = {
     serveAttach(engine, request, stream),
   ),
   forward: forAdmins('forward ports of other hosts', ({ engine }, request, stream) =>
-    serveForward(engine, request, stream),
+    servePortForward(engine, request, stream),
   ),
   copy: forAdmins('copy files on other hosts', ({ engine }, request, stream) =>
-    serveCopy(engine, request, stream),
+    serveContainerCopy(engine, request, stream),
   ),
   docker: forAdmins('use Docker on other hosts', ({ engine }, _request, stream) =>
     serveDockerProxy(engine, stream),
   ),
-  checkup: forAdmins('check other hosts', (context, _request, stream) => serveCheckup(context, stream)),
+  checkup: forAdmins('check other hosts', (context, _request, stream) =>
+    serveNetworkCheckup(context, stream),
+  ),
   entry: forAdmins('check other hosts', ({ domains }, _request, stream) =>
     serveIngressCheck(domains().check, stream),
   ),
-  reach: forAdmins('check other hosts', onceStarted(reachAddressesCall.serve)),
+  reach: forAdmins('check other hosts', onceStarted(probePublicIpsCall.serve)),
   hostLogs: forAdmins('read the logs of other agents and proxies', onceStarted(serveHostLogs)),
   users: forAdmins('ask other hosts for their users', onceStarted(admittedUsersCall.serve)),
   load: forAdmins('ask other hosts for their load', onceStarted(cpuLoadCall.serve)),
   keepEvents: forAdmins('report what users have done', onceStarted(storeAuditEventsCall.serve)),
-  restart: forAdmins('restart tasks on other hosts', onceStarted(restartCall.serve)),
+  restart: forAdmins('restart tasks on other hosts', onceStarted(restartTaskCall.serve)),
   // Volume names may reveal what an operator runs.
-  volumes: forAdmins('ask other hosts for their volumes', volumesCall.serve),
-  lastWrite: forAdmins('ask other hosts for their volumes', lastWriteCall.serve),
+  volumes: forAdmins('ask other hosts for their volumes', lookUpVolumesCall.serve),
+  lastWrite: forAdmins('ask other hosts for their volumes', lastVolumeWriteCall.serve),
   folders: forAdmins('ask other hosts for their folders', bindMountsCall.serve),
-  presentFiles: forAdmins('ask other hosts for their folders', presentFilesCall.serve),
+  presentFiles: forAdmins('ask other hosts for their folders', existingPathsCall.serve),
   lacks: forAdmins('ask other hosts for their files and devices', unmetRequirementsCall.serve),
-  acceptFolder: forAdmins('accept a folder on another host', acceptFolderCall.serve),
+  acceptFolder: forAdmins('accept a folder on another host', acceptReplacedFolderCall.serve),
   writers: forAdmins('ask other hosts for their containers', volumeWritersCall.serve),
   removeVolume: forAdmins('remove the volumes of other hosts', onceStarted(removeVolumeCall.serve)),
   volumeData: forAdmins('read or write the volumes of other hosts', onceStarted(serveVolumeData)),
@@ -194,16 +198,16 @@ export const HOST_CALLS: Record<string, Call> = {
   removeStandby: forAdmins('remove the standbys of other hosts', onceStarted(removeStandbyCall.serve)),
   mirror: forAdmins('copy volumes to other hosts', onceStarted(serveMirrorCall)),
   moveLive: moveCall,
-  takeVolumes: forAdmins('move volumes to other hosts', onceStarted(serveTakeVolumes)),
+  takeVolumes: forAdmins('move volumes to other hosts', onceStarted(serveMoveTarget)),
   partialMoves: forAdmins('ask other hosts for their volumes', onceStarted(partialMovesCall.serve)),
   backupProgress: forAdmins('ask other hosts for their backups', onceStarted(backupProgressCall.serve)),
   readBackup: forAdmins('restore backups on other hosts', (context, _request, stream) =>
     serveOperation((body) => writeFromBackup(started(context), body, stream.closed), stream),
   ),
   images: forAdmins('list or remove the images of other hosts', ({ images }, request, stream) =>
-    serveImages(images, request, stream),
+    serveImageListOrPrune(images, request, stream),
   ),
-  composeProject: forAdmins('ask other hosts for their containers', onceStarted(composeProjectCall.serve)),
+  composeProject: forAdmins('ask other hosts for their containers', onceStarted(composeCountsCall.serve)),
   replaceCompose: forAdmins('replace Compose projects', (context, _request, stream, caller) =>
     serveOperation((body) => replaceCompose(started(context), body, caller), stream),
   ),
@@ -230,7 +234,12 @@ const named = object({ call: text(40), caller: nullable(text()) });
 const FIRST_MS = 10_000;
 
 /** Refuses an unknown call, and a host without the call's right (rule A5). */
-function admit(context: CallContext, from: HostId, request: unknown, stream: CallStream): Promise<void> {
+function admit(
+  context: CallHandlerContext,
+  from: HostId,
+  request: unknown,
+  stream: CallStream,
+): Promise<void> {
   const { call: name, caller } = named(request, 'request');
   const call = Object.hasOwn(HOST_CALLS, name) ? HOST_CALLS[name] : undefined;
   if (!call)
@@ -243,7 +252,11 @@ function admit(context: CallContext, from: HostId, request: unknown, stream: Cal
 }
 
 /** Answers one request stream of a peer. Never throws. */
-export async function serveCall(context: CallContext, from: HostId, stream: CallStream): Promise<void> {
+export async function serveCall(
+  context: CallHandlerContext,
+  from: HostId,
+  stream: CallStream,
+): Promise<void> {
   const late = setTimeout(() => stream.abort('no request arrived'), FIRST_MS);
   try {
     const first = await stream.read();

@@ -9,18 +9,18 @@ import type { User } from '../../../protocol/base/contract/rights.ts';
 import { API_ROUTES, type RouteScope } from '../../../protocol/base/contract/routes.ts';
 import { restrictedUser } from '../../../protocol/base/formats/rights.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { shorten } from '../../../protocol/base/text/shorten.ts';
+import { elideMiddle } from '../../../protocol/base/text/shorten.ts';
 import { firstRefusal } from '../../../protocol/control/users/asked.ts';
-import { refuseAccess, userRefusal } from '../../../protocol/control/users/host-access.ts';
+import { refuseServiceAccess, userRefusal } from '../../../protocol/control/users/host-access.ts';
 import type { EventDraft } from '../../../protocol/membership/verdict/mesh-event.ts';
 import { loadObject as readObject } from '../../../protocol/model/objects/store.ts';
-import { stackFileType } from '../../../protocol/model/objects/types/stack-file.ts';
+import { composeFileType } from '../../../protocol/model/objects/types/stack-file.ts';
 import { findService, findStack, serviceNamed } from '../../../protocol/model/services/find.ts';
 import type { Service } from '../../../protocol/model/services/read.ts';
 import type { OperationRegistry } from '../../between/operations/registry.ts';
-import { findRunningContainer, findTaskTarget } from '../../features/gather/containers.ts';
+import { findRunningContainer, findServiceOrSlot } from '../../features/gather/containers.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
-import { type ApiRequest, memberOf, readState, runCommand } from '../requests/handler.ts';
+import { type ApiRequest, memberOf, readState, runAuthorizedCommand } from '../requests/handler.ts';
 
 type Scoped = ApiRequest<{ operations: OperationRegistry }>;
 
@@ -38,7 +38,7 @@ interface Use {
 const USES: Partial<Record<RouteScope, (state: State, request: Scoped) => Use>> = {
   file(state, { params: { stack = '' }, caller }) {
     const services = orFail(findStack(state, stack));
-    const gone = readObject(state, stackFileType, stack)?.services.find((name) =>
+    const gone = readObject(state, composeFileType, stack)?.services.find((name) =>
       services.every((one) => one.name !== name),
     );
     const user = restrictedUser(caller.user);
@@ -61,7 +61,7 @@ const USES: Partial<Record<RouteScope, (state: State, request: Scoped) => Use>> 
     return { services: found ? [found] : [], verb: 'run a one-off command for' };
   },
   task(state, { params: { task = '' } }) {
-    const { service, slot } = orFail(findTaskTarget(state, task));
+    const { service, slot } = orFail(findServiceOrSlot(state, task));
     return {
       services: [service],
       verb: 'restart',
@@ -90,7 +90,8 @@ const USES: Partial<Record<RouteScope, (state: State, request: Scoped) => Use>> 
 /** A host that cannot write refuses the event, and must serve the request all the same. */
 const record = (request: Pick<ApiRequest, 'host' | 'caller'>, event: EventDraft): void =>
   void (
-    request.host.member && runCommand(request, { command: 'recordRequest', event }).catch(() => undefined)
+    request.host.member &&
+    runAuthorizedCommand(request, { command: 'recordRequest', event }).catch(() => undefined)
   );
 
 const REPEAT_MS = 600_000;
@@ -117,7 +118,7 @@ function refuseOperation(request: Scoped, user: User): Failure | null {
 }
 
 /** Throws ApiError. */
-export function checkScope(route: keyof ApiRoutes, request: Scoped): void {
+export function enforceUserScope(route: keyof ApiRoutes, request: Scoped): void {
   const row = API_ROUTES[route];
   if (!request.caller.user || !('scope' in row)) return;
   const user = restrictedUser(request.caller.user);
@@ -127,7 +128,9 @@ export function checkScope(route: keyof ApiRoutes, request: Scoped): void {
   const { services, verb, event } = use;
   if (user)
     orFail(
-      readState(request, (state) => firstRefusal(services, (one) => refuseAccess(state, user, one, verb))),
+      readState(request, (state) =>
+        firstRefusal(services, (one) => refuseServiceAccess(state, user, one, verb)),
+      ),
     );
   if (event)
     record(request, { ...event, service: services[0]?.name ?? null, serviceId: services[0]?.id ?? null });
@@ -137,7 +140,7 @@ const REFUSALS = { most: 10, withinMs: 60_000 };
 /** When each user was last refused. Otherwise a loop would push all other events out. */
 const refusedAt = new Map<string, number[]>();
 
-export function recordRefusal(
+export function recordDeniedRequest(
   request: Pick<ApiRequest, 'host' | 'caller'>,
   what: string,
   { code, message }: Failure,
@@ -150,7 +153,7 @@ export function recordRefusal(
   record(request, {
     kind: 'request.refused',
     host: null,
-    detail: shorten(what, 100),
-    cause: shorten(message, 300),
+    detail: elideMiddle(what, 100),
+    cause: elideMiddle(message, 300),
   });
 }

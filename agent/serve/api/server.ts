@@ -25,12 +25,12 @@ import { everySeconds } from '../../base/system/periodic.ts';
 import { MAX_BODY_BYTES } from '../../between/operations/own-routes.ts';
 import type { PlannedOperation } from '../../between/operations/registry.ts';
 import { relaySocketPaths, unixSocketAddress } from '../../drivers/engine/docker/mesh-socket/paths.ts';
-import { engineDialer, localDocker } from '../../drivers/engine/engine.ts';
+import { engineDialer, localDockerTarget } from '../../drivers/engine/engine.ts';
 import { usersSocketPath } from '../../features/users/account.ts';
 import type { ApiAnswer } from '../../loop/core.ts';
-import { watchGuests } from '../docker-api/attachable/keep.ts';
+import { watchGuestContainers } from '../docker-api/attachable/keep.ts';
 import type { DockerParts } from '../docker-api/handler.ts';
-import { type ServerContext, serveDocker, upgradeDocker } from '../docker-api/serve.ts';
+import { type DockerServerContext, serveDockerRequest, serveDockerUpgrade } from '../docker-api/serve.ts';
 import { identifyCaller, jsonForCaller, missingRightError } from '../requests/caller.ts';
 import { type ApiRequest, memberOf, withFreshness } from '../requests/handler.ts';
 import type { AgentHost } from '../requests/host.ts';
@@ -40,12 +40,12 @@ import { readUpgradeBody, refuseUpgrade } from '../requests/upgrade.ts';
 import {
   API_HANDLERS,
   type ApiParts,
+  HTTP_UPGRADE_HANDLERS,
   OPERATION_HANDLERS,
   STREAM_HANDLERS,
-  UPGRADE_HANDLERS,
 } from './endpoints/index.ts';
 import { streamOperation } from './endpoints/operations.ts';
-import { checkScope, recordRefusal } from './scope.ts';
+import { enforceUserScope, recordDeniedRequest } from './scope.ts';
 import { pipeSession } from './session.ts';
 import { openSshUserAuth, type SshUserAuth } from './user-authenticator.ts';
 
@@ -63,7 +63,7 @@ const ROUTES = Object.keys({
   ...API_HANDLERS,
   ...STREAM_HANDLERS,
   ...OPERATION_HANDLERS,
-  ...UPGRADE_HANDLERS,
+  ...HTTP_UPGRADE_HANDLERS,
 }) as (keyof ApiRoutes)[];
 
 const isKind = <Kind extends ApiRouteKind>(
@@ -72,7 +72,7 @@ const isKind = <Kind extends ApiRouteKind>(
 ): route is ApiRouteWith<{ kind: Kind }> => API_ROUTES[route].kind === kind;
 
 /** `gate`: only on the socket for users */
-type Context = ServerContext & { host: AgentHost<ApiParts>; gate?: SshUserAuth };
+type Context = DockerServerContext & { host: AgentHost<ApiParts>; gate?: SshUserAuth };
 
 /**
  * True for a path of shoal's own API. All other paths, and all requests from containers, go to the Docker
@@ -98,14 +98,14 @@ export async function startApi(
   const parts = { host, log, engine: engineDialer(engine) };
   const server = await listen(socket, { ...parts, isMounted: false, caller: { name: null, right: 'admin' } });
   if (usersDir !== null) server.once('close', serveUsers(usersDir, parts));
-  const dockerSocket = localDocker(engine)?.socketPath;
+  const dockerSocket = localDockerTarget(engine)?.socketPath;
   if (dockerSocket === undefined) return [server];
   shareSocketWithGroup(server, socket, dockerSocket, log);
   const { folder, agent } = relaySocketPaths(socket);
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   const mounted = (right: Right) => ({ ...parts, isMounted: true, caller: { name: 'a container', right } });
   const reading = unixSocketAddress(relaySocketPaths(socket, true).agent);
-  server.once('close', watchGuests(parts));
+  server.once('close', watchGuestContainers(parts));
   return [
     server,
     await listen(unixSocketAddress(agent), mounted('admin')),
@@ -210,7 +210,7 @@ async function serve(ofSocket: Context, message: IncomingMessage, response: Serv
   const context = { ...ofSocket };
   try {
     if (gate) Object.assign(context, await gate.identify(message.socket));
-    if (!isOwn(context, message)) return await serveDocker(context, message, response);
+    if (!isOwn(context, message)) return await serveDockerRequest(context, message, response);
     if (message.headers[PROCESSING_HEADER]) sayAtWork(response);
     const url = URL.parse(message.url ?? '/', 'http://agent');
     if (!url) throw new ApiError('BAD_REQUEST', `${message.url} is not a path`);
@@ -228,7 +228,7 @@ async function serve(ofSocket: Context, message: IncomingMessage, response: Serv
     response.once('close', context.room.occupy(message.socket));
     if (isKind(found.route, 'upgrade'))
       throw new ApiError('BAD_REQUEST', `${url.pathname} needs an upgraded connection`);
-    checkScope(found.route, request);
+    enforceUserScope(found.route, request);
     if (isKind(found.route, 'stream')) {
       const answer = STREAM_HANDLERS[found.route];
       return await streaming(context, () => answer(request, response));
@@ -299,7 +299,7 @@ async function upgrade(
   socket.on('error', () => undefined);
   try {
     if (gate) Object.assign(context, await gate.identify(message.socket));
-    if (!isOwn(context, message)) return await upgradeDocker(context, message, head);
+    if (!isOwn(context, message)) return await serveDockerUpgrade(context, message, head);
     const { pathname } = new URL(message.url ?? '/', 'http://agent');
     const { route, params, caller } = admit(context, message, pathname);
     if (!isKind(route, 'upgrade'))
@@ -309,8 +309,8 @@ async function upgrade(
     const { body, rest } = await readUpgradeBody(message, socket, head, MAX_BODY_BYTES);
     const request = { params, query: new URLSearchParams(), body: parseJson(body), host, caller };
     socket.once('close', room.occupy(message.socket));
-    checkScope(route, request);
-    const { begin, lost } = UPGRADE_HANDLERS[route];
+    enforceUserScope(route, request);
+    const { begin, lost } = HTTP_UPGRADE_HANDLERS[route];
     await streaming(context, async () => pipeSession(message.socket, await begin(request), rest, lost));
   } catch (error) {
     refuseUpgrade(socket, failureOf(error, message, context));
@@ -319,7 +319,7 @@ async function upgrade(
 
 function failureOf(error: unknown, message: IncomingMessage, context: Context): Failure {
   if (error instanceof ApiError) {
-    recordRefusal(
+    recordDeniedRequest(
       context,
       `${message.method} ${message.url?.replace(API_PREFIX, '').replace(/\?.*/s, '')}`,
       error.failure,

@@ -17,9 +17,14 @@ import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { AskContext } from '../../between/calls/ask-hosts.ts';
 import { type CalledHost, CallRefused } from '../../between/calls/opening.ts';
-import { type CallerContext, calledHostOf, openCallTo, shouldHostAnswer } from '../../between/calls/reach.ts';
+import {
+  calledHostOf,
+  isHostExpectedUp,
+  openCallTo,
+  type PeerCallContext,
+} from '../../between/calls/reach.ts';
 import type { Engine, ExecSession } from '../../drivers/engine/engine.ts';
-import { waitForDrain } from '../../drivers/engine/writing.ts';
+import { waitForStreamDrain } from '../../drivers/engine/writing.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import { findRunningContainer } from '../../features/gather/containers.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
@@ -70,12 +75,12 @@ const BUSY_HOST_MS = 10_000;
 
 /** Starts a session on another host. Throws ApiError. */
 export async function beginRemoteSession<Session = ExecSession>(
-  member: CallerContext,
+  member: PeerCallContext,
   { hostId, host, subject, where }: Place,
   begin: (stream: CallStream, peer: CalledHost) => Promise<Session>,
 ): Promise<Session> {
   const over = new AbortController();
-  const ms = shouldHostAnswer(member, hostId) ? BUSY_HOST_MS : undefined;
+  const ms = isHostExpectedUp(member, hostId) ? BUSY_HOST_MS : undefined;
   const stream = await openCallTo(member, hostId, over.signal, ms).catch((error) => {
     throw new ApiError('UNREACHABLE', `${host}, ${where}, cannot be reached: ${firstLineOf(error)}`);
   });
@@ -134,7 +139,7 @@ async function giveOutput(
   lost: (why: string) => string,
 ): Promise<void> {
   const give = async (frame: Uint8Array): Promise<void> => {
-    if (!socket.write(frame)) await waitForDrain(socket);
+    if (!socket.write(frame)) await waitForStreamDrain(socket);
   };
   try {
     for await (const { stream, bytes } of session.output) {

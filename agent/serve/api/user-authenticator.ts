@@ -8,11 +8,11 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { User } from '../../../protocol/base/contract/rights.ts';
 import { sameValue } from '../../../protocol/base/wire/same.ts';
-import { admittedUsers } from '../../../protocol/control/users/admitted.ts';
+import { usersAllowedNow } from '../../../protocol/control/users/admitted.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
-import { fingerprintOf } from '../../features/users/account.ts';
-import type { ServerContext } from '../docker-api/serve.ts';
+import { sshKeyFingerprint } from '../../features/users/account.ts';
+import type { DockerServerContext } from '../docker-api/serve.ts';
 import { memberOf } from '../requests/handler.ts';
 import type { AgentHost } from '../requests/host.ts';
 
@@ -23,22 +23,22 @@ export interface SshUserAuth {
   /** Takes the first request of a connection. Returns false for all later ones. */
   greet(message: IncomingMessage, response: ServerResponse): boolean;
   /** Throws ApiError unless the connection's key belongs to a user now. */
-  identify(socket: Socket): Promise<Pick<ServerContext, 'caller' | 'countStream'>>;
+  identify(socket: Socket): Promise<Pick<DockerServerContext, 'caller' | 'countStream'>>;
   close(): void;
 }
 
 /** Each user gets a counter of streams of its own, so that none can lock the others out. */
 export function openSshUserAuth(
   host: AgentHost,
-  newCounter: () => ServerContext['countStream'],
+  newCounter: () => DockerServerContext['countStream'],
 ): SshUserAuth {
-  const counters = new Map<string, ServerContext['countStream']>();
+  const counters = new Map<string, DockerServerContext['countStream']>();
   /** `user`: the rights with which the connection was used */
   const connections = new Map<Socket, { key: string; user?: User }>();
   const userWith = (key: string | undefined): User | undefined => {
     const found = host.member?.loop
-      .read(admittedUsers)
-      .find(({ keys }) => keys.some((one) => fingerprintOf(one) === key));
+      .read(usersAllowedNow)
+      .find(({ keys }) => keys.some((one) => sshKeyFingerprint(one) === key));
     if (!found) return undefined;
     const { keys: _keys, until: _until, stamp: _stamp, ...user } = found;
     return user;

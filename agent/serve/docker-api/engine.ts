@@ -11,7 +11,7 @@ import {
 import { pipeline } from 'node:stream/promises';
 import { errorText, oneLine } from '../../base/system/error-text.ts';
 import { getField } from '../../drivers/engine/docker/connection.ts';
-import { splice } from '../../drivers/engine/docker/dial.ts';
+import { spliceSockets } from '../../drivers/engine/docker/dial.ts';
 import { DockerError, type DockerRequest } from './handler.ts';
 
 /** The parts of a request that select the engine and the API version, and that cancel the request. */
@@ -55,7 +55,7 @@ async function bodyOf(answer: IncomingMessage): Promise<string> {
 }
 
 /** Opens the answer to `GET path`. Throws the engine's own status and message if the engine refuses. */
-export const openResponse = async (caller: EngineCaller, path: string): Promise<IncomingMessage> =>
+export const openEngineResponse = async (caller: EngineCaller, path: string): Promise<IncomingMessage> =>
   acceptedAnswer((await begin(caller, 'GET', path, {})).end());
 
 async function acceptedAnswer(outgoing: ClientRequest): Promise<IncomingMessage> {
@@ -69,7 +69,7 @@ async function acceptedAnswer(outgoing: ClientRequest): Promise<IncomingMessage>
 
 /** The parsed answer to `GET path`. It is trusted to have the form that the API describes. */
 export const askEngine = async <T>(caller: EngineCaller, path: string): Promise<T> =>
-  JSON.parse(await bodyOf(await openResponse(caller, path)));
+  JSON.parse(await bodyOf(await openEngineResponse(caller, path)));
 
 /** Parses JSON that is sent on. Docker's limits may have 64 bits, and its clients refuse a rounded one. */
 export const parseJsonLossless = (text: string) =>
@@ -81,7 +81,7 @@ export const parseJsonLossless = (text: string) =>
 
 /** Like `askEngine`, for an answer that is sent on. */
 export const askEngineLossless = async <T>(caller: EngineCaller, path: string): Promise<T> =>
-  parseJsonLossless(await bodyOf(await openResponse(caller, path)));
+  parseJsonLossless(await bodyOf(await openEngineResponse(caller, path)));
 
 /** Sends a request that changes something, and returns the parsed answer. */
 export async function sendToEngine<T>(
@@ -118,7 +118,7 @@ export async function passToEngine(request: DockerRequest): Promise<undefined> {
   if (isUpgrade && answer.statusCode === 101) {
     const head = [`HTTP/1.1 101 ${answer.statusMessage}`, ...lines.map((line) => line.join(': '))];
     message.socket.write(`${head.join('\r\n')}\r\n\r\n`);
-    splice(message.socket, answer.socket);
+    spliceSockets(message.socket, answer.socket);
     return;
   }
   for (const [name, value] of lines) if (!OWN_HEADERS.test(name)) response.appendHeader(name, value);

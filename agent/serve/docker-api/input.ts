@@ -13,7 +13,7 @@ export async function readJsonBody(request: DockerRequest): Promise<unknown> {
 
 type WithQuery = Pick<DockerRequest, 'query'>;
 
-export const flagOf = ({ query }: WithQuery, name: string): boolean =>
+export const queryFlag = ({ query }: WithQuery, name: string): boolean =>
   !['', '0', 'no', 'false', 'none'].includes((query.get(name) ?? '').trim().toLowerCase());
 
 /**
@@ -26,7 +26,7 @@ export function queryTimeMs({ query }: WithQuery, name: string): number | undefi
 }
 
 /** The values of each filter that was given. No list is empty. */
-export type Filters<Name extends string = string> = Partial<Record<Name, string[]>>;
+export type DockerFilters<Name extends string = string> = Partial<Record<Name, string[]>>;
 
 const filterValues = z.union([z.array(z.string()), z.record(z.string(), z.boolean()).transform(Object.keys)]);
 const filterForms = z.record(z.string(), filterValues.nullable()).nullable();
@@ -35,11 +35,14 @@ const filterForms = z.record(z.string(), filterValues.nullable()).nullable();
  * Reads both `{"name":{"web":true}}` and `{"name":["web"]}`. Refuses filters that are not in `known`, if that
  * is given.
  */
-export function filtersOf<Name extends string>({ query }: WithQuery, known?: readonly Name[]): Filters<Name> {
+export function dockerFiltersOf<Name extends string>(
+  { query }: WithQuery,
+  known?: readonly Name[],
+): DockerFilters<Name> {
   const given = Object.entries(parseFilters(query.get('filters') || '{}') ?? {});
   const [unknown] = given.find(([name]) => known?.every((each) => each !== name)) ?? [];
   if (unknown !== undefined) throw new DockerError(400, `Invalid filter '${unknown}'`);
-  return Object.fromEntries(given.filter(([, values]) => values?.length)) as Filters<Name>;
+  return Object.fromEntries(given.filter(([, values]) => values?.length)) as DockerFilters<Name>;
 }
 
 function parseFilters(text: string): z.infer<typeof filterForms> {
@@ -51,7 +54,10 @@ function parseFilters(text: string): z.infer<typeof filterForms> {
 }
 
 /** True if the labels meet all values of a label filter, each `KEY` or `KEY=VALUE`. */
-export const hasLabels = (labels: Record<string, string> | undefined, wanted: string[] = []): boolean =>
+export const matchesLabelFilter = (
+  labels: Record<string, string> | undefined,
+  wanted: string[] = [],
+): boolean =>
   wanted.every((each) => {
     const [key = '', value] = each.split(/=(.*)/s);
     return !!labels && Object.hasOwn(labels, key) && (value === undefined || labels[key] === value);

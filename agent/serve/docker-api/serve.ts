@@ -11,7 +11,7 @@ import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
 import { MAX_BODY_BYTES } from '../../between/operations/own-routes.ts';
 import { DockerFailed } from '../../drivers/engine/docker/connection.ts';
-import { type DialEngine, NoDocker } from '../../drivers/engine/docker/dial.ts';
+import { type DialEngine, EngineNotDocker } from '../../drivers/engine/docker/dial.ts';
 import { identifyCaller, jsonForCaller, missingRightError } from '../requests/caller.ts';
 import type { AgentHost } from '../requests/host.ts';
 import { readUpgradeBody } from '../requests/upgrade.ts';
@@ -19,10 +19,10 @@ import { restrictToHost } from './fleet/engines.ts';
 import type { DockerParts, DockerRoute, DockerRoutes } from './handler.ts';
 import { DockerError, type DockerHandler, type DockerReply, type DockerRequest } from './handler.ts';
 import { DOCKER_ROUTES } from './routes.ts';
-import { NEWEST_DOCKER_API, splitVersion } from './version.ts';
+import { NEWEST_DOCKER_API, splitApiVersion } from './version.ts';
 
 /** The context that request handlers work with. */
-export interface ServerContext {
+export interface DockerServerContext {
   host: AgentHost<DockerParts>;
   log: Log;
   room: ConnectionLimiter;
@@ -65,8 +65,8 @@ function patternOf(route: string): RegExp {
 const findRoute = dockerRouter(DOCKER_ROUTES);
 
 /** `bytes`: the body of a request that asks for an upgrade. */
-export async function serveDocker(
-  context: ServerContext,
+export async function serveDockerRequest(
+  context: DockerServerContext,
   message: IncomingMessage,
   response: ServerResponse,
   bytes: Buffer | null = null,
@@ -94,7 +94,7 @@ export async function serveDocker(
 
 /** Finds the handler of a request, and refuses a caller without the route's right (rule A5). */
 function admit(
-  context: ServerContext,
+  context: DockerServerContext,
   { message, path, isUpgrade, caller }: DockerRequest,
 ): { handler: DockerHandler; params: DockerRequest['params'] } {
   const { method = 'GET' } = message;
@@ -117,8 +117,8 @@ const hasBody = ({ headers }: IncomingMessage): boolean =>
  * Serves an upgrade request. Node creates no response for it and does not read its body, so this function
  * does both for the usual handlers.
  */
-export async function upgradeDocker(
-  context: ServerContext,
+export async function serveDockerUpgrade(
+  context: DockerServerContext,
   message: IncomingMessage,
   head: Buffer,
 ): Promise<void> {
@@ -136,11 +136,11 @@ export async function upgradeDocker(
     if (socket.destroyed) clearInterval(probe);
     else if (socket.readableEnded && socket.writable && socket.writableLength === 0) socket.write('');
   }, PROBE_MS);
-  await serveDocker(context, message, response, body);
+  await serveDockerRequest(context, message, response, body);
 }
 
 function requestOf(
-  { host, room, engine, isMounted, caller, countStream }: ServerContext,
+  { host, room, engine, isMounted, caller, countStream }: DockerServerContext,
   message: IncomingMessage,
   response: ServerResponse,
   bytes: Buffer | null,
@@ -163,7 +163,7 @@ function requestOf(
     message,
     response,
     bytes,
-    ...splitVersion(path),
+    ...splitApiVersion(path),
     caller: identifyCaller(message, caller),
     isMounted,
     onlyHost: isMounted ? host.name : null,
@@ -192,7 +192,7 @@ function statusOf(error: unknown): number | null {
   if (error instanceof DockerError) return error.status;
   if (error instanceof ApiError) return httpStatus(error.failure.code);
   // `docker inspect` tries containers and images before services, and goes on only after 404.
-  if (error instanceof NoDocker) return 404;
+  if (error instanceof EngineNotDocker) return 404;
   return error instanceof DockerFailed ? 502 : null;
 }
 

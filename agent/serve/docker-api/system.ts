@@ -4,7 +4,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { release } from 'node:os';
 import { VERSION } from '../../base/system/version.ts';
 import { settledWithin } from '../../base/waiting.ts';
-import { askEngine, openResponse } from './engine.ts';
+import { askEngine, openEngineResponse } from './engine.ts';
 import { type DockerReply, type DockerRequest, type DockerRoutes, forReaders } from './handler.ts';
 import { NEWEST_DOCKER_API, OLDEST_DOCKER_API } from './version.ts';
 
@@ -26,7 +26,7 @@ const AGAIN_MS = 100;
 
 async function engineHeaders(request: DockerRequest): Promise<IncomingHttpHeaders> {
   const { onlyHost } = request;
-  const asked = openResponse(withShortTimeout(request), '/_ping').then(
+  const asked = openEngineResponse(withShortTimeout(request), '/_ping').then(
     (answer) => pinged.set(onlyHost, answer.resume().headers),
     () => pinged.set(onlyHost, pinged.get(onlyHost) ?? {}),
   );

@@ -8,7 +8,7 @@ export const OLDEST_DOCKER_API = 24;
  * Splits `/v1.41/nodes` into the minor version and the path. A path without a version means the newest
  * version.
  */
-export function splitVersion(whole: string): { version: number; path: string } {
+export function splitApiVersion(whole: string): { version: number; path: string } {
   const [, given, path] = /^\/v([\d.]+)(\/.*)$/.exec(whole) ?? [];
   if (given === undefined || path === undefined) return { version: NEWEST_DOCKER_API, path: whole };
   const [major = 0, version = 0] = given.split('.').map(Number);

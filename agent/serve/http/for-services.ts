@@ -3,7 +3,7 @@
  * the tasks of such services.
  */
 import type { Server } from 'node:http';
-import { addressIn } from '../../../protocol/base/addresses/range.ts';
+import { addressInBlock } from '../../../protocol/base/addresses/range.ts';
 import { METRICS_PORT } from '../../../protocol/base/contract/names.ts';
 import type { Log } from '../../base/system/log.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
@@ -31,7 +31,7 @@ export function serveMetricsToTasks(
   };
   const stopLooking = everySeconds(LOOK_EVERY_S, () => {
     const block = planNow()?.metricsReaders && host.member?.loop.read(({ network }) => network.up?.block);
-    const address = block === undefined ? undefined : addressIn(block, 1);
+    const address = block === undefined ? undefined : addressInBlock(block, 1);
     if (address === open?.address && (open?.server.listening || ++looks % RETRY_EVERY !== 0)) return;
     close();
     if (address)

@@ -9,7 +9,7 @@ import type { JobInfo } from '../../../protocol/base/contract/jobs.ts';
 import type { AutoscaleInfo } from '../../../protocol/base/contract/services.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { hlcWall } from '../../../protocol/base/time.ts';
-import { isFailedResult, lastEndedRun } from '../../../protocol/base/words/job-words.ts';
+import { isFailedJobResult, lastEndedJobRun } from '../../../protocol/base/words/job-words.ts';
 import { STRAINS } from '../../../protocol/base/words/strain.ts';
 import type { MeshEvent } from '../../../protocol/membership/verdict/mesh-event.ts';
 import { listDomains } from '../../../protocol/views/queries/domains.ts';
@@ -223,8 +223,8 @@ function setAutoscale(
 
 function setJob(job: JobInfo, wall: number): void {
   const name = { service: job.name };
-  const last = lastEndedRun(job);
-  if (last) jobFailed.set(name, Number(isFailedResult(last.result)));
+  const last = lastEndedJobRun(job);
+  if (last) jobFailed.set(name, Number(isFailedJobResult(last.result)));
   if (last?.endedAt) jobEnded.set(name, (wall - Date.parse(last.endedAt)) / 1000);
   if (job.next) jobNext.set(name, (Date.parse(job.next) - wall) / 1000);
 }

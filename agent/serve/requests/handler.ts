@@ -15,7 +15,7 @@ import { ApiError } from '../../base/api-error.ts';
 import type { LocalApi, RouteRequest } from '../../between/operations/own-routes.ts';
 import type { FirewallCheck } from '../../drivers/network/firewall-check.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
-import { type ApiAnswer, type Core, submit } from '../../loop/core.ts';
+import { type ApiAnswer, type Core, submitCommand } from '../../loop/core.ts';
 import type { AgentHost } from './host.ts';
 
 export interface ApiRequest<Parts = unknown> extends RouteRequest {
@@ -58,11 +58,11 @@ export const readState = <T>(request: Pick<ApiRequest, 'host'>, query: (state: S
 /**
  * Runs a command in the core and waits until it is acknowledged. The contract fixes the type of the answer.
  */
-export const runCommand = <T>(
+export const runAuthorizedCommand = <T>(
   request: Pick<ApiRequest, 'host' | 'caller'>,
   wanted: Command,
 ): Promise<ApiAnswer<T>> =>
-  submit(memberOf(request), { ...wanted, caller: request.caller.name, user: request.caller.user });
+  submitCommand(memberOf(request), { ...wanted, caller: request.caller.name, user: request.caller.user });
 
 /**
  * Returns the command, or throws if it names something that its user may not use. Call this before anything
@@ -79,7 +79,7 @@ export function authorize<Wanted extends Command>(
   return meant;
 }
 
-export const ownRoutes = <Parts>(handlers: ApiHandlers<Parts>, request: ApiRequest<Parts>): LocalApi => ({
+export const localApiFor = <Parts>(handlers: ApiHandlers<Parts>, request: ApiRequest<Parts>): LocalApi => ({
   call: async (route, { params = {}, query, body } = {}) =>
     handlers[route]({ ...request, params, query: new URLSearchParams(query), body }),
 });

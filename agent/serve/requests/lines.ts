@@ -1,6 +1,6 @@
 /** Streams an answer with backpressure: a slow client slows the writers down, so nothing is buffered here. */
 import type { ServerResponse } from 'node:http';
-import { waitForDrain } from '../../drivers/engine/writing.ts';
+import { waitForStreamDrain } from '../../drivers/engine/writing.ts';
 
 export interface ResponseStream<Piece> {
   write(piece: Piece): Promise<void>;
@@ -11,7 +11,7 @@ export interface ResponseStream<Piece> {
 
 export type JsonLinesStream = ResponseStream<object>;
 
-export function openLines(response: ServerResponse): JsonLinesStream {
+export function openJsonLines(response: ServerResponse): JsonLinesStream {
   const paced = openResponseStream(response, 'application/x-ndjson');
   return { ...paced, write: (line) => paced.write(`${JSON.stringify(line)}\n`) };
 }
@@ -30,7 +30,7 @@ export function openResponseStream(
     async write(piece) {
       if (gone.signal.aborted || response.writableEnded) return;
       if (!response.write(piece)) {
-        full ??= waitForDrain(response).finally(() => {
+        full ??= waitForStreamDrain(response).finally(() => {
           full = null;
         });
       }

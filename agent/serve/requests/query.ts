@@ -3,7 +3,7 @@ import type { BackupWaiver } from '../../../protocol/base/input.ts';
 import { ApiError } from '../../base/api-error.ts';
 
 /** Reads a whole number from the query. Undefined: it is missing. Throws BAD_REQUEST for anything else. */
-export function wholeNumber(query: URLSearchParams, name: string): number | undefined {
+export function wholeNumberParam(query: URLSearchParams, name: string): number | undefined {
   const text = query.get(name);
   if (text === null) return undefined;
   const value = Number(text);
@@ -11,13 +11,13 @@ export function wholeNumber(query: URLSearchParams, name: string): number | unde
   throw new ApiError('BAD_REQUEST', `${name}=${text}: use a whole number`);
 }
 
-export const downtimeIn = (query: URLSearchParams): DowntimeOption =>
+export const allowDowntimeIn = (query: URLSearchParams): DowntimeOption =>
   query.get('allowDowntime') === 'true' ? { allowDowntime: true } : {};
 
 /** Reads how a command wants its release rolled out. */
 export const rolloutOptionsIn = (query: URLSearchParams): RolloutOptions => ({
-  ...downtimeIn(query),
-  monitorMs: wholeNumber(query, 'monitorMs'),
+  ...allowDowntimeIn(query),
+  monitorMs: wholeNumberParam(query, 'monitorMs'),
 });
 
 export const backupWaiverIn = (query: URLSearchParams): BackupWaiver =>
@@ -27,5 +27,5 @@ export const deployOptionsIn = (query: URLSearchParams) => ({
   backup: backupWaiverIn(query),
   waits: query.get('waits') === 'true',
   dropsDomains: query.get('dropsDomains') === 'true',
-  plannedAt: wholeNumber(query, 'plannedAt'),
+  plannedAt: wholeNumberParam(query, 'plannedAt'),
 });

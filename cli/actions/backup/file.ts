@@ -4,7 +4,7 @@
  */
 import { hash } from 'node:crypto';
 import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from 'node:fs';
-import type { Backup } from '../../../protocol/base/contract/api.ts';
+import type { StateBackup } from '../../../protocol/base/contract/api.ts';
 import type { BackupDocument } from '../../../protocol/base/contract/backup.ts';
 import {
   backupDocumentFault,
@@ -17,13 +17,13 @@ import { placeOf } from '../../compose/read/position.ts';
 
 const sha256 = (text: string): string => hash('sha256', text);
 
-export const backupText = (backup: Backup): string =>
+export const backupText = (backup: StateBackup): string =>
   `${JSON.stringify(toBackupDocument(backup, sha256), undefined, 1)}\n`;
 
 /**
  * Writes the file with mode 0600, completely or not at all. Throws an error of one line that names the file.
  */
-export const writeBackup = (path: string, backup: Backup): void => {
+export const writeBackup = (path: string, backup: StateBackup): void => {
   const aside = `${path}.new`;
   try {
     rmSync(aside, { force: true });
@@ -45,7 +45,7 @@ export const writeBackup = (path: string, backup: Backup): void => {
  * Reads a backup; `-` is standard input. Throws an error of one line if the file is missing, damaged or of a
  * newer shoal.
  */
-export const readBackup = (path: string): Backup => {
+export const readBackup = (path: string): StateBackup => {
   const file = parse(path, readText(path));
   const fault = backupDocumentFault(file, sha256);
   if (fault !== null) throw badRequest(`${path} ${fault}`);

@@ -1,10 +1,10 @@
 /** `shoal backups set` and `unset`: set one backup repository for the whole mesh, or turn its backups off. */
 import { type Command, InvalidArgumentError } from 'commander';
 import {
+  type BackupRetention,
   KEEP_RULES,
   type MeshBackupResult,
   type ResticRepo,
-  type Retention,
 } from '../../../protocol/base/contract/backups.ts';
 import {
   DEFAULT_BACKUP_CRON,
@@ -24,16 +24,16 @@ import { type RepositoryOptions, readRepository } from './repository.ts';
 export interface SetOptions extends RepositoryOptions {
   schedule?: string;
   timezone?: string;
-  keep?: Retention | 'all';
+  keep?: BackupRetention | 'all';
   exclude?: string[];
   beforeRelease?: boolean;
   init?: boolean;
 }
 
 /** Also reads the form in which `shoal backups ls` shows the rules. */
-export function parseKeep(text: string): Retention | 'all' {
+export function parseKeep(text: string): BackupRetention | 'all' {
   if (text === 'all') return text;
-  const keep: Retention = {};
+  const keep: BackupRetention = {};
   for (const part of text.split(',')) {
     const [, word = 'last', digits] = /^(?:([a-z]+)[=: ] *)?(\d+)$/.exec(part.trim()) ?? [];
     const rule = KEEP_RULES.find((one) => one === word);

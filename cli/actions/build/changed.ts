@@ -1,7 +1,7 @@
 /** Decides whether a deploy builds an image because its sources have changed (rule N20). */
 import type { ServiceDetail } from '../../../protocol/base/contract/services.ts';
 import { imageRepository } from '../../../protocol/base/formats/image-name.ts';
-import { BUILD_SOURCES_LABEL, BUILT_ID_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { BUILD_CHECKSUM_LABEL, BUILT_IMAGE_ID_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { ImageBuild } from '../../compose/resolve/builds.ts';
 import type { Context } from '../../connection/context.ts';
 import { withGoneImages } from '../services/gone-images.ts';
@@ -12,11 +12,11 @@ import type { LocalImage } from './local.ts';
 export const sourcesLabel = (checksum: string, id: string): string => `${checksum} ${id}`;
 
 export const builtIdOf = ({ spec }: ServiceDetail): string | undefined =>
-  spec.TaskTemplate.ContainerSpec.Labels?.[BUILT_ID_LABEL];
+  spec.TaskTemplate.ContainerSpec.Labels?.[BUILT_IMAGE_ID_LABEL];
 
 /** Returns the checksum of the sources of the image that the service runs, if it has one. */
 export function storedChecksum(service: ServiceDetail): string | undefined {
-  const [checksum, id] = service.spec.Labels?.[BUILD_SOURCES_LABEL]?.split(' ') ?? [];
+  const [checksum, id] = service.spec.Labels?.[BUILD_CHECKSUM_LABEL]?.split(' ') ?? [];
   return id === builtIdOf(service) ? checksum : undefined;
 }
 
@@ -44,7 +44,7 @@ function whyUnbuilt(wanted: ImageBuild, held: LocalImage, deployed: ServiceDetai
   if (!wanted.image.endsWith(':latest')) return 'that version exists already';
   // A service with another image is replaced anyway, as after the rollback of its first build.
   const isInUse = deployed.some((service) => uses(service, wanted, held));
-  const hasNone = isInUse && deployed.every(({ spec }) => !spec.Labels?.[BUILD_SOURCES_LABEL]);
+  const hasNone = isInUse && deployed.every(({ spec }) => !spec.Labels?.[BUILD_CHECKSUM_LABEL]);
   return hasNone ? 'its service has no checksum of its sources yet' : undefined;
 }
 
@@ -53,7 +53,7 @@ function whyUnbuilt(wanted: ImageBuild, held: LocalImage, deployed: ServiceDetai
  */
 export function followsSources(wanted: ImageBuild, deployed: ServiceDetail[]): boolean {
   if (!wanted.image.endsWith(':latest') || missingSource(wanted)) return false;
-  return deployed.some((service) => builtIdOf(service) && service.spec.Labels?.[BUILD_SOURCES_LABEL]);
+  return deployed.some((service) => builtIdOf(service) && service.spec.Labels?.[BUILD_CHECKSUM_LABEL]);
 }
 
 /** With no field set, the image is built only if it is missing. */

@@ -5,11 +5,11 @@
 
 import type { ServiceDetail } from '../../../protocol/base/contract/services.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { digestOf, familiarImage } from '../../../protocol/base/formats/image-name.ts';
+import { digestOf, familiarImageName } from '../../../protocol/base/formats/image-name.ts';
 import {
   AUTO_UPDATE_LABEL,
-  BUILD_SOURCES_LABEL,
-  BUILT_ID_LABEL,
+  BUILD_CHECKSUM_LABEL,
+  BUILT_IMAGE_ID_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
 import { machineOf, matchesPlatform } from '../../../protocol/base/formats/platform.ts';
 import { CommandError } from '../../base/failure.ts';
@@ -46,7 +46,7 @@ interface BuildChoice {
 }
 
 const usersOf = (services: readonly ServiceSpec[], image: string): ServiceSpec[] =>
-  services.filter(({ TaskTemplate }) => familiarImage(TaskTemplate.ContainerSpec.Image) === image);
+  services.filter(({ TaskTemplate }) => familiarImageName(TaskTemplate.ContainerSpec.Image) === image);
 
 /** Returns why the hosts cannot run this image, or null. */
 const faultOf = async (context: Context, { image }: ImageBuild, users: ServiceSpec[], found: LocalImage) =>
@@ -197,7 +197,7 @@ const followsTag = ({ Labels }: ServiceSpec): boolean => (Labels?.[AUTO_UPDATE_L
  */
 function pinned(spec: ServiceSpec, { pushedAs: [name = ''] }: LocalImage): ServiceSpec {
   const { TaskTemplate } = spec;
-  const Image = `${familiarImage(TaskTemplate.ContainerSpec.Image)}@${digestOf(name)}`;
+  const Image = `${familiarImageName(TaskTemplate.ContainerSpec.Image)}@${digestOf(name)}`;
   return {
     ...spec,
     TaskTemplate: { ...TaskTemplate, ContainerSpec: { ...TaskTemplate.ContainerSpec, Image } },
@@ -215,11 +215,11 @@ const withImage = (
   services.map((spec) => {
     const { TaskTemplate } = spec;
     const { ContainerSpec } = TaskTemplate;
-    if (familiarImage(ContainerSpec.Image) !== name) return spec;
-    const Labels = { ...ContainerSpec.Labels, [BUILT_ID_LABEL]: id };
+    if (familiarImageName(ContainerSpec.Image) !== name) return spec;
+    const Labels = { ...ContainerSpec.Labels, [BUILT_IMAGE_ID_LABEL]: id };
     return {
       ...spec,
-      Labels: checksum ? { ...spec.Labels, [BUILD_SOURCES_LABEL]: sourcesLabel(checksum, id) } : spec.Labels,
+      Labels: checksum ? { ...spec.Labels, [BUILD_CHECKSUM_LABEL]: sourcesLabel(checksum, id) } : spec.Labels,
       TaskTemplate: { ...TaskTemplate, ContainerSpec: { ...ContainerSpec, Image: exact, Labels } },
     };
   });
@@ -234,7 +234,7 @@ export const asIfBuilt = (services: ServiceSpec[], builds: readonly ImageBuild[]
 const presentImage = (deployed: ServiceDetail[], { image, isNamed }: ImageBuild) => {
   for (const { spec } of deployed) {
     const { Image, Labels } = spec.TaskTemplate.ContainerSpec;
-    const id = Labels?.[BUILT_ID_LABEL];
+    const id = Labels?.[BUILT_IMAGE_ID_LABEL];
     if (id === undefined) continue;
     if (!isNamed || isBuildOf(image, { exact: Image, id })) return { exact: Image, id };
   }

@@ -2,8 +2,12 @@
 
 import { Readable } from 'node:stream';
 import { countSharedLayers, createArchiveIndex } from '../../../protocol/base/formats/image-archive.ts';
-import { familiarImage, shortImageName, withoutDigest } from '../../../protocol/base/formats/image-name.ts';
-import { parseUploadName, uploadName } from '../../../protocol/base/formats/upload-name.ts';
+import {
+  familiarImageName,
+  shortImageName,
+  withoutDigest,
+} from '../../../protocol/base/formats/image-name.ts';
+import { parseUploadName, uploadedImageName } from '../../../protocol/base/formats/upload-name.ts';
 import { formatByteRate, formatBytes } from '../../../protocol/base/text/bytes.ts';
 import { badRequest, CommandError, messageOf } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
@@ -35,7 +39,10 @@ interface Local {
 /** True if the build was made under this name of the compose file. */
 export function isBuildOf(image: string, { exact, id }: Shipped): boolean {
   const upload = parseUploadName(exact);
-  return familiarImage(withoutDigest(exact)) === (upload ? uploadName(image, upload) : exactName(image, id));
+  return (
+    familiarImageName(withoutDigest(exact)) ===
+    (upload ? uploadedImageName(image, upload) : exactName(image, id))
+  );
 }
 
 export const isDeployer = (context: Context, stack: string, image: string): Promise<boolean> =>
@@ -116,7 +123,7 @@ export async function ship(
   if (mustUpload && running?.exact === ofAdmin.exact && !(await isLost(context, running))) return running;
   if (mustUpload || (running && parseUploadName(running.exact))) {
     const id = await configDigest(context, local);
-    const exact = uploadName(image, { stack, id });
+    const exact = uploadedImageName(image, { stack, id });
     if (mustUpload || exact === running?.exact) {
       if (!isDry) await give(context, local, exact);
       return { exact, id };

@@ -4,9 +4,9 @@
  */
 
 import type { VolumeInfo } from '../../../protocol/base/contract/api.ts';
-import type { MoveProgressLine, RestartingTasks } from '../../../protocol/base/contract/moves.ts';
+import type { MoveProgressLine, WithRestartingTasks } from '../../../protocol/base/contract/moves.ts';
 import type { RestartedTask, VolumeTarRequest } from '../../../protocol/base/contract/sessions.ts';
-import { unknownRestoreMessage } from '../../../protocol/base/formats/backups.ts';
+import { restoreOutcomeUnknownText } from '../../../protocol/base/formats/backups.ts';
 import { CommandError, UsageError } from '../../base/failure.ts';
 import type { Context } from '../../connection/context.ts';
 import { watchMoves } from '../../follow/moving.ts';
@@ -53,7 +53,7 @@ export const restoreVolume = async (
     if (!(error instanceof CommandError) || error.message.endsWith('nothing was replaced')) throw error;
     throw new CommandError({
       code: error.code,
-      message: `${error.message}; ${unknownRestoreMessage(volume)}`,
+      message: `${error.message}; ${restoreOutcomeUnknownText(volume)}`,
     });
   });
   const answer = await context.call('GET /volumes/:volume', { params: { volume } });
@@ -74,7 +74,7 @@ export const moveVolume = async (
     params: { volume },
     body: { to, bytesPerSecond: bwlimit },
   });
-  const answer = await showOperation<VolumeInfo & RestartingTasks, MoveProgressLine>(context, lines, {
+  const answer = await showOperation<VolumeInfo & WithRestartingTasks, MoveProgressLine>(context, lines, {
     cancels: () => true,
     ...watchMoves(context),
   });

@@ -2,7 +2,7 @@
  * `shoal deploy --check`: finds the mistakes of compose files without an agent, and says what it could not
  * check.
  */
-import { checkOffline } from '../../../agent/features/offline-check.ts';
+import { checkDeployOffline } from '../../../agent/features/offline-check.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { CommandError, EXIT } from '../../base/failure.ts';
 import { count, oneLine } from '../../base/output/output.ts';
@@ -68,7 +68,7 @@ export function checkFiles(
 ): number {
   const { stack, composeFiles: files } = loaded;
   tellFileNotes(context, loaded.notes, options.verbose);
-  const checked = checkOffline(stack, asSent(loaded, options), loaded.files);
+  const checked = checkDeployOffline(stack, asSent(loaded, options), loaded.files);
   if ('code' in checked) throw new CommandError(checked);
   const missing = missingDockerfiles(loaded, options);
   checked.notes.push(...argumentNotes, ...missing, ...uncopiedBinds(loaded));

@@ -1,7 +1,7 @@
 /** `shoal deploy --dry-run`: shows what a deploy would do to services and tasks. */
 
-import type { DeployPlan, PlannedTask, SpecDifference } from '../../../protocol/base/contract/api.ts';
-import { BUILD_SOURCES_LABEL, BUILT_ID_LABEL } from '../../../protocol/base/formats/labels.ts';
+import type { PlannedTask, ServiceDeployPlan, SpecDifference } from '../../../protocol/base/contract/api.ts';
+import { BUILD_CHECKSUM_LABEL, BUILT_IMAGE_ID_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { restrictedUser } from '../../../protocol/base/formats/rights.ts';
 import { describeDeferredParts } from '../../../protocol/base/words/kept.ts';
 import { CommandError, EXIT } from '../../base/failure.ts';
@@ -40,8 +40,8 @@ const ACTIONS: Readonly<Record<PlannedTask['action'], string>> = {
 const differenceText = ({ key, before, after }: SpecDifference): string =>
   `  ${key}: ${before ?? '(none)'} -> ${after ?? '(none)'}`;
 
-const SOURCES_KEY = `label ${BUILD_SOURCES_LABEL}`;
-const BUILD_KEYS = ['image', SOURCES_KEY, `container label ${BUILT_ID_LABEL}`];
+const SOURCES_KEY = `label ${BUILD_CHECKSUM_LABEL}`;
+const BUILD_KEYS = ['image', SOURCES_KEY, `container label ${BUILT_IMAGE_ID_LABEL}`];
 
 /** An image that is yet to be built has `none` as its id, and no name to show. */
 function differenceLines(differences: readonly SpecDifference[], showValues = false): string[] {
@@ -54,13 +54,13 @@ function differenceLines(differences: readonly SpecDifference[], showValues = fa
 /**
  * Adds the cause for a restart after a dependency or a resumed update, since neither shows as a difference.
  */
-function effectLines({ effect, changeList = [] }: DeployPlan): string[] {
+function effectLines({ effect, changeList = [] }: ServiceDeployPlan): string[] {
   if (!effect) return [];
   const cause = changeList.find(({ kind }) => kind === 'restart' || kind === 'resumed');
   return [cause && cause.text !== cause.kind ? `  ${effect.text} (${cause.text})` : `  ${effect.text}`];
 }
 
-const servicesText = (plans: readonly DeployPlan[], { showValues, filePaths }: PlanOptions): string =>
+const servicesText = (plans: readonly ServiceDeployPlan[], { showValues, filePaths }: PlanOptions): string =>
   plans
     .flatMap(({ service, result, differences, kept, notes = [] }, at) => [
       `${service}: ${result === 'unchanged' ? 'left alone' : result}`,
@@ -87,7 +87,7 @@ const tasksText = (tasks: readonly PlannedTask[], style: Style): string =>
     style,
   );
 
-export const planText = (plans: readonly DeployPlan[], style: Style, options: PlanOptions): string => {
+export const planText = (plans: readonly ServiceDeployPlan[], style: Style, options: PlanOptions): string => {
   const tasks = plans.flatMap((plan) => plan.tasks);
   const parts = [servicesText(plans, options), ...(tasks.length > 0 ? [tasksText(tasks, style)] : [])];
   return [...parts, 'This is a dry run: nothing was changed.'].join('\n\n');

@@ -3,7 +3,7 @@
  * deployed content again.
  */
 
-import { BUILT_ID_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { BUILT_IMAGE_ID_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { UsageError } from '../../base/failure.ts';
 import type { Loaded } from '../../compose/load.ts';
 import { ComposeError } from '../../compose/report.ts';
@@ -39,7 +39,7 @@ export async function findEditedFiles(
     users.map(({ Name }) => context.call('GET /services/:service', { params: { service: Name }, abandon })),
   );
   const specs = details.map(({ data }) => data.spec);
-  const built = specs.filter(({ TaskTemplate }) => TaskTemplate.ContainerSpec.Labels?.[BUILT_ID_LABEL]);
+  const built = specs.filter(({ TaskTemplate }) => TaskTemplate.ContainerSpec.Labels?.[BUILT_IMAGE_ID_LABEL]);
   const body = { stack, services: specs, files: fromDisk, pull: 'missing' as const };
   const { data: plans } = await context.call('POST /deploy/plan', { body, abandon });
   const seen = await mountedFolderKeys(context, projectPaths, abandon);
@@ -74,7 +74,7 @@ export async function findOutdatedCopies(
     if (!isMeant(place)) continue;
     const service = named[0]!;
     const { spec } = (await context.call('GET /services/:service', { params: { service } })).data;
-    const isBuilt = Boolean(spec.TaskTemplate.ContainerSpec.Labels?.[BUILT_ID_LABEL]);
+    const isBuilt = Boolean(spec.TaskTemplate.ContainerSpec.Labels?.[BUILT_IMAGE_ID_LABEL]);
     const copy = copiesOf(spec).find(({ target }) => target === place);
     if (!copy) continue;
     const seen = await mountedFolderKeys(context, new Map([[copy.key, Source]]));

@@ -31,7 +31,7 @@ export async function pathsOnHost(
   return orNone(context.call('POST /deploy/live-folders', { body: { folders }, abandon }));
 }
 
-/** Returns the keys of the paths that all tasks mount. */
+/** Returns the keys of the project paths that all their tasks mount directly, and not as a copy. */
 export async function mountedFolderKeys(
   context: Context,
   projectPaths: Loaded['projectPaths'],

@@ -6,7 +6,7 @@ import { opendirSync, type Stats, statSync } from 'node:fs';
 import type { ClientBindSource } from '../../../protocol/base/contract/local-files.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { isEmptyFolder } from '../../../protocol/base/formats/empty-folder.ts';
-import { familiarImage } from '../../../protocol/base/formats/image-name.ts';
+import { familiarImageName } from '../../../protocol/base/formats/image-name.ts';
 import { fileIdentity } from '../../../protocol/base/formats/local-files.ts';
 import type { BindSource } from '../../compose/resolve/folders.ts';
 import { type AnyFinding, notesOf } from '../../follow/findings.ts';
@@ -31,7 +31,7 @@ function withBuilds(
 ): ClientBindSource {
   const images = builds.filter(({ context }) => onHost(context) === file.path).map(({ image }) => image);
   const built = services.filter(({ TaskTemplate }) =>
-    images.includes(familiarImage(TaskTemplate.ContainerSpec.Image)),
+    images.includes(familiarImageName(TaskTemplate.ContainerSpec.Image)),
   );
   return built.length > 0 ? { ...file, builtInto: built.map(({ Name }) => Name) } : file;
 }

@@ -1,6 +1,6 @@
 /** `shoal deploy --replace-compose`: asks the agent to replace a Compose project, and shows what it does. */
 
-import type { DeployPlan } from '../../../protocol/base/contract/api.ts';
+import type { ServiceDeployPlan } from '../../../protocol/base/contract/api.ts';
 import type {
   ReplaceComposeRequest,
   ReplaceComposeResult,
@@ -33,7 +33,7 @@ const dryText = (
     ...data.stopped.map((name) => `  ${name}`),
     ...anonymousLines(data, 'would take over'),
     '',
-    planText(data.services as DeployPlan[], context.style, options),
+    planText(data.services as ServiceDeployPlan[], context.style, options),
   ].join('\n');
 
 async function showReplacement(

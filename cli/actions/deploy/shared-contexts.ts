@@ -4,7 +4,7 @@
  */
 
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
-import { familiarImage } from '../../../protocol/base/formats/image-name.ts';
+import { familiarImageName } from '../../../protocol/base/formats/image-name.ts';
 import type { ImageBuild } from '../../compose/resolve/builds.ts';
 import { type AnyFinding, notesOf } from '../../follow/findings.ts';
 import type { Deploy } from './request.ts';
@@ -21,7 +21,7 @@ export function sharedContextNotes(
   const texts = results.flatMap(({ service, effect, changeList = [] }) => {
     if (effect?.kind !== 'restart' || !changeList.some(({ kind }) => kind === 'image')) return [];
     const spec = loaded.services.find(({ Name }) => Name === service);
-    const name = spec && familiarImage(spec.TaskTemplate.ContainerSpec.Image);
+    const name = spec && familiarImageName(spec.TaskTemplate.ContainerSpec.Image);
     const own = loaded.builds.find(({ image, isAlways }) => image === name && !isAlways);
     const other = own && loaded.builds.find((one) => sharesOnlyContext(own, one));
     if (!other) return [];

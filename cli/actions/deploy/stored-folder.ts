@@ -5,7 +5,7 @@
 import { basename, join, relative, resolve } from 'node:path';
 import type { VolumeInfo } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { cleanPath, isWithin } from '../../../protocol/base/formats/folder.ts';
+import { cleanPath, isPathWithin } from '../../../protocol/base/formats/folder.ts';
 import { imageRepository } from '../../../protocol/base/formats/image-name.ts';
 import { parseUploadName } from '../../../protocol/base/formats/upload-name.ts';
 import { badRequest } from '../../base/failure.ts';
@@ -55,7 +55,7 @@ function isSameProject(mounts: Compared[], volumes: VolumeInfo[]): boolean {
   if (writing.some(({ keepsImage }) => keepsImage === false)) return false;
   const kept = writing.filter(({ keepsImage }) => keepsImage).map(({ service }) => service);
   return volumes
-    .filter(({ name }) => writing.some(({ path }) => isWithin(path, name) || isWithin(name, path)))
+    .filter(({ name }) => writing.some(({ path }) => isPathWithin(path, name) || isPathWithin(name, path)))
     .every(({ services }) => services.length === 0 || services.some((name) => kept.includes(name)));
 }
 
@@ -74,7 +74,7 @@ async function findHostFolder(context: Context, { folder }: Loaded, mounts: Comp
   const matches = mounts.filter((one) => pathIn(guess(one), one) === one.stored);
   const found = matches.map(guess).find((other) => matches.every((one) => pathIn(other, one) === one.stored));
   // A folder inside this one comes from an edit, such as of `./old/data` to `./data`.
-  if (found === undefined || isWithin(found, folder)) return undefined;
+  if (found === undefined || isPathWithin(found, folder)) return undefined;
   const { data: volumes } = await context.call('GET /volumes', {});
   const moved = mounts.map((one) => ({ ...one, path: pathIn(found, one) }));
   if (isSameProject(moved, volumes)) return found;
@@ -96,7 +96,7 @@ async function checkNewFolders(
   for (const { written, path, service, mount } of mounts) {
     if (volumes.some(({ name }) => name === path)) continue;
     for (const { name, services } of volumes) {
-      const isOfStack = isWithin(path, folder) && name.endsWith(join('/', stack, relative(folder, path)));
+      const isOfStack = isPathWithin(path, folder) && name.endsWith(join('/', stack, relative(folder, path)));
       if (isOfStack && !mount.readOnly && services.every((one) => one === service))
         throw badRequest(
           `${written} would start empty, but another checkout has data in ${name}: write that path to use the data, or write ${path} to start empty`,

@@ -2,7 +2,7 @@
 
 import { resolve } from 'node:path';
 import type { ApiEnvelope } from '../../../protocol/base/contract/api.ts';
-import type { RestoredItem, RestoreRequest } from '../../../protocol/base/contract/restore.ts';
+import type { StateRestoreItem, StateRestoreRequest } from '../../../protocol/base/contract/restore.ts';
 import { isNotRestored } from '../../../protocol/base/words/restore.ts';
 import { EXIT, isOfKind, UsageError } from '../../base/failure.ts';
 import { table } from '../../base/output/table.ts';
@@ -30,7 +30,7 @@ const DONE = {
 };
 const WOULD = { ...DONE, create: 'would be created', update: 'would be restored' };
 
-const textOf = (context: Context, results: readonly RestoredItem[], dryRun: boolean): string => {
+const textOf = (context: Context, results: readonly StateRestoreItem[], dryRun: boolean): string => {
   const words = dryRun ? WOULD : DONE;
   // Volumes are "located", not "created": they exist already, and only the record of their host is restored.
   const located = dryRun ? 'would be located' : 'located';
@@ -49,7 +49,7 @@ const textOf = (context: Context, results: readonly RestoredItem[], dryRun: bool
     : table(['type', 'name', 'result', 'what'], rows, context.style);
 };
 
-const ask = async (context: Context, body: RestoreRequest): Promise<ApiEnvelope<RestoredItem[]>> => {
+const ask = async (context: Context, body: StateRestoreRequest): Promise<ApiEnvelope<StateRestoreItem[]>> => {
   try {
     const lines = context.operation('POST /restore', { body, deadlineMs: DEADLINE_MS });
     return await showOperation(context, lines, { cancels: () => true });

@@ -1,13 +1,13 @@
 /** Shows what a restore from a repository has done, or would do. */
-import type { RecoveredItem, RestoredStack } from '../../../protocol/base/contract/recover.ts';
+import type { RepoRestoreItem, RestoredStack } from '../../../protocol/base/contract/recover.ts';
 import { oneLine } from '../../base/output/output.ts';
 import { table } from '../../base/output/table.ts';
 import type { Context } from '../../connection/context.ts';
 
-export const hasMissing = (items: readonly RecoveredItem[]): boolean =>
+export const hasMissing = (items: readonly RepoRestoreItem[]): boolean =>
   items.some(({ result }) => result === 'missing');
 
-export const restoredNames = (items: readonly RecoveredItem[], wanted: string): string[] =>
+export const restoredNames = (items: readonly RepoRestoreItem[], wanted: string): string[] =>
   items.flatMap(({ type, name, result }) => (type === wanted && result === 'restored' ? name : []));
 
 export function showItems(

@@ -1,5 +1,5 @@
 /** `shoal restore STACK`: brings back what a stack has lost, or takes all of it back in time. */
-import type { RecoveredItem } from '../../../protocol/base/contract/recover.ts';
+import type { RepoRestoreItem } from '../../../protocol/base/contract/recover.ts';
 import { EXIT } from '../../base/failure.ts';
 import { ask } from '../../connection/confirm.ts';
 import { type Context, sayJson, tellFreshness } from '../../connection/context.ts';
@@ -21,7 +21,7 @@ export interface StackOptions extends ChoiceOptions, ReleaseOptions {
 function tellKept(
   context: Context,
   stack: string,
-  items: readonly RecoveredItem[],
+  items: readonly RepoRestoreItem[],
   { at, dryRun }: StackOptions,
 ): boolean {
   // A dry run lists every image, without looking whether it is missing.

@@ -3,7 +3,7 @@
 import type { ServiceInfo } from '../../../protocol/base/contract/api.ts';
 import { shortImageName } from '../../../protocol/base/formats/image-name.ts';
 import { autoscaleSuffix, describeLastScaling } from '../../../protocol/base/words/autoscale.ts';
-import { isFailedResult } from '../../../protocol/base/words/job-words.ts';
+import { isFailedJobResult } from '../../../protocol/base/words/job-words.ts';
 import { durationText } from '../../base/output/output.ts';
 import { type Cell, table } from '../../base/output/table.ts';
 import { type Context, show } from '../../connection/context.ts';
@@ -36,7 +36,7 @@ const runningCell = (
 ): Cell => {
   const text = `${running}/${desired}${autoscaleSuffix(autoscale)}`;
   if (stopped) return text;
-  if (running < desired || isFailedResult(lastResult)) return { text, paint: style.bad };
+  if (running < desired || isFailedJobResult(lastResult)) return { text, paint: style.bad };
   return schedule !== undefined && desired === 0 ? text : { text, paint: style.good };
 };
 

@@ -1,6 +1,6 @@
 /** Groups services by stack, and shows the table of stacks. */
 import type { ApiEnvelope, ServiceInfo } from '../../../protocol/base/contract/api.ts';
-import { isFailedResult } from '../../../protocol/base/words/job-words.ts';
+import { isFailedJobResult } from '../../../protocol/base/words/job-words.ts';
 import { count } from '../../base/output/output.ts';
 import { table } from '../../base/output/table.ts';
 import { type Context, show } from '../../connection/context.ts';
@@ -47,7 +47,7 @@ export const stacksOf = (services: readonly ServiceInfo[]): Stack[] => {
       ...(cloneOf !== undefined && { cloneOf }),
       ...(expiresAt !== undefined && { expiresAt }),
       ...(schedule !== undefined && {
-        jobs: { scheduled: scheduled + 1, failed: failed + Number(isFailedResult(lastResult)) },
+        jobs: { scheduled: scheduled + 1, failed: failed + Number(isFailedJobResult(lastResult)) },
       }),
     });
   }

@@ -4,9 +4,9 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { addAbortSignal, type Duplex } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import {
-  type ForwardPlan,
-  type ForwardRequest,
   MAX_FORWARDED_CONNECTIONS,
+  type PortForwardPlan,
+  type PortForwardRequest,
 } from '../../../protocol/base/contract/sessions.ts';
 import { EXEC_FRAME, execFrame, execFrameReader } from '../../../protocol/base/formats/exec-frames.ts';
 import { badRequest, messageOf, unreachable } from '../../base/failure.ts';
@@ -40,7 +40,7 @@ export async function startForwarding(
   stop: AbortSignal,
 ): Promise<Forwarding> {
   const planning = await context.forward({ target: wanted, port: ports.remote, dryRun: true });
-  const { target }: ForwardPlan = JSON.parse(await text(outputOf(planning)));
+  const { target }: PortForwardPlan = JSON.parse(await text(outputOf(planning)));
   const request = { target, port: ports.remote };
   let last = { message: '', at: 0 };
   const warn = (message: string): void => {
@@ -105,7 +105,7 @@ async function listen(server: Server, target: string, ports: Ports, signal: Abor
 
 async function carry(
   context: Pick<Context, 'forward'>,
-  request: ForwardRequest,
+  request: PortForwardRequest,
   client: Socket,
 ): Promise<void> {
   let connection: Duplex | undefined;

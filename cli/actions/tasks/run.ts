@@ -6,7 +6,7 @@
 import { addAbortSignal } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ApiRoutes } from '../../../protocol/base/contract/api.ts';
-import type { RunRequest } from '../../../protocol/base/contract/run.ts';
+import type { OneOffRequest } from '../../../protocol/base/contract/run.ts';
 import { agentTooOld, CommandError, ConnectionFault, EXIT, isOfKind } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
 import { withUndo } from '../../base/process/ending.ts';
@@ -140,7 +140,7 @@ async function cancel(context: Context, seen: Seen): Promise<void> {
 }
 
 /** Returns the command's exit code, or 1 if a part of its input or output was lost. */
-export function showRun(context: Context, body: RunRequest): Promise<number> {
+export function showRun(context: Context, body: OneOffRequest): Promise<number> {
   const seen: Seen = {
     operation: Promise.withResolvers(),
     heardAt: 0,

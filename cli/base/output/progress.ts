@@ -1,7 +1,7 @@
 /** Shows progress as lines that are redrawn in place. Prints nothing unless standard error is a terminal. */
 
 import { formatByteRate, formatBytes } from '../../../protocol/base/text/bytes.ts';
-import { shorten } from '../../../protocol/base/text/shorten.ts';
+import { elideMiddle } from '../../../protocol/base/text/shorten.ts';
 import type { Io } from '../io.ts';
 import { sanitizeLine } from './harmless.ts';
 
@@ -21,7 +21,7 @@ const fitting = (lines: readonly string[], { columns, rows }: Io['stderr']): str
   const most = Math.max(2, (rows || 24) - 1);
   const rest = lines.length - most;
   const shown = rest > 0 ? [...lines.slice(0, most - 1), `... and ${rest + 1} more lines`] : lines;
-  return shown.map((line) => unwrapped(shorten(line, (columns || 80) - 1)));
+  return shown.map((line) => unwrapped(elideMiddle(line, (columns || 80) - 1)));
 };
 
 /** Turns the terminal's line wrap off for a line with characters that may be two columns wide. */

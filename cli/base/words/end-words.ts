@@ -1,12 +1,12 @@
 /** Says how a wait for services has ended, in the words that the command line and the console share. */
 
 import type { Fix, Problem } from '../../../protocol/base/contract/problems.ts';
-import type { RecoveredItem } from '../../../protocol/base/contract/recover.ts';
+import type { RepoRestoreItem } from '../../../protocol/base/contract/recover.ts';
 import type { TaskInfo } from '../../../protocol/base/contract/services.ts';
 import { problemLine } from '../../../protocol/base/wait/scope.ts';
 import type { ServiceProgress } from '../../../protocol/base/wait/standing.ts';
 import { taskMessage } from '../../../protocol/base/wait/wait-rows.ts';
-import { fixText, hasCommand } from '../../../protocol/base/words/fixes.ts';
+import { fixHasCommand, fixText } from '../../../protocol/base/words/fixes.ts';
 import { allowDowntimeFix, blockedUpdateFixes } from '../../../protocol/base/words/held-back.ts';
 import { rollbackFix } from '../../../protocol/base/words/rollback.ts';
 
@@ -24,7 +24,7 @@ export function doneText(standings: readonly ServiceProgress[]): string {
  * Describes the parts of a stack that a restore could not bring back, or returns null. A restore has a result
  * even if parts fail.
  */
-export function restoreFailure({ items = [] }: { items?: readonly RecoveredItem[] }): string | null {
+export function restoreFailure({ items = [] }: { items?: readonly RepoRestoreItem[] }): string | null {
   const missing = items.filter(({ result }) => result === 'missing');
   return (
     missing.map(({ type, name, detail }) => `the ${type} ${name} was not restored: ${detail}`).join('; ') ||
@@ -58,7 +58,7 @@ export function problemsOf(standings: readonly ServiceProgress[]): Problem[] {
 
 function warningLine(problem: Problem): string {
   const { kind, fixes = [], done, command } = problem;
-  const advice = kind === 'server-error' ? [...fixes.filter(hasCommand).map(fixText), done] : [];
+  const advice = kind === 'server-error' ? [...fixes.filter(fixHasCommand).map(fixText), done] : [];
   return [problemLine(problem), ...advice, `see \`${command}\``].filter(Boolean).join('; ');
 }
 
@@ -92,7 +92,7 @@ function fixesFor(standing: ServiceProgress, stack?: string): Fix[] {
   const problems = outcome?.problems ?? [];
   const problem =
     problems.find(({ rollback }) => rollback) ??
-    standing.problems.find(({ fixes }) => fixes?.some(hasCommand));
+    standing.problems.find(({ fixes }) => fixes?.some(fixHasCommand));
   if (problem?.fixes) return problem.fixes;
   if (outcome?.rollback && (stack !== undefined || isResumable(standing)))
     return [rollbackFix(outcome.rollback)];

@@ -1,11 +1,11 @@
 /** Reads the command and the settings of a one-off task. */
-import type { RunOverrides } from '../../../protocol/base/contract/run.ts';
+import type { OneOffOverrides } from '../../../protocol/base/contract/run.ts';
 import { readEnv } from '../../actions/tasks/env.ts';
 import { UsageError } from '../../base/failure.ts';
 import { splitWords, WordsError } from '../../compose/read/words.ts';
 import type { Context } from '../../connection/context.ts';
 
-export interface SettingOptions extends Pick<RunOverrides, 'env' | 'workdir' | 'user' | 'host'> {
+export interface SettingOptions extends Pick<OneOffOverrides, 'env' | 'workdir' | 'user' | 'host'> {
   entrypoint?: string;
 }
 
@@ -25,7 +25,7 @@ const readEntrypoint = (text: string): string[] => {
   }
 };
 
-export const readSettings = (context: Context, words: string[], options: SettingOptions): RunOverrides => {
+export const readSettings = (context: Context, words: string[], options: SettingOptions): OneOffOverrides => {
   const { workdir, user, host } = options;
   const [command, env] = [commandIn(words), readEnv(options.env ?? [], context.io.env)];
   const entrypoint = options.entrypoint === undefined ? undefined : readEntrypoint(options.entrypoint);

@@ -89,7 +89,7 @@ async function listServices(context: Context): Promise<ServiceInfo[]> {
 type Meaning = { what: string; stack: string | null } | 'ambiguous' | null;
 
 /**
- * Follows the order of `findService`, `findServiceOrStack` and `resolveTargetName`. Null: nothing, or
+ * Follows the order of `findService`, `findServiceOrStack` and `resolveTaskSelector`. Null: nothing, or
  * `db.shop`, which names its stack.
  */
 function meaningOf(all: readonly ServiceInfo[], name: string, short: string, { stacks }: Rule): Meaning {

@@ -2,7 +2,7 @@
  * `shoal compose down [SERVICE...]`: removes services once their containers have ended, and with `-v` deletes
  * the project's volumes.
  */
-import type { DownPlan, DownRequest } from '../../../protocol/base/contract/stacks.ts';
+import type { ComposeDownPlan, ComposeDownRequest } from '../../../protocol/base/contract/stacks.ts';
 import { declaredVolumeNames } from '../../../protocol/base/formats/own-volumes.ts';
 import { tasksStoppedMessage } from '../../../protocol/base/words/stopped.ts';
 import { deleteVolumes } from '../../actions/delete-volumes.ts';
@@ -23,7 +23,7 @@ interface Options {
 }
 
 /** Only `-v` and `--remove-orphans` load the files, so a plain `down` needs no variables. */
-async function requestOf(project: Project, named: string[], options: Options): Promise<DownRequest> {
+async function requestOf(project: Project, named: string[], options: Options): Promise<ComposeDownRequest> {
   const { volumes: deleteVolumes, removeOrphans } = options;
   const inFull = (name: string): string => `${project.stack}_${name}`;
   // This refuses unknown names.
@@ -40,7 +40,7 @@ async function requestOf(project: Project, named: string[], options: Options): P
 }
 
 /** Lists the losses that no `up` can undo, each as the rest of a sentence that begins with "this". */
-function lossesOf({ domains, unprotected, deleted }: DownPlan): string[] {
+function lossesOf({ domains, unprotected, deleted }: ComposeDownPlan): string[] {
   const volumes = deleted.map(({ name, hosts }) => `${name} (on ${hosts.join(', ')})`);
   const losses: [string[], (names: string) => string][] = [
     [volumes, (names) => `deletes the data in ${names}`],
@@ -50,7 +50,12 @@ function lossesOf({ domains, unprotected, deleted }: DownPlan): string[] {
   return losses.flatMap(([names, words]) => (names.length > 0 ? words(names.join(', ')) : []));
 }
 
-function tellRest(context: Context, project: Project, request: DownRequest, plan: DownPlan): void {
+function tellRest(
+  context: Context,
+  project: Project,
+  request: ComposeDownRequest,
+  plan: ComposeDownPlan,
+): void {
   const { removed, left, domains, unprotected, inUse, mayRunOn = [] } = plan;
   const note = (text: string): void => context.tell(`note: ${text}`);
   if (mayRunOn.length > 0) note(tasksStoppedMessage(mayRunOn));
@@ -78,7 +83,7 @@ async function takeDown(context: Context, project: Project, named: string[], opt
   await refuseBesideCompose(context, project);
   const request = await requestOf(project, named, options);
   const params = { stack: project.stack };
-  const send = (body: DownRequest) =>
+  const send = (body: ComposeDownRequest) =>
     context.call('POST /stacks/:stack/down', { params, body, deadlineMs: REMOVAL_TIMEOUT_MS });
   const { data: plan } = await send({ ...request, dryRun: true });
   const losses = lossesOf(plan).join(', and ');

@@ -2,7 +2,7 @@
  * `shoal compose pull [SERVICE...]`: checks that the registries have the project's images. The hosts pull
  * them at the next `up`.
  */
-import { familiarImage } from '../../../protocol/base/formats/image-name.ts';
+import { familiarImageName } from '../../../protocol/base/formats/image-name.ts';
 import { NoDocker, runDocker } from '../../actions/build/docker.ts';
 import { EXIT } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
@@ -45,7 +45,7 @@ async function checkTags(
   await project.announce();
   for (const build of builds) if (build.isNamed && !options.ignoreBuildable) await pullHere(context, build);
   const pulled = services.filter(({ TaskTemplate }) =>
-    builds.every(({ image }) => image !== familiarImage(TaskTemplate.ContainerSpec.Image)),
+    builds.every(({ image }) => image !== familiarImageName(TaskTemplate.ContainerSpec.Image)),
   );
   if (pulled.length === 0) return EXIT.done;
   const envelope = await context.call('POST /deploy/tags', {

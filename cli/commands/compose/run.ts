@@ -4,7 +4,7 @@
  */
 
 import { Option } from 'commander';
-import type { RunOverrides, RunRequest, ServiceToRun } from '../../../protocol/base/contract/run.ts';
+import type { OneOffOverrides, OneOffRequest, ServiceToRun } from '../../../protocol/base/contract/run.ts';
 import type { PullChoice, ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import {
   DEPENDS_ON_LABEL,
@@ -75,7 +75,7 @@ async function runOnce(
   context: Context,
   project: Project,
   name: string,
-  settings: RunOverrides,
+  settings: OneOffOverrides,
   options: Options,
 ): Promise<number> {
   const mounts = [...(options.volume ?? []), ...(options.volumes ?? [])];
@@ -85,7 +85,7 @@ async function runOnce(
   const idle = options.deps ? await findIdle(context, project, name) : null;
   const fromFile = await prepare(context, loaded, options);
   const { spec } = fromFile;
-  const request: RunRequest = { ...settings, service: spec.Name, fromFile };
+  const request: OneOffRequest = { ...settings, service: spec.Name, fromFile };
   if (!options.deps) return showRun(context, request);
   if (idle) {
     // A command that shares a dependency's network or volumes can be checked only once that dependency

@@ -16,22 +16,22 @@ import type {
   UpdateConfig,
 } from '../../../protocol/base/contract/spec.ts';
 import { dependsOnText } from '../../../protocol/base/formats/depends-on.ts';
-import { familiarImage } from '../../../protocol/base/formats/image-name.ts';
+import { familiarImageName } from '../../../protocol/base/formats/image-name.ts';
 import {
-  ATTACHABLE_LABEL,
+  ALLOW_OTHER_WRITERS_LABEL,
+  ATTACHABLE_NETWORKS_LABEL,
   AUTO_UPDATE_LABEL,
   AUTOSCALE_LABEL,
   CREATE_OPTIONS_LABEL,
-  DEFAULT_PORT_LABEL,
+  DEFAULT_ROUTE_PORT_LABEL,
   DEPENDS_ON_LABEL,
   ENCRYPTED_NETWORKS_LABEL,
   EXTERNAL_VOLUMES_LABEL,
   INTERNAL_NETWORK_OPTION,
   JOINED_SERVICES_LABEL,
   LABEL_PREFIX,
-  METRICS_LABEL,
-  OTHER_WRITERS_LABEL,
   PULL_POLICY_LABEL,
+  READS_METRICS_LABEL,
   REBALANCE_LABEL,
   RUN_ONCE_LABEL,
   RUN_POLICY_LABEL,
@@ -98,7 +98,7 @@ const someWords = (words: string[] | undefined): string[] | undefined => (words?
 
 const container = (stack: string, image: string, draft: ServiceDraft): ContainerTemplate =>
   defined({
-    Image: nameOnHosts(familiarImage(image), draft.built),
+    Image: nameOnHosts(familiarImageName(image), draft.built),
     Labels: sortedLabels(draft.labels, [STACK_LABEL, stack], ...sharesAsLabels(stack, draft)),
     // An empty list removes the entrypoint of the image.
     Command: draft.entrypoint?.length === 0 ? [''] : draft.entrypoint,
@@ -294,8 +294,8 @@ export const convertService = (
     ...(draft.dependsOn?.size
       ? [[DEPENDS_ON_LABEL, startOrder(stack, draft.dependsOn)] as [string, string]]
       : []),
-    ...(draft.allowsOtherWriters ? [[OTHER_WRITERS_LABEL, 'true'] as [string, string]] : []),
-    ...(draft.readsMetrics ? [[METRICS_LABEL, 'true'] as [string, string]] : []),
+    ...(draft.allowsOtherWriters ? [[ALLOW_OTHER_WRITERS_LABEL, 'true'] as [string, string]] : []),
+    ...(draft.readsMetrics ? [[READS_METRICS_LABEL, 'true'] as [string, string]] : []),
     ...(draft.watchesRequests === false ? [[WATCH_REQUESTS_LABEL, 'false'] as [string, string]] : []),
     ...(draft.rebalance === undefined
       ? []
@@ -306,14 +306,14 @@ export const convertService = (
     ...(project.site ? [[STACK_SITE_LABEL, project.site] as [string, string]] : []),
     ...(draft.autoUpdate ? [[AUTO_UPDATE_LABEL, draft.autoUpdate] as [string, string]] : []),
     ...(draft.autoscale ? [[AUTOSCALE_LABEL, draft.autoscale] as [string, string]] : []),
-    ...(port === undefined ? [] : [[DEFAULT_PORT_LABEL, String(port)] as [string, string]]),
+    ...(port === undefined ? [] : [[DEFAULT_ROUTE_PORT_LABEL, String(port)] as [string, string]]),
     ...listensLabel(draft),
     ...selinuxLabel(draft),
     ...readsLabel(draft),
     ...dataLabel(draft),
     ...sharedLabel(draft, volumes),
     ...standbyCopiesLabel(stack, draft, volumes),
-    ...networksWith('attachable', ATTACHABLE_LABEL),
+    ...networksWith('attachable', ATTACHABLE_NETWORKS_LABEL),
     ...networksWith('encrypted', ENCRYPTED_NETWORKS_LABEL),
     ...(external.length > 0 ? [[EXTERNAL_VOLUMES_LABEL, external.join(',')] as [string, string]] : []),
   ];

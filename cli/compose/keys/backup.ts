@@ -1,5 +1,5 @@
 /** Reads `x-shoal.backup` of the file or of a volume. `resolve/backups.ts` checks it against the services. */
-import { KEEP_RULES, type Retention } from '../../../protocol/base/contract/backups.ts';
+import { type BackupRetention, KEEP_RULES } from '../../../protocol/base/contract/backups.ts';
 import { MAX_RETENTION, repositoryFault } from '../../../protocol/base/formats/backups.ts';
 import type { BackupCommands, BackupDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
@@ -22,15 +22,15 @@ export const readNonEmpty = (what: string) => (value: Value, scope: Scope) =>
 const readKept = (value: Value, scope: Scope): number | undefined =>
   readInteger(value, scope, 1, MAX_RETENTION, 'a number of backups, 1 or more');
 
-const KEEP_KEYS: Keys<Retention> = Object.fromEntries(
-  KEEP_RULES.map((rule) => [rule, field<Retention, typeof rule>(rule, readKept)]),
+const KEEP_KEYS: Keys<BackupRetention> = Object.fromEntries(
+  KEEP_RULES.map((rule) => [rule, field<BackupRetention, typeof rule>(rule, readKept)]),
 );
 
-function readKeep(value: Value, scope: Scope): Retention | undefined {
+function readKeep(value: Value, scope: Scope): BackupRetention | undefined {
   if (value.kind === 'scalar') return { last: readKept(value, scope) };
   if (value.kind !== 'map' || value.entries.size === 0)
     return expected(value, scope, 'a number of backups, or a map such as {daily: 7, weekly: 4}');
-  const keep: Retention = {};
+  const keep: BackupRetention = {};
   readKeys(KEEP_KEYS, value, keep, scope);
   return keep;
 }

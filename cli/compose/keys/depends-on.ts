@@ -1,12 +1,12 @@
 /** Reads `depends_on` of a service: a list of services, or a map with a condition for each. */
-import { START_CONDITIONS } from '../../../protocol/base/contract/services.ts';
+import { DEPENDS_ON_CONDITIONS } from '../../../protocol/base/contract/services.ts';
 import type { DependencyDraft, ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, readChoice, readFlag, readList, readText, type Scope, within } from '../read/values.ts';
 import { field, type Key, type Keys, readKeys } from './key.ts';
 
 export const DEPENDENCY_KEYS: Keys<DependencyDraft> = {
-  condition: field('condition', (value, scope) => readChoice(value, scope, START_CONDITIONS)),
+  condition: field('condition', (value, scope) => readChoice(value, scope, DEPENDS_ON_CONDITIONS)),
   required: field('required', readFlag),
   restart: field('restart', readFlag),
 };

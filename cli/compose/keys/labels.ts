@@ -3,8 +3,8 @@
 import { DOMAINS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import {
   MAX_ROUTES_LABEL_LENGTH,
-  readRoutes,
-  TOO_MANY_ROUTES,
+  readDomainRoutes,
+  TOO_MANY_ROUTES_TEXT,
 } from '../../../protocol/base/formats/route.ts';
 import type { Value } from '../read/tree.ts';
 import { readLabels, reject, type Scope, within } from '../read/values.ts';
@@ -12,7 +12,8 @@ import { readLabels, reject, type Scope, within } from '../read/values.ts';
 export const readServiceLabels = (value: Value, scope: Scope): Map<string, string> | undefined => {
   const labels = readLabels(value, scope);
   const text = labels?.get(DOMAINS_LABEL) ?? '';
-  const routes = text.length > MAX_ROUTES_LABEL_LENGTH ? { why: TOO_MANY_ROUTES } : readRoutes(text);
+  const routes =
+    text.length > MAX_ROUTES_LABEL_LENGTH ? { why: TOO_MANY_ROUTES_TEXT } : readDomainRoutes(text);
   return 'why' in routes ? reject(placeIn(value) ?? value, within(scope, DOMAINS_LABEL), routes.why) : labels;
 };
 

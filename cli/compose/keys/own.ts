@@ -3,12 +3,12 @@
 import { HTTP_CHECK_SYNTAX, readHttpCheck } from '../../../protocol/base/formats/check.ts';
 import { RUN_POLICY_SYNTAX, readRunPolicy } from '../../../protocol/base/formats/job-runs.ts';
 import {
-  ACCESS_LABEL,
-  BUILT_ID_LABEL,
+  BUILT_IMAGE_ID_LABEL,
+  DOMAIN_ACCESS_LABEL,
   ENGINE_SOCKET_LABEL,
   HTTP_CHECK_LABEL,
-  MESH_SOCKET_LABEL,
-  SOCKET_ACCESS_LABEL,
+  MESH_DOCKER_SOCKET_LABEL,
+  READ_ONLY_SOCKET_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
 import { parseUploadName } from '../../../protocol/base/formats/upload-name.ts';
 import { nearestName } from '../../../protocol/base/text/nearest.ts';
@@ -117,7 +117,7 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
       const built = readParsed(value, scope, 'the id of an image, sha256:...', parse);
       if (built === undefined) return;
       draft.built = built;
-      addOption(draft, `ContainerSpec.Labels.${BUILT_ID_LABEL}`, parseUploadName(built)?.id ?? built);
+      addOption(draft, `ContainerSpec.Labels.${BUILT_IMAGE_ID_LABEL}`, parseUploadName(built)?.id ?? built);
     },
   },
   watch_requests: flag(
@@ -180,7 +180,7 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
       if (value.kind !== 'scalar' || readText(value, scope) !== 'read-only')
         return expected(value, scope, 'read-only');
       draft.readsSocket = true;
-      for (const label of [SOCKET_ACCESS_LABEL, MESH_SOCKET_LABEL])
+      for (const label of [READ_ONLY_SOCKET_LABEL, MESH_DOCKER_SOCKET_LABEL])
         addOption(draft, `ContainerSpec.Labels.${label}`, 'read-only');
     },
   },
@@ -202,7 +202,7 @@ const UNKNOWN = `no effect here: the settings of a service are ${Object.keys(SER
 const isMeantAsSchedule = (name: string): boolean =>
   name === 'cron' || nearestName(name, ['schedule']) !== undefined;
 const NO_SCHEDULE = 'unknown key; did you mean schedule?';
-const NO_ACCESS = `the service would not be protected by an access rule here: put the label ${ACCESS_LABEL} under deploy.labels`;
+const NO_ACCESS = `the service would not be protected by an access rule here: put the label ${DOMAIN_ACCESS_LABEL} under deploy.labels`;
 const NO_SITE = 'site applies to a whole stack: move it under the top-level x-shoal';
 const NO_BACKUP =
   'backup cannot be set on a service: move it under x-shoal of a volume, or under the top-level x-shoal';

@@ -4,7 +4,7 @@
  */
 
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { BUILT_ID_LABEL, READS_FOLDERS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { BUILT_IMAGE_ID_LABEL, READS_FOLDERS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { parseUploadName } from '../../../protocol/base/formats/upload-name.ts';
 import type { FileUseDraft, MountDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
 import type { Layer } from '../merge/layer.ts';
@@ -64,7 +64,7 @@ function serviceOf(
   deployed?: ServiceSpec,
 ): Value {
   const { Image = '', Labels } = deployed?.TaskTemplate.ContainerSpec ?? {};
-  const id = Labels?.[BUILT_ID_LABEL];
+  const id = Labels?.[BUILT_IMAGE_ID_LABEL];
   const built = id && parseUploadName(Image) ? Image : id;
   const keys = pairsOf(written);
   const uses = (kind: Kind) => someOf((draft.files ?? []).filter((use) => use.kind === kind).map(useOf));

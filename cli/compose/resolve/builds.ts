@@ -1,6 +1,6 @@
 /** Lists the images that have to be built for the services of the files. */
 import { resolve } from 'node:path';
-import { familiarImage } from '../../../protocol/base/formats/image-name.ts';
+import { familiarImageName } from '../../../protocol/base/formats/image-name.ts';
 import { parseUploadName } from '../../../protocol/base/formats/upload-name.ts';
 import type { FileUseDraft, PathDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
 import { createOptionPath } from '../keys/key.ts';
@@ -125,7 +125,7 @@ function namesOf(draft: ServiceDraft, { project, stack }: BuildSetting): string[
   const recipe = recipeOf(draft);
   const all = [...project.services, ...(project.unchosenDrafts ?? [])];
   const same = all.filter(([, other]) => other.build && recipeOf(other) === recipe);
-  const names = same.map(([name, { image }]) => familiarImage(image ?? builtImage(stack, name)));
+  const names = same.map(([name, { image }]) => familiarImageName(image ?? builtImage(stack, name)));
   return [...new Set(names)].sort();
 }
 
@@ -155,7 +155,7 @@ function buildOf(
   const key = `services.${name}.build`;
   const context = pathOf({ text, folder, at }, key, setting);
   const build: ImageBuild = {
-    image: familiarImage(draft.image ?? builtImage(stack, name)),
+    image: familiarImageName(draft.image ?? builtImage(stack, name)),
     isNamed: draft.image !== undefined,
     isAlways: draft.pullPolicy === 'build',
     context,

@@ -1,7 +1,7 @@
 /** Gives each service the label with the settings for the drills of its stack. */
 import { calendar } from '../../../agent/base/system/calendar.ts';
 import type { DrillSettings } from '../../../protocol/base/contract/clones.ts';
-import { DRILL_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { DRILL_SETTINGS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { volumeName } from '../convert/mounts.ts';
 import type { ProjectDraft } from '../draft.ts';
 import { note, problem, type Report } from '../report.ts';
@@ -66,5 +66,8 @@ export function resolveDrill(project: ProjectDraft, stack: string, report: Repor
       `the drill's settings are longer than ${MAX_CHARACTERS} characters: move the check into a script`,
     );
   for (const service of services.values())
-    service.deploy = { ...service.deploy, labels: new Map(service.deploy?.labels).set(DRILL_LABEL, label) };
+    service.deploy = {
+      ...service.deploy,
+      labels: new Map(service.deploy?.labels).set(DRILL_SETTINGS_LABEL, label),
+    };
 }

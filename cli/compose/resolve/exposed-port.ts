@@ -4,7 +4,7 @@
  */
 
 import { DOMAINS_LABEL, LISTEN_PORTS_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { HTTP_PORT, readRoutes, routeText } from '../../../protocol/base/formats/route.ts';
+import { HTTP_PORT, readDomainRoutes, routeText } from '../../../protocol/base/formats/route.ts';
 import { mayServeHttp } from '../../../protocol/base/formats/web-port.ts';
 import type { ServiceDraft } from '../draft.ts';
 import { note, type Report } from '../report.ts';
@@ -37,7 +37,7 @@ export function noteExposedPort(draft: ServiceDraft, key: string, report: Report
     ({ first, last }) => mayServeHttp(first) && (first !== port || last !== port),
   );
   if (port === undefined || !other) return;
-  const routes = readRoutes(
+  const routes = readDomainRoutes(
     [draft.labels, draft.deploy?.labels].map((one) => one?.get(DOMAINS_LABEL)).join(),
   );
   const route = 'why' in routes ? undefined : routes.find((one) => one.port === null && !one.redirect);

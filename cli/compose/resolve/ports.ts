@@ -2,7 +2,7 @@
  * Checks the ports of each service after all files are merged, and resolves those that are for IPv4 or IPv6
  * only.
  */
-import { MAX_PORTS } from '../../../protocol/base/formats/ports.ts';
+import { MAX_PUBLISHED_PORTS } from '../../../protocol/base/formats/ports.ts';
 import type { PortDraft, ProjectDraft } from '../draft.ts';
 import { ANY_IPV4, ANY_IPV6, portId } from '../keys/ports.ts';
 import { note, type Report, unsupported } from '../report.ts';
@@ -42,10 +42,15 @@ function noteIpv6(ports: readonly PortDraft[], key: string, report: Report): voi
 /** Names the line with the most ports. A port at several addresses counts once. */
 function checkCount(ports: readonly PortDraft[], key: string, report: Report): void {
   const count = new Set(ports.map((port) => `${portId(port)} ${port.TargetPort}`)).size;
-  if (count <= MAX_PORTS) return;
+  if (count <= MAX_PUBLISHED_PORTS) return;
   const [at] = [...Map.groupBy(ports, (port) => port.at)].reduce((most, line) =>
     line[1].length > most[1].length ? line : most,
   );
   const remedy = 'narrow the range, or write network_mode: host instead of ports';
-  unsupported(report, at, key, `${count} ports, but a service can publish at most ${MAX_PORTS}: ${remedy}`);
+  unsupported(
+    report,
+    at,
+    key,
+    `${count} ports, but a service can publish at most ${MAX_PUBLISHED_PORTS}: ${remedy}`,
+  );
 }

@@ -1,6 +1,6 @@
 /** Chooses the services that a command names, with those that they need. */
 
-import { familiarImage } from '../../../protocol/base/formats/image-name.ts';
+import { familiarImageName } from '../../../protocol/base/formats/image-name.ts';
 import { didYouMean } from '../../../protocol/base/text/nearest.ts';
 import { volumeName } from '../convert/mounts.ts';
 import type { ProjectDraft, ServiceDraft } from '../draft.ts';
@@ -68,7 +68,7 @@ export function projectSubset(
 /** A chosen service may run the image that another one builds. */
 export function buildsFor(chosen: ProjectDraft['services'], setting: BuildSetting): ImageBuild[] {
   const { stack } = setting;
-  const images = [...chosen].map(([name, { image }]) => familiarImage(image ?? builtImage(stack, name)));
+  const images = [...chosen].map(([name, { image }]) => familiarImageName(image ?? builtImage(stack, name)));
   return buildsOf(setting).filter(({ image }) => images.includes(image));
 }
 

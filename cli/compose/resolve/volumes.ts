@@ -1,6 +1,6 @@
 /** Resolves the drivers, driver options and labels of the file's volumes. */
 import { resolve } from 'node:path';
-import { isRemoteDriver } from '../../../protocol/base/formats/folder.ts';
+import { isRemoteVolumeDriver } from '../../../protocol/base/formats/folder.ts';
 import { standbyFault } from '../../../protocol/base/formats/standby.ts';
 import type { MountDraft, ProjectDraft, VolumeDraft } from '../draft.ts';
 import { note, problem, type Report } from '../report.ts';
@@ -29,7 +29,7 @@ export const resolveVolumes = (project: ProjectDraft, report: Report): void => {
       keepInMemory(first, volume);
     else if (
       !(volume.isShared && isBindVolume(volume)) &&
-      !isRemoteDriver(volume.driver ?? 'local', volume.options?.get('type'))
+      !isRemoteVolumeDriver(volume.driver ?? 'local', volume.options?.get('type'))
     )
       made.push([name, first]);
     const device = volume.options?.get('device');

@@ -5,7 +5,7 @@
 import { realpathSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { isSystemPath, isWithin } from '../../../protocol/base/formats/folder.ts';
+import { isPathWithin, isSystemPath } from '../../../protocol/base/formats/folder.ts';
 import { READS_FOLDERS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { hasTemplate } from '../../../protocol/base/formats/templates.ts';
 import type { MountDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
@@ -51,7 +51,7 @@ export function findWriters(project: ProjectDraft, home: string | undefined): Wr
       const path = absolutePath(folder, written, home);
       if (path === undefined || isSystemPath(path)) return [];
       const real = realPath(path);
-      const isWholeProject = isWithin(realPath(folder), real);
+      const isWholeProject = isPathWithin(realPath(folder), real);
       const isTied = !volume && !isGlobal(draft) && !hasTemplate(path);
       const hosts = isShared ? 'all' : isTied ? 'one' : 'unknown';
       return [{ service, path, real, isWholeProject, hosts }];
@@ -67,8 +67,8 @@ export function findWriters(project: ProjectDraft, home: string | undefined): Wr
 export function writersOf(path: string, writers: readonly Writer[]): Writer[] {
   const real = realPath(path);
   return writers.filter((writer) => {
-    if (isWithin(writer.path, path) || isWithin(writer.real, real)) return true;
-    return !writer.isWholeProject && (isWithin(path, writer.path) || isWithin(real, writer.real));
+    if (isPathWithin(writer.path, path) || isPathWithin(writer.real, real)) return true;
+    return !writer.isWholeProject && (isPathWithin(path, writer.path) || isPathWithin(real, writer.real));
   });
 }
 
@@ -103,7 +103,7 @@ export function followWriters(
 }
 
 const shownFrom = (folder: string, path: string): string =>
-  isWithin(path, resolve(folder)) ? `./${relative(folder, path)}` : path;
+  isPathWithin(path, resolve(folder)) ? `./${relative(folder, path)}` : path;
 
 /** Warns of configs and secrets whose file a service writes, since their users get a copy. */
 function noteWrittenFiles(

@@ -18,7 +18,7 @@ import {
   PROCESSING_HEADER,
   type VolumeTarRequest,
 } from '../../../protocol/base/contract/api.ts';
-import type { ForwardRequest } from '../../../protocol/base/contract/sessions.ts';
+import type { PortForwardRequest } from '../../../protocol/base/contract/sessions.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { EXEC_PROTOCOL } from '../../../protocol/base/formats/exec-frames.ts';
 import { badRequest, CommandError, ConnectionFault, messageOf, unreachable } from '../../base/failure.ts';
@@ -90,7 +90,7 @@ export interface Client {
   /** Lets a one-off command start, and returns its connection. */
   attach(input: CallInput<'POST /run/:service/attach'>): Promise<Duplex>;
   /** Opens one TCP connection to a task. */
-  forward(body: ForwardRequest): Promise<Duplex>;
+  forward(body: PortForwardRequest): Promise<Duplex>;
   /** Copies files to or from a task: a tar takes the place of the command's input or output. */
   copy(body: FileCopyRequest): Promise<Duplex>;
   /** Reads or writes a volume: a tar takes the place of the command's output or input. */

@@ -3,7 +3,7 @@
 import type { PingInfo } from '../../../protocol/base/contract/api.ts';
 import type { Caller } from '../../../protocol/base/contract/rights.ts';
 import type { StateStreamLine } from '../../../protocol/base/contract/state.ts';
-import { isOlderVersion, PREVIOUS_RELEASE } from '../../../protocol/base/formats/releases.ts';
+import { isOlderVersion, PREVIOUS_SHOAL_RELEASE } from '../../../protocol/base/formats/releases.ts';
 import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
 import { unreachable } from '../../base/failure.ts';
 import { type Client, createClient } from '../../connection/client/client.ts';
@@ -67,7 +67,7 @@ export async function* readStateLines(
     throw unreachable(`${host} (${agent.name}) is not in a mesh: run \`shoal init\` or \`shoal join\` there`);
   if (wanted !== null && mesh !== wanted)
     throw unreachable(`${host} (${agent.name}) is a member of another mesh`);
-  if (isOlderVersion(version, PREVIOUS_RELEASE))
+  if (isOlderVersion(version, PREVIOUS_SHOAL_RELEASE))
     throw unreachable(
       `the agent of ${host} is too old for the console: upgrade it with \`shoal host upgrade ${shellQuote(host)}\``,
     );

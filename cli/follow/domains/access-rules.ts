@@ -1,5 +1,5 @@
 /** Waits until every proxy has confirmed access rules. */
-import type { ProtectedName } from '../../../protocol/base/contract/access.ts';
+import type { AccessRuleSubject } from '../../../protocol/base/contract/access.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { accessRuleText, serviceOrTaskLabel } from '../../../protocol/base/formats/access.ts';
 import { unconfirmedRuleMessage } from '../../../protocol/base/formats/domains.ts';
@@ -12,10 +12,10 @@ import { pollAgentUntil } from '../wait/look.ts';
 /** Returns the exit code. A host that is not alive is reported, and not waited for. */
 export async function untilProtected(
   context: Context,
-  isOwn: (accessRule: ProtectedName) => boolean,
+  isOwn: (accessRule: AccessRuleSubject) => boolean,
 ): Promise<number> {
   const look = async () => (await context.call('GET /access', {})).data.locks.filter(isOwn);
-  const isOver = ({ fault, unconfirmed }: ProtectedName): boolean =>
+  const isOver = ({ fault, unconfirmed }: AccessRuleSubject): boolean =>
     fault !== null || !unconfirmed.some(({ state }) => state === 'alive' || state === 'suspect');
   const accessRules = await pollAgentUntil(look, (all) => all.every(isOver), {
     timeoutMs: 60_000,
@@ -41,7 +41,7 @@ export async function untilServicesProtected(
   routed: readonly string[],
 ): Promise<number> {
   if (protectedNames.length + routed.length === 0) return EXIT.done;
-  const isOwn = ({ name, services = [] }: ProtectedName): boolean =>
+  const isOwn = ({ name, services = [] }: AccessRuleSubject): boolean =>
     protectedNames.includes(name) || services.some((one) => routed.includes(one));
   return untilProtected(context, isOwn);
 }

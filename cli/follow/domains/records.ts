@@ -5,17 +5,18 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import type { ZoneInfo } from '../../../protocol/base/contract/zones.ts';
+import type { DnsZoneInfo } from '../../../protocol/base/contract/zones.ts';
 import { DOMAINS_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { readRoutes } from '../../../protocol/base/formats/route.ts';
-import { foreignRecordsNote } from '../../../protocol/base/words/zones.ts';
+import { readDomainRoutes } from '../../../protocol/base/formats/route.ts';
+import { foreignDnsRecordsNote } from '../../../protocol/base/words/zones.ts';
 import { CommandError } from '../../base/failure.ts';
 import { durationText, oneLine } from '../../base/output/output.ts';
 import type { Context } from '../../connection/context.ts';
 import { detachable } from '../wait/detachable.ts';
 import { pollAgentUntil } from '../wait/look.ts';
 
-const zonesOf = async (context: Context): Promise<ZoneInfo[]> => (await context.call('GET /zones', {})).data;
+const zonesOf = async (context: Context): Promise<DnsZoneInfo[]> =>
+  (await context.call('GET /zones', {})).data;
 
 /**
  * Returns notes on the domains that shoal cannot point at the mesh. The deploy is already applied, so errors
@@ -23,19 +24,19 @@ const zonesOf = async (context: Context): Promise<ZoneInfo[]> => (await context.
  */
 export async function recordNotes(context: Context, services: readonly ServiceSpec[]): Promise<string[]> {
   const labels = services.flatMap(({ Labels, TaskTemplate }) => [Labels, TaskTemplate.ContainerSpec.Labels]);
-  const routes = readRoutes(labels.map((one) => one?.[DOMAINS_LABEL] ?? '').join());
+  const routes = readDomainRoutes(labels.map((one) => one?.[DOMAINS_LABEL] ?? '').join());
   const given = 'why' in routes ? [] : routes.map(({ name }) => name);
   if (given.length === 0) return [];
-  const own = ({ names }: ZoneInfo) => names.filter(({ name }) => given.includes(name));
-  const isRead = (zone: ZoneInfo): boolean =>
+  const own = ({ names }: DnsZoneInfo) => names.filter(({ name }) => given.includes(name));
+  const isRead = (zone: DnsZoneInfo): boolean =>
     zone.faults.length > 0 || own(zone).every(({ state }) => state !== 'unchecked');
   const look = () => zonesOf(context);
   const zones = await pollAgentUntil(look, (all) => all.every(isRead), {
     timeoutMs: 6_000,
     everyMs: 250,
   }).catch((error) => (error instanceof CommandError ? [] : Promise.reject(error)));
-  const foreign = (zone: ZoneInfo): string[] =>
-    own(zone).flatMap(({ name, state }) => (state === 'foreign' ? foreignRecordsNote(name) : []));
+  const foreign = (zone: DnsZoneInfo): string[] =>
+    own(zone).flatMap(({ name, state }) => (state === 'foreign' ? foreignDnsRecordsNote(name) : []));
   return zones.flatMap((zone) => (own(zone).length > 0 ? [...zone.faults, ...foreign(zone)] : []));
 }
 
@@ -45,7 +46,7 @@ export async function recordNotes(context: Context, services: readonly ServiceSp
  */
 export async function untilOutOfDns(context: Context, host: string): Promise<boolean> {
   // An address that another host shares, such as a router's, stays in DNS, so do not wait for it.
-  const timesOf = (zones: ZoneInfo[]): (number | null)[] =>
+  const timesOf = (zones: DnsZoneInfo[]): (number | null)[] =>
     zones.flatMap(({ hosts }) => {
       const own = hosts.find(({ name }) => name === host);
       const isShared = hosts.some(
@@ -54,7 +55,7 @@ export async function untilOutOfDns(context: Context, host: string): Promise<boo
       return own && !isShared ? [own.cachedMs] : [];
     });
   const wait = async ({ show }: { show(lines: string[]): void }): Promise<boolean> => {
-    const isOut = (zones: ZoneInfo[]): boolean => !timesOf(zones).includes(null);
+    const isOut = (zones: DnsZoneInfo[]): boolean => !timesOf(zones).includes(null);
     const zones = await pollAgentUntil(() => zonesOf(context), isOut, { timeoutMs: 30_000, everyMs: 500 });
     if (!isOut(zones)) {
       const why =

@@ -1,8 +1,12 @@
 /** Shows domains: one row for each route, and their faults below. */
 
 import type { CertificateInfo, DomainInfo } from '../../../protocol/base/contract/domains.ts';
-import { domainTableRoutes, faultLines, NO_ROUTE_PORT } from '../../../protocol/base/formats/domains.ts';
-import { HEALTH_WORDS, outageLines } from '../../../protocol/base/words/address-health.ts';
+import {
+  domainFaultLines,
+  domainTableRoutes,
+  NO_ROUTE_PORT,
+} from '../../../protocol/base/formats/domains.ts';
+import { ADDRESS_HEALTH_WORDS, outageLines } from '../../../protocol/base/words/address-health.ts';
 import { count, oneLine, type Style } from '../../base/output/output.ts';
 import { type Cell, table } from '../../base/output/table.ts';
 
@@ -17,7 +21,7 @@ const certificateCell = ({ certificate, orderedBy }: DomainInfo): string =>
 function stateCell({ name, state, health = [] }: DomainInfo, path: string, style: Style): Cell {
   const troubled = health.find((route) => route.name === name + path && route.reason !== null);
   if (state === 'waiting') return state;
-  if (state === 'ready' && troubled) return { text: HEALTH_WORDS[troubled.health], paint: style.bad };
+  if (state === 'ready' && troubled) return { text: ADDRESS_HEALTH_WORDS[troubled.health], paint: style.bad };
   return { text: state, paint: state === 'ready' ? style.good : style.bad };
 }
 
@@ -50,8 +54,8 @@ export const domainTable = (domains: readonly DomainInfo[], style: Style): strin
       domains.flatMap((domain) => rowsOf(domain, style)),
       style,
     ),
-    ...[...outagesOfReady(domains), ...faultLines(domains)].map((line) => style.bad(oneLine(line))),
-    ...faultLines(domains.map(({ name, notes = [] }) => ({ name, faults: notes }))).map(
+    ...[...outagesOfReady(domains), ...domainFaultLines(domains)].map((line) => style.bad(oneLine(line))),
+    ...domainFaultLines(domains.map(({ name, notes = [] }) => ({ name, faults: notes }))).map(
       (line) => `note: ${oneLine(line)}`,
     ),
   ].join('\n');

@@ -3,9 +3,9 @@
 import type { ApiEnvelope } from '../../../protocol/base/contract/api.ts';
 import type { DomainInfo } from '../../../protocol/base/contract/domains.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
-import { faultLines } from '../../../protocol/base/formats/domains.ts';
+import { domainFaultLines } from '../../../protocol/base/formats/domains.ts';
 import { shortList } from '../../../protocol/base/text/few-of.ts';
-import { hasChange } from '../../../protocol/base/words/older.ts';
+import { hasChangeOfKind } from '../../../protocol/base/words/older.ts';
 import { EXIT } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
 import { type Context, sayJson, show } from '../../connection/context.ts';
@@ -54,7 +54,7 @@ const watch = (
             isOld(one, replaces) ? one.order !== 'refused' : stateOf(one) === 'waiting',
           );
           if (waiting.length > 0)
-            progress.show([...waiting.map(waitLine), ...faultLines(waiting).map(oneLine)]);
+            progress.show([...waiting.map(waitLine), ...domainFaultLines(waiting).map(oneLine)]);
           return waiting.length === 0;
         },
         { timeoutMs, everyMs: LOOK_MS },
@@ -143,7 +143,7 @@ export async function untilDeployServed(
   if (!answer) return [];
   const late = answer.data.filter((one) => {
     const own = results.filter(({ service }) => one.routes.some((route) => route.service === service));
-    if (own.some((result) => result.result === 'created' || hasChange(result, 'domains')))
+    if (own.some((result) => result.result === 'created' || hasChangeOfKind(result, 'domains')))
       return proxyState(one) !== 'ready' || isDark(one);
     // Hosts beyond a partition may well serve a name that has its certificate already.
     const isSure = answer.freshness.silent.length === 0 || (!one.isPlain && !one.certificate);
@@ -158,7 +158,7 @@ export async function untilDeployServed(
   const dark = awaited.length > 0 ? (await watchWithHttps(context, awaited, timeoutMs)).filter(isDark) : [];
   if (dark.length === 0) return [];
   return [
-    ...faultLines(dark).map(oneLine),
+    ...domainFaultLines(dark).map(oneLine),
     `shoal: the services are deployed, but visitors cannot reach ${shortList(namesOf(dark))}: see \`shoal domain ls\``,
   ];
 }

@@ -10,10 +10,10 @@ import type {
 } from '../../../protocol/base/contract/moves.ts';
 import {
   containerCountOn,
-  describeRemainder,
+  describeDrainRemainder,
   drainLossLines,
+  drainRemainderLines,
   isDrainComplete,
-  remainderLines,
 } from '../../../protocol/base/words/moves.ts';
 import { CommandError, EXIT, unreachable } from '../../base/failure.ts';
 import { sanitizeLine } from '../../base/output/harmless.ts';
@@ -83,7 +83,7 @@ export async function drain(
   else {
     const more = tasks[0] ? `: \`shoal why ${tasks[0].name}\` shows the reason` : '';
     context.tell(
-      `shoal: ${name} is not empty after ${durationText(waitedMs)}: ${describeRemainder(data)}${more}`,
+      `shoal: ${name} is not empty after ${durationText(waitedMs)}: ${describeDrainRemainder(data)}${more}`,
     );
   }
   return converged && isOut !== false ? EXIT.done : EXIT.failed;
@@ -124,7 +124,7 @@ const watchDrain = (
           `${host.name} stays drained, but the agent no longer answers (${silence}): \`shoal ps\` on another host shows whether its tasks have moved`,
         );
       progress.show(
-        left ? remainderLines(left, host.name).map(sanitizeLine) : [`waiting for the agent: ${silence}`],
+        left ? drainRemainderLines(left, host.name).map(sanitizeLine) : [`waiting for the agent: ${silence}`],
       );
       await sleep(POLL_MS);
     }

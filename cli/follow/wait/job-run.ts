@@ -6,8 +6,8 @@ import {
   decisiveTaskOfRun,
   describeJobRun,
   firstRunSince,
-  isFailedResult,
-  isRunOver,
+  isFailedJobResult,
+  isJobRunOver,
 } from '../../../protocol/base/words/job-words.ts';
 import { CommandError, EXIT } from '../../base/failure.ts';
 import { durationText, oneLine } from '../../base/output/output.ts';
@@ -34,7 +34,7 @@ async function awaitEnd(
     const { answer, silence } = await orSilence(
       context.call('GET /jobs/:service', { params: { service: id } }),
     );
-    if (answer && isRunOver(answer.data, scheduledAt)) return answer;
+    if (answer && isJobRunOver(answer.data, scheduledAt)) return answer;
     const job = answer?.data;
     const isBegun = job && firstRunSince(job, scheduledAt).length > 0;
     const why = silence ?? job?.waiting?.why ?? (isBegun || job?.waiting ? null : 'no host has started it');
@@ -73,7 +73,7 @@ function report(context: Context, { scheduledAt }: JobRunReceipt, answer: ApiEnv
   const tasks = firstRunSince(answer.data, scheduledAt);
   if (context.json) sayJson(context, { ...answer, data: tasks });
   const task = decisiveTaskOfRun(tasks)!;
-  if (!isFailedResult(task.result)) return EXIT.done;
+  if (!isFailedJobResult(task.result)) return EXIT.done;
   const { result, exitCode, message } = task;
   const code = result === 'failed' && exitCode !== null && exitCode > 0 ? exitCode : null;
   const why = code === null && message ? `: ${message}` : '';

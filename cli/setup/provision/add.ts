@@ -4,9 +4,9 @@
  */
 
 import type { HostInfo, PingInfo } from '../../../protocol/base/contract/api.ts';
-import { CONFIRMED_ATTR_PREFIX, SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { CONFIRMED_ATTR_PREFIX, HOST_SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { isOlderVersion } from '../../../protocol/base/formats/releases.ts';
-import { SITES_NEED_ENCRYPTION, WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
+import { SITES_NEED_ENCRYPTION_TEXT, WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
 import { badRequest, CommandError, EXIT, UsageError } from '../../base/failure.ts';
 import { count, oneLine } from '../../base/output/output.ts';
 import { OWN_VERSION, versionText } from '../../base/process/own-version.ts';
@@ -302,7 +302,8 @@ export function addHost(
   const address = readTarget(target);
   const given = readFlags(options, more);
   const { site } = options;
-  if (site && options.encrypt === false) throw new UsageError(`${SITES_NEED_ENCRYPTION}: omit --no-encrypt`);
+  if (site && options.encrypt === false)
+    throw new UsageError(`${SITES_NEED_ENCRYPTION_TEXT}: omit --no-encrypt`);
   const room = options.volumes === undefined ? null : parseVolumeStorage(options.volumes);
   return withJob(context, options, async (job) => {
     let mesh: Mesh | null = null;
@@ -339,7 +340,7 @@ export function addHost(
     else if (site && (await moveToSite(host, mesh, site))) host.changes.push('site');
     const { agent } = host.facts;
     if (!agent?.mesh) throw badRequest(`the agent of ${address.name} does not answer: run this again`);
-    const told = site ? [...given, '--label', `${SITE_LABEL}=${site}`] : given;
+    const told = site ? [...given, '--label', `${HOST_SITE_LABEL}=${site}`] : given;
     const hasJoined = host.changes.includes('joined');
     if (mesh && options.role === 'worker' && (await confirmWorker(context, agent, told, hasJoined)))
       host.changes.push('confirmed');

@@ -1,7 +1,7 @@
 /** Runs `shoal init` or `shoal join` on the host that `shoal host add` has set up. */
 
 import type { HostInfo, JoinResult } from '../../../protocol/base/contract/api.ts';
-import { PUBLIC_ADDRESS_LABEL, SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { HOST_SITE_LABEL, PUBLIC_ADDRESS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { isPublicIpv4 } from '../../../protocol/base/formats/public-address.ts';
 import { WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
 import { badRequest } from '../../base/failure.ts';
@@ -101,8 +101,8 @@ export function tellFirewall(host: Addition, hosts: readonly HostInfo[]): void {
     context.tell(
       `note: hosts with public addresses must open TCP and UDP ${agentPort(facts)}, and UDP ${WIREGUARD_PORT}, to all addresses`,
     );
-  const site = options.site ?? hosts.find(({ id }) => id === facts.agent?.id)?.labels[SITE_LABEL];
-  const near = hosts.filter(({ id, labels }) => id !== facts.agent?.id && labels[SITE_LABEL] === site);
+  const site = options.site ?? hosts.find(({ id }) => id === facts.agent?.id)?.labels[HOST_SITE_LABEL];
+  const near = hosts.filter(({ id, labels }) => id !== facts.agent?.id && labels[HOST_SITE_LABEL] === site);
   const advice =
     near.length > 0 &&
     firewallAdvice(

@@ -1,8 +1,8 @@
 /** The steps of `shoal host add` in a mesh with sites. */
 import { connect } from 'node:net';
 import type { HostInfo } from '../../../protocol/base/contract/api.ts';
-import { SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { SITES_NEED_ENCRYPTION } from '../../../protocol/base/words/encryption.ts';
+import { HOST_SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { SITES_NEED_ENCRYPTION_TEXT } from '../../../protocol/base/words/encryption.ts';
 import { badRequest, CommandError } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
 import type { Context } from '../../connection/context.ts';
@@ -17,7 +17,7 @@ const DEFAULT_PORT = 7946;
 const CONNECT_MS = 3_000;
 
 export const hasSites = (hosts: readonly HostInfo[]): boolean =>
-  hosts.some(({ labels }) => labels[SITE_LABEL]);
+  hosts.some(({ labels }) => labels[HOST_SITE_LABEL]);
 
 export const agentPort = ({ flags }: Facts): number =>
   Number(/:(\d+)$/.exec(flagValue('--listen', flags) ?? '')?.[1] ?? DEFAULT_PORT);
@@ -28,7 +28,7 @@ export const agentPort = ({ flags }: Facts): number =>
  */
 async function turnEncryptionOn(context: Context): Promise<void> {
   if ((await context.call('GET /networks/encryption', {})).data.isOn) return;
-  context.tell(`turning encryption on, since ${SITES_NEED_ENCRYPTION}`);
+  context.tell(`turning encryption on, since ${SITES_NEED_ENCRYPTION_TEXT}`);
   await context.call('POST /networks/encryption', { body: { isOn: true } });
 }
 
@@ -55,7 +55,7 @@ export async function prepareMembers(
       await installMissing(
         context,
         reached.shell,
-        { ...lack, what: `${lack.what} (${SITES_NEED_ENCRYPTION})` },
+        { ...lack, what: `${lack.what} (${SITES_NEED_ENCRYPTION_TEXT})` },
         installPackages,
       );
   }
@@ -74,17 +74,17 @@ export async function moveToSite(
 ): Promise<boolean> {
   const host = facts.agent?.id ?? '';
   const all = mesh?.hosts ?? dataOf<HostInfo[]>((await runWithAgent(shell, 'shoal hosts --json')).out);
-  if (all?.find(({ id }) => id === host)?.labels[SITE_LABEL] === site) return false;
+  if (all?.find(({ id }) => id === host)?.labels[HOST_SITE_LABEL] === site) return false;
   if (!mesh) {
     const ran = await runWithAgent(
       shell,
-      `shoal host label ${quote(host)} ${quote(`${SITE_LABEL}=${site}`)}`,
+      `shoal host label ${quote(host)} ${quote(`${HOST_SITE_LABEL}=${site}`)}`,
     );
     if (ran.code !== 0) throw badRequest(`${shell.name}: ${reasonOf(ran)}`);
     return true;
   }
   await turnEncryptionOn(context);
-  const body = { set: { [SITE_LABEL]: site } };
+  const body = { set: { [HOST_SITE_LABEL]: site } };
   const { data } = await context.call('POST /hosts/:host/labels', { params: { host }, body });
   for (const note of data.notes ?? []) context.tell(`note: ${oneLine(note)}`);
   return true;

@@ -11,10 +11,10 @@ import { hostState, isDrained } from '../../membership/verdict/view.ts';
 import { colocatedServices, colocatedSlots } from '../../model/services/groups.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import {
-  type AnonymousRecord,
-  anonymousDatabases,
+  type AnonymousVolumeRecord,
+  anonymousDatabaseVolumes,
   hasFiles,
-  inheritedVolumes,
+  inheritedAnonymousVolumes,
   isAnonymousGivenUp,
 } from '../../model/volumes/anonymous.ts';
 import { homesOnOtherHosts } from '../../model/volumes/home.ts';
@@ -26,7 +26,7 @@ import { canRunGroup } from '../filters/feasible.ts';
  * Returns the host whose anonymous volumes keep the slot there. Undefined if that is `host` itself, or the
  * slot may run anywhere.
  */
-export function otherAnonymousHome(
+export function otherAnonymousVolumeHost(
   state: State,
   service: Service,
   slot: Slot,
@@ -39,7 +39,7 @@ export function otherAnonymousHome(
   const database = pinningDatabase(state, slot);
   if (database) return database.host === host ? undefined : database.host;
   const homes = group
-    .flatMap((one) => inheritedVolumes(state, one).map((volume) => volume.host))
+    .flatMap((one) => inheritedAnonymousVolumes(state, one).map((volume) => volume.host))
     .filter((home) => !isLostHost(state, home) && !isDrained(state, home) && !isShuttingDown(state, home))
     .filter((home) => canRunGroup(state, home, colocatedServices(state, slot), true))
     .filter((home) => homesOnOtherHosts(state, service, slot, home).length === 0);
@@ -50,12 +50,12 @@ export function otherAnonymousHome(
  * Returns the database that binds the slot's group to its host, also to a lost or drained one. A deploy may
  * still rule that host out.
  */
-export function pinningDatabase(state: State, slot: Slot): AnonymousRecord | undefined {
+export function pinningDatabase(state: State, slot: Slot): AnonymousVolumeRecord | undefined {
   const group = state.table.unnamedBySlot.size === 0 ? [] : colocatedSlots(state, slot);
   const users = group.flatMap((one) => state.services.get(slotService(one)) ?? []);
   if (users.some(({ spec }) => isGlobal(spec))) return undefined;
   return group
-    .flatMap((one) => [...anonymousDatabases(state, one), ...keptInShutdown(state, one)])
+    .flatMap((one) => [...anonymousDatabaseVolumes(state, one), ...keptInShutdown(state, one)])
     .filter((one) => !isReplacedElsewhere(state, one))
     .find(({ host }) => isLostHost(state, host) || canRunGroup(state, host, users, true));
 }
@@ -64,7 +64,7 @@ export function pinningDatabase(state: State, slot: Slot): AnonymousRecord | und
  * True if a named volume on another host is now mounted at the anonymous volume's path. No host could run a
  * task that needs both.
  */
-function isReplacedElsewhere(state: State, { slot, path, host }: AnonymousRecord): boolean {
+function isReplacedElsewhere(state: State, { slot, path, host }: AnonymousVolumeRecord): boolean {
   const service = state.services.get(slotService(slot));
   if (!service || !sourcesByTarget(service.spec).has(path)) return false;
   return homesOnOtherHosts(state, service, slot, host).length > 0;
@@ -75,7 +75,7 @@ function isReplacedElsewhere(state: State, { slot, path, host }: AnonymousRecord
  * return, since its record may arrive before its heartbeats. They yield to named volumes that have failed
  * over.
  */
-function keptInShutdown(state: State, slot: Slot): AnonymousRecord[] {
+function keptInShutdown(state: State, slot: Slot): AnonymousVolumeRecord[] {
   const service = state.services.get(slotService(slot));
   const isAwaited = (host: HostId): boolean =>
     service !== undefined &&
@@ -83,7 +83,7 @@ function keptInShutdown(state: State, slot: Slot): AnonymousRecord[] {
     !isDrained(state, host) &&
     hostState(state, host) !== 'left' &&
     homesOnOtherHosts(state, service, slot, host).length === 0;
-  const latest = new Map(inheritedVolumes(state, slot).map((one) => [one.path, one]));
+  const latest = new Map(inheritedAnonymousVolumes(state, slot).map((one) => [one.path, one]));
   return [...latest.values()].filter(
     (one) => isAwaited(one.host) && (hasFiles(one) || one.hasRdb) && !isAnonymousGivenUp(state, one),
   );

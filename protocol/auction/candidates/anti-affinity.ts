@@ -6,15 +6,15 @@
 import { withoutDigest } from '../../base/formats/image-name.ts';
 import type { State } from '../../base/state.ts';
 import { isGlobal, isJobModeOrOneOff, type Service } from '../../model/services/read.ts';
-import type { AntiAffinity, Candidate, TaskRequest } from '../filters/filter.ts';
+import type { AntiAffinityKeys, Candidate, TaskRequest } from '../filters/filter.ts';
 import { replicasOn } from './spread.ts';
 
 const isMember = (service: Service): boolean =>
   service.stack !== null && !isGlobal(service.spec) && !isJobModeOrOneOff(service);
 
-const keysByService = new WeakMap<Service, AntiAffinity>();
+const keysByService = new WeakMap<Service, AntiAffinityKeys>();
 
-export function antiAffinityOf(service: Service | undefined): AntiAffinity | undefined {
+export function antiAffinityKeysOf(service: Service | undefined): AntiAffinityKeys | undefined {
   if (!service || !isMember(service)) return undefined;
   if (!keysByService.has(service)) {
     const { Image, Command, Args } = service.spec.TaskTemplate.ContainerSpec;
@@ -28,11 +28,11 @@ export function antiAffinityOf(service: Service | undefined): AntiAffinity | und
 }
 
 /** Returns the other services of the stack with the same image and command. */
-export function equivalentServices(state: State, service: Service): Service[] {
-  const keys = antiAffinityOf(service);
+export function quorumPeerServices(state: State, service: Service): Service[] {
+  const keys = antiAffinityKeysOf(service);
   if (!keys) return [];
   return [...state.services.values()].filter(
-    (one) => one.id !== service.id && antiAffinityOf(one)?.command === keys.command,
+    (one) => one.id !== service.id && antiAffinityKeysOf(one)?.command === keys.command,
   );
 }
 
@@ -46,17 +46,17 @@ export function countAntiAffinity(host: Candidate, service: string, change: 1 | 
 const tasksOf = (host: Candidate, key: string): number => host.tasksByKey.get(key) ?? 0;
 
 /** Counts the tasks of other services with the same image and command. */
-export const equivalentTasksOn = (host: Candidate, { antiAffinity: keys, service }: TaskRequest): number =>
+export const quorumPeerTasksOn = (host: Candidate, { antiAffinity: keys, service }: TaskRequest): number =>
   keys ? tasksOf(host, keys.command) - replicasOn(host, service) : 0;
 
-const relatedTasks = (host: Candidate, keys: AntiAffinity): number =>
+const relatedTasks = (host: Candidate, keys: AntiAffinityKeys): number =>
   tasksOf(host, keys.image) - tasksOf(host, keys.command);
 
 export function antiAffinityAmong(
   service: Service,
   hosts: readonly Candidate[],
 ): TaskRequest['antiAffinity'] {
-  const keys = antiAffinityOf(service);
+  const keys = antiAffinityKeysOf(service);
   return keys && { ...keys, fewestRelated: Math.min(...hosts.map((host) => relatedTasks(host, keys))) };
 }
 

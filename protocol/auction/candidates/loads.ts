@@ -2,7 +2,7 @@
 
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { availableMemory, conditionOf, spareMemory } from '../../membership/verdict/condition.ts';
+import { availableMemory, conditionOf, spareMemoryTarget } from '../../membership/verdict/condition.ts';
 import { IDLE_LOAD } from '../../membership/verdict/steady-load.ts';
 import { hostBody, liveHosts } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
@@ -30,7 +30,7 @@ type Usage = Pick<
   'heard' | 'strain' | 'cpuMille' | 'memoryMille' | 'headroomBytes' | 'idleNanoCpus'
 >;
 
-export function hostUsage(state: State, host: HostId): Usage {
+export function estimatedHostUsage(state: State, host: HostId): Usage {
   const heard = heardLoadOf(state, host);
   const { strain } = conditionOf(state, host);
   const cpuMille = heard?.load.cpuMille ?? UNKNOWN_MILLE;
@@ -38,7 +38,7 @@ export function hostUsage(state: State, host: HostId): Usage {
   const isFullByRecord = strain.includes('memory') && !heard?.load.memoryMille;
   const memoryMille = isFullByRecord ? 1000 : (heard?.load.memoryMille ?? UNKNOWN_MILLE);
   const { memoryBytes = 0, nanoCpus = 0, load: recorded = IDLE_LOAD } = hostBody(state, host) ?? {};
-  const headroomBytes = availableMemory(memoryBytes, memoryMille) - spareMemory(memoryBytes);
+  const headroomBytes = availableMemory(memoryBytes, memoryMille) - spareMemoryTarget(memoryBytes);
   // The recorded load changes only slowly. Using it too keeps a busy host from looking free in a quiet
   // moment.
   const busyMille = Math.max(heard?.load.cpuMille ?? 0, recorded.cpuMille);

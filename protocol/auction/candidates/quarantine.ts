@@ -11,7 +11,7 @@ import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import type { Service } from '../../model/services/read.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { writeClaim } from '../claims/write.ts';
-import { isWantedIn } from '../slots/rollout-rows.ts';
+import { isWantedGeneration } from '../slots/rollout-rows.ts';
 
 /** Counts the recent failures of all tasks of a service on this host, without those of older versions. */
 function recentFailures(state: State, service: Service): number {
@@ -19,7 +19,7 @@ function recentFailures(state: State, service: Service): number {
   let count = 0;
   for (const [claim, { slot, at }] of state.local.failures) {
     if (slotService(slot) !== service.id) continue;
-    if (!isWantedIn(state, service, slot, splitClaimId(claim).generation)) continue;
+    if (!isWantedGeneration(state, service, slot, splitClaimId(claim).generation)) continue;
     count += at.filter((failedAt) => failedAt > since).length;
   }
   return count;
@@ -34,7 +34,7 @@ export function crashLoopFailures(state: State, service: Service): number | unde
 /** Returns the crash loop that a claim shows, or undefined if the claim is of an older version. */
 export function crashLoopIn(state: State, { row, body }: ClaimEntry): FailureRecord | undefined {
   const service = state.services.get(slotService(row.id));
-  return service && isWantedIn(state, service, row.id, row.group) ? body.crashLoop : undefined;
+  return service && isWantedGeneration(state, service, row.id, row.group) ? body.crashLoop : undefined;
 }
 
 /**

@@ -6,9 +6,9 @@ import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import {
   answersAtOwnAddress,
+  claimProbePort,
   endpointDeadSince,
   lacksAgentOrEngine,
-  tcpPort,
   unattendedSince,
 } from '../../membership/verdict/endpoints.ts';
 import { hostBody, hostState } from '../../membership/verdict/view.ts';
@@ -107,7 +107,7 @@ function endpointOpensAt(state: State, entry: ClaimEntry): Millis {
   if (since !== null) return since + endpointOpenAfterMs;
   // An answering port keeps only a healthy task's slot. Without the agent, nobody would learn that a starting
   // task has become healthy.
-  if (tcpPort(body) !== undefined && isHealthy(body)) return Number.POSITIVE_INFINITY;
+  if (claimProbePort(body) !== undefined && isHealthy(body)) return Number.POSITIVE_INFINITY;
   // Nothing serves without a container, and no agent is there to start one.
   const afterMs = body.container === null ? endpointOpenAfterMs : agentDownAfterMs;
   return unattendedSince(state, row.origin) + afterMs;

@@ -12,13 +12,13 @@ const namesIn = (state: State, times = 1): ReasonContext => ({
   tries: times > 1 ? ` (${times} tries)` : '',
 });
 
-export const reasonText = (state: State, reason: TaskReason): string =>
+export const taskReasonText = (state: State, reason: TaskReason): string =>
   withMissingVolumeAdvice(state, describeReason(reason, namesIn(state)), undefined);
 
 /** Reasons whose words include the number of tries. */
 const NAMES_TRIES = new Set<TaskReason['kind']>(['told', 'image-failed', 'start-failed']);
 
-export function failureText(state: State, { reason, times, loop, host }: FailureRecord): string {
+export function taskFailureText(state: State, { reason, times, loop, host }: FailureRecord): string {
   const text = withMissingVolumeAdvice(state, describeReason(reason, namesIn(state, times)), host);
   if (loop === undefined || NAMES_TRIES.has(reason.kind)) return text;
   const minutes = Math.round(state.config.tunables.quarantineWindowMs / 60_000);
@@ -27,7 +27,7 @@ export function failureText(state: State, { reason, times, loop, host }: Failure
 
 /** Returns the failure with its host's name in front, as in `h1: exited with code 1`. */
 export function lastFailureText(state: State, failed: FailureRecord): string {
-  const text = failureText(state, failed);
+  const text = taskFailureText(state, failed);
   return failed.host === undefined ? text : `${hostName(state, failed.host)}: ${text}`;
 }
 
@@ -37,9 +37,9 @@ export function claimText(
   { run, reason, lastFailure }: Pick<ClaimBody, 'run' | 'reason' | 'lastFailure'>,
 ): string | null {
   if (!reason) return lastFailure && !isHealthy({ run }) ? lastFailureText(state, lastFailure) : null;
-  const text = reasonText(state, reason);
+  const text = taskReasonText(state, reason);
   if (!lastFailure) return text;
-  if (followsFailure(reason)) return `${failureText(state, lastFailure)}; ${text}`;
+  if (followsFailure(reason)) return `${taskFailureText(state, lastFailure)}; ${text}`;
   return reason.kind === 'not-healthy-yet'
     ? `${text}; before that ${lastFailureText(state, lastFailure)}`
     : text;

@@ -6,15 +6,16 @@ import type { ReasonOf } from '../../base/reasons/reason.ts';
 import { type ClaimBody, isClaimStarting } from '../../rows/records/claim.ts';
 
 /** `unhealthy`: the container has been healthy before. */
-export type FailedCheck = ReasonOf<'unhealthy' | 'never-healthy'>;
+export type FailedHealthCheck = ReasonOf<'unhealthy' | 'never-healthy'>;
 
-export function failedCheckIn({ run, container, reason }: ClaimBody): FailedCheck | undefined {
+export function failedHealthCheckIn({ run, container, reason }: ClaimBody): FailedHealthCheck | undefined {
   if (!isClaimStarting({ run }) || container === null) return undefined;
   return reason?.kind === 'unhealthy' || reason?.kind === 'never-healthy' ? reason : undefined;
 }
 
 /** True if the container was healthy, and no longer is. */
-export const hasTurnedUnhealthy = (body: ClaimBody): boolean => failedCheckIn(body)?.kind === 'unhealthy';
+export const hasTurnedUnhealthy = (body: ClaimBody): boolean =>
+  failedHealthCheckIn(body)?.kind === 'unhealthy';
 
 /** True if an update waits for the ports of the container, and not for its health check (rule C57). */
 export const updateAwaitsPorts = ({ listenedBefore, isChecked, reason }: ClaimBody): boolean =>
@@ -22,5 +23,5 @@ export const updateAwaitsPorts = ({ listenedBefore, isChecked, reason }: ClaimBo
   (!isChecked || (reason !== undefined && 'ports' in reason && !!reason.ports));
 
 /** True if the container listens, but not on all the ports that its update waits for (rule C57). */
-export const listensOnSomePorts = (body: ClaimBody): boolean =>
+export const listensOnOnlySomePorts = (body: ClaimBody): boolean =>
   body.listening !== undefined && updateAwaitsPorts(body);

@@ -3,7 +3,7 @@
 import { type FailureRecord, MAX_REASON_LENGTH } from '../../base/reasons/reason.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { shorten } from '../../base/text/shorten.ts';
+import { elideMiddle } from '../../base/text/shorten.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import type { LegacyClaimTexts } from '../../base/words/older.ts';
 import { type ClaimBody, MAX_CLAIM_DIGESTS } from '../../rows/records/claim.ts';
@@ -71,6 +71,6 @@ const shortened = <R extends object>(reason: R): R =>
   Object.fromEntries(
     Object.entries(reason).map(([key, value]) => [
       key,
-      typeof value === 'string' ? shorten(value, MAX_REASON_LENGTH) : value,
+      typeof value === 'string' ? elideMiddle(value, MAX_REASON_LENGTH) : value,
     ]),
   ) as R;

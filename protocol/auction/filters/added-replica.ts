@@ -5,7 +5,7 @@ import type { PlacementFilter } from './filter.ts';
  * Refuses a host that cannot spare the memory for a replica that `autoscale` has added (rule U21). A new
  * version may still replace such a replica on its own host.
  */
-export const autoscaleFilter: PlacementFilter = {
+export const autoscaleMemoryFilter: PlacementFilter = {
   name: 'added-replica',
   refuse: (candidate, item) => {
     if (!item.isAddedReplica || candidate.slots.has(item.slot)) return null;

@@ -4,13 +4,13 @@
  */
 
 import type { HostRequirement } from '../../base/engine.ts';
-import { isBindPath, isWithin } from '../../base/formats/folder.ts';
+import { isBindPath, isPathWithin } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { hostBody } from '../../membership/verdict/view.ts';
 import { hostAttributes } from '../../model/services/constraints/describe.ts';
 import type { Service } from '../../model/services/read.ts';
-import { writersFoldersReadBy } from '../../model/services/read-folders.ts';
+import { followedWriterFolders } from '../../model/services/read-folders.ts';
 import { volumeSources } from '../../model/volumes/of-slot.ts';
 import type { HostNeeds, StaticHostFacts } from './filter.ts';
 import { whyInfeasible } from './index.ts';
@@ -36,11 +36,13 @@ export const hostNeedsOf = (service: Service, group: readonly Service[] = []): H
   limitNanoCpus: service.spec.TaskTemplate.Resources?.Limits?.NanoCPUs ?? 0,
 });
 
-const dataOf = ({ spec }: Service): string[] => [...volumeSources(spec), ...writersFoldersReadBy(spec)];
+const dataOf = ({ spec }: Service): string[] => [...volumeSources(spec), ...followedWriterFolders(spec)];
 
 /** True for a path that may only exist once a task has written to one of these sources. */
 export function mayBeCreatedByTask(requirement: HostRequirement, sources: readonly string[]): boolean {
   if (!requirement.startsWith('path:')) return false;
   const path = requirement.slice('path:'.length);
-  return sources.filter(isBindPath).some((folder) => isWithin(path, folder) || isWithin(folder, path));
+  return sources
+    .filter(isBindPath)
+    .some((folder) => isPathWithin(path, folder) || isPathWithin(folder, path));
 }

@@ -1,7 +1,7 @@
 import type { PlacementFilter } from './filter.ts';
 
 /** Refuses hosts that cannot read a config or secret of the service. */
-export const filesFilter: PlacementFilter = {
+export const configAndSecretFilter: PlacementFilter = {
   name: 'files',
   refuse: (candidate, item) => candidate.filesMissing(item.service),
 };

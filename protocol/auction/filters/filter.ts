@@ -56,7 +56,7 @@ export interface Candidate extends HostAttributes {
   replicas: Map<string, Set<Slot>>;
   /** the numbers of these replicas by their services' anti-affinity keys */
   tasksByKey: Map<string, number>;
-  antiAffinityOf(service: string): AntiAffinity | undefined;
+  antiAffinityOf(service: string): AntiAffinityKeys | undefined;
   /** undefined: its load is unknown */
   heard: { load: HostLoad; ageMs: number } | undefined;
   strain: HostStrain[];
@@ -108,7 +108,7 @@ export interface TaskRequest {
   /** fixed host ports, as `tcp/8080` */
   ports: string[];
   /** tells which services it keeps apart from (rule C46) */
-  antiAffinity?: (AntiAffinity & { fewestRelated?: number }) | undefined;
+  antiAffinity?: (AntiAffinityKeys & { fewestRelated?: number }) | undefined;
   /** tasks that must run on the same host as this task */
   followers?: readonly TaskRequest[];
   /**
@@ -150,7 +150,7 @@ export interface PlacementFilter<Host = Candidate, Task = TaskRequest> {
 }
 
 /** Services with equal keys share their stack and image, or also their command. */
-export interface AntiAffinity {
+export interface AntiAffinityKeys {
   image: string;
   command: string;
 }

@@ -2,16 +2,16 @@
  * All placement filters. The first one that refuses a host gives the reason. To add a filter, write its file
  * and list it here.
  */
-import { autoscaleFilter } from './added-replica.ts';
+import { autoscaleMemoryFilter } from './added-replica.ts';
 import { availabilityFilter } from './availability.ts';
 import { coresFilter } from './cores.ts';
 import { dataHomeFilter } from './data.ts';
 import { diskFilter } from './disk.ts';
 import { engineFilter } from './engine.ts';
 import { constraintFilter } from './expression.ts';
-import { filesFilter } from './files.ts';
+import { configAndSecretFilter } from './files.ts';
 import type { Candidate, HostNeeds, PlacementFilter, StaticHostFacts, TaskRequest } from './filter.ts';
-import { leaderFilter } from './leader.ts';
+import { groupLeaderFilter } from './leader.ts';
 import { globalSlotFilter } from './own-host.ts';
 import { backOffFilter } from './pause.ts';
 import { portsFilter } from './ports.ts';
@@ -22,7 +22,7 @@ import { siteFilter } from './site.ts';
 
 const PERMANENT = [constraintFilter, requirementsFilter, coresFilter];
 const TEMPORARY = [
-  filesFilter,
+  configAndSecretFilter,
   availabilityFilter,
   engineFilter,
   diskFilter,
@@ -30,12 +30,12 @@ const TEMPORARY = [
   maxReplicasFilter,
   portsFilter,
   capacityFilter,
-  autoscaleFilter,
+  autoscaleMemoryFilter,
 ];
 const FILTERS: PlacementFilter[] = [
   globalSlotFilter,
   dataHomeFilter,
-  leaderFilter,
+  groupLeaderFilter,
   siteFilter,
   ...PERMANENT,
   ...TEMPORARY,
@@ -70,7 +70,9 @@ function refuseFollowers(host: Candidate, item: TaskRequest, ignored: readonly s
   if (!followers) return null;
   const coming = followers.filter(({ slot }) => !host.slots.has(slot));
   for (const one of followers) {
-    const filters: PlacementFilter[] = item.required?.includes(one) ? [...PERMANENT, filesFilter] : [];
+    const filters: PlacementFilter[] = item.required?.includes(one)
+      ? [...PERMANENT, configAndSecretFilter]
+      : [];
     if (coming.includes(one)) filters.push(constraintFilter, coresFilter, portsFilter);
     const asked = filters.filter(({ name }) => !ignored.includes(name));
     const [reason = null] = asked.flatMap((filter) => filter.refuse(host, one) ?? []);

@@ -2,7 +2,7 @@
 
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
-import { responsibleFor } from '../../membership/verdict/responsible.ts';
+import { rendezvousHostFor } from '../../membership/verdict/responsible.ts';
 import { isSameSite } from '../../membership/verdict/sites.ts';
 import { isDrained, liveHosts } from '../../membership/verdict/view.ts';
 import { hasBuiltImage } from '../../model/services/options/built.ts';
@@ -40,5 +40,5 @@ export function keepsSpareImage(state: State, image: string): boolean {
   const able = liveHosts(state).filter(
     (host) => !isDrained(state, host) && isSameSite(state, state.self, host),
   );
-  return TURNS.some((turn) => responsibleFor(image, able, { turn }) === state.self);
+  return TURNS.some((turn) => rendezvousHostFor(image, able, { turn }) === state.self);
 }

@@ -24,10 +24,10 @@ export function ensureImagePull(state: State, { spec }: Service): void {
   const image = spec.TaskTemplate.ContainerSpec.Image;
   if (state.local.fetching.has(image) || wasImageJustSeen(state, image)) return;
   state.local.fetching.add(image);
-  requestFromEngine(state, image, pullOf(spec));
+  requestFromEngine(state, image, pullOpOf(spec));
 }
 
-export function pullOf(spec: ServiceSpec): Extract<EngineOp, { op: 'pull' }> {
+export function pullOpOf(spec: ServiceSpec): Extract<EngineOp, { op: 'pull' }> {
   const image = spec.TaskTemplate.ContainerSpec.Image;
   const policy = pullPolicyOf(spec);
   const { platform } = containerOptions(spec);

@@ -34,7 +34,7 @@ export const hostsWithFailedPull = (state: State, image: string): HostId[] =>
  * Returns the services that a host leaves to others because it cannot get their images, each with that
  * reason.
  */
-export function servicesWithoutImage(state: State, host: HostId): Map<string, string> {
+export function servicesWithFailedPull(state: State, host: HostId): Map<string, string> {
   const reasons = new Map<string, string>();
   for (const { image } of imageReportsOf(state, host).filter(({ status }) => status === 'failed'))
     for (const { id, spec } of state.services.values())
@@ -54,7 +54,7 @@ export const mayNeedImage = (state: State, image: string): boolean =>
     .some((service) => hasBuiltImage(service.spec) || meetsConstraints(state, state.self, service));
 
 /** Changes this host's report on an image. Without a status the report is removed. */
-export function reportImage(state: State, image: string, status?: Status): void {
+export function reportImageStatus(state: State, image: string, status?: Status): void {
   if (imageStatus(state, state.self, image) === status || image.length > MAX_IMAGE_NAME_LENGTH) return;
   const others = imageReportsOf(state, state.self).filter((report) => report.image !== image);
   const reports = status ? [...others, { image, status }] : others;
@@ -67,14 +67,14 @@ export function reportPull(state: State, image: string, hasFailed: boolean): voi
   const { now, local } = state;
   if (!hasFailed) {
     local.imageChecks.delete(image);
-    if (imageStatus(state, state.self, image)) reportImage(state, image, 'present');
+    if (imageStatus(state, state.self, image)) reportImageStatus(state, image, 'present');
     return;
   }
   if (!mayNeedImage(state, image)) return;
   const failingSince = local.imageChecks.get(image)?.failingSince ?? now;
   const pauseMs = Math.min(MAX_RETRY_MS, Math.max(MIN_RETRY_MS, (now - failingSince) / 4));
   local.imageChecks.set(image, { dueAt: now + pauseMs, failingSince });
-  reportImage(state, image, 'failed');
+  reportImageStatus(state, image, 'failed');
 }
 
 /**
@@ -82,5 +82,5 @@ export function reportPull(state: State, image: string, hasFailed: boolean): voi
  */
 export function reportImagePresence(state: State, image: string, isHere: boolean): void {
   if (imageStatus(state, state.self, image) !== 'failed')
-    reportImage(state, image, isHere ? 'present' : 'absent');
+    reportImageStatus(state, image, isHere ? 'present' : 'absent');
 }

@@ -8,24 +8,24 @@ import { type Slot, slotService } from '../../base/slot.ts';
 import { type State, scheduleEvaluation } from '../../base/state.ts';
 import { winnerBidWaitMs } from '../../gossip/bid-delay.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
-import { responsibleFor } from '../../membership/verdict/responsible.ts';
+import { rendezvousHostFor } from '../../membership/verdict/responsible.ts';
 import { hostBody, hostName, isDrained, liveHosts } from '../../membership/verdict/view.ts';
 import { containerJoins } from '../../model/services/options/joins.ts';
 import { isStopped, type Service } from '../../model/services/read.ts';
-import { CLAIM_PHASE, NO_CONTAINER_FIELDS } from '../../rows/records/claim.ts';
+import { CLAIM_PHASE, CLAIM_WITHOUT_CONTAINER } from '../../rows/records/claim.ts';
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
 import { writeClaim } from '../claims/write.ts';
-import { isWantedIn, wantedClaims } from '../slots/rollout-rows.ts';
-import { isDesired, isSpecified, type SlotView, viewSlot } from '../slots/slots.ts';
+import { isWantedGeneration, wantedVersionClaims } from '../slots/rollout-rows.ts';
+import { isSlotDesired, isSlotSpecified, type SlotView, viewSlot } from '../slots/slots.ts';
 import { unfinishedFormerRun } from './former-runs.ts';
-import { isRunOnceJob, storedSuccess, successClaimIn } from './once.ts';
+import { isRunOnceJob, storedJobSuccess, successClaimIn } from './once.ts';
 
 /**
  * Returns the best record of a finished job on this slot. Records of older versions do not count, since a
  * changed job runs again.
  */
 const finishedOf = (state: State, service: Service, slot: Slot): ClaimEntry | undefined =>
-  wantedClaims(state, service, slot)
+  wantedVersionClaims(state, service, slot)
     .filter(({ body }) => body.finished)
     .sort(compareClaims)[0];
 
@@ -58,7 +58,7 @@ export function keepJobFinished(state: State, service: Service, view: SlotView):
   const finished = finishedJobRecord(state, service, view.slot);
   if (!finished) return keepStoredSuccess(state, service, view.slot) || awaitsFormerRun(state, service);
   const { origin, group } = finished.row;
-  const isWanted = isWantedIn(state, service, view.slot, group);
+  const isWanted = isWantedGeneration(state, service, view.slot, group);
   // A drained host keeps its own record, which counts again once it is active.
   if (isDrained(state, state.self) || (isWanted && origin === state.self)) return true;
   // The host of an earlier success has the job's volumes, so the record stays there if it can.
@@ -81,17 +81,22 @@ function takesTurn(state: State, slot: Slot, heir: HostId | undefined): boolean 
 
 /** Returns true if a success is stored with the job. Writes its record if it is this host's turn. */
 function keepStoredSuccess(state: State, job: Service, slot: Slot): boolean {
-  const stored = storedSuccess(state, job);
+  const stored = storedJobSuccess(state, job);
   if (!stored) return false;
   if (!isDrained(state, state.self) && takesTurn(state, slot, stored.host))
-    writeSuccessClaim(state, job, slot, stored.endedAt);
+    writeJobSuccessClaim(state, job, slot, stored.endedAt);
   return true;
 }
 
 /** Records that the present version of a job has succeeded in this slot, and starts nothing. */
-export function writeSuccessClaim(state: State, job: Service, slot: Slot, endedAt: number | undefined): void {
+export function writeJobSuccessClaim(
+  state: State,
+  job: Service,
+  slot: Slot,
+  endedAt: number | undefined,
+): void {
   writeClaim(state, slot, job.generation, {
-    ...NO_CONTAINER_FIELDS,
+    ...CLAIM_WITHOUT_CONTAINER,
     run: CLAIM_PHASE.healthy,
     ran: true,
     finished: true,
@@ -127,7 +132,7 @@ const givesFiles = ({ groups, services }: State, { name }: Service): boolean =>
  */
 export function jobRecordSuccessor(state: State, slot: Slot): HostId | undefined {
   const able = liveHosts(state).filter((host) => !isDrained(state, host));
-  return responsibleFor(slot, able);
+  return rendezvousHostFor(slot, able);
 }
 
 function takeOverRecord(
@@ -138,7 +143,7 @@ function takeOverRecord(
 ): void {
   writeClaim(state, view.slot, generation, {
     ...body,
-    ...NO_CONTAINER_FIELDS,
+    ...CLAIM_WITHOUT_CONTAINER,
     ranOn: body.ranOn ?? hostName(state, row.origin),
     term: view.nextTerm,
     boot: state.facts.boot,
@@ -157,8 +162,9 @@ export function takeOverJobRecords(state: State, host: HostId): void {
     const { id, group } = entry.row;
     const service = state.services.get(slotService(id));
     if (!entry.body.finished || !service) continue;
-    if (!isWantedIn(state, service, id, group) && earlierSuccess(state, service, id) !== entry) continue;
-    if (!(isStopped(service) ? isSpecified : isDesired)(state, service, id)) continue;
+    if (!isWantedGeneration(state, service, id, group) && earlierSuccess(state, service, id) !== entry)
+      continue;
+    if (!(isStopped(service) ? isSlotSpecified : isSlotDesired)(state, service, id)) continue;
     const view = viewSlot(state, service, id);
     if (view.holder === undefined || view.holder === entry) takeOverRecord(state, view, entry);
   }

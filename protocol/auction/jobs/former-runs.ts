@@ -11,7 +11,7 @@ import { hasWon } from '../../rows/records/claim.ts';
 import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
-import { isWantedIn } from '../slots/rollout-rows.ts';
+import { isWantedGeneration } from '../slots/rollout-rows.ts';
 
 /** Returns true if another service waits for this one to complete, in its present or its next release. */
 export function isAwaitedJob({ order, services }: State, { ownName }: Service): boolean {
@@ -55,7 +55,7 @@ export function unfinishedFormerRun(state: State, service: Service): ClaimEntry 
 
 function isFormerRun(state: State, service: Service, claim: ClaimEntry): boolean {
   const { row, body } = claim;
-  if (!body.isJob || row.group >= service.generation || isWantedIn(state, service, row.id, row.group))
+  if (!body.isJob || row.group >= service.generation || isWantedGeneration(state, service, row.id, row.group))
     return false;
   if (!claimStatus(state, claim).counts) return false;
   // The container of a host without an agent runs on, so only an operator may go on without it.

@@ -8,10 +8,10 @@ import { httpCheckOf } from '../../base/formats/check.ts';
 import type { State } from '../../base/state.ts';
 import { hlcOfStamp } from '../../base/time.ts';
 import { type FileUse, fileUses, withFileVersions } from '../../model/files/uses.ts';
-import { type FileVersion, fileVersionsOf, newestVersion } from '../../model/objects/files/versions.ts';
+import { type FileVersion, fileVersionsOf, newestFileVersion } from '../../model/objects/files/versions.ts';
 import { isOneOff, portsOf, type Service } from '../../model/services/read.ts';
 import { type ClaimBody, hasWon } from '../../rows/records/claim.ts';
-import { wantedClaims } from '../slots/rollout-rows.ts';
+import { wantedVersionClaims } from '../slots/rollout-rows.ts';
 import { specifiedSlots } from '../slots/slots.ts';
 import { isDeployJob } from './former-runs.ts';
 
@@ -30,9 +30,9 @@ export function isEndOfJob(spec: ServiceSpec, { finished, exitCode }: ClaimBody)
  * True for a job that keeps its configs and secrets, since it has ended or is in its first try. A job that
  * waits or keeps failing may need the new content.
  */
-export function jobKeepsOldFiles(state: State, service: Service): boolean {
+export function jobKeepsOldConfigs(state: State, service: Service): boolean {
   if (service.schedule) return false;
-  const slots = specifiedSlots(state, service).map((slot) => wantedClaims(state, service, slot));
+  const slots = specifiedSlots(state, service).map((slot) => wantedVersionClaims(state, service, slot));
   if (isDeployJob(state, service))
     return slots.flat().some(({ body }) => body.finished || (hasWon(body) && !body.attempts));
   return (
@@ -41,8 +41,8 @@ export function jobKeepsOldFiles(state: State, service: Service): boolean {
 }
 
 /** True if the service may lack content that a command has set. */
-export const mayHaveOldFiles = (state: State, service: Service): boolean =>
-  isDeployJob(state, service) || jobKeepsOldFiles(state, service);
+export const mayHaveOldConfigs = (state: State, service: Service): boolean =>
+  isDeployJob(state, service) || jobKeepsOldConfigs(state, service);
 
 /** Returns the newest version of a file that a server among `peers` has. */
 function servedVersion(
@@ -50,7 +50,7 @@ function servedVersion(
   { kind, name }: FileUse,
   peers: readonly Service[],
 ): FileVersion | undefined {
-  const servers = peers.filter((one) => !isOneOff(one) && !mayHaveOldFiles(state, one));
+  const servers = peers.filter((one) => !isOneOff(one) && !mayHaveOldConfigs(state, one));
   const used = new Set(servers.flatMap((one) => fileUses(one.spec)).map(({ id }) => id));
   return fileVersionsOf(state.table, kind, name).find(({ id }) => used.has(id));
 }
@@ -59,10 +59,10 @@ function servedVersion(
  * Updates `spec` to the configs and secrets that commands have set since, unless the long-running services
  * among `peers` were rolled back from those versions.
  */
-export function withCurrentFiles(state: State, spec: ServiceSpec, peers: readonly Service[]): ServiceSpec {
+export function withCurrentConfigs(state: State, spec: ServiceSpec, peers: readonly Service[]): ServiceSpec {
   return withFileVersions(spec, (use) => {
     const { kind, name, id } = use;
-    const current = servedVersion(state, use, peers) ?? newestVersion(state.table, kind, name);
+    const current = servedVersion(state, use, peers) ?? newestFileVersion(state.table, kind, name);
     return current?.stack === null && (id === '' || hlcOfStamp(current.id) > hlcOfStamp(id))
       ? current.id
       : id;
@@ -76,8 +76,8 @@ export function withCurrentFiles(state: State, spec: ServiceSpec, peers: readonl
  */
 export function specForNextRun(state: State, held: Service, wanted?: ServiceSpec): ServiceSpec {
   const spec = wanted ?? held.spec;
-  if (fileUses(spec).length === 0 || !mayHaveOldFiles(state, held)) return spec;
+  if (fileUses(spec).length === 0 || !mayHaveOldConfigs(state, held)) return spec;
   const peers = [...state.services.values()].filter(({ stack }) => stack === held.stack);
-  const next = withCurrentFiles(state, spec, peers);
+  const next = withCurrentConfigs(state, spec, peers);
   return wanted ? next : withFileVersions(next, (use) => servedVersion(state, use, peers)?.id ?? use.id);
 }

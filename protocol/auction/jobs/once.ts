@@ -39,7 +39,7 @@ export function successClaimIn({ table }: State, job: Service, slot: Slot): Clai
  * Returns the success that is stored with the service, and the host that has stored it. Each host of a global
  * job needs its own.
  */
-export function storedSuccess({ table }: State, job: Service, spec = job.spec) {
+export function storedJobSuccess({ table }: State, job: Service, spec = job.spec) {
   if (!isRunOnceJob(spec) || isGlobal(spec)) return undefined;
   const entry = fieldGroupRow(table, job.id, SUCCEEDED_GROUP);
   const endedAt = entry?.body.value;
@@ -47,23 +47,24 @@ export function storedSuccess({ table }: State, job: Service, spec = job.spec) {
 }
 
 /** Returns when a `runs: once` job succeeded. Undefined if a new version with `spec` would run again. */
-export function succeededAt(state: State, job: Service, spec = job.spec): number | undefined {
+export function runOnceSucceededAt(state: State, job: Service, spec = job.spec): number | undefined {
   if (!isRunOnceJob(spec)) return undefined;
   const slots = specifiedSlots(state, job);
   const successes = slots.flatMap((slot) => successClaimIn(state, job, slot) ?? []);
-  if (slots.length === 0 || successes.length < slots.length) return storedSuccess(state, job, spec)?.endedAt;
+  if (slots.length === 0 || successes.length < slots.length)
+    return storedJobSuccess(state, job, spec)?.endedAt;
   return Math.floor(Math.max(...successes.map(({ body }) => claimEndedAt(body))));
 }
 
-export const hasSucceededOnce = (state: State, job: Service, spec = job.spec): boolean =>
-  succeededAt(state, job, spec) !== undefined;
+export const isRunOnceJobDone = (state: State, job: Service, spec = job.spec): boolean =>
+  runOnceSucceededAt(state, job, spec) !== undefined;
 
-export function storeSuccess(state: State, id: string, endedAt: number | undefined): void {
+export function storeJobSuccess(state: State, id: string, endedAt: number | undefined): void {
   if (endedAt !== undefined) writeGroup(state, id, SUCCEEDED_GROUP, endedAt);
 }
 
 /** Lets the next version of the job run. */
-export function forgetSuccess(state: State, job: Service): void {
+export function forgetJobSuccess(state: State, job: Service): void {
   writeGroup(state, job.id, FORCED_GROUP, job.generation);
   writeGroup(state, job.id, SUCCEEDED_GROUP, null);
 }

@@ -3,7 +3,7 @@
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { concurrencyOf, type Service } from '../../model/services/read.ts';
-import { wantedClaims } from '../slots/rollout-rows.ts';
+import { wantedVersionClaims } from '../slots/rollout-rows.ts';
 
 /**
  * Returns the slots that wait for their turn. The first slots that have not finished may run, and hosts with
@@ -13,7 +13,7 @@ import { wantedClaims } from '../slots/rollout-rows.ts';
 export function queuedJobSlots(state: State, service: Service): ReadonlySet<Slot> {
   if (!hasConcurrencyLimit(service)) return NONE;
   const isFinished = (slot: Slot): boolean =>
-    wantedClaims(state, service, slot).some(({ body }) => body.finished);
+    wantedVersionClaims(state, service, slot).some(({ body }) => body.finished);
   return new Set(service.slots.filter((slot) => !isFinished(slot)).slice(concurrencyOf(service.spec)));
 }
 

@@ -9,8 +9,8 @@ import type { HostId } from '../../base/identity.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { formatBytes } from '../../base/text/bytes.ts';
-import { equivalentTasksOn } from '../candidates/anti-affinity.ts';
-import { candidatesOf, reserveTask, taskRequest } from '../candidates/candidates.ts';
+import { quorumPeerTasksOn } from '../candidates/anti-affinity.ts';
+import { addTaskToCandidate, candidatesOf, singleTaskRequest } from '../candidates/candidates.ts';
 import { hasIdleCpuFor } from '../candidates/loads.ts';
 import { hasMemoryFor } from '../candidates/memory.ts';
 import { replicasOn, spreadZoneOf } from '../candidates/spread.ts';
@@ -31,7 +31,8 @@ export function candidatesAfterMoves(state: State, offers: readonly ClaimEntry[]
   for (const holder of offers) {
     const service = state.services.get(slotService(holder.row.id));
     const to = hosts.find(({ host }) => host === moveOfferIn(holder)?.to);
-    if (service && to && !offerSuccessor(state, holder)) reserveTask(to, taskRequest(service, holder.row.id));
+    if (service && to && !offerSuccessor(state, holder))
+      addTaskToCandidate(to, singleTaskRequest(service, holder.row.id));
   }
   return hosts;
 }
@@ -50,14 +51,14 @@ export function rebalanceGain(
   const [from, to] = [source, target].map((id) => hosts.find(({ host }) => host === id));
   if (!from || !to) return 0;
   const { entry, lead } = decidingCriterion(rankMeasures(item, hosts, SPREAD_CRITERIA), to, from);
-  if (lead < 0 || (lead === 0 && !countsLoad) || !isMoveTarget(to, item)) return 0;
+  if (lead < 0 || (lead === 0 && !countsLoad) || !canRebalanceTo(to, item)) return 0;
   const replicas = (host: Candidate): number => replicasOn(host, item.service);
   if (entry === 'zones') return 2 + lead + 1 / (1 + replicas(to));
   // Compare only with hosts of the two zones involved, since zones may differ in size.
   const zones = [from, to].map((host) => spreadZoneOf(host, item.spreadOver));
   // A host with more replicas can give one away, even if it could not take another.
   const isCompared = (host: Candidate): boolean =>
-    isMoveTarget(host, item) || (!host.paused && replicas(host) > replicas(from));
+    canRebalanceTo(host, item) || (!host.paused && replicas(host) > replicas(from));
   const others = (): Candidate[] =>
     hosts.filter(
       (host) => host === from || (zones.includes(spreadZoneOf(host, item.spreadOver)) && isCompared(host)),
@@ -72,17 +73,17 @@ export function rebalanceGain(
     (host) => spreadZoneOf(host, item.spreadOver) === spreadZoneOf(to, item.spreadOver),
   );
   if (besideTarget.some((host) => replicas(host) > replicas(from))) return 0;
-  if (equivalentTasksOn(to, item) > equivalentTasksOn(from, item)) return 0;
+  if (quorumPeerTasksOn(to, item) > quorumPeerTasksOn(from, item)) return 0;
   return hasReservations(item)
     ? gainBy((host) => reservedShare(host), reservedShare(to, item), from, to, others)
     : gainBy(({ tasks }) => tasks, to.tasks + 1, from, to, others);
 }
 
-export const isMoveTarget = (host: Candidate, item: TaskRequest): boolean =>
-  !host.slots.has(item.slot) && whyNotMoveTarget(host, item) === null;
+export const canRebalanceTo = (host: Candidate, item: TaskRequest): boolean =>
+  !host.slots.has(item.slot) && whyNoRebalanceTo(host, item) === null;
 
 /** Returns why a task that runs well elsewhere does not move to this host, or null. */
-export function whyNotMoveTarget(host: Candidate, item: TaskRequest): string | null {
+export function whyNoRebalanceTo(host: Candidate, item: TaskRequest): string | null {
   if (host.diskPressure > 0) return 'its disk is nearly full';
   const refusal = host.quarantine.get(item.service) ?? filterRefusal(host, item)?.reason;
   if (refusal !== undefined) return refusal;

@@ -5,7 +5,7 @@ import type { FailureRecord } from '../../base/reasons/reason.ts';
 import { claimId, type Slot, slotIndex } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { taskId } from '../../base/task-id.ts';
-import { shorten } from '../../base/text/shorten.ts';
+import { elideMiddle } from '../../base/text/shorten.ts';
 import { bidDelayMs } from '../../gossip/bid-delay.ts';
 import { floodWaitMs } from '../../gossip/spread.ts';
 import { hostBody, hostName, liveHosts } from '../../membership/verdict/view.ts';
@@ -14,9 +14,9 @@ import { rerunOrderOf } from '../../model/volumes/repeat.ts';
 import {
   type AuctionRecord,
   CLAIM_PHASE,
+  CLAIM_WITHOUT_CONTAINER,
   isHealthy,
   isReleased,
-  NO_CONTAINER_FIELDS,
 } from '../../rows/records/claim.ts';
 import { bodyByOrigin } from '../../rows/records/table.ts';
 import { placementRequest } from '../candidates/candidates.ts';
@@ -24,7 +24,7 @@ import type { ClaimWork } from '../claims/work.ts';
 import { type Claim, writeClaim } from '../claims/write.ts';
 import { ensureImagePull } from '../images/pull.ts';
 import { isDeployJob } from '../jobs/former-runs.ts';
-import { serviceInSlot, wantedClaims } from '../slots/rollout-rows.ts';
+import { serviceInSlot, wantedVersionClaims } from '../slots/rollout-rows.ts';
 import { type SlotView, viewSlot } from '../slots/slots.ts';
 import { predecessorPorts } from '../updates/listened.ts';
 import { slotRollbackTarget } from '../updates/returns-to.ts';
@@ -104,7 +104,7 @@ export function bidBody(state: State, service: Service, view: SlotView, nominati
     excludesCache: held?.excludesCache,
     kept: held?.kept,
     image: service.spec.TaskTemplate.ContainerSpec.Image,
-    ...NO_CONTAINER_FIELDS,
+    ...CLAIM_WITHOUT_CONTAINER,
     since: state.wall,
     attempts: attemptsIn(state, service, view.slot),
     crashLoop: held?.crashLoop,
@@ -113,14 +113,14 @@ export function bidBody(state: State, service: Service, view: SlotView, nominati
     returnsTo: slotRollbackTarget(state, service, view.slot),
     lastExit: held?.lastExit,
     placed: constraintsOf(service).length > 0 ? 'fits' : undefined,
-    lastFailure: lastFailure(state, service, view.slot),
+    lastFailure: lastSlotFailure(state, service, view.slot),
     why: undefined,
   };
 }
 
 /** Returns the latest failure of this slot on any host, unless the task has been healthy since. */
-export function lastFailure(state: State, service: Service, slot: Slot): FailureRecord | undefined {
-  const latest = wantedClaims(state, service, slot)
+export function lastSlotFailure(state: State, service: Service, slot: Slot): FailureRecord | undefined {
+  const latest = wantedVersionClaims(state, service, slot)
     .filter(({ body }) => body.lastFailure || isHealthy(body) || body.reason?.kind === 'run-over')
     .sort((a, b) => b.body.since - a.body.since);
   return latest[0]?.body.lastFailure;
@@ -132,7 +132,7 @@ export function lastFailure(state: State, service: Service, slot: Slot): Failure
  */
 function attemptsIn(state: State, service: Service, slot: Slot): number | undefined {
   if (service.schedule) return undefined;
-  const counts = wantedClaims(state, service, slot).map(({ body }) => body.attempts ?? 0);
+  const counts = wantedVersionClaims(state, service, slot).map(({ body }) => body.attempts ?? 0);
   return Math.max(0, ...counts) || undefined;
 }
 
@@ -149,7 +149,7 @@ export function createClaimWork(
     slot: view.slot,
     generation: service.generation,
     phase: 'delaying',
-    container: containerName(state, service, view.slot),
+    container: newContainerName(state, service, view.slot),
     dueAt: state.now + delayMs,
     bidDelayMs: delayMs,
     rearmed: false,
@@ -169,7 +169,7 @@ const reasonsOf = (nomination: Nomination, term: number, count: number): Auction
   bids: nomination.ranking.slice(0, count).map((ranked) => ({ ...ranked, term })),
   refused: nomination.refused
     .slice(0, MAX_REASONS)
-    .map((r) => ({ ...r, reason: shorten(r.reason, MAX_REASON_LENGTH) })),
+    .map((r) => ({ ...r, reason: elideMiddle(r.reason, MAX_REASON_LENGTH) })),
   loads: Object.fromEntries(
     Object.entries(nomination.loads)
       .slice(0, count)
@@ -187,7 +187,7 @@ const reasonsOf = (nomination: Nomination, term: number, count: number): Auction
  * foreign container may have it. The id of the task comes from this start of the agent, and a counter that
  * begins anew with each start.
  */
-export function containerName(state: State, service: Service, slot: Slot): string {
+export function newContainerName(state: State, service: Service, slot: Slot): string {
   const index = slotIndex(slot);
   const place = hostBody(state, index) ? hostName(state, index) : index;
   const tail = taskId(slot, `${state.self} ${state.facts.nonce} ${state.nextToken++}`);

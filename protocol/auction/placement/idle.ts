@@ -17,7 +17,7 @@ import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
 import { desiredSlots, type SlotView, viewSlot } from '../slots/slots.ts';
 import { canBid } from './bid.ts';
-import { mayHandOverVolumes } from './pass-on.ts';
+import { hasVolumesToHandOver } from './pass-on.ts';
 
 /**
  * The facts at the time when the service was found idle. Once any of them changes, the service is evaluated
@@ -64,7 +64,7 @@ export function noteIfSettled(state: State, service: Service): void {
     if (standing === 'moving') return;
     if (standing === 'waiting') isWaiting = true;
   }
-  if (isWaiting && (!hasNoTaker(state, service) || mayHandOverVolumes(state, service))) return;
+  if (isWaiting && (!hasNoTaker(state, service) || hasVolumesToHandOver(state, service))) return;
   const claims = [...slots].flatMap((slot) => entriesOf(state.table, 'claim', slot));
   if (isWaiting) claims.push(...liveHosts(state).flatMap((host) => claimsOfHost(state, host)));
   const lookAt = state.fallbackTimers.get(service.id) ?? Number.POSITIVE_INFINITY;

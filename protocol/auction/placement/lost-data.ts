@@ -8,7 +8,7 @@ import { hostName, liveHosts } from '../../membership/verdict/view.ts';
 import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import { homesOnOtherHosts, volumeHome } from '../../model/volumes/home.ts';
 import { isLostHomeMarker, lostHostName } from '../../model/volumes/lost.ts';
-import { slotVolumes, volumeUsers } from '../../model/volumes/of-slot.ts';
+import { servicesUsingVolume, slotVolumes } from '../../model/volumes/of-slot.ts';
 import { rowIds } from '../../rows/records/table.ts';
 import { volumeNameOfRowId } from '../../rows/records/volume.ts';
 import { emptyCandidate } from '../candidates/candidates.ts';
@@ -21,7 +21,7 @@ import { tasksTiedToVolume } from './volume-users.ts';
  * data of its tasks.
  */
 export function allowedRestoreHosts(state: State, volume: string): HostId[] {
-  const users = volumeUsers(state, volume);
+  const users = servicesUsingVolume(state, volume);
   const hasRest = (host: HostId): boolean =>
     users.every((service) =>
       service.slots
@@ -67,7 +67,7 @@ export function chooseRestoreHost(
   const namesake = able.find((host) => hostName(state, host) === former);
   if (namesake) return namesake;
   // The stack will follow this volume, so its own site comes first (rule C61).
-  const sites = volumeUsers(state, volume).map((service) => preferredSite(state, service));
+  const sites = servicesUsingVolume(state, volume).map((service) => preferredSite(state, service));
   const near = able.filter((host) => sites.includes(confirmedSiteOf(state, host)));
   const hosts = near.length > 0 ? near : able;
   if (isBindPath(volume) && hosts.includes(state.self)) return state.self;

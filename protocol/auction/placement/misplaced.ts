@@ -4,9 +4,9 @@ import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
-import { inheritedVolumes } from '../../model/volumes/anonymous.ts';
+import { inheritedAnonymousVolumes } from '../../model/volumes/anonymous.ts';
 import { hasVolumes } from '../../model/volumes/of-slot.ts';
-import { ableHosts, emptyCandidate } from '../candidates/candidates.ts';
+import { eligibleHosts, emptyCandidate } from '../candidates/candidates.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { isJobOrNeverRestarts } from '../jobs/former-runs.ts';
 import { serviceInSlot } from '../slots/rollout-rows.ts';
@@ -48,12 +48,14 @@ export function whyTaskCannotMove(state: State, service: Service, slot: Slot): s
 /** Returns why a running task cannot move even with its group, or null. */
 export function whyTaskIsPinned(state: State, service: Service, slot: Slot): string | null {
   if (isJobOrNeverRestarts(state, service)) return 'it is a job';
-  return hasVolumes(service) || inheritedVolumes(state, slot).length > 0 ? 'its data is there' : null;
+  return hasVolumes(service) || inheritedAnonymousVolumes(state, slot).length > 0
+    ? 'its data is there'
+    : null;
 }
 
 function whyStays(state: State, service: Service, { row, body }: ClaimEntry): string | null {
   const tied = whyTaskCannotMove(state, service, row.id);
   if (tied !== null) return tied;
   if (body.placed === undefined) return 'its host did not meet the constraints before the upgrade either';
-  return ableHosts(state, service, row.id, 'pause').length > 0 ? null : 'no other host is suitable';
+  return eligibleHosts(state, service, row.id, 'pause').length > 0 ? null : 'no other host is suitable';
 }

@@ -6,7 +6,7 @@
 
 import type { ReasonOf } from '../../base/reasons/reason.ts';
 import type { State } from '../../base/state.ts';
-import { highestTermRun, isHealthy } from '../../rows/records/claim.ts';
+import { highestStartedTerm, isHealthy } from '../../rows/records/claim.ts';
 import { entryOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 
@@ -20,5 +20,5 @@ export const moveOfferIn = ({ body }: ClaimEntry): ReasonOf<'offered'> | undefin
 export function offerSuccessor({ table }: State, holder: ClaimEntry): ClaimEntry | undefined {
   const offer = moveOfferIn(holder);
   const claim = offer && entryOf(table, 'claim', holder.row.id, holder.row.group, offer.to);
-  return offer && claim && highestTermRun(claim.body) >= offer.term ? claim : undefined;
+  return offer && claim && highestStartedTerm(claim.body) >= offer.term ? claim : undefined;
 }

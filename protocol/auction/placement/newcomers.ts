@@ -24,7 +24,7 @@ import { REBALANCING_FEATURE } from '../../model/services/needs.ts';
 import { hasWon } from '../../rows/records/claim.ts';
 import { latestEntry } from '../../rows/records/table.ts';
 import { isClaimLost } from '../claims/status.ts';
-import type { MovePauses } from './move-pauses.ts';
+import type { OfferBackoffs } from './move-pauses.ts';
 
 /**
  * `lost`: the host has failed, or other hosts have taken its tasks. `closed`: an operator has drained or
@@ -54,7 +54,7 @@ export interface NewcomerState {
   newcomers: Map<HostId, Newcomer>;
   /** the times at which each host was given tasks after a failure, latest first */
   shares: Map<HostId, Millis[]>;
-  pauses: MovePauses;
+  pauses: OfferBackoffs;
 }
 
 export const createNewcomers = (): NewcomerState => ({

@@ -9,17 +9,17 @@ import { confirmedSiteOf } from '../../membership/verdict/sites.ts';
 import type { Service } from '../../model/services/read.ts';
 import { beginCommandWrites } from '../../model/services/write.ts';
 import { copyHostsOf, volumeHome, writeHome } from '../../model/volumes/home.ts';
-import { remoteVolumesOf, volumeUsers } from '../../model/volumes/of-slot.ts';
+import { remoteVolumesOf, servicesUsingVolume } from '../../model/volumes/of-slot.ts';
 import { candidatesOf, placementRequest, whyDataElsewhere } from '../candidates/candidates.ts';
 import type { Candidate } from '../filters/filter.ts';
 import { filterRefusal } from '../filters/index.ts';
-import { bestOf } from './rank.ts';
+import { bestCandidate } from './rank.ts';
 
 /**
  * Returns true if this host may hand over volumes of the service, once its last container that mounts them
  * has ended.
  */
-export const mayHandOverVolumes = (state: State, service: Service): boolean =>
+export const hasVolumesToHandOver = (state: State, service: Service): boolean =>
   state.identity.role === 'operator' && volumesHere(state, service).length > 0;
 
 /**
@@ -37,7 +37,7 @@ export function handOverRemoteVolumes(
   slot: Slot,
   hostsIn: (state: State) => Candidate[] = candidatesOf,
 ): void {
-  if (!mayHandOverVolumes(state, service)) return;
+  if (!hasVolumesToHandOver(state, service)) return;
   const volumes = volumesHere(state, service);
   const item = placementRequest(state, service, slot);
   const candidates = hostsIn(state).map((candidate) => ({
@@ -48,7 +48,7 @@ export function handOverRemoteVolumes(
   const isAble = able.some(({ host }) => host === state.self) || startsSoon(state, slot);
   if (isAble || volumes.some((name) => mayBeWritten(state, name))) return;
   const near = able.filter(({ site }) => site === confirmedSiteOf(state, state.self));
-  const best = bestOf(near.length > 0 ? near : able, item, candidates);
+  const best = bestCandidate(near.length > 0 ? near : able, item, candidates);
   if (!best) return;
   beginCommandWrites(state);
   for (const name of volumes) writeHome(state, name, best.host, true);
@@ -69,7 +69,7 @@ const SOON_MS = 10_000;
  * container are unknown, so it counts too.
  */
 function mayBeWritten(state: State, volume: string): boolean {
-  const users = new Set(volumeUsers(state, volume).map(({ id }) => id));
+  const users = new Set(servicesUsingVolume(state, volume).map(({ id }) => id));
   const mayHave = (slot: Slot): boolean =>
     users.has(slotService(slot)) || !state.services.has(slotService(slot));
   return (

@@ -10,13 +10,19 @@ import { type State, scheduleEvaluation, startTimer } from '../../base/state.ts'
 import { winnerBidWaitMs } from '../../gossip/bid-delay.ts';
 import { isEverybodyHeard } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
-import { candidatesOf, reserveOnWinner, taskRequest } from '../candidates/candidates.ts';
+import { candidatesOf, reserveOnWinner, singleTaskRequest } from '../candidates/candidates.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import type { Candidate } from '../filters/filter.ts';
 import { viewSlot } from '../slots/slots.ts';
 import { bidIfPlanned } from './bid.ts';
-import { nominateAmong, reserveOpenSlots } from './nominate.ts';
-import { awaitPlannedBids, createAuctionPlan, isPlanDue, PLAN_TIMER, passedOverHostsIn } from './progress.ts';
+import { bookOpenSlotsOnWinners, nominateAmong } from './nominate.ts';
+import {
+  awaitPlannedBids,
+  createAuctionPlan,
+  isAuctionPlanDue,
+  PLAN_TIMER,
+  passedOverHostsIn,
+} from './progress.ts';
 import { preferredSite } from './stack-site.ts';
 import type { AuctionPlan } from './state.ts';
 
@@ -35,7 +41,7 @@ interface Draft {
 /** Plans the slots in the queue, and bids for those of this host. Returns their services. */
 export function planQueuedSlots(state: State): Service[] {
   const { auction } = state;
-  if (!isPlanDue(state)) return [];
+  if (!isAuctionPlanDue(state)) return [];
   const draft = createDraft(state);
   for (const slot of [...auction.queue].slice(0, MAX_SLOTS)) {
     auction.queue.delete(slot);
@@ -60,7 +66,7 @@ function createDraft(state: State): Draft {
     if (holder && holder.row.origin !== state.self && !holder.body.finished) holders.set(slot, holder);
   }
   const candidates = candidatesOf(state, (entry) => holders.get(entry.row.id) === entry);
-  reserveOpenSlots(state, candidates, state.auction.queue);
+  bookOpenSlotsOnWinners(state, candidates, state.auction.queue);
   return { plan: createAuctionPlan(state), candidates, holders, sites: new Map() };
 }
 
@@ -84,7 +90,7 @@ function planSlot(state: State, draft: Draft, service: Service, slot: Slot): voi
 function leaveToBidder(state: State, draft: Draft, service: Service, slot: Slot, bidder: HostId): void {
   const { plan, candidates } = draft;
   const candidate = candidates.find(({ host }) => host === bidder);
-  if (candidate) reserveOnWinner(state, candidates, candidate, taskRequest(service, slot));
+  if (candidate) reserveOnWinner(state, candidates, candidate, singleTaskRequest(service, slot));
   plan.winners.set(slot, bidder);
   plan.bidders.add(bidder);
   const open = state.openSlots.get(slot);

@@ -23,7 +23,7 @@ const REVIEW_MS = 1_000;
 
 export const PLAN_TIMER = 'plan';
 
-export const isPlanDue = ({ auction, timers }: State): boolean =>
+export const isAuctionPlanDue = ({ auction, timers }: State): boolean =>
   auction.queue.size > 0 && !timers.has(PLAN_TIMER);
 
 export const createAuctionPlan = ({ now }: State): AuctionPlan => ({
@@ -91,7 +91,7 @@ export function isAuctionUnderWay({ auction, openSlots, now, config }: State, sl
 export function auctionDueAt(state: State): Millis {
   if (state.commands.readOnly !== null) return Number.POSITIVE_INFINITY;
   const { queue, plans } = state.auction;
-  if (queue.size > 0) return isPlanDue(state) ? state.now : Number.POSITIVE_INFINITY;
+  if (queue.size > 0) return isAuctionPlanDue(state) ? state.now : Number.POSITIVE_INFINITY;
   const waitMs = plans.length > 0 ? winnerBidWaitMs(state) : 0;
   return plans.reduce((at, plan) => Math.min(at, dueAt(state, plan, waitMs)), Number.POSITIVE_INFINITY);
 }

@@ -3,12 +3,12 @@
  */
 
 import { prefixHasher } from '../../base/random.ts';
-import { equivalentTasksOn } from '../candidates/anti-affinity.ts';
+import { quorumPeerTasksOn } from '../candidates/anti-affinity.ts';
 import { hasIdleCpuFor } from '../candidates/loads.ts';
 import { hasMemoryFor } from '../candidates/memory.ts';
 import { otherReplicasOn, zoneCounters } from '../candidates/spread.ts';
 import type { Candidate, TaskRequest } from '../filters/filter.ts';
-import { oldTaskBlocksPort, scoreOf } from './score.ts';
+import { candidateScore, oldTaskBlocksPort } from './score.ts';
 
 interface Criterion {
   /** stored in claims and shown by the API, so it never changes */
@@ -61,7 +61,7 @@ const ports: Criterion = {
 const alike: Criterion = {
   name: 'alike',
   advantage: 'fewer tasks with the same image and command',
-  measures: (item) => [(host) => equivalentTasksOn(host, item)],
+  measures: (item) => [(host) => quorumPeerTasksOn(host, item)],
 };
 
 const well: Criterion = {
@@ -146,7 +146,7 @@ export function scoreContenders(
 ): void {
   const hashOf = prefixHasher(`${item.slot}@`);
   for (const one of contenders) {
-    const score = scoreOf(one.candidate, item, emptiest.candidate);
+    const score = candidateScore(one.candidate, item, emptiest.candidate);
     one.score = Math.min(BID_POINTS_PER_RANK - 1, Math.floor(score / 10));
     one.hash = hashOf(one.candidate.host);
   }
@@ -194,7 +194,7 @@ export function rankHosts(
   });
 }
 
-export const bestOf = (
+export const bestCandidate = (
   takers: readonly Candidate[],
   item: TaskRequest,
   hosts: readonly Candidate[],

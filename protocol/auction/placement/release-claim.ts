@@ -13,10 +13,10 @@ import { ownOpenRun } from '../../model/schedules/runs.ts';
 import { isRollback } from '../../model/services/history.ts';
 import { isGlobal, isOneOff, isStopped, type Service } from '../../model/services/read.ts';
 import { writesAbandonedCopy } from '../../model/volumes/home.ts';
-import { isRunUndone } from '../../model/volumes/repeat.ts';
+import { isRunLostByFailover } from '../../model/volumes/repeat.ts';
 import { isOnSupersededData } from '../../model/volumes/volume-failover.ts';
 import { hasWon, isBidding, isClaimStarting, isHealthy } from '../../rows/records/claim.ts';
-import { ableHosts, ownCandidateNow, taskRequest } from '../candidates/candidates.ts';
+import { eligibleHosts, ownCandidateNow, singleTaskRequest } from '../candidates/candidates.ts';
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
 import { hasTurnedUnhealthy } from '../claims/unhealthy.ts';
@@ -24,11 +24,11 @@ import type { ClaimWork } from '../claims/work.ts';
 import { filterRefusal } from '../filters/index.ts';
 import { isDeployJob, isForcedUpdate } from '../jobs/former-runs.ts';
 import { isRunningJob } from '../slots/one-off.ts';
-import { isWantedIn, mayStartIn, serviceAtGeneration } from '../slots/rollout-rows.ts';
+import { isWantedGeneration, mayStartGeneration, serviceAtGeneration } from '../slots/rollout-rows.ts';
 import type { SlotView } from '../slots/slots.ts';
 import { isGroupLeaderHere } from '../slots/together.ts';
 import { isKeptDuringDrain } from '../start-order/leaving-host.ts';
-import { reasonToStop } from '../start-order/stopping.ts';
+import { releaseReasonOnStop } from '../start-order/stopping.ts';
 import { hasDisruptionBudget } from '../updates/disruption-budget.ts';
 import { keepsOldTasks } from '../updates/watch.ts';
 import { offerSuccessor } from './moves.ts';
@@ -53,10 +53,10 @@ export function reasonToRelease(
   // twin from a partition.
   const run = hasWon(own.body) ? ownOpenRun(state, service, view.slot) : undefined;
   if (run && (run.result === undefined || !isStopped(service))) return null;
-  if (isStopped(service)) return reasonToStop(state, service, own);
+  if (isStopped(service)) return releaseReasonOnStop(state, service, own);
   if (service.schedule) {
     if (!desired) return { kind: 'run-over' };
-    if (!isWantedIn(state, service, view.slot, own.row.group)) return { kind: 'outdated' };
+    if (!isWantedGeneration(state, service, view.slot, own.row.group)) return { kind: 'outdated' };
   }
   // Keep the record of a finished job of a global service. Otherwise this host would run the job again once
   // it is no longer drained.
@@ -64,9 +64,11 @@ export function reasonToRelease(
   if (!desired && isOfJob && isGlobal(service.spec) && isDrained(state, state.self)) return null;
   if (!desired && isKeptDuringDrain(state, service, own)) return null;
   if (!desired) return isKeptSurplus(state, service, own) ? null : unwantedSlotReason(state, service);
-  if (!isWantedIn(state, service, view.slot, own.row.group)) return replacedByNew(state, service, view, own);
+  if (!isWantedGeneration(state, service, view.slot, own.row.group))
+    return replacedByNew(state, service, view, own);
   // The record stays until the job can run again, since a restore or an undo makes it count again (rule J10).
-  if (isRunUndone(state, service, own.body)) return view.open || view.holder ? { kind: 'taken-over' } : null;
+  if (isRunLostByFailover(state, service, own.body))
+    return view.open || view.holder ? { kind: 'taken-over' } : null;
   const rival = view.holder;
   // The holder has offered the task to this host, and decides itself which of the two stays (rule C41).
   if (rival && offerSuccessor(state, rival) === own) return null;
@@ -95,7 +97,7 @@ function overReplicaLimit(state: State, service: Service, own: ClaimEntry): Task
   if (!service.spec.TaskTemplate.Placement?.MaxReplicas || !isClaimStarting(own.body)) return null;
   if (hasTurnedUnhealthy(own.body) || !hasDisruptionBudget(service)) return null;
   const host = ownCandidateNow(state, ({ body }) => !isHealthy(body));
-  const refusal = filterRefusal(host, taskRequest(service, own.row.id));
+  const refusal = filterRefusal(host, singleTaskRequest(service, own.row.id));
   return refusal?.filter === 'replicas' ? { kind: 'refused', text: refusal.reason } : null;
 }
 
@@ -118,7 +120,8 @@ const isLeaving = (state: State, own: ClaimEntry): boolean =>
  * (rule C28). Bids of older versions end at once.
  */
 function replacedByNew(state: State, service: Service, view: SlotView, own: ClaimEntry): TaskReason | null {
-  const isTooLate = hasNoContainerYet(state, own) && !mayStartIn(state, service, view.slot, own.row.group);
+  const isTooLate =
+    hasNoContainerYet(state, own) && !mayStartGeneration(state, service, view.slot, own.row.group);
   if (isBidding(own.body) || isTooLate) return { kind: 'outdated' };
   if (own.body.finished) return view.holder ? { kind: 'replaced', by: view.holder.row.origin } : null;
   const next = view.holder;
@@ -228,6 +231,8 @@ function drainedAway(state: State, service: Service, view: SlotView, own: ClaimE
   if (isGroupLeaderHere(state, view.slot)) return null;
   // The only host that can take the task may not have been heard yet (rule C3).
   if (!isEverybodyHeard(state)) return null;
-  const others = ableHosts(state, service, view.slot, 'followers').filter(({ host }) => host !== state.self);
+  const others = eligibleHosts(state, service, view.slot, 'followers').filter(
+    ({ host }) => host !== state.self,
+  );
   return others.length === 0 ? { kind: 'drained' } : null;
 }

@@ -3,13 +3,13 @@
  * under way.
  */
 
-import type { ProbeOutcome } from '../../base/input.ts';
+import type { TcpProbeOutcome } from '../../base/input.ts';
 import { splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { OTHER_SITE_CONNECT_MS, startTcpProbe } from '../../membership/verdict/probe.ts';
 import { dialAddressOf } from '../../membership/verdict/reachability.ts';
 import { isAtOtherSite } from '../../membership/verdict/sites.ts';
-import { isOnOverlay } from '../../model/leases.ts';
+import { isAddressInHostBlock } from '../../model/leases.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
 import type { RowEntry } from '../../rows/records/kind.ts';
 
@@ -32,15 +32,15 @@ export function probeRival(state: State, rival: RowEntry<ClaimBody>, claim: stri
   if (isAtOtherSite(state, host)) {
     // Published ports are not open between sites, so the agent answers for a container outside the overlay
     // network.
-    const to = isOnOverlay(state, host, address) ? { address, port: port.target } : at;
+    const to = isAddressInHostBlock(state, host, address) ? { address, port: port.target } : at;
     return startTcpProbe(state, to, OTHER_SITE_CONNECT_MS, target);
   }
   startTcpProbe(state, { address: at.address, port: port.published }, confirmMs, target);
-  if (isOnOverlay(state, host, address))
+  if (isAddressInHostBlock(state, host, address))
     startTcpProbe(state, { address, port: port.target }, confirmMs, target);
 }
 
-export function onRivalProbed(state: State, claim: string, outcome: ProbeOutcome): void {
+export function onRivalProbed(state: State, claim: string, outcome: TcpProbeOutcome): void {
   const { reached } = state.local;
   reached.set(claim, outcome === 'open' || reached.get(claim) === true);
   if (outcome === 'open') state.dirty.slots.add(splitClaimId(claim).slot);

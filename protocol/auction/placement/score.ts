@@ -52,7 +52,7 @@ export const oldTaskBlocksPort = (candidate: Candidate, { ports, slot }: TaskReq
   ports.some((port) => candidate.ports.get(port)?.includes(slot));
 
 /** `emptiest`: the host of the best rank with the fewest tasks. */
-export function scoreOf(candidate: Candidate, item: TaskRequest, emptiest = candidate): number {
+export function candidateScore(candidate: Candidate, item: TaskRequest, emptiest = candidate): number {
   const parts = partsOf(candidate, item, emptiest);
   let value = 0;
   for (const name in parts) value += parts[name]!;

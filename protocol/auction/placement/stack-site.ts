@@ -3,7 +3,7 @@
  * says (rule C61).
  */
 
-import { SITE_LABEL, STACK_SITE_LABEL } from '../../base/formats/labels.ts';
+import { HOST_SITE_LABEL, STACK_SITE_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
@@ -12,11 +12,11 @@ import { presentHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { colocatedServices, colocationLeader } from '../../model/services/groups.ts';
 import { isGlobal, isOneOff, type Service } from '../../model/services/read.ts';
-import { anonymousDatabases } from '../../model/volumes/anonymous.ts';
-import { homesOnOtherHosts, lastFailover, volumeHome } from '../../model/volumes/home.ts';
+import { anonymousDatabaseVolumes } from '../../model/volumes/anonymous.ts';
+import { homesOnOtherHosts, lastFailoverStamp, volumeHome } from '../../model/volumes/home.ts';
 import { hasVolumes, slotVolumes } from '../../model/volumes/of-slot.ts';
-import { equivalentServices } from '../candidates/anti-affinity.ts';
-import { taskRequest } from '../candidates/candidates.ts';
+import { quorumPeerServices } from '../candidates/anti-affinity.ts';
+import { singleTaskRequest } from '../candidates/candidates.ts';
 import { canRunGroup } from '../filters/feasible.ts';
 import type { TaskRequest } from '../filters/filter.ts';
 import { viewSlot } from '../slots/slots.ts';
@@ -27,7 +27,7 @@ export interface VolumeSite {
   site: string;
 }
 
-export const hostsAt = (state: State, site: string): HostId[] =>
+export const hostsAtSite = (state: State, site: string): HostId[] =>
   presentHosts(state).filter((host) => confirmedSiteOf(state, host) === site);
 
 /**
@@ -44,7 +44,7 @@ export function siteNames(state: State): string[] {
 /** Returns the site of `x-shoal.site`, as long as it has a host. */
 export function configuredSite(state: State, { spec }: Service): string | null {
   const site = spec.Labels?.[STACK_SITE_LABEL];
-  return site && hostsAt(state, site).length > 0 ? site : null;
+  return site && hostsAtSite(state, site).length > 0 ? site : null;
 }
 
 const MIN_CLUSTER = 3;
@@ -55,23 +55,25 @@ const MIN_CLUSTER = 3;
  */
 function isLargeCluster(state: State, service: Service): boolean {
   if (!hasVolumes(service) || configuredSite(state, service) !== null) return false;
-  const alike = equivalentServices(state, service);
+  const alike = quorumPeerServices(state, service);
   const members = [service, ...alike].flatMap((one) =>
     one.slots.filter((slot) => hasVolumes(one) && colocationLeader(state, slot) === slot),
   );
-  return members.length >= MIN_CLUSTER && members.length > hostsAt(state, siteNames(state)[0] ?? '').length;
+  return (
+    members.length >= MIN_CLUSTER && members.length > hostsAtSite(state, siteNames(state)[0] ?? '').length
+  );
 }
 
 /** True for a service that is meant to run at all sites. */
 const isEverywhere = (state: State, service: Service): boolean =>
   isGlobal(service.spec) ||
-  taskRequest(service, '').spreadOver.includes(`node.labels.${SITE_LABEL}`) ||
+  singleTaskRequest(service, '').spreadOver.includes(`node.labels.${HOST_SITE_LABEL}`) ||
   isLargeCluster(state, service);
 
 /** True if a host of the site, alive or not, can run the service and those that share its host. */
 function suitsSite(state: State, service: Service, site: string): boolean {
   const group = [service, ...colocatedServices(state, service.slots[0] ?? '')];
-  return hostsAt(state, site).some((host) => canRunGroup(state, host, group));
+  return hostsAtSite(state, site).some((host) => canRunGroup(state, host, group));
 }
 
 function stackOf(state: State, service: Service): Service[] {
@@ -93,7 +95,7 @@ export function stackVolumeSites(state: State, service: Service): VolumeSite[] {
         volume: name,
         host: volumeHome(state, name),
       })),
-      ...anonymousDatabases(state, slot),
+      ...anonymousDatabaseVolumes(state, slot),
     ]);
     if (homes.length > 0 && named !== null && !suitsSite(state, member, named)) return [];
     return homes.flatMap(({ volume, host }) =>
@@ -108,11 +110,13 @@ export function preferredSite(state: State, service: Service): string | null {
   const volumes = stackVolumeSites(state, service);
   const named = configuredSite(state, service);
   const [latest] = volumes.toSorted(
-    (a, b) => lastFailover(state, b.volume) - lastFailover(state, a.volume) || (a.volume < b.volume ? -1 : 1),
+    (a, b) =>
+      lastFailoverStamp(state, b.volume) - lastFailoverStamp(state, a.volume) ||
+      (a.volume < b.volume ? -1 : 1),
   );
   if (!latest) return named ?? siteForNewData(state, stackOf(state, service));
   // The last failover decides. It leaves behind only volumes without a standby, and those matter less.
-  const hasFailedOver = lastFailover(state, latest.volume) > 0;
+  const hasFailedOver = lastFailoverStamp(state, latest.volume) > 0;
   return hasFailedOver || volumes.every(({ site }) => site === latest.site) ? latest.site : named;
 }
 
@@ -135,9 +139,9 @@ export function isBoundToSite(state: State, service: Service, slot: Slot, site: 
   )
     return false;
   if (homesOnOtherHosts(state, service, slot, '').length > 0) return false;
-  const { maxReplicas } = taskRequest(service, slot);
+  const { maxReplicas } = singleTaskRequest(service, slot);
   const isSurplus =
-    maxReplicas > 0 && service.slots.indexOf(slot) >= maxReplicas * hostsAt(state, site).length;
+    maxReplicas > 0 && service.slots.indexOf(slot) >= maxReplicas * hostsAtSite(state, site).length;
   return !isSurplus && users.every((one) => suitsSite(state, one, site));
 }
 

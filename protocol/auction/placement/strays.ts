@@ -9,7 +9,7 @@ import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { confirmedSiteOf } from '../../membership/verdict/sites.ts';
 import type { Service } from '../../model/services/read.ts';
-import { ableHosts } from '../candidates/candidates.ts';
+import { eligibleHosts } from '../candidates/candidates.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { viewSlot } from '../slots/slots.ts';
 import { whyTaskCannotMove } from './misplaced.ts';
@@ -35,7 +35,7 @@ export function strayReplicas(state: State, service: Service, site: string, slot
 
 /** Lists the hosts of a site that could start the task now. */
 export function eligibleHostsAtSite(state: State, service: Service, slot: Slot, site: string): HostId[] {
-  return ableHosts(state, service, slot)
+  return eligibleHosts(state, service, slot)
     .filter((one) => one.site === site && !one.quarantine.has(service.id))
     .map(({ host }) => host);
 }

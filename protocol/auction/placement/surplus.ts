@@ -6,7 +6,7 @@ import { lacksAgentOrEngine } from '../../membership/verdict/endpoints.ts';
 import { clampToPast } from '../../membership/verdict/past.ts';
 import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import { hostState, isDrained } from '../../membership/verdict/view.ts';
-import { allowsDowntime } from '../../model/services/downtime.ts';
+import { changeAllowsDowntime } from '../../model/services/downtime.ts';
 import { containerJoins } from '../../model/services/options/joins.ts';
 import { isGlobal, isStopped, type Service } from '../../model/services/read.ts';
 import { usesHostNetOrDevice } from '../../model/volumes/replacement.ts';
@@ -15,16 +15,17 @@ import { candidatesOf, placementRequest } from '../candidates/candidates.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import type { Candidate } from '../filters/filter.ts';
 import { filterRefusal } from '../filters/index.ts';
-import { slotWaitsFor } from '../slots/dependencies.ts';
+import { awaitedDependencyOfSlot } from '../slots/dependencies.ts';
 import { takesNoRequests } from '../slots/no-requests.ts';
-import { isSpecified, servingClaim, viewSlot } from '../slots/slots.ts';
+import { isSlotSpecified, servingClaim, viewSlot } from '../slots/slots.ts';
 import { disruptionBudget, hasDisruptionBudget } from '../updates/disruption-budget.ts';
 
 /** Returns at most one serving surplus replica for each remaining one that is not ready. */
 export function keptSurplusReplicas(state: State, service: Service): ClaimEntry[] {
   if (isGlobal(service.spec) || isStopped(service) || service.slots.length === 0) return [];
   const surplus = servingSurplus(state, service);
-  if (surplus.length === 0 || !hasDisruptionBudget(service) || allowsDowntime(state, service)) return [];
+  if (surplus.length === 0 || !hasDisruptionBudget(service) || changeAllowsDowntime(state, service))
+    return [];
   // A surplus sidecar belongs to no group, so the container that it has joined may end at any time.
   if (containerJoins(service.spec).length > 0) return [];
   const unready = unreadySlots(state, service, surplus);
@@ -36,7 +37,7 @@ export function keptSurplusReplicas(state: State, service: Service): ClaimEntry[
 /** Lists the surplus replicas that serve on hosts where they can stay, lowest number first. */
 function servingSurplus(state: State, service: Service): ClaimEntry[] {
   const slots = entriesOfService(state.table, service.id)
-    .filter(({ row }) => row.kind === 'claim' && !isSpecified(state, service, row.id))
+    .filter(({ row }) => row.kind === 'claim' && !isSlotSpecified(state, service, row.id))
     .map(({ row }) => row.id);
   return [...new Set(slots)]
     .sort((a, b) => Number(slotIndex(a)) - Number(slotIndex(b)))
@@ -80,7 +81,8 @@ function findObstacle(
   if (neighbour && usesHostNetOrDevice(service)) return neighbour;
   const open = views.filter((view) => view.open).map(({ slot }) => slot);
   // The capacity may be needed by a service that the unready replicas wait for, directly or through others.
-  if (unready.some((slot) => slotWaitsFor(state, service, slot))) open.push(...state.openSlots.keys());
+  if (unready.some((slot) => awaitedDependencyOfSlot(state, service, slot)))
+    open.push(...state.openSlots.keys());
   if (open.length === 0) return undefined;
   const hosts = candidatesOf(state);
   const freed = candidatesOf(state, (claim) => surplus.includes(claim));

@@ -6,14 +6,20 @@ import { liveHosts } from '../../membership/verdict/view.ts';
 import { colocatedSlots } from '../../model/services/groups.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { beginCommandWrites } from '../../model/services/write.ts';
-import { declineHomes, expectsData, volumeExists, volumeHome, writeHome } from '../../model/volumes/home.ts';
+import {
+  declineHomes,
+  mustVolumeExistHere,
+  volumeExists,
+  volumeHome,
+  writeHome,
+} from '../../model/volumes/home.ts';
 import { foldersReadBy, slotVolumes } from '../../model/volumes/of-slot.ts';
 import { hasHostForGroup, taskGroupRequest } from '../candidates/candidates.ts';
 import { staticHostFacts } from '../filters/feasible.ts';
 import type { TaskRequest } from '../filters/filter.ts';
 import { whyInfeasible } from '../filters/index.ts';
 import { meetsRequirements } from './requirements.ts';
-import { tasksMovingWith, tasksTiedToVolume, whyCannotRunAll } from './volume-users.ts';
+import { tasksMovingWith, tasksTiedToVolume, whyCannotRunVolumeTasks } from './volume-users.ts';
 
 /**
  * Gives up the homes of volumes whose task group cannot run here, unless the group has data here. If only a
@@ -27,7 +33,7 @@ export function declineUnfitHomes(state: State, service: Service, slot: Slot): v
   const own = group.flatMap((one) => slotVolumes(state, userOf(one), one.slot).map(({ name }) => name));
   const volumes = [...own, ...foldersReadBy(state, service)];
   const homed = volumes.find((name) => volumeHome(state, name) === state.self);
-  if (homed === undefined || volumes.some((name) => expectsData(state, name))) return;
+  if (homed === undefined || volumes.some((name) => mustVolumeExistHere(state, name))) return;
   const host = staticHostFacts(state, state.self);
   // For followers that are not required, only their constraints and CPU limits count (rule C71).
   const needsOf = (one: TaskRequest): TaskRequest =>
@@ -56,7 +62,7 @@ function nameSuccessor(state: State, volume: string): void {
   const begun = [...state.local.work.values()].map(({ slot }) => slot);
   if (users.some(({ slot, names }) => names.length > 0 && begun.includes(slot))) return;
   const successor = liveHosts(state).find(
-    (host) => host !== state.self && whyCannotRunAll(state, host, users) === null,
+    (host) => host !== state.self && whyCannotRunVolumeTasks(state, host, users) === null,
   );
   if (successor === undefined) return;
   beginCommandWrites(state);

@@ -1,6 +1,6 @@
 /** Finds the tasks that go to another host with a volume, and asks whether that host could run them. */
 
-import { isBindPath, isWithin } from '../../base/formats/folder.ts';
+import { isBindPath, isPathWithin } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
@@ -8,13 +8,18 @@ import { hostName } from '../../membership/verdict/view.ts';
 import { colocatedSlots } from '../../model/services/groups.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { volumeHome } from '../../model/volumes/home.ts';
-import { foldersReadBy, slotVolumes, volumeUsers } from '../../model/volumes/of-slot.ts';
-import { candidatesOf, emptyCandidate, reserveTask, taskRequest } from '../candidates/candidates.ts';
+import { foldersReadBy, servicesUsingVolume, slotVolumes } from '../../model/volumes/of-slot.ts';
+import {
+  addTaskToCandidate,
+  candidatesOf,
+  emptyCandidate,
+  singleTaskRequest,
+} from '../candidates/candidates.ts';
 import type { Candidate } from '../filters/filter.ts';
 import { filterRefusal } from '../filters/index.ts';
 import { servingClaim, specifiedSlots } from '../slots/slots.ts';
 
-export interface VolumeUser {
+export interface VolumeTask {
   service: Service;
   slot: Slot;
   names: string[];
@@ -24,8 +29,8 @@ export interface VolumeUser {
  * Returns the tasks that use this volume, and all tasks that share volumes or a host with them, directly or
  * not.
  */
-export function tasksTiedToVolume(state: State, volume: string): VolumeUser[] {
-  const found = new Map<Slot, VolumeUser>();
+export function tasksTiedToVolume(state: State, volume: string): VolumeTask[] {
+  const found = new Map<Slot, VolumeTask>();
   const names = new Set([volume]);
   const add = (slot: Slot): void => {
     const service = state.services.get(slotService(slot));
@@ -36,7 +41,7 @@ export function tasksTiedToVolume(state: State, volume: string): VolumeUser[] {
   };
   // The loop also visits names that are added meanwhile.
   for (const name of names)
-    for (const service of volumeUsers(state, name))
+    for (const service of servicesUsingVolume(state, name))
       for (const slot of specifiedSlots(state, service))
         if (slotVolumes(state, service, slot).some((each) => each.name === name))
           for (const one of colocatedSlots(state, slot)) add(one);
@@ -47,8 +52,8 @@ export function tasksTiedToVolume(state: State, volume: string): VolumeUser[] {
  * Like `tasksTiedToVolume`, plus the tasks that read one of the folders and all tasks tied to those, since
  * readers follow the writer (rule D6).
  */
-export function tasksMovingWith(state: State, volume: string): VolumeUser[] {
-  const found = new Map<Slot, VolumeUser>();
+export function tasksMovingWith(state: State, volume: string): VolumeTask[] {
+  const found = new Map<Slot, VolumeTask>();
   const names = new Set([volume]);
   for (const name of names)
     for (const user of [...tasksTiedToVolume(state, name), ...readersOf(state, name)]) {
@@ -58,7 +63,7 @@ export function tasksMovingWith(state: State, volume: string): VolumeUser[] {
   return [...found.values()];
 }
 
-function readersOf(state: State, name: string): VolumeUser[] {
+function readersOf(state: State, name: string): VolumeTask[] {
   if (!isBindPath(name)) return [];
   return [...state.services.values()]
     .filter((service) => !isGlobal(service.spec) && foldersReadBy(state, service).includes(name))
@@ -76,10 +81,10 @@ function readersOf(state: State, name: string): VolumeUser[] {
  * Asks the placement filters whether the host could run all these tasks at once, if it had the volumes
  * (rule D21). `arriving`: the folders that a move brings.
  */
-export function whyCannotRunAll(
+export function whyCannotRunVolumeTasks(
   state: State,
   host: HostId,
-  users: readonly VolumeUser[],
+  users: readonly VolumeTask[],
   arriving: readonly string[] = [],
 ): string | null {
   const isMoved = (slot: Slot): boolean => users.some((user) => user.slot === slot);
@@ -91,20 +96,20 @@ export function whyCannotRunAll(
     leaderElsewhere: () => null,
   };
   candidate.lacks = candidate.lacks.filter(
-    (one) => !arriving.some((folder) => isWithin(one, `path:${folder}`)),
+    (one) => !arriving.some((folder) => isPathWithin(one, `path:${folder}`)),
   );
   // The tasks of an earlier move may not have claimed their place yet.
   for (const service of state.services.values())
     for (const slot of isGlobal(service.spec) ? [] : service.slots) {
       const isBound = slotVolumes(state, service, slot).some(({ name }) => volumeHome(state, name) === host);
       if (isBound && !candidate.slots.has(slot) && !servingClaim(state, slot)?.body.finished)
-        reserveTask(candidate, taskRequest(service, slot));
+        addTaskToCandidate(candidate, singleTaskRequest(service, slot));
     }
   for (const { service, slot } of users.filter((user) => !isGlobal(user.service.spec))) {
-    const item = taskRequest(service, slot);
+    const item = singleTaskRequest(service, slot);
     const refusal = filterRefusal(candidate, item);
     if (refusal) return `${service.name} cannot run on ${hostName(state, host)}: ${refusal.reason}`;
-    reserveTask(candidate, item);
+    addTaskToCandidate(candidate, item);
   }
   return null;
 }

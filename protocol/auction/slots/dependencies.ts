@@ -11,7 +11,7 @@ import { type State, scheduleEvaluation } from '../../base/state.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';
 import { clampToPast } from '../../membership/verdict/past.ts';
 import { type Service, stopChangedAt } from '../../model/services/read.ts';
-import { type ClaimBody, highestTermRun, isReleased } from '../../rows/records/claim.ts';
+import { type ClaimBody, highestStartedTerm, isReleased } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
 import { rerunWaitsFor } from './repeats.ts';
@@ -55,7 +55,7 @@ function awaitedByNew(state: State, service: Service): ReasonOf<'waits-for'> | n
   // (rule C27).
   const [first] = service.next && !service.next.spec ? service.next.awaits : [];
   const seen = state.order.releases.get(service.id);
-  if (first && seen !== null && !hasRun(state, service, service.generation))
+  if (first && seen !== null && !hasWantedTaskRun(state, service, service.generation))
     return seen ?? waitsForReason(first);
   const missing = service.dependsOn.find((one) => one.required && !state.order.statuses.has(one.service));
   const leftMs = Math.min(ARRIVAL_MS, clampToPast(state, service.createdAt) + ARRIVAL_MS - state.wall);
@@ -78,7 +78,8 @@ export function awaitedKnownDependency(state: State, service: Service): ReasonOf
     // A version that has run before does not wait for a job that runs again, or that fails in a later
     // release.
     return (
-      one.condition !== 'service_completed_successfully' || !hasRun(state, service, service.generation, true)
+      one.condition !== 'service_completed_successfully' ||
+      !hasWantedTaskRun(state, service, service.generation, true)
     );
   });
   return unmet ? waitsForReason(unmet) : null;
@@ -88,7 +89,7 @@ export function awaitedKnownDependency(state: State, service: Service): ReasonOf
  * Returns true if a task of the service has run and is still wanted. `generation`: only tasks of that one
  * count. `orStopped`: stopped ones count too.
  */
-export const hasRun = (
+export const hasWantedTaskRun = (
   { table }: State,
   service: Service,
   generation?: Generation,
@@ -102,10 +103,10 @@ export const hasRun = (
   );
 
 const isOfStoppedRun = (body: ClaimBody): boolean =>
-  highestTermRun(body) >= 0 && body.reason?.kind === 'stopped';
+  highestStartedTerm(body) >= 0 && body.reason?.kind === 'stopped';
 
 export const countsAsNeverRun = (body: ClaimBody): boolean =>
-  highestTermRun(body) < 0 || ['scaled-down', 'stopped', 'run-over'].includes(body.reason?.kind ?? '');
+  highestStartedTerm(body) < 0 || ['scaled-down', 'stopped', 'run-over'].includes(body.reason?.kind ?? '');
 
 export const waitsForReason = ({
   service,
@@ -133,7 +134,11 @@ const isNewTask = (state: State, service: Service, slot: Slot): boolean =>
   );
 
 /** Returns the dependency that keeps hosts from bidding for this slot, or null. */
-export function slotWaitsFor(state: State, service: Service, slot: Slot): ReasonOf<'waits-for'> | null {
+export function awaitedDependencyOfSlot(
+  state: State,
+  service: Service,
+  slot: Slot,
+): ReasonOf<'waits-for'> | null {
   if (service.dependsOn.length === 0) return null;
   const awaited = rerunWaitsFor(state, service, slot);
   if (awaited) return waitsForReason(awaited);

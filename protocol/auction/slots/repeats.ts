@@ -7,14 +7,14 @@ import type { Dependency } from '../../base/contract/services.ts';
 import type { Slot } from '../../base/slot.ts';
 import { type State, scheduleEvaluation } from '../../base/state.ts';
 import { type Service, serviceIdOf } from '../../model/services/read.ts';
-import { lastFailover, volumeHome } from '../../model/volumes/home.ts';
+import { lastFailoverStamp, volumeHome } from '../../model/volumes/home.ts';
 import { writtenVolumesOf } from '../../model/volumes/of-slot.ts';
 import { type JobRerunOrder, rerunOrderOf } from '../../model/volumes/repeat.ts';
 import { mustInstallStandby } from '../../model/volumes/volume-failover.ts';
 import { hasWon, isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { claimStatus } from '../claims/status.ts';
-import { wantedClaims } from './rollout-rows.ts';
+import { wantedVersionClaims } from './rollout-rows.ts';
 
 const LOOK_AGAIN_MS = 1_000;
 
@@ -44,7 +44,9 @@ export const slotsThatWrite = (state: State, service: Service, volume: string): 
 /** Returns the order to run the job again after a failover, if this slot has not carried it out yet. */
 export function dueJobRerun(state: State, job: Service, slot: Slot): JobRerunOrder | undefined {
   const repeat = rerunOrderOf(state, job);
-  return repeat && !wantedClaims(state, job, slot).some(({ body }) => body.finished) ? repeat : undefined;
+  return repeat && !wantedVersionClaims(state, job, slot).some(({ body }) => body.finished)
+    ? repeat
+    : undefined;
 }
 
 export function rerunWaitsFor(state: State, job: Service, slot: Slot): Dependency | undefined {
@@ -74,7 +76,7 @@ function isOnNewData(
   if (dependency.condition === 'service_completed_successfully') return true;
   const home = volumeHome(state, volume);
   const isInstalled =
-    home !== null && lastFailover(state, volume) >= stamp && !mustInstallStandby(state, volume, home);
+    home !== null && lastFailoverStamp(state, volume) >= stamp && !mustInstallStandby(state, volume, home);
   const isReady = (slot: Slot): boolean =>
     entriesOf(state.table, 'claim', slot).some((claim) => {
       const { finished } = claim.body;

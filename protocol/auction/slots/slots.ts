@@ -14,10 +14,10 @@ import { hostAttributes } from '../../model/services/constraints/describe.ts';
 import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import { isGlobal, isStopped, type Service } from '../../model/services/read.ts';
 import { runsOnOutdatedCopy } from '../../model/volumes/home.ts';
-import { isRunUndone } from '../../model/volumes/repeat.ts';
+import { isRunLostByFailover } from '../../model/volumes/repeat.ts';
 import {
   hasWon,
-  highestTermRun,
+  highestStartedTerm,
   isClaimStarting,
   isHealthy,
   isReleased,
@@ -28,9 +28,14 @@ import { entriesOf } from '../../rows/records/table.ts';
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
 import { claimStatus, isClaimAwaited, isDnsLastResort } from '../claims/status.ts';
 import { hasTurnedUnhealthy } from '../claims/unhealthy.ts';
-import { slotWaitsFor } from './dependencies.ts';
+import { awaitedDependencyOfSlot } from './dependencies.ts';
 import { isRunningJob } from './one-off.ts';
-import { isInFailingRelease, isWantedIn, rolloutAllows, wantedClaims } from './rollout-rows.ts';
+import {
+  isInFailingRelease,
+  isWantedGeneration,
+  rolloutAllows,
+  wantedVersionClaims,
+} from './rollout-rows.ts';
 import { hasLeaderMovedAway } from './together.ts';
 
 export interface SlotView {
@@ -80,18 +85,18 @@ export const slotsWhenStarted = (state: State, service: Service): readonly Slot[
   (service.schedule ? desiredSlots : specifiedSlots)(state, service);
 
 /** Returns the task of a scheduled job that is wanted in this slot now. */
-export function dueTaskIn(state: State, service: Service, slot: Slot): DueTask | undefined {
-  if (!service.schedule || isStopped(service) || !isSpecified(state, service, slot)) return undefined;
+export function dueScheduledTask(state: State, service: Service, slot: Slot): DueTask | undefined {
+  if (!service.schedule || isStopped(service) || !isSlotSpecified(state, service, slot)) return undefined;
   const slots = isGlobal(service.spec) ? [slot] : service.slots;
   return dueJobTasks(state, service, slots).find((task) => task.slot === slot);
 }
 
-export const isDesired = (state: State, service: Service, slot: Slot): boolean =>
+export const isSlotDesired = (state: State, service: Service, slot: Slot): boolean =>
   service.schedule
-    ? dueTaskIn(state, service, slot) !== undefined
-    : !isStopped(service) && isSpecified(state, service, slot);
+    ? dueScheduledTask(state, service, slot) !== undefined
+    : !isStopped(service) && isSlotSpecified(state, service, slot);
 
-export function isSpecified(state: State, service: Service, slot: Slot): boolean {
+export function isSlotSpecified(state: State, service: Service, slot: Slot): boolean {
   const index = slotIndex(slot);
   if (isGlobal(service.spec)) return liveHosts(state).includes(index) && isGlobalHost(state, service, index);
   const number = Number(index);
@@ -123,9 +128,9 @@ export function viewSlot(state: State, service: Service, slot: Slot): SlotView {
     const { row, body } = entry;
     const { counts, opensAt } = claimStatus(state, entry);
     const isRunning = hasWon(body);
-    const isCurrent = isWantedIn(state, service, slot, row.group);
-    if (isCurrent) highestTerm = Math.max(highestTerm, highestTermRun(body));
-    if (isCurrent && isRunUndone(state, service, body)) continue;
+    const isCurrent = isWantedGeneration(state, service, slot, row.group);
+    if (isCurrent) highestTerm = Math.max(highestTerm, highestStartedTerm(body));
+    if (isCurrent && isRunLostByFailover(state, service, body)) continue;
     if (!isRunning && state.openSlots.get(slot)?.expired?.includes(row)) continue;
     if (!counts) blocked ||= isRunning && state.now < opensAt;
     else if (isDrained(state, row.origin)) {
@@ -153,13 +158,14 @@ export function viewSlot(state: State, service: Service, slot: Slot): SlotView {
   const open = holder === undefined && !blocked && allowed && !isRunBegun(state, service, slot);
   const isWaiting =
     open &&
-    (slotWaitsFor(state, service, slot) !== null || leaving.some(({ body }) => isRunningJob(service, body)));
+    (awaitedDependencyOfSlot(state, service, slot) !== null ||
+      leaving.some(({ body }) => isRunningJob(service, body)));
   return { slot, current, holder, older, leaving, blocked, nextTerm, open: open && !isWaiting };
 }
 
 /** A task of a scheduled job begins once, whatever becomes of its claim (rule J1). */
 const isRunBegun = (state: State, service: Service, slot: Slot): boolean =>
-  dueTaskIn(state, service, slot)?.stage === 'running';
+  dueScheduledTask(state, service, slot)?.stage === 'running';
 
 const leavesForShutdown = (state: State, service: Service, { row, body }: ClaimEntry): boolean =>
   isShuttingDown(state, row.origin) && !body.finished && !isGlobal(service.spec);
@@ -195,7 +201,7 @@ export function servingClaim(state: State, slot: Slot): ClaimEntry | undefined {
  * Returns the best claim of the slot whose container runs but is not healthy (rule N11). One that was healthy
  * before comes first (rule C54).
  */
-export const startingClaim = (state: State, slot: Slot): ClaimEntry | undefined =>
+export const runningUnreadyClaim = (state: State, slot: Slot): ClaimEntry | undefined =>
   entriesOf(state.table, 'claim', slot)
     .filter(({ body }) => isClaimStarting(body) && body.container !== null && !body.finished)
     .filter((entry) => claimStatus(state, entry).serves)
@@ -208,7 +214,7 @@ export const startingClaim = (state: State, slot: Slot): ClaimEntry | undefined 
  * Returns the claim of the slot whose container is healthy, or else one that has been healthy and still runs.
  */
 export function onceHealthyClaim(state: State, slot: Slot): ClaimEntry | undefined {
-  const other = startingClaim(state, slot);
+  const other = runningUnreadyClaim(state, slot);
   return servingClaim(state, slot) ?? (other && hasTurnedUnhealthy(other.body) ? other : undefined);
 }
 
@@ -238,7 +244,7 @@ const isServing = (state: State, entry: ClaimEntry): boolean =>
 /** Returns all claims of the wanted version that run on hosts which are there. */
 export const runningClaims = (state: State, service: Service): ClaimEntry[] =>
   desiredSlots(state, service).flatMap((slot) =>
-    wantedClaims(state, service, slot).filter(
+    wantedVersionClaims(state, service, slot).filter(
       (entry) => hasWon(entry.body) && claimStatus(state, entry).counts,
     ),
   );

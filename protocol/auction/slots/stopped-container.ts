@@ -5,12 +5,17 @@ import { STOP_MODES } from '../../base/formats/stop.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Service } from '../../model/services/read.ts';
-import { type ClaimBody, isReleased, MAX_CLAIM_TERM, NO_CONTAINER_FIELDS } from '../../rows/records/claim.ts';
+import {
+  CLAIM_WITHOUT_CONTAINER,
+  type ClaimBody,
+  isReleased,
+  MAX_CLAIM_TERM,
+} from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { updateClaim } from '../claims/write.ts';
-import { isWantedIn } from './rollout-rows.ts';
-import { isSpecified, type SlotView } from './slots.ts';
+import { isWantedGeneration } from './rollout-rows.ts';
+import { isSlotSpecified, type SlotView } from './slots.ts';
 
 const nextTurn = ({ table }: State, slot: Slot): number =>
   1 +
@@ -36,7 +41,8 @@ export function stoppedContainerClaim(state: State, service: Service, slot: Slot
     claims.every(({ body }) => (body.kept?.turn ?? 0) <= turn && (body.resumed?.turn ?? 0) < turn);
   return claims
     .filter(
-      ({ row, body }) => body.kept && isLatest(body.kept.turn) && isWantedIn(state, service, slot, row.group),
+      ({ row, body }) =>
+        body.kept && isLatest(body.kept.turn) && isWantedGeneration(state, service, slot, row.group),
     )
     .sort((a, b) => (a.row.origin < b.row.origin ? -1 : 1))[0];
 }
@@ -49,10 +55,10 @@ export function dropStoppedRecords(state: State, service: Service, { slot, holde
   for (const entry of entriesOf(state.table, 'claim', slot)) {
     if (!entry.body.kept || entry.row.origin !== state.self) continue;
     const stop = service.spec.Labels?.[STOPPED_LABEL] ?? STOP_MODES.kept;
-    const isWanted = stop === STOP_MODES.kept && !service.schedule && isSpecified(state, service, slot);
+    const isWanted = stop === STOP_MODES.kept && !service.schedule && isSlotSpecified(state, service, slot);
     const runsElsewhere = holder?.body.container && holder.row.origin !== state.self;
     const isRemoved = stop === STOP_MODES.removed && isReleased(entry.body);
-    if (isRemoved) updateClaim(state, entry, { ...NO_CONTAINER_FIELDS, kept: undefined });
+    if (isRemoved) updateClaim(state, entry, { ...CLAIM_WITHOUT_CONTAINER, kept: undefined });
     else if (!isWanted || runsElsewhere || stoppedContainerClaim(state, service, slot) !== entry)
       updateClaim(state, entry, { kept: undefined });
   }

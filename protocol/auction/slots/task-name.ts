@@ -14,7 +14,10 @@ export function taskName(state: State, slot: Slot): string {
 }
 
 /** Returns the task's names for any event about a slot. */
-export function taskFields(state: State, slot: Slot): Pick<EventDraft, 'task' | 'service' | 'serviceId'> {
+export function taskEventFields(
+  state: State,
+  slot: Slot,
+): Pick<EventDraft, 'task' | 'service' | 'serviceId'> {
   const serviceId = slotService(slot);
   const service = state.services.get(serviceId)?.name ?? serviceId;
   return { task: taskName(state, slot), service, serviceId };

@@ -6,7 +6,7 @@ import { hash32 } from '../../base/random.ts';
 import { emit, log, type State } from '../../base/state.ts';
 import { hlcWall } from '../../base/time.ts';
 import { emitEvent } from '../../membership/verdict/mesh-event.ts';
-import { dateAbandonedCopy, undatedAbandonedCopies } from '../../model/volumes/abandoned.ts';
+import { recordAbandonedLastWrite, undatedAbandonedCopies } from '../../model/volumes/abandoned.ts';
 import {
   recordedFailovers,
   recordSetAside,
@@ -15,7 +15,7 @@ import {
 } from '../../model/volumes/aside.ts';
 import {
   isCopySuperseded,
-  lastFailover,
+  lastFailoverStamp,
   ownCopy,
   recordCopyGone,
   volumeHome,
@@ -26,7 +26,7 @@ import { copyVolumeHostnames } from '../../model/volumes/hostnames.ts';
 import { slotVolumes } from '../../model/volumes/of-slot.ts';
 import { formerPrimary, mustInstallStandby } from '../../model/volumes/volume-failover.ts';
 import type { SetAsideInfo } from '../../rows/records/copy.ts';
-import { isMounted, ownQuiesceMark } from './final.ts';
+import { isVolumeMountedHere, ownFinalMark } from './final.ts';
 import { isHomeConfirmed } from './lease.ts';
 import { primaryCopyOf, volumeSetOf } from './sets.ts';
 import { noteStoredStandbys, standbyDisposal } from './standby-host.ts';
@@ -53,12 +53,12 @@ export function beginStandbyAction(state: State, action: StandbyAction): void {
 }
 
 /** Has the agent look up the last write of an abandoned copy, once the tasks on it have ended (rule D5). */
-export function dateAbandonedCopies(state: State): void {
+export function askLastWriteOfAbandoned(state: State): void {
   const { local, standbys } = state;
   const isAble = local.isReady && local.nextEpoch === null && local.engine !== null && local.hasInventory;
   if (!isAble || standbys.actions.size > 0) return;
   const due = undatedAbandonedCopies(state).find(
-    ({ volume }) => mayTryStandbyAction(state, volume) && !isMounted(state, volume),
+    ({ volume }) => mayTryStandbyAction(state, volume) && !isVolumeMountedHere(state, volume),
   );
   if (due) beginStandbyAction(state, { do: 'date', volume: due.volume });
 }
@@ -81,7 +81,7 @@ function nameForFormerData(state: State, volume: string): string {
 }
 
 export function dueStandbyAction(state: State, volume: string): StandbyAction | null {
-  const failover = lastFailover(state, volume);
+  const failover = lastFailoverStamp(state, volume);
   const aside = (): string => nameForFormerData(state, volume);
   if (mustInstallStandby(state, volume)) {
     const { awaitsLease, fromAside } = latestHomeRow(state.table, volume) ?? {};
@@ -102,7 +102,7 @@ export function dueStandbyAction(state: State, volume: string): StandbyAction | 
   }
   // The data stays in its place until the standby is installed, so that `volume use` can still go back to it.
   const isReplaced = primaryCopyOf(state, volume) !== null || volumeHome(state, volume) === null;
-  if (isCopySuperseded(state, volume, state.self) && isReplaced && !isMounted(state, volume))
+  if (isCopySuperseded(state, volume, state.self) && isReplaced && !isVolumeMountedHere(state, volume))
     return { do: 'set-aside', volume, as: aside() };
   const held = state.standbys.held?.get(volume);
   const fate = held && standbyDisposal(state, held);
@@ -133,18 +133,18 @@ function formerData(state: State, of: string, writtenAt = 0): SetAsideInfo {
     return {
       of,
       kind: 'copy',
-      at: writtenAt || (ownCopy(state, of)?.since ?? hlcWall(lastFailover(state, of))),
+      at: writtenAt || (ownCopy(state, of)?.since ?? hlcWall(lastFailoverStamp(state, of))),
     };
   // After a loss of power the times of files may lack the last seconds.
   let at = Math.max(writtenAt, state.standbys.leases.ranUntil.get(of) ?? taken?.until ?? 0);
   if (taken?.finalMark !== undefined) {
     const syncedAt = taken.until ?? 0;
-    const isUntouched = ownQuiesceMark(state, of) === taken.finalMark && writtenAt <= syncedAt;
+    const isUntouched = ownFinalMark(state, of) === taken.finalMark && writtenAt <= syncedAt;
     // The failover becomes a problem only if the time is in a later second than the reported one, so add a
     // second (rule D43).
     at = isUntouched ? syncedAt : Math.max(at, syncedAt + 1_000);
   }
-  return { of, kind: 'owner', at, takeover: taken?.stamp ?? lastFailover(state, of) };
+  return { of, kind: 'owner', at, takeover: taken?.stamp ?? lastFailoverStamp(state, of) };
 }
 
 function describe(
@@ -192,7 +192,7 @@ function finish(state: State, action: StandbyAction, result: unknown): void {
   if (action.do === 'follow') return noteStoredStandbys(state, result as LocalStandby[]);
   const { volume } = action;
   const { isKept, writtenAt } = (result ?? {}) as { isKept?: boolean; writtenAt?: number };
-  if (action.do === 'date') return dateAbandonedCopy(state, volume, writtenAt ?? 0);
+  if (action.do === 'date') return recordAbandonedLastWrite(state, volume, writtenAt ?? 0);
   const aside = describe(state, action, writtenAt);
   if (action.do === 'install') {
     if (isKept) tellAside(state, action.aside, aside);

@@ -8,12 +8,12 @@ import { formatInterval } from '../../base/formats/auto-update.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Command } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
-import { shorten } from '../../base/text/shorten.ts';
+import { elideMiddle } from '../../base/text/shorten.ts';
 import { refuseWhileTooOld } from '../../membership/verdict/level.ts';
 import { hostName, hostState, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
 import { isFailure } from '../../model/services/find.ts';
 import { volumeHome } from '../../model/volumes/home.ts';
-import { isUndoneStandby, standbyPlan, standbysOf } from '../../model/volumes/standbys.ts';
+import { hasDiscardedWrites, standbyPlan, standbysOf } from '../../model/volumes/standbys.ts';
 import { MAX_STANDBY_TEXT } from '../../rows/records/standby.ts';
 import { checkStandbyImages } from './images.ts';
 import { haveOtherLeasesExpired } from './lease.ts';
@@ -65,7 +65,10 @@ export function failOverIfDue(state: State, carryOut: FailoverExecutor): void {
   }
 }
 
-const barred = (why: string): FailoverRefusal => ({ waits: shorten(why, MAX_STANDBY_TEXT), isDue: false });
+const barred = (why: string): FailoverRefusal => ({
+  waits: elideMiddle(why, MAX_STANDBY_TEXT),
+  isDue: false,
+});
 const due = (why: string): FailoverRefusal => ({ ...barred(why), isDue: true });
 
 function whyNotYet(
@@ -87,7 +90,7 @@ function whyNotYet(
   const turn = ranked.findIndex(({ host }) => host === self);
   if ((ranked[turn]?.lostMs ?? Number.POSITIVE_INFINITY) > maxAgeMs)
     return barred(`the copy is older than max_age (${formatInterval(maxAgeMs)})`);
-  if (ranked[turn] && isUndoneStandby(state, volume, ranked[turn]))
+  if (ranked[turn] && hasDiscardedWrites(state, volume, ranked[turn]))
     return barred('the copy has the data that an undo has given up');
   const fault = ranked[turn]?.fault;
   if (fault !== undefined) return barred(fault);

@@ -13,7 +13,7 @@ import { standbysOf } from '../../model/volumes/standbys.ts';
 import { emptyCandidate } from '../candidates/candidates.ts';
 import { hostNeedsOf } from '../filters/feasible.ts';
 import { whyInfeasible } from '../filters/index.ts';
-import { whyCannotRunAll } from '../placement/volume-users.ts';
+import { whyCannotRunVolumeTasks } from '../placement/volume-users.ts';
 import type { VolumeSet } from './sets.ts';
 
 /**
@@ -76,7 +76,7 @@ export function chooseStandbyHosts(
   // (rule F8).
   const staysNear = isFenced === true && 2 * others.filter(isApart).length === others.length + 1;
   const isAtBestSite = (host: HostId): boolean => (staysNear ? !isApart(host) : isApart(host));
-  const hasRoom = (host: HostId): boolean => whyCannotRunAll(state, host, set.users) === null;
+  const hasRoom = (host: HostId): boolean => whyCannotRunVolumeTasks(state, host, set.users) === null;
   const areGood = staying.length === copies && staying.every((host) => isReady(host) && canDecide(host));
   if (areGood && (!hasSites(state) || staying.some(isAtBestSite))) return staying;
   const able = others.filter((host) => staying.includes(host) || (isReady(host) && isFit(host)));

@@ -12,15 +12,15 @@ import { hostArgument, hostBody, hostName, hostState, liveHosts } from '../../me
 import { findHost, isFailure } from '../../model/services/find.ts';
 import { isStopped } from '../../model/services/read.ts';
 import { forgetVolumeAdvice, isHostGone } from '../../model/volumes/advice.ts';
-import { anonymousDatabases } from '../../model/volumes/anonymous.ts';
+import { anonymousDatabaseVolumes } from '../../model/volumes/anonymous.ts';
 import { recordFailover } from '../../model/volumes/aside.ts';
 import { failoverArgOfVolume, failoverCommand } from '../../model/volumes/failover-name.ts';
 import { fenceSuccessors, isFencedAgainst } from '../../model/volumes/fenced.ts';
 import { handoverWriteRisk, whyTwoWriters, writingServiceOf } from '../../model/volumes/handover.ts';
-import { lastFailover, volumeExists, volumeHome, writeHome } from '../../model/volumes/home.ts';
+import { lastFailoverStamp, volumeExists, volumeHome, writeHome } from '../../model/volumes/home.ts';
 import { isLostHost, lostWritesText, standbysOf } from '../../model/volumes/standbys.ts';
 import { writeFailover } from '../../model/volumes/volume-failover.ts';
-import { whyCannotRunAll } from '../placement/volume-users.ts';
+import { whyCannotRunVolumeTasks } from '../placement/volume-users.ts';
 import { haveOtherLeasesExpired } from './lease.ts';
 import { orderJobReruns } from './repeat-jobs.ts';
 import { isTaskHealthyOn, primaryCopyOf, type VolumeSet, volumeSetOf } from './sets.ts';
@@ -129,7 +129,7 @@ export function writeFailovers(
     const about = { stack: failoverArgOfVolume(state, volume), isUndo: how?.fromAside !== undefined };
     return {
       volume,
-      stamp: lastFailover(state, volume),
+      stamp: lastFailoverStamp(state, volume),
       from: hostName(state, fromId),
       fromId,
       ...span,
@@ -240,9 +240,9 @@ export function whyNoFailover(state: State, set: VolumeSet, volume: string, host
     return `the tasks that use ${volume} also need ${one}, and ${hostName(state, host)} has no standby copy of it: \`shoal volume forget ${one} --host ${hostArgument(state, home)}\` lets that volume start empty`;
   }
   const [database] = set.users
-    .flatMap(({ slot }) => anonymousDatabases(state, slot))
+    .flatMap(({ slot }) => anonymousDatabaseVolumes(state, slot))
     .filter((one) => one.host !== host);
   if (database)
     return `${database.task} keeps its database in ${database.path}, which is an anonymous volume and has no standby: ${forgetVolumeAdvice(state, database.volume, database.host)}`;
-  return whyCannotRunAll(state, host, set.users);
+  return whyCannotRunVolumeTasks(state, host, set.users);
 }

@@ -21,7 +21,7 @@ import { slotVolumeNames } from '../../model/volumes/of-slot.ts';
 import { isLostHost, standbyPlan, standbyRow } from '../../model/volumes/standbys.ts';
 import { isOnSupersededData, mustInstallStandby } from '../../model/volumes/volume-failover.ts';
 import type { StandbyPlan } from '../../rows/records/standby.ts';
-import { askForLeases, failoverHosts, hasLease, mayRunUnderLease } from './lease.ts';
+import { askForVolumeLeases, autoFailoverHosts, hasVolumeLease, mayRunUnderLease } from './lease.ts';
 import { volumeSetOf } from './sets.ts';
 import { volumesWithStandbyRows } from './write.ts';
 
@@ -57,8 +57,8 @@ function isChosenAgain(state: State, volume: string): boolean {
 
 function nextSuccessors(state: State, volume: string, isChosen: boolean): HostId[] {
   const possible = possibleSuccessors(state, volume);
-  if (hasLease(state, volume, possible)) return possible;
-  return isChosen ? [] : failoverHosts(state, volume);
+  if (hasVolumeLease(state, volume, possible)) return possible;
+  return isChosen ? [] : autoFailoverHosts(state, volume);
 }
 
 /**
@@ -73,7 +73,7 @@ export function plannedFences(
 ): StandbyPlan['fence'][] {
   const isChosen = volumes.some((volume) => isChosenAgain(state, volume));
   return volumes.map((volume) => {
-    const mayChange = isChosen || hasLease(state, volume);
+    const mayChange = isChosen || hasVolumeLease(state, volume);
     if (!mayChange) return ownFence(state, volume);
     if (!isWanted) return undefined;
     return { heirs: nextSuccessors(state, volume, isChosen), home: homeChosenAt(state, volume) };
@@ -109,9 +109,9 @@ export function isFrozen(state: State, container: ObservedContainer): boolean {
 
 /** Returns why the tasks with these volumes must not run, or null. */
 export function whyNoVolumeLease(state: State, volumes: readonly string[]): string | null {
-  const volume = volumes.find((one) => !hasLease(state, one));
+  const volume = volumes.find((one) => !hasVolumeLease(state, one));
   if (volume === undefined) return null;
-  const heirs = failoverHosts(state, volume).map((host) => hostName(state, host));
+  const heirs = autoFailoverHosts(state, volume).map((host) => hostName(state, host));
   const use = `\`${failoverCommand(state, volume)} --force\``;
   return `${hostName(state, state.self)} has fenced ${volume}, since it can reach neither a majority of the hosts nor ${heirs.join(' and ')}, which may take over: wait for them. Only if you know that they are off, resume its tasks with ${use}`;
 }
@@ -147,9 +147,9 @@ function requestLeases(state: State): void {
   for (const volume of volumesWithStandbyRows(state)) {
     if (wantsFirstLease(state, volume)) wanted.push(volume);
     else if (ownFence(state, volume))
-      owned.set(volume, [...failoverHosts(state, volume), ...possibleSuccessors(state, volume)]);
+      owned.set(volume, [...autoFailoverHosts(state, volume), ...possibleSuccessors(state, volume)]);
   }
-  askForLeases(state, owned, wanted);
+  askForVolumeLeases(state, owned, wanted);
 }
 
 function forgetStoppedContainers({ local, standbys }: State): void {
@@ -184,7 +184,7 @@ function decide(state: State, container: ObservedContainer): Decision {
 function mayThaw(state: State, volumes: readonly string[]): boolean {
   // A task whose service was removed has no volumes any more. It stays frozen until it is killed.
   if (volumes.length === 0) return false;
-  return volumes.every((volume) => volumeHome(state, volume) === state.self && hasLease(state, volume));
+  return volumes.every((volume) => volumeHome(state, volume) === state.self && hasVolumeLease(state, volume));
 }
 
 const mayKeepRunning = (state: State, volumes: readonly string[]): boolean =>
@@ -260,7 +260,7 @@ export function enforceFences(state: State): ObservedContainer[] {
  * Freezes the containers whose lease has ended while the loop waits for its store, and so takes no step. The
  * returned effects need no write. An earlier freeze is repeated, since it may be waiting for the store too.
  */
-export function freezeWhileStalled(waiting: State, now: Millis, wall: Millis): Effect[] {
+export function fenceWhileStalled(waiting: State, now: Millis, wall: Millis): Effect[] {
   if (!waiting.table.kinds.get('standby')?.size) return [];
   // The core's own clock stays, so that its next step still notices how long it has waited.
   const state: State = { ...waiting, now, wall, out: { ...waiting.out, effects: [] } };

@@ -11,14 +11,14 @@ import { isDrained, liveHosts } from '../../membership/verdict/view.ts';
 import { isCopySuperseded, volumeHome } from '../../model/volumes/home.ts';
 import { slotVolumeNames } from '../../model/volumes/of-slot.ts';
 import { standbyPlan, standbyRow, standbysOf } from '../../model/volumes/standbys.ts';
-import { hasLease } from './lease.ts';
+import { hasVolumeLease } from './lease.ts';
 import { volumesWithStandbyRows, writeStandbyRow } from './write.ts';
 
-export const ownQuiesceMark = (state: State, volume: string): number | undefined =>
+export const ownFinalMark = (state: State, volume: string): number | undefined =>
   standbyRow(state, volume, state.self)?.finalMark;
 
 /** True if a container of a task with this volume runs here, or is about to. */
-export function isMounted(state: State, volume: string): boolean {
+export function isVolumeMountedHere(state: State, volume: string): boolean {
   const { containers, work } = state.local;
   const slots = [
     ...[...containers.values()].flatMap((seen) =>
@@ -30,31 +30,31 @@ export function isMounted(state: State, volume: string): boolean {
 }
 
 /** Call this before a container of the slot starts. */
-export function dropQuiesceMarks(state: State, slot: Slot): void {
+export function dropFinalMarks(state: State, slot: Slot): void {
   if (!state.table.kinds.get('standby')?.size) return;
   for (const volume of slotVolumeNames(state, slot)) {
-    if (ownQuiesceMark(state, volume) !== undefined) writeStandbyRow(state, volume, { finalMark: undefined });
+    if (ownFinalMark(state, volume) !== undefined) writeStandbyRow(state, volume, { finalMark: undefined });
   }
 }
 
-export function reviewQuiesceMarks(state: State): void {
+export function reviewFinalMarks(state: State): void {
   if (state.local.engine === null || !state.local.hasInventory) return;
   for (const volume of volumesWithStandbyRows(state)) {
     const finalMark = nextMark(state, volume);
-    if (finalMark !== ownQuiesceMark(state, volume)) writeStandbyRow(state, volume, { finalMark });
+    if (finalMark !== ownFinalMark(state, volume)) writeStandbyRow(state, volume, { finalMark });
   }
 }
 
 function nextMark(state: State, volume: string): number | undefined {
-  const mark = ownQuiesceMark(state, volume);
+  const mark = ownFinalMark(state, volume);
   const isLeaving = isDrained(state, state.self) || isStoppingAllTasks(state);
-  if ((mark === undefined && !isLeaving) || isMounted(state, volume)) return undefined;
+  if ((mark === undefined && !isLeaving) || isVolumeMountedHere(state, volume)) return undefined;
   // A former primary needs its mark until it has set its data aside (rule D43).
   if (volumeHome(state, volume) !== state.self)
     return isCopySuperseded(state, volume, state.self) ? mark : undefined;
   if (isLeaving) return mark ?? integerWallMs(state);
   // A primary without a lease may not have heard of a failover yet.
-  return hasLease(state, volume) ? undefined : mark;
+  return hasVolumeLease(state, volume) ? undefined : mark;
 }
 
 /**

@@ -1,10 +1,10 @@
 /** Keeps the images of a standby's tasks on its host, so that a failover needs no registry (rule F2). */
 
 import type { State } from '../../base/state.ts';
-import { shorten } from '../../base/text/shorten.ts';
+import { elideMiddle } from '../../base/text/shorten.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import { MAX_STANDBY_TEXT } from '../../rows/records/standby.ts';
-import { ensureImagePull, pullOf, wasImageJustSeen } from '../images/pull.ts';
+import { ensureImagePull, pullOpOf, wasImageJustSeen } from '../images/pull.ts';
 import { volumeSetOf } from './sets.ts';
 
 /** Docker's prune deletes an image that no container uses, so a standby host looks again after this time. */
@@ -20,7 +20,7 @@ export function pullStandbyImages(state: State, volume: string): string | undefi
   const faults = volumeSetOf(state, volume).users.flatMap(({ service }) => {
     const image = service.spec.TaskTemplate.ContainerSpec.Image;
     const { at = Number.NEGATIVE_INFINITY, error = null } = pulls.get(image) ?? {};
-    const everyMs = pullOf(service.spec).policy === 'always' ? PULL_EVERY_MS : LOOK_EVERY_MS;
+    const everyMs = pullOpOf(service.spec).policy === 'always' ? PULL_EVERY_MS : LOOK_EVERY_MS;
     if (
       state.local.engine !== null &&
       !state.local.fetching.has(image) &&
@@ -32,7 +32,7 @@ export function pullStandbyImages(state: State, volume: string): string | undefi
     const here = hostName(state, state.self);
     return error === null
       ? []
-      : shorten(`${here} cannot get the image of ${service.name}: ${error}`, MAX_STANDBY_TEXT);
+      : elideMiddle(`${here} cannot get the image of ${service.name}: ${error}`, MAX_STANDBY_TEXT);
   });
   return faults[0];
 }

@@ -16,8 +16,8 @@ import type { StandbyPlan } from '../../rows/records/standby.ts';
 import { whyTooFewStandbys } from './choose.ts';
 import {
   allVolumesWantingStandby,
-  lateAfterMs,
   primaryCopyOf,
+  standbyLateAfterMs,
   type VolumeSet,
   volumeSetsOf,
 } from './sets.ts';
@@ -38,7 +38,7 @@ export function volumesWithStandby(state: State): string[] {
 }
 
 /** Null: the volume has no standby, and is not to have one. */
-export function standbyOf(state: State, volume: string): StandbyInfo | null {
+export function standbyInfoOf(state: State, volume: string): StandbyInfo | null {
   const held = standbysOf(state, volume);
   if (held.length === 0 && allVolumesWantingStandby(state).length === 0) return null;
   const set = jointlySyncedSet(state, volume);
@@ -63,7 +63,7 @@ export function standbyOf(state: State, volume: string): StandbyInfo | null {
   if (!settings || !isHeard) return { ...about, isLate: false, why: null };
   const why = whyBehind(state, set, primary, plan);
   const graceMs = Math.min(
-    lateAfterMs(settings.everyMs),
+    standbyLateAfterMs(settings.everyMs),
     why === null ? Number.POSITIVE_INFINITY : HINDERED_MS,
   );
   const isDue = plan !== null && Math.abs(state.wall - plan.since) >= graceMs;

@@ -3,7 +3,7 @@
  * (rule F8).
  */
 import type { HostId } from '../../base/identity.ts';
-import type { LeaseGrantMessage, Message } from '../../base/message.ts';
+import type { Message, VolumeLeaseGrant } from '../../base/message.ts';
 import { emit, type State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { hostState, presentHosts } from '../../membership/verdict/view.ts';
@@ -17,7 +17,7 @@ const LEASE_MS = 15_000;
  * How long a granting host honours a lease, from the grant. The margin covers the primary's next review, its
  * engine, and clock drift.
  */
-export const LEASE_GRANT_MS = LEASE_MS + 5_000;
+export const VOLUME_LEASE_GRANT_MS = LEASE_MS + 5_000;
 const RENEW_MS = 3_000;
 /** The successors are asked first. All hosts are asked once the lease is this old. */
 const ASK_ALL_MS = 5_000;
@@ -29,7 +29,7 @@ const NEVER = Number.NEGATIVE_INFINITY;
  * Returns the hosts to which this host's volume may fail over automatically. Without any, its tasks need no
  * lease.
  */
-export const failoverHosts = (state: State, volume: string): HostId[] =>
+export const autoFailoverHosts = (state: State, volume: string): HostId[] =>
   standbyRow(state, volume, state.self)?.plan?.fence?.heirs.filter(
     (host) => !isRemovedHost(state.table, host),
   ) ?? [];
@@ -53,8 +53,11 @@ const leasedAt = (state: State, heirs: readonly HostId[], answers: Answers): Mil
 const ageOfLease = (state: State, volume: string, heirs: readonly HostId[]): Millis =>
   state.now - leasedAt(state, heirs, answersIn(state.standbys.leases.owned, volume));
 
-export const hasLease = (state: State, volume: string, heirs = failoverHosts(state, volume)): boolean =>
-  heirs.length === 0 || ageOfLease(state, volume, heirs) < LEASE_MS;
+export const hasVolumeLease = (
+  state: State,
+  volume: string,
+  heirs = autoFailoverHosts(state, volume),
+): boolean => heirs.length === 0 || ageOfLease(state, volume, heirs) < LEASE_MS;
 
 /**
  * True while running tasks may continue. A restarted agent assumes that all hosts, except failed ones,
@@ -64,7 +67,7 @@ export function mayRunUnderLease(state: State, volume: string): boolean {
   const { owned, since } = state.standbys.leases;
   const assumed: Answers = (host) =>
     owned.get(volume)?.get(host) ?? (hostState(state, host) === 'failed' ? NEVER : (since ?? NEVER));
-  return state.now - leasedAt(state, failoverHosts(state, volume), assumed) < LEASE_MS;
+  return state.now - leasedAt(state, autoFailoverHosts(state, volume), assumed) < LEASE_MS;
 }
 
 /**
@@ -74,7 +77,7 @@ export function mayRunUnderLease(state: State, volume: string): boolean {
 function hasGranted({ now, standbys: { leases } }: State, volume: string, asker: HostId): boolean {
   const last = leases.granted.get(volume);
   const at = (last?.to === asker ? last.formerAt : last?.at) ?? NEVER;
-  return now - Math.max(at, leases.since ?? now) < LEASE_GRANT_MS;
+  return now - Math.max(at, leases.since ?? now) < VOLUME_LEASE_GRANT_MS;
 }
 
 /** True if neither this host nor a majority has granted another host a lease that may still run. */
@@ -98,7 +101,11 @@ export function isHomeConfirmed(state: State, volume: string): boolean {
  * Renews the leases on `owned` that are due, each with the hosts that it could fail over to. Asks all hosts
  * about `wanted`.
  */
-export function askForLeases(state: State, owned: ReadonlyMap<string, HostId[]>, wanted: string[]): void {
+export function askForVolumeLeases(
+  state: State,
+  owned: ReadonlyMap<string, HostId[]>,
+  wanted: string[],
+): void {
   const { leases } = state.standbys;
   const age = Math.max(0, ...[...owned].map(([volume, heirs]) => ageOfLease(state, volume, heirs)));
   if (state.now - leases.askedAt < ASK_PAUSE_MS || (age < RENEW_MS && wanted.length === 0)) return;
@@ -136,7 +143,7 @@ export function grantVolumeLeases(
   emit(state, { kind: 'send', to: from, message: { type: 'granted', token, owned, clear } });
 }
 
-export function onLeaseGranted(state: State, from: HostId, granted: LeaseGrantMessage): void {
+export function onVolumeLeaseGranted(state: State, from: HostId, granted: VolumeLeaseGrant): void {
   const { leases } = state.standbys;
   if (granted.token > leases.askedAt) return;
   const isOwnMatter = (volume: string): boolean =>

@@ -8,7 +8,12 @@ import { hlcWall, type Millis } from '../../base/time.ts';
 import { isOneOff, type Service } from '../../model/services/read.ts';
 import { type LostJobWork, outstandingLostWork, writeLostWork } from '../../model/volumes/lost-work.ts';
 import { recordDataRewind } from '../../model/volumes/rewinds.ts';
-import { affectsVolume, areDependantsRolledBack, currentJobRuns, firstJobSuccessAt } from './repeat-jobs.ts';
+import {
+  areDependantsRolledBack,
+  currentJobRuns,
+  firstJobSuccessAt,
+  jobAffectsVolume,
+} from './repeat-jobs.ts';
 
 export interface VolumeRewind {
   volume: string;
@@ -23,7 +28,7 @@ export interface VolumeRewind {
 const jobsOn = (state: State, data: readonly VolumeRewind[]): Service[] =>
   [...state.services.values()]
     .filter((one) => !one.schedule && !isOneOff(one))
-    .filter((one) => data.some(({ volume }) => affectsVolume(state, one, volume)));
+    .filter((one) => data.some(({ volume }) => jobAffectsVolume(state, one, volume)));
 
 function lossesBy(state: State, job: Service, data: readonly VolumeRewind[]): LostJobWork[] {
   const endedAt = firstJobSuccessAt(state, job);
@@ -31,7 +36,7 @@ function lossesBy(state: State, job: Service, data: readonly VolumeRewind[]): Lo
   const known = outstandingLostWork(state, job, currentJobRuns(state, job));
   const now = Math.ceil(Math.max(state.wall, hlcWall(state.meta.hlc), endedAt));
   return data
-    .filter(({ volume }) => affectsVolume(state, job, volume))
+    .filter(({ volume }) => jobAffectsVolume(state, job, volume))
     .flatMap(({ volume, since }) => {
       const earlier = known.find((one) => one.volume === volume);
       if (since < endedAt) return earlier ?? { volume, at: now };

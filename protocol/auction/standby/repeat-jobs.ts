@@ -23,7 +23,7 @@ import { type ClaimBody, hasWon } from '../../rows/records/claim.ts';
 import { isAwaitedJob } from '../jobs/former-runs.ts';
 import { isRunOnceJob } from '../jobs/once.ts';
 import { dueJobRerun, jobDependencies, slotsThatWrite } from '../slots/repeats.ts';
-import { wantedClaims } from '../slots/rollout-rows.ts';
+import { wantedVersionClaims } from '../slots/rollout-rows.ts';
 import { specifiedSlots } from '../slots/slots.ts';
 import type { VolumeSet } from './sets.ts';
 
@@ -38,7 +38,7 @@ interface Taken {
 
 /** Returns the claims of the job's present version, without those that a failover has undone. */
 export const currentJobRuns = (state: State, job: Service): ClaimBody[] =>
-  specifiedSlots(state, job).flatMap((slot) => wantedClaims(state, job, slot).map(({ body }) => body));
+  specifiedSlots(state, job).flatMap((slot) => wantedVersionClaims(state, job, slot).map(({ body }) => body));
 
 export const isJobRerunDue = (state: State, job: Service): boolean =>
   specifiedSlots(state, job).some((slot) => dueJobRerun(state, job, slot));
@@ -55,12 +55,12 @@ export function firstJobSuccessAt(state: State, job: Service): Millis | undefine
 const isMigration = (state: State, job: Service): boolean => !job.schedule && isAwaitedJob(state, job);
 
 /** True if the job mounts the volume, or depends on a service that writes it. */
-export const affectsVolume = (state: State, job: Service, volume: string): boolean =>
+export const jobAffectsVolume = (state: State, job: Service, volume: string): boolean =>
   isVolumeUsedBy(state, job, volume) ||
   jobDependencies(state, job).some(({ service }) => slotsThatWrite(state, service, volume).length > 0);
 
 /** Returns the last end of an awaited job in the stacks that use these volumes; 0: there is none. */
-export function lastMigrationEnd(state: State, { users }: VolumeSet): Millis {
+export function lastAwaitedJobEnd(state: State, { users }: VolumeSet): Millis {
   const stacks = new Set(users.map(({ service }) => service.stack));
   const jobs = [...state.services.values()].filter((one) => stacks.has(one.stack) && isMigration(state, one));
   const runs = jobs.flatMap((job) => currentJobRuns(state, job));
@@ -73,7 +73,7 @@ export function lastMigrationEnd(state: State, { users }: VolumeSet): Millis {
 export function orderJobReruns(state: State, taken: readonly Taken[], isUndo: boolean): void {
   for (const job of state.services.values()) {
     const own = isMigration(state, job)
-      ? taken.filter(({ volume }) => affectsVolume(state, job, volume))
+      ? taken.filter(({ volume }) => jobAffectsVolume(state, job, volume))
       : [];
     if (own.length === 0) continue;
     if (isUndo) {

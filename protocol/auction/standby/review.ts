@@ -1,9 +1,14 @@
 /** Looks at this host's standbys once a second. */
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { beginStandbyAction, dateAbandonedCopies, dueStandbyAction, mayTryStandbyAction } from './actions.ts';
+import {
+  askLastWriteOfAbandoned,
+  beginStandbyAction,
+  dueStandbyAction,
+  mayTryStandbyAction,
+} from './actions.ts';
 import { type FailoverExecutor, failOverIfDue, watchMajority } from './auto.ts';
-import { reviewQuiesceMarks } from './final.ts';
+import { reviewFinalMarks } from './final.ts';
 import { planStandbySyncs } from './sender.ts';
 import { standbySettingsOf } from './sets.ts';
 import { reportStandby } from './standby-host.ts';
@@ -12,14 +17,14 @@ import { volumesWithStandbyRows } from './write.ts';
 /** In a mesh that never had a standby this costs one lookup for each service. */
 export function reviewStandbys(state: State, carryOut: FailoverExecutor): void {
   const { local, standbys, table } = state;
-  dateAbandonedCopies(state);
+  askLastWriteOfAbandoned(state);
   const isUsed =
     table.kinds.get('standby')?.size ||
     [...state.services.values()].some(({ spec }) => standbySettingsOf(spec).size);
   // A row that waits for a new epoch would not count.
   if (!(isUsed || standbys.held) || !local.isReady || local.nextEpoch !== null) return;
   watchMajority(state);
-  reviewQuiesceMarks(state);
+  reviewFinalMarks(state);
   const sends = planStandbySyncs(state);
   const volumes = [...new Set([...volumesWithStandbyRows(state), ...(standbys.held?.keys() ?? [])])].sort();
   const running = [...standbys.actions.values()].map((action) => action.do);

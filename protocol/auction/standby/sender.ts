@@ -6,7 +6,7 @@ import type { StandbySyncPlan } from '../../base/contract/standby.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Command } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
-import { shorten } from '../../base/text/shorten.ts';
+import { elideMiddle } from '../../base/text/shorten.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { emitEvent } from '../../membership/verdict/mesh-event.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
@@ -15,11 +15,11 @@ import { volumeHome } from '../../model/volumes/home.ts';
 import { lastRewindAt } from '../../model/volumes/rewinds.ts';
 import { standbyRow } from '../../model/volumes/standbys.ts';
 import { MAX_STANDBY_TEXT, type StandbyPlan } from '../../rows/records/standby.ts';
-import { isStopping } from '../start-order/stopping.ts';
+import { isServiceStopping } from '../start-order/stopping.ts';
 import { chooseStandbyHosts } from './choose.ts';
 import { plannedFences } from './fence.ts';
-import { ownQuiesceMark } from './final.ts';
-import { lastMigrationEnd } from './repeat-jobs.ts';
+import { ownFinalMark } from './final.ts';
+import { lastAwaitedJobEnd } from './repeat-jobs.ts';
 import { allVolumesWantingStandby, primaryCopyOf, volumeLineage, volumeSetsOf } from './sets.ts';
 import { jointlySyncedSet } from './together.ts';
 import { volumesWithStandbyRows, writeStandbyRow } from './write.ts';
@@ -44,7 +44,7 @@ export function planStandbySyncs(state: State): StandbySyncPlan[] {
       liveHosts(state).includes(host) &&
       volumes.every((one) => standbyRow(state, one, host)?.accepts === primaryCopyOf(state, one)?.since);
     const jobEndedAt = Math.max(
-      lastMigrationEnd(state, set),
+      lastAwaitedJobEnd(state, set),
       ...volumes.map((one) => lastRewindAt(state, one)),
     );
     return {
@@ -55,7 +55,7 @@ export function planStandbySyncs(state: State): StandbySyncPlan[] {
       line: volumeLineage(state, volumes),
       ...(jobEndedAt > 0 && { jobEndedAt }),
       ...finalSync(state, volumes, set.settings.maxPauseMs),
-      ...(set.users.every(({ service }) => isStopped(service) && !isStopping(state, service)) && {
+      ...(set.users.every(({ service }) => isStopped(service) && !isServiceStopping(state, service)) && {
         isStill: true as const,
       }),
     };
@@ -75,7 +75,7 @@ function finalSync(
   volumes: string[],
   maxPauseMs = 0,
 ): Pick<StandbySyncPlan, 'finalMarks' | 'maxPauseMs'> {
-  const finalMarks = volumes.map((volume) => ownQuiesceMark(state, volume) ?? null);
+  const finalMarks = volumes.map((volume) => ownFinalMark(state, volume) ?? null);
   if (finalMarks.every((mark) => mark === null)) return {};
   if (finalMarks.includes(null)) return { finalMarks };
   return { finalMarks, maxPauseMs: Math.max(maxPauseMs, FINAL_PAUSE_MS) };
@@ -111,7 +111,7 @@ export function noteStandbySyncEnded(
   if (isTooLong && volumeSetsOf(state, volumes).length > 1)
     for (const volume of volumes) state.standbys.tooLong.set(volume, state.now);
   for (const volume of volumes) {
-    state.standbys.errors.set(volume, error && shorten(error, MAX_STANDBY_TEXT));
-    state.standbys.warnings.set(volume, warning && shorten(warning, MAX_STANDBY_TEXT));
+    state.standbys.errors.set(volume, error && elideMiddle(error, MAX_STANDBY_TEXT));
+    state.standbys.warnings.set(volume, warning && elideMiddle(warning, MAX_STANDBY_TEXT));
   }
 }

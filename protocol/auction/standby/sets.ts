@@ -17,11 +17,11 @@ import { slotVolumes } from '../../model/volumes/of-slot.ts';
 import { isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { claimStatus } from '../claims/status.ts';
-import { tasksTiedToVolume, type VolumeUser } from '../placement/volume-users.ts';
+import { tasksTiedToVolume, type VolumeTask } from '../placement/volume-users.ts';
 
 export interface VolumeSet {
   /** all tasks that share these volumes or a host */
-  users: VolumeUser[];
+  users: VolumeTask[];
   /** the volumes that can be copied, sorted */
   volumes: string[];
   /** bind mounts and volumes of drivers, which tie the tasks to their host */
@@ -129,4 +129,4 @@ export const isTaskHealthyOn = (state: State, slot: Slot, host: HostId): boolean
 /**
  * A standby is late after three intervals. The minimum leaves time for a sync and for a restart of an agent.
  */
-export const lateAfterMs = (everyMs: Millis): Millis => Math.max(15_000, 3 * everyMs);
+export const standbyLateAfterMs = (everyMs: Millis): Millis => Math.max(15_000, 3 * everyMs);

@@ -13,7 +13,7 @@ import { latestHomeRow } from '../../model/volumes/home-row.ts';
 import { isLostHost, standbyPlan, standbyRow, standbysOf } from '../../model/volumes/standbys.ts';
 import type { StandbyRecord } from '../../rows/records/standby.ts';
 import { pullStandbyImages } from './images.ts';
-import { isTaskHealthyOn, lateAfterMs, primaryCopyOf, volumeLineage, volumeSetOf } from './sets.ts';
+import { isTaskHealthyOn, primaryCopyOf, standbyLateAfterMs, volumeLineage, volumeSetOf } from './sets.ts';
 import { writeStandbyRow } from './write.ts';
 
 /** Two measurements of the lost time that differ by less count as equal. */
@@ -157,14 +157,14 @@ function describe(
     };
   const plan = standbyPlan(state, volume);
   const isFollowed = plan?.keepers.includes(state.self) && from === home && isCovered(state, copy);
-  if (!plan || !isFollowed || standbyAgeMs(state, copy) >= lateAfterMs(plan.everyMs)) return exact;
+  if (!plan || !isFollowed || standbyAgeMs(state, copy) >= standbyLateAfterMs(plan.everyMs)) return exact;
   const isSame =
     before?.isCurrent && before.from === from && before.line === line && before.finalMark === finalMark;
   return {
     ...exact,
     takenAt: isSame ? before.takenAt : takenAt,
     isCurrent: true,
-    lostMs: lateAfterMs(plan.everyMs),
+    lostMs: standbyLateAfterMs(plan.everyMs),
   };
 }
 

@@ -68,7 +68,7 @@ const createLeases = (): VolumeLeases => ({
   ranUntil: new Map(),
 });
 
-export const createStandbys = (leases = createLeases()): StandbysState => ({
+export const createStandbysState = (leases = createLeases()): StandbysState => ({
   leases,
   tooLong: new Map(),
   held: null,

@@ -11,7 +11,7 @@ import { volumeHome } from '../../model/volumes/home.ts';
 import { writtenVolumesOf } from '../../model/volumes/of-slot.ts';
 import { standbyPlan } from '../../model/volumes/standbys.ts';
 import { isAnyJob } from '../jobs/former-runs.ts';
-import type { VolumeUser } from '../placement/volume-users.ts';
+import type { VolumeTask } from '../placement/volume-users.ts';
 import { whyUnfitAsStandby } from './choose.ts';
 import { type VolumeSet, volumeSetOf, volumeSetsOf, volumesWantingStandby } from './sets.ts';
 
@@ -20,7 +20,7 @@ const firstVolume = (set: VolumeSet): string => set.volumes[0] ?? '';
 
 const primaryOf = (state: State, set: VolumeSet): HostId | null => volumeHome(state, firstVolume(set));
 
-const writtenBy = (state: State, { service, slot }: VolumeUser): string[] =>
+const writtenBy = (state: State, { service, slot }: VolumeTask): string[] =>
   writtenVolumesOf(state, service, slot);
 
 /** Returns the image of the program that keeps the data, rather than that of a reader or a job. */

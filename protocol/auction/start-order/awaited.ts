@@ -13,7 +13,7 @@ import { fieldGroupRow } from '../../model/services/rows.ts';
 import { type ClaimBody, hasWon, isHealthy } from '../../rows/records/claim.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
-import { hasRolledBackSlot, wantedClaims } from '../slots/rollout-rows.ts';
+import { hasRolledBackSlot, wantedVersionClaims } from '../slots/rollout-rows.ts';
 import { specifiedSlots } from '../slots/slots.ts';
 import { isProvenHealthy } from './unchecked.ts';
 
@@ -54,7 +54,7 @@ function outcomeOf(state: State, other: Service, awaited: AwaitedDependency, nex
   const isTakenBack = other.alike.length > 0 && hlcWall(stamp) > hlcWall(next.stamp);
   if (isTakenBack || other.back || hasRolledBackSlot(state, other)) return 'failed';
   if (other.schedule) return 'met';
-  const claims = specifiedSlots(state, other).map((slot) => wantedClaims(state, other, slot));
+  const claims = specifiedSlots(state, other).map((slot) => wantedVersionClaims(state, other, slot));
   const meets = (ofSlot: ClaimEntry[]): boolean =>
     ofSlot.some((claim) => isMet(state, claim, awaited.condition));
   const isAll = awaited.condition === 'service_completed_successfully' || claims.length === 0;

@@ -10,7 +10,7 @@ import { hlcOfStamp, isFromSameCommand } from '../../base/time.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { isHostRecordOutdated } from '../../membership/verdict/verdict.ts';
 import { hostBody } from '../../membership/verdict/view.ts';
-import { isSameAutoRelease } from '../../model/services/auto-release.ts';
+import { isSameAutoUpdate } from '../../model/services/auto-release.ts';
 import { containerJoins } from '../../model/services/options/joins.ts';
 import { type Service, serviceIdOf } from '../../model/services/read.ts';
 import { hasWon, isHealthy } from '../../rows/records/claim.ts';
@@ -18,7 +18,7 @@ import { entriesOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
 import type { DependencyStatus } from '../slots/dependencies.ts';
-import { wantedClaims } from '../slots/rollout-rows.ts';
+import { wantedVersionClaims } from '../slots/rollout-rows.ts';
 import { desiredSlots, servingClaim, specifiedSlots, viewSlot } from '../slots/slots.ts';
 import { isProvenHealthy, scheduleAssumedHealth } from './unchecked.ts';
 
@@ -26,7 +26,7 @@ import { isProvenHealthy, scheduleAssumedHealth } from './unchecked.ts';
  * Stores a newly read service, and records its dependencies. Without that record it would wait for them for
  * ever.
  */
-export function registerService(state: State, service: Service): void {
+export function storeServiceWithDependencies(state: State, service: Service): void {
   const before = state.services.get(service.id);
   state.services.set(service.id, service);
   noteDependencies(state, before, service);
@@ -135,10 +135,10 @@ function isOfPresentStart(state: State, { row: { origin } }: ClaimEntry): boolea
 }
 
 const hasEnded = (state: State, service: Service, slot: Slot): boolean =>
-  wantedClaims(state, service, slot).some(({ body }) => body.finished && body.exitCode === 0);
+  wantedVersionClaims(state, service, slot).some(({ body }) => body.finished && body.exitCode === 0);
 
 const hasFailed = (state: State, service: Service, slot: Slot): boolean =>
-  wantedClaims(state, service, slot).some(
+  wantedVersionClaims(state, service, slot).some(
     ({ body }) => body.lastFailure !== undefined || (body.finished && body.exitCode !== 0),
   );
 
@@ -165,7 +165,7 @@ export function updatingDependency(
     // (rule C40).
     if (containerJoins(spec).some((join) => join.part === 'network' && join.service === service)) continue;
     const other = restart && state.services.get(serviceIdOf(state.table, service) ?? '');
-    if (!other || !(isFromSameCommand(generation, other.generation) || isSameAutoRelease(own, other.auto)))
+    if (!other || !(isFromSameCommand(generation, other.generation) || isSameAutoUpdate(own, other.auto)))
       continue;
     if (isUpdating(state, other)) return service;
   }

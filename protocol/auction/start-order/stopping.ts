@@ -28,7 +28,7 @@ const hostsAtWork = ({ table }: State, { id }: Service): HostId[] =>
  * True while a stopped service still has containers on live hosts. Hosts that do not answer are not waited
  * for.
  */
-export const isStopping = (state: State, service: Service): boolean =>
+export const isServiceStopping = (state: State, service: Service): boolean =>
   isStopped(service) && hostsAtWork(state, service).some((host) => hostState(state, host) === 'alive');
 
 /** Names the hosts that do not answer, and may still run tasks of a stopped service. */
@@ -62,12 +62,12 @@ function stoppedDependants({ order, services }: State, service: Service): Servic
  * Returns the reason to release a stopped service's claim, once its dependants have ended. A finished job
  * keeps its record, so that a start does not run it again.
  */
-export function reasonToStop(state: State, service: Service, { body }: ClaimEntry): TaskReason | null {
+export function releaseReasonOnStop(state: State, service: Service, { body }: ClaimEntry): TaskReason | null {
   if (body.finished) return null;
   const dependants = body.container === null ? [] : stoppedDependants(state, service);
   const isInTime =
     state.wall < clampToPast(state, service.stoppedAt ?? 0) + stopAllowanceMs(state, dependants);
-  if (!isInTime || !dependants.some((one) => isStopping(state, one))) return { kind: 'stopped' };
+  if (!isInTime || !dependants.some((one) => isServiceStopping(state, one))) return { kind: 'stopped' };
   scheduleEvaluation(state, service.id, state.now + LOOK_MS);
   return null;
 }

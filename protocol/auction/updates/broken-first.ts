@@ -12,7 +12,7 @@ import { type UnmetDependency, unmetDependency } from '../start-order/awaited.ts
 import { updatingDependency } from '../start-order/dependency-status.ts';
 import { otherClusterMembers } from './cluster.ts';
 import { budgetBlockers } from './disruption-budget.ts';
-import { viewsOf } from './watch.ts';
+import { slotViewsOf } from './watch.ts';
 
 /** Like `unmetDependency`, without the members that wait for this service. */
 export function blockingRelease(state: State, service: Service, next: NextRelease): UnmetDependency | null {
@@ -38,7 +38,7 @@ function membersWaitingFor(state: State, service: Service): Set<string> {
     const { next } = member;
     if (next?.spec)
       return unmetDependency(state, next) !== null && unmetDependency(state, next, names) === null;
-    const awaited = budgetBlockers(state, member, viewsOf(state, member));
+    const awaited = budgetBlockers(state, member, slotViewsOf(state, member));
     // A new version does not bring a lost host back.
     return awaited.some(({ slot, isHostLost }) => slotService(slot) === service.id && !isHostLost);
   }

@@ -8,12 +8,12 @@ import type { State } from '../../base/state.ts';
 import { isFromSameCommand } from '../../base/time.ts';
 import { lacksAgentOrEngine } from '../../membership/verdict/endpoints.ts';
 import { clampToPast } from '../../membership/verdict/past.ts';
-import { allowsDowntime } from '../../model/services/downtime.ts';
+import { changeAllowsDowntime } from '../../model/services/downtime.ts';
 import { hasJobMode, isGlobal, type Service } from '../../model/services/read.ts';
 import { monitorTimesOf, updateConfigKeyOf, updatePolicyOf } from '../../model/services/update-policy.ts';
 import { hasWon } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
-import { ableHosts, taskRequest } from '../candidates/candidates.ts';
+import { eligibleHosts, singleTaskRequest } from '../candidates/candidates.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
 import { fitsOnlyAfterStop } from '../filters/room.ts';
@@ -21,7 +21,7 @@ import { countsAsNeverRun } from '../slots/dependencies.ts';
 import { replacementInSlot, takesNoRequests } from '../slots/no-requests.ts';
 import {
   isUpdatePaused,
-  isWantedIn,
+  isWantedGeneration,
   rolloutAllowedSlots,
   rolloutAllows,
   updateFailures,
@@ -89,7 +89,7 @@ export function slotsAwaitingUpdate(state: State, service: Service, views: reado
  */
 export function budgetBlockers(state: State, service: Service, views: readonly SlotView[]): Disruption[] {
   const pending = slotsAwaitingUpdate(state, service, views);
-  if (pending.length === 0 || allowsDowntime(state, service)) return [];
+  if (pending.length === 0 || changeAllowsDowntime(state, service)) return [];
   const budget = disruptionBudget(state, service);
   const awaited = pending.map((slot) => budget.awaitedBy(slot));
   return awaited.find((one) => one.length === 0) ?? awaited[0] ?? [];
@@ -103,9 +103,9 @@ function waitsForLostHosts(state: State, service: Service, slot: Slot): boolean 
 function stopsFirstOrLacksRoom(state: State, service: Service, slot: Slot): boolean {
   const { isStopFirst, makesRoom } = replacementInSlot(state, service, slot);
   if (isStopFirst) return true;
-  const item = taskRequest(service, slot);
+  const item = singleTaskRequest(service, slot);
   if (!makesRoom || item.memoryBytes + item.nanoCpus === 0) return false;
-  return ableHosts(state, service, slot, 'pause').every((host) => fitsOnlyAfterStop(host, item));
+  return eligibleHosts(state, service, slot, 'pause').every((host) => fitsOnlyAfterStop(host, item));
 }
 
 function disruptionsAround(state: State, service: Service): Disruption[] {
@@ -142,7 +142,7 @@ function hasTurn(state: State, member: Service, { row, body }: ClaimEntry, relat
   const { isSameChange, isDependency } = relation;
   const slot = row.id;
   const isAllowed = rolloutAllows(state, member, slot);
-  if (!isWantedIn(state, member, slot, row.group)) return isAllowed || (isSameChange && isDependency);
+  if (!isWantedGeneration(state, member, slot, row.group)) return isAllowed || (isSameChange && isDependency);
   // The slot has returned to its former version. The same change would interrupt one member after the other.
   if (row.group !== member.generation) return isAllowed && isSameChange;
   if (!entriesOf(state.table, 'claim', slot).some((old) => old.row.group < row.group)) return false;

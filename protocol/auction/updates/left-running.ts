@@ -4,12 +4,12 @@ import { UNHEALTHY_POLICY_LABEL } from '../../base/formats/labels.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Service } from '../../model/services/read.ts';
-import { inheritedVolumes } from '../../model/volumes/anonymous.ts';
+import { inheritedAnonymousVolumes } from '../../model/volumes/anonymous.ts';
 import { writesData } from '../../model/volumes/of-slot.ts';
 import { isClaimStarting } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
-import { failedCheckIn, updateAwaitsPorts } from '../claims/unhealthy.ts';
+import { failedHealthCheckIn, updateAwaitsPorts } from '../claims/unhealthy.ts';
 import { serviceInSlot } from '../slots/rollout-rows.ts';
 import type { SlotView } from '../slots/slots.ts';
 
@@ -18,7 +18,8 @@ export function whyKeptIfUnhealthy(state: State, service: Service, slot: Slot): 
   const setting = service.spec.Labels?.[UNHEALTHY_POLICY_LABEL];
   if (setting === 'restart' && !isAwaitedToListen(state, slot)) return null;
   if (setting === 'keep') return 'setting';
-  const hasData = writesData(serviceInSlot(state, service, slot)) || inheritedVolumes(state, slot).length > 0;
+  const hasData =
+    writesData(serviceInSlot(state, service, slot)) || inheritedAnonymousVolumes(state, slot).length > 0;
   return hasData ? 'data' : null;
 }
 
@@ -28,7 +29,7 @@ const isAwaitedToListen = ({ table }: State, slot: Slot): boolean =>
 
 /** True if the container of this claim fails its check, and will not be stopped for that. */
 export const isKeptUnhealthy = (state: State, service: Service, { row, body }: ClaimEntry): boolean =>
-  failedCheckIn(body) !== undefined && whyKeptIfUnhealthy(state, service, row.id) !== null;
+  failedHealthCheckIn(body) !== undefined && whyKeptIfUnhealthy(state, service, row.id) !== null;
 
 /** Returns the first new task of an update that was left running. The update waits for it. */
 export const firstKeptUnhealthy = (

@@ -5,7 +5,7 @@
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { hostName, hostState, liveHosts } from '../../membership/verdict/view.ts';
-import { formerVersions, lastWorking, mayWorkerRollBack } from '../../model/services/history.ts';
+import { formerVersions, lastWorkingVersion, mayWorkerRollBack } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
 import { hasWon } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
@@ -14,12 +14,12 @@ import { isRemovedHost } from '../../rows/records/merge.ts';
 import { entriesOfService } from '../../rows/records/table.ts';
 
 /** Returns the generation of the last version that worked (rule C76). Null: no such version is kept. */
-export const workingGeneration = ({ table }: State, { id }: Service): Generation | null =>
-  lastWorking(formerVersions(table, id))?.generations.at(-1) ?? null;
+export const lastGoodGeneration = ({ table }: State, { id }: Service): Generation | null =>
+  lastWorkingVersion(formerVersions(table, id))?.generations.at(-1) ?? null;
 
 /** True if the service would roll back further than a worker may send it (rule T12). */
 export function rollbackNeedsOperator(state: State, service: Service): boolean {
-  const to = workingGeneration(state, service);
+  const to = lastGoodGeneration(state, service);
   return to !== null && !mayWorkerRollBack(state.table, service.id, to);
 }
 

@@ -15,14 +15,14 @@ import { type MonitorTimes, monitorTimesOf, updatePolicyOf } from '../../model/s
 import { isHealthy } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf } from '../../rows/records/table.ts';
-import { ableHosts } from '../candidates/candidates.ts';
+import { eligibleHosts } from '../candidates/candidates.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
 import { lastFailureText } from '../claims/texts.ts';
 import {
+  generationRolledBackTo,
   isStateful,
   isUpdateGivenUp,
-  rolledBackGeneration,
   rolloutAllows,
   updateConfigStamp,
   updateFailures,
@@ -143,7 +143,12 @@ export function isNewlyHealthy(
 }
 
 /** Returns true if the new task of a slot has failed, and has not recovered. */
-export const isUnrecovered = (state: State, service: Service, { slots }: UpdateWatch, slot: Slot): boolean =>
+export const isNewTaskUnrecovered = (
+  state: State,
+  service: Service,
+  { slots }: UpdateWatch,
+  slot: Slot,
+): boolean =>
   (slots.get(slot)?.recoveryMs ?? 0) > 0 &&
   !awaitsUpdateTurn(state, service, slot) &&
   !awaitsEngine(state, service, slot);
@@ -167,7 +172,9 @@ export function hasUnrecoveredTask(state: State, service: Service, watch: Update
   const noted = updateFailures(state, service).slots;
   const tolerates =
     updatePolicyOf(service).onFailure !== 'wait' && !isUpdateGivenUp(service, noted.size, slots.length);
-  return slots.some((slot) => isUnrecovered(state, service, watch, slot) && !(tolerates && noted.has(slot)));
+  return slots.some(
+    (slot) => isNewTaskUnrecovered(state, service, watch, slot) && !(tolerates && noted.has(slot)),
+  );
 }
 
 /**
@@ -185,11 +192,11 @@ export function keepsOldTasks(state: State, service: Service): boolean {
   if (updateFailures(state, service).isOfRequests) return true;
   const held = state.watches.get(service.id);
   const isFresh = held?.generation === service.generation && held.seenAt === state.now;
-  const watch = isFresh ? held : watchUpdate(state, service, viewsOf(state, service));
+  const watch = isFresh ? held : watchUpdate(state, service, slotViewsOf(state, service));
   return !watch.isProven || hasUnrecoveredTask(state, service, watch);
 }
 
-export const viewsOf = (state: State, service: Service): SlotView[] =>
+export const slotViewsOf = (state: State, service: Service): SlotView[] =>
   desiredSlots(state, service).map((slot) => viewSlot(state, service, slot));
 
 /**
@@ -203,7 +210,7 @@ export function whyNewTaskFailed(
   watch: UpdateWatch,
   { slot, holder, current }: SlotView,
 ): string | null {
-  const isPutBack = rolledBackGeneration(state, service, slot) !== null && !isStateful(state, service);
+  const isPutBack = generationRolledBackTo(state, service, slot) !== null && !isStateful(state, service);
   const isLimited = !isPutBack && watch.isProven && updatePolicyOf(service).onFailure !== 'wait';
   if (isLimited && hasRunFor(state, service, watch.slots.get(slot)?.firstAt, watch.laterMs)) return null;
   const { hosts, failed } = triesOf(state, service, slot);
@@ -249,4 +256,4 @@ function failedIn({ row, body }: ClaimEntry): FailureRecord | undefined {
 }
 
 const isTriedEverywhere = (state: State, service: Service, slot: Slot, hosts: readonly HostId[]): boolean =>
-  ableHosts(state, service, slot, 'pause').every(({ host }) => hosts.includes(host));
+  eligibleHosts(state, service, slot, 'pause').every(({ host }) => hosts.includes(host));

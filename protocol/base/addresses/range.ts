@@ -16,10 +16,10 @@ export const RANGE_PREFIX_LIMITS = { min: 8, max: 23 } as const;
 
 export const blockCount = ({ bits }: AddressRange): number => 2 ** (BLOCK_PREFIX_BITS - bits);
 
-export const isInRange = (range: AddressRange, block: IpBlock): boolean =>
+export const isBlockInRange = (range: AddressRange, block: IpBlock): boolean =>
   block >= range.first && block < range.first + blockCount(range);
 
-export const addressIn = (block: IpBlock, last: number): string =>
+export const addressInBlock = (block: IpBlock, last: number): string =>
   [block >>> 16, (block >>> 8) & 255, block & 255, last].join('.');
 
 /** Returns the block of an address. Undefined: the text is not an IPv4 address. */
@@ -28,12 +28,12 @@ export function ipBlockOf(address: string): IpBlock | undefined {
   return number === undefined ? undefined : number >>> 8;
 }
 
-export const blockCidr = (block: IpBlock): string => `${addressIn(block, 0)}/${BLOCK_PREFIX_BITS}`;
+export const blockCidr = (block: IpBlock): string => `${addressInBlock(block, 0)}/${BLOCK_PREFIX_BITS}`;
 
-export const rangeCidr = ({ first, bits }: AddressRange): string => `${addressIn(first, 0)}/${bits}`;
+export const rangeCidr = ({ first, bits }: AddressRange): string => `${addressInBlock(first, 0)}/${bits}`;
 
 /** Reads a range. Undefined: the text is not an IPv4 subnet of a fitting size. */
-export function parseRange(text: string): AddressRange | undefined {
+export function parseAddressRange(text: string): AddressRange | undefined {
   const subnet = parseSubnet(text);
   const bits = Number(text.split('/')[1]);
   if (!subnet || !(bits >= RANGE_PREFIX_LIMITS.min && bits <= RANGE_PREFIX_LIMITS.max)) return undefined;
@@ -41,7 +41,7 @@ export function parseRange(text: string): AddressRange | undefined {
 }
 
 const PRIVATE = ['10.0.0.0/8', '100.64.0.0/10', '172.16.0.0/12', '192.168.0.0/16', '198.18.0.0/15'].map(
-  (text) => parseRange(text)!,
+  (text) => parseAddressRange(text)!,
 );
 
 /**
@@ -50,7 +50,7 @@ const PRIVATE = ['10.0.0.0/8', '100.64.0.0/10', '172.16.0.0/12', '192.168.0.0/16
  */
 export const isPrivateRange = ({ first, bits }: AddressRange): boolean =>
   first % blockCount({ first, bits }) === 0 &&
-  PRIVATE.some((range) => bits >= range.bits && isInRange(range, first));
+  PRIVATE.some((range) => bits >= range.bits && isBlockInRange(range, first));
 
 /**
  * Ranges for a new mesh, all private. The first ones are hardly ever used by offices, clouds and Docker. The
@@ -60,7 +60,7 @@ const CANDIDATES = [
   ...[208, 224, 192, 176, 160, 144, 128, 112, 96, 80, 64, 48, 32, 16, 0].map((at) => `10.${at}.0.0/12`),
   '198.18.0.0/15',
   ...[64, 80, 96, 112].map((at) => `100.${at}.0.0/12`),
-].map((text) => parseRange(text)!);
+].map((text) => parseAddressRange(text)!);
 
 /** Returns the first range that overlaps none of these subnets, which are the routes of a host. */
 export const findFreeRange = (taken: readonly Subnet[]): AddressRange | undefined =>

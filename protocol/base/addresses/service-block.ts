@@ -4,27 +4,27 @@
  * never on a wire.
  */
 import { hash32 } from '../random.ts';
-import { addressIn, type IpBlock } from './range.ts';
+import { addressInBlock, type IpBlock } from './range.ts';
 
 /** These addresses are reserved, and no public network has them. Istio and Consul use 240.x.x.x. */
 const FIRST_BLOCK: IpBlock = 241 << 16;
 const BLOCKS = 14 << 16;
 
-export const SERVICE_RANGE = `${addressIn(FIRST_BLOCK, 0)}-${addressIn(FIRST_BLOCK + BLOCKS - 1, 255)}`;
+export const SERVICE_IP_RANGE = `${addressInBlock(FIRST_BLOCK, 0)}-${addressInBlock(FIRST_BLOCK + BLOCKS - 1, 255)}`;
 
 /** The highest number of replicas that get an address of their own. */
 export const MAX_SLOT_ADDRESSES = 253;
 
-export const serviceAddressIn = (block: IpBlock): string => addressIn(block, MAX_SLOT_ADDRESSES + 1);
+export const serviceAddressIn = (block: IpBlock): string => addressInBlock(block, MAX_SLOT_ADDRESSES + 1);
 
-export const isServiceBlock = (block: unknown): block is IpBlock =>
+export const isServiceIpBlock = (block: unknown): block is IpBlock =>
   Number.isInteger(block) && Number(block) >= FIRST_BLOCK && Number(block) < FIRST_BLOCK + BLOCKS;
 
 /**
  * Chooses a block by the service's name, so that a service which is removed and deployed again gets the same
  * addresses.
  */
-export function chooseServiceBlock(name: string, taken: ReadonlySet<IpBlock | null>): IpBlock {
+export function chooseServiceIpBlock(name: string, taken: ReadonlySet<IpBlock | null>): IpBlock {
   for (let draw = 0; ; draw++) {
     const block = FIRST_BLOCK + (hash32(`${name} ${draw}`) % BLOCKS);
     if (!taken.has(block)) return block;

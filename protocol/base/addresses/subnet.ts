@@ -58,7 +58,7 @@ export function parseSubnet(text: string): Subnet | undefined {
   return { address: (address & mask) >>> 0, mask };
 }
 
-export const contains = (subnet: Subnet, address: number): boolean =>
+export const subnetContains = (subnet: Subnet, address: number): boolean =>
   (address & subnet.mask) >>> 0 === subnet.address;
 
 export const isSingleAddress = ({ mask }: Subnet): boolean => mask === 0xffffffff;

@@ -1,6 +1,6 @@
 /** The API of access rules and of the published console. No answer contains a password or its hash. */
 
-export interface AccessRoutes {
+export interface AccessRuleRoutes {
   /** Lists the access rules, what stands behind them, and the proxies that have not confirmed that. */
   'GET /access': { out: AccessRuleList };
   /**
@@ -34,7 +34,7 @@ export interface AccessRuleChange {
   removeDomains?: string[];
 }
 
-export interface ProtectedName {
+export interface AccessRuleSubject {
   /** the name of a service, or a domain */
   name: string;
   isConsole: boolean;
@@ -58,5 +58,5 @@ export interface ProtectedName {
 
 export interface AccessRuleList {
   rules: { name: string; allow: string[]; users: string[]; ask: string | null; headers: string[] }[];
-  locks: ProtectedName[];
+  locks: AccessRuleSubject[];
 }

@@ -3,7 +3,7 @@ import type { HostId, MeshId } from '../identity.ts';
 import type { FileInput, FileKind } from './files.ts';
 import type { ServiceSpec } from './spec.ts';
 
-export interface Backup {
+export interface StateBackup {
   mesh: MeshId;
   /** host that wrote the backup; `at`: ISO time; `shoal`: its version */
   host: string;
@@ -125,7 +125,7 @@ export interface LocateVolumeRequest {
  * found: the host has its files · lost: its tasks wait · settled: tasks have it already, or an operator has
  * let them start empty
  */
-export type LocateResult = 'found' | 'lost' | 'settled';
+export type LocateVolumeResult = 'found' | 'lost' | 'settled';
 
 /** The file that `shoal backup` writes. */
 export interface BackupDocument {
@@ -134,7 +134,7 @@ export interface BackupDocument {
   version: number;
   /** checksum of `JSON.stringify(backup)` in hexadecimal, so the layout of the file does not count */
   sha256: string;
-  backup: Backup;
+  backup: StateBackup;
 }
 
 /** The defaults of 0.5 that a service keeps. */

@@ -11,7 +11,7 @@ export interface ResticRepo {
 
 /** The rules of `restic forget`, each with its flag `--keep-RULE`. */
 export const KEEP_RULES = ['last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly'] as const;
-export type Retention = Partial<Record<(typeof KEEP_RULES)[number], number | undefined>>;
+export type BackupRetention = Partial<Record<(typeof KEEP_RULES)[number], number | undefined>>;
 
 /** One entry of a service's label `shoal.backup`. */
 export interface BackupSettings {
@@ -21,7 +21,7 @@ export interface BackupSettings {
   schedule: string;
   timezone?: string | undefined;
   /** absent: no backup is ever forgotten */
-  keep?: Retention | undefined;
+  keep?: BackupRetention | undefined;
   /** names of secrets */
   password: string;
   credentials?: string | undefined;
@@ -41,7 +41,7 @@ export interface MeshBackupSettings {
   schedule: string;
   timezone?: string | undefined;
   /** absent: no backup is ever forgotten */
-  keep?: Retention | undefined;
+  keep?: BackupRetention | undefined;
   exclude?: string[] | undefined;
   image?: string | undefined;
   /** also backs up each stack before its releases */
@@ -57,7 +57,7 @@ interface MeshBackupRequest {
   schedule?: string | undefined;
   timezone?: string | undefined;
   /** null: keep all */
-  keep?: Retention | null | undefined;
+  keep?: BackupRetention | null | undefined;
   exclude?: string[] | undefined;
   beforeRelease?: boolean | undefined;
   /** creates the repository again if it is gone */
@@ -135,7 +135,7 @@ export interface BackupInfo {
   to: string;
   schedule: string;
   timezone: string;
-  keep: Retention | null;
+  keep: BackupRetention | null;
   /** the stack is also backed up before each release */
   beforeRelease?: true;
   /** the volumes that a backup would hold now, and the others with the reason */

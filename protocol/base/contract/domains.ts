@@ -1,10 +1,10 @@
 /** The API of domains. */
 
 import type { Finding } from './findings.ts';
-import type { AddressHealth } from './status.ts';
+import type { DomainOrPortHealth } from './status.ts';
 import type { DnsRecordStatus } from './zones.ts';
 
-export interface DomainRoutes {
+export interface DomainApiRoutes {
   /**
    * Lists the domains with their routes, certificates and faults. Asks the proxies of all hosts, and public
    * DNS.
@@ -83,7 +83,7 @@ export interface DomainInfo {
    */
   state: 'ready' | 'waiting' | 'failed';
   /** what visitors get at each route that leads to a service; absent before 0.8 */
-  health?: AddressHealth[];
+  health?: DomainOrPortHealth[];
   /**
    * the proxies and the certificate are ready, whatever the tasks answer; absent in answers of agents before
    * 0.6

@@ -1,6 +1,6 @@
 /** The routes for the mesh's networks, and for encryption between hosts. */
 
-export interface NetworkRoutes {
+export interface NetworkApiRoutes {
   /** Lists the networks that operators have made or services name. */
   'GET /networks': { out: ListedNetwork[] };
   /** Tells whether traffic between containers of different hosts is encrypted, and what is missing for it. */

@@ -1,7 +1,7 @@
 import type { GuardKind } from './findings.ts';
 
 /** Every error code of the API, with its HTTP status. */
-export const ERROR_STATUS = {
+export const ERROR_HTTP_STATUS = {
   BAD_REQUEST: 400,
   BAD_SPEC: 400,
   NOT_FOUND: 404,
@@ -21,7 +21,7 @@ export const ERROR_STATUS = {
   INTERNAL: 500,
 } as const;
 
-export type ErrorCode = keyof typeof ERROR_STATUS;
+export type ErrorCode = keyof typeof ERROR_HTTP_STATUS;
 
 /** An error. `message` is one line for the user: what is wrong, where, and how to fix it. */
 export interface Failure {

@@ -47,4 +47,4 @@ export interface JobRunReceipt {
   scheduledAt: string;
 }
 
-export type RunOutcome = Exclude<JobRun['result'], 'running'>;
+export type JobRunOutcome = Exclude<JobRun['result'], 'running'>;

@@ -14,7 +14,7 @@ export interface ShutdownProgress {
   unsynced: string[];
 }
 
-export interface RestartingTasks {
+export interface WithRestartingTasks {
   /** the tasks that now start again, with their previous containers; absent from agents before 0.5 */
   restarting?: RestartedTask[];
 }
@@ -42,7 +42,7 @@ export interface MoveRoutes {
    */
   'POST /volumes/:volume/move': {
     body: { to?: string; bytesPerSecond?: number };
-    out: OperationLine<VolumeInfo & RestartingTasks> | MoveProgressLine;
+    out: OperationLine<VolumeInfo & WithRestartingTasks> | MoveProgressLine;
   };
 }
 

@@ -62,13 +62,13 @@ export interface ListedAlertTarget {
   exposedTo: string[];
 }
 
-export interface TargetTestResult {
+export interface AlertTestResult {
   name: string;
   /** null: the target took the message */
   error: string | null;
 }
 
-export interface NotifyRoutes {
+export interface AlertRoutes {
   /** Lists what is wrong in the mesh now, the critical problems first. */
   'GET /alerts': { out: Problem[] };
   /**
@@ -100,7 +100,7 @@ export interface NotifyRoutes {
    * Sends a test message from this host to the targets in `names`, by default to all. Takes up to 10 s, and
    * for mail up to 90 s.
    */
-  'POST /notify/test': { body: { names?: string[] }; out: TargetTestResult[] };
+  'POST /notify/test': { body: { names?: string[] }; out: AlertTestResult[] };
   /**
    * Pauses the targets in `names`, by default all but watchers. With 0 as `forMs` it ends their pause.
    * `until` is Unix time in ms.

@@ -6,7 +6,7 @@ import type { ApiEnvelope } from './api.ts';
 import type { Failure } from './errors.ts';
 import type { FileInput } from './files.ts';
 import type { CopiedPath } from './local-files.ts';
-import type { DeployPlan, DeployResult } from './results.ts';
+import type { DeployResult, ServiceDeployPlan } from './results.ts';
 import type { PullChoice, ServiceSpec } from './spec.ts';
 
 export interface OperationRoutes {
@@ -88,7 +88,7 @@ export interface ReplaceComposeResult {
   /** anonymous volumes of these containers, with the tasks that take them over */
   unnamed: { task: string; path: string; volume: string }[];
   /** the results of the deploy, or its plans in a dry run */
-  services: DeployResult[] | DeployPlan[];
+  services: DeployResult[] | ServiceDeployPlan[];
 }
 
 export interface ProgressRow {

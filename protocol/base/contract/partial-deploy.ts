@@ -52,7 +52,7 @@ export interface ComposeFileFacts {
   mayBeEmpty?: string[];
 }
 
-export interface ImageTagRoutes {
+export interface TagLookupRoutes {
   /** Looks up the image tags that a deploy of these services would look up. Changes nothing. */
   'POST /deploy/tags': { body: { stack: string; services: ServiceSpec[] }; out: CheckedTag[] };
 }

@@ -1,6 +1,6 @@
 /** Problems: what is wrong in the mesh now. */
 import type { FailoverSubcommand } from './failovers.ts';
-import type { AddressHealth } from './status.ts';
+import type { DomainOrPortHealth } from './status.ts';
 
 export type ProblemKind =
   | 'host-rebooting'
@@ -86,7 +86,7 @@ export interface Problem {
   /** the rollback among its fixes; absent before 0.7 */
   rollback?: RollbackOffer;
   /** only for a service: the domains and published ports of its stack, if it has any; absent before 0.8 */
-  addresses?: AddressHealth[];
+  addresses?: DomainOrPortHealth[];
   /** Unix ms until which no alert is sent for it; absent: it is not muted */
   mutedUntil?: number;
 }

@@ -4,7 +4,7 @@ import type { OperationLine } from './operations.ts';
 import type { DeployedService } from './results.ts';
 import type { RestartedTask } from './sessions.ts';
 
-export interface RecoveryRoutes {
+export interface RepoRestoreRoutes {
   /**
    * Brings a stack back from a scheduled backup: first its volumes and images, then its configs, secrets and
    * services. Nothing that exists is overwritten without `overwrite`. After a failure or a cancel, the
@@ -51,13 +51,13 @@ export interface RestoredStack {
   at: string;
   /** ISO time of its newest data; agents of 0.4 leave it out */
   dataAt?: string;
-  items: RecoveredItem[];
+  items: RepoRestoreItem[];
   notes: string[];
   /** the stack's services, for a client that waits for their tasks; empty in a dry run */
   services: DeployedService[];
 }
 
-export interface RecoveredItem {
+export interface RepoRestoreItem {
   type: string;
   name: string;
   /**
@@ -108,7 +108,7 @@ export interface RestoredMesh {
   mesh: string;
   /** a domain at which that mesh still answers. Without `force`, the restore is then a rehearsal. */
   answersAt: string | null;
-  items: RecoveredItem[];
+  items: RepoRestoreItem[];
   notes: string[];
 }
 

@@ -3,17 +3,17 @@ import type { BackupDocument } from './backup.ts';
 import type { FileKind } from './files.ts';
 import type { OperationLine } from './operations.ts';
 
-export interface RestoreRoutes {
+export interface StateRestoreRoutes {
   /**
    * Brings back what a backup has and the mesh lacks or holds in an older state. The body is the file of
    * `shoal backup`, of up to 64 MiB. A line with `progress` names each change. Cancelling stops before the
    * next change, and undoes none.
    */
-  'POST /restore': { body: RestoreRequest; out: OperationLine<RestoredItem[]> };
+  'POST /restore': { body: StateRestoreRequest; out: OperationLine<StateRestoreItem[]> };
 }
 
 /** The file of a backup, with options beside its keys. */
-export interface RestoreRequest extends BackupDocument {
+export interface StateRestoreRequest extends BackupDocument {
   dryRun?: boolean;
   /** also undoes changes that were made after the backup, except moves of volumes */
   overwrite?: boolean;
@@ -28,7 +28,7 @@ export interface RestoreRequest extends BackupDocument {
 /**
  * One item of a backup. The item is not back if `action` is `impossible`, or if `error` or `waits` is set.
  */
-export interface RestoredItem {
+export interface StateRestoreItem {
   type: 'service' | 'host' | 'volume' | 'network' | 'object' | FileKind;
   name: string;
   /**

@@ -5,17 +5,17 @@ import type { ExecRequest } from './sessions.ts';
 import type { PullChoice, ServiceSpec } from './spec.ts';
 import type { LogLine } from './streams.ts';
 
-export interface RunRoutes {
+export interface OneOffRoutes {
   /**
    * Runs one command with a service's settings, as a service of its own. The agent removes that service when
    * the command has ended, when the operation is cancelled, and when no client has followed it for 5 s.
    */
-  'POST /run': { body: RunRequest; out: OperationLine<RunResult> | RunProgress };
+  'POST /run': { body: OneOffRequest; out: OperationLine<OneOffResult> | OneOffProgress };
   /**
    * Waits for a one-off command whose operation is lost, as after a restart of the agent, and removes it as
    * `POST /run` does. Any host can do so. The answer has none of the command's output.
    */
-  'POST /run/:service/resume': { out: OperationLine<RunResult> | RunProgress };
+  'POST /run/:service/resume': { out: OperationLine<OneOffResult> | OneOffProgress };
   /**
    * Lets a one-off command with `attach` start, and carries its input and output as `POST /exec` does.
    * Answers BUSY after 10 s if no host is ready to start it: ask again. If the connection breaks, a command
@@ -28,9 +28,9 @@ export interface RunRoutes {
  * `service` names the one-off service. `log` is a line of output, which only the clients that follow at that
  * moment get. `attachTo` names the service again, once it waits for `POST /run/:service/attach`.
  */
-export type RunProgress = { service: string } | { log: LogLine } | { attachTo: string };
+export type OneOffProgress = { service: string } | { log: LogLine } | { attachTo: string };
 
-export interface RunRequest extends RunOverrides {
+export interface OneOffRequest extends OneOffOverrides {
   /** service whose image and settings the command has */
   service: string;
   /** is used instead of the deployed service, which then need not exist */
@@ -51,7 +51,7 @@ export interface ServiceToRun {
 }
 
 /** How a one-off command differs from the specification that it is made from. */
-export interface RunOverrides {
+export interface OneOffOverrides {
   /** replaces the entrypoint, and drops the service's own command; an empty list removes the entrypoint */
   entrypoint?: string[];
   /** default: the service's own command */
@@ -66,6 +66,6 @@ export interface RunOverrides {
   attach?: { input?: boolean; tty?: boolean };
 }
 
-export interface RunResult {
+export interface OneOffResult {
   exitCode: number;
 }

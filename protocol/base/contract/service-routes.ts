@@ -3,15 +3,15 @@ import type { FileInput } from './files.ts';
 import type { Finding } from './findings.ts';
 import type { PartialDeploy } from './partial-deploy.ts';
 import type {
-  DeployPlan,
   DeployQuery,
   DeployResult,
   DowntimeOption,
   RolloutOptions,
+  ServiceDeployPlan,
   ServiceVersionInfo,
 } from './results.ts';
 import type { ServiceDetail, ServiceInfo, ServiceUpdateQuery } from './services.ts';
-import type { PullChoice, ServiceChange, ServiceSpec } from './spec.ts';
+import type { PullChoice, ServiceSpec, ServiceSpecPatch } from './spec.ts';
 import type { RemovalResult } from './stacks.ts';
 
 export interface ServiceRoutes {
@@ -57,7 +57,7 @@ export interface ServiceRoutes {
       files?: FileInput[];
       expiresMs?: number | null;
     } & PartialDeploy;
-    out: DeployPlan[];
+    out: ServiceDeployPlan[];
   };
   /** Lists all services, or those of one stack. */
   'GET /services': { query: { stack?: string; outcome?: boolean }; out: ServiceInfo[] };
@@ -73,7 +73,7 @@ export interface ServiceRoutes {
     out: ServiceInfo & { notes?: string[]; findings?: Finding[] };
   };
   /** Changes the image, environment or replicas of a service. */
-  'POST /services/:service/update': { query: ServiceUpdateQuery; body: ServiceChange; out: DeployResult };
+  'POST /services/:service/update': { query: ServiceUpdateQuery; body: ServiceSpecPatch; out: DeployResult };
   /**
    * Rolls a service back to version `to` of its history; by default to the version before the last change.
    * `version` is that of `GET /services`, as for scaling.

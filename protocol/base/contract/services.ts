@@ -3,7 +3,7 @@
 import type { HostId } from '../identity.ts';
 import type { Finding } from './findings.ts';
 import type { ReservedResources } from './hosts.ts';
-import type { RunOutcome } from './jobs.ts';
+import type { JobRunOutcome } from './jobs.ts';
 import type { Problem, RollbackOffer } from './problems.ts';
 import type { DeferredRemoval, DeployQuery, RolloutOptions } from './results.ts';
 import type { ServiceSpec } from './spec.ts';
@@ -48,7 +48,7 @@ export interface ServiceInfo {
   /** only while the new version of a job waits for a run of a previous version to end */
   awaitsFormerRun?: true;
   /** only while its update stops no task because it waits for these tasks; `allowDowntime` ends that wait */
-  heldBackBy?: BlockingTask[];
+  heldBackBy?: UpdateBlockingTask[];
   /** names of its networks; absent in answers of 0.1 and 0.2, like the next two */
   networks?: string[];
   dependsOn?: Dependency[];
@@ -93,7 +93,7 @@ export interface ServiceInfo {
   /** ISO time; null: no run is scheduled */
   nextRun?: string | null;
   /** result of the last run that has ended; null: none has */
-  lastResult?: RunOutcome | null;
+  lastResult?: JobRunOutcome | null;
   /** first task that does not run as wanted, and why; null if all do or nothing is known yet */
   message: string | null;
 }
@@ -121,7 +121,7 @@ export interface AutoscaleChange {
 }
 
 /** A task that holds an update back: a replica of the same service, or of another member of its cluster. */
-export interface BlockingTask {
+export interface UpdateBlockingTask {
   name: string;
   serviceId: string;
   /** true: the task is down for another reason than this change; false: the change is replacing it now */
@@ -260,12 +260,12 @@ export interface TaskStartProgress {
   moves?: number | undefined;
 }
 
-export const START_CONDITIONS = [
+export const DEPENDS_ON_CONDITIONS = [
   'service_started',
   'service_healthy',
   'service_completed_successfully',
 ] as const;
-export type DependsOnCondition = (typeof START_CONDITIONS)[number];
+export type DependsOnCondition = (typeof DEPENDS_ON_CONDITIONS)[number];
 
 export interface Dependency {
   /** whole name of the other service, with its stack */

@@ -19,7 +19,7 @@ export interface ExecRequest {
  */
 export const MAX_FORWARDED_CONNECTIONS = 64;
 
-export interface ForwardRequest {
+export interface PortForwardRequest {
   /** a task or container, as in ExecRequest */
   target: string;
   /** the TCP port in the container */
@@ -31,7 +31,7 @@ export interface ForwardRequest {
   dryRun?: boolean;
 }
 
-export interface ForwardPlan {
+export interface PortForwardPlan {
   target: string;
 }
 

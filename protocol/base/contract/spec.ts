@@ -127,7 +127,7 @@ export const PULL_CHOICES = ['always', 'missing', 'never'] as const;
 export type PullChoice = (typeof PULL_CHOICES)[number];
 
 /** Changes of `shoal update`. Missing keys change nothing. */
-export interface ServiceChange {
+export interface ServiceSpecPatch {
   image?: string;
   /** says whether the tag of `image` is looked up */
   pull?: PullChoice;

@@ -6,7 +6,7 @@ import type { StoredFile } from './files.ts';
 import type { HostInfo } from './hosts.ts';
 import type { Problem } from './problems.ts';
 import type { ServiceInfo, TaskInfo } from './services.ts';
-import type { AddressHealth } from './status.ts';
+import type { DomainOrPortHealth } from './status.ts';
 import type { VolumeInfo } from './volume-info.ts';
 
 export interface StateStreamRoutes {
@@ -43,7 +43,7 @@ export interface MeshState {
   files: WithListKey<StoredFile>[];
   troubles: Problem[];
   /** the domains and published ports; absent before 0.8 */
-  addresses?: WithListKey<AddressHealth>[] | undefined;
+  addresses?: WithListKey<DomainOrPortHealth>[] | undefined;
 }
 
 /** A domain as the rows describe it. `GET /domains` adds what only proxies and public DNS can tell. */

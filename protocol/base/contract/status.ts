@@ -24,7 +24,7 @@ export interface ReleaseTrialStatus {
 }
 
 /** What visitors get at a domain or a published port. */
-export interface AddressHealth {
+export interface DomainOrPortHealth {
   type: 'domain' | 'port';
   /** such as `shop.example.com/api` or `8080/tcp` */
   name: string;
@@ -48,7 +48,7 @@ export interface StatusInfo {
   troubles: Problem[];
   risks: Risk[];
   /** only if there are any: the domains and published ports; absent before 0.8 */
-  addresses?: AddressHealth[];
+  addresses?: DomainOrPortHealth[];
   hosts: { alive: number; all: number };
   /** `running` includes jobs that have finished */
   tasks: { running: number; desired: number };

@@ -15,7 +15,7 @@ export interface VolumePause {
 }
 
 /** Data that can take the place of a volume's lost copy. */
-export interface RecoveryOption {
+export interface VolumeRecoveryOption {
   /** `copy`: one that is no longer in use, as after a move; `aside`: a set-aside volume */
   kind: 'standby' | 'copy' | 'aside' | 'backup';
   /** the host that has the data, or for a backup one that could get it; null: there is none */
@@ -71,7 +71,7 @@ export interface VolumeInfo {
   /**
    * Only while the host of the copy in use is failed or out of the mesh: its other data, the newest first.
    */
-  recoveries?: RecoveryOption[];
+  recoveries?: VolumeRecoveryOption[];
   /**
    * Targets of broken moves, which keep what has arrived until that ISO time. Only the routes below
    * `GET /volumes` list them.

@@ -1,5 +1,5 @@
-import type { LocateResult, LocateVolumeRequest } from './backup.ts';
-import type { RestartingTasks } from './moves.ts';
+import type { LocateVolumeRequest, LocateVolumeResult } from './backup.ts';
+import type { WithRestartingTasks } from './moves.ts';
 import type { VolumeInfo } from './volume-info.ts';
 
 export interface VolumeRoutes {
@@ -37,11 +37,11 @@ export interface VolumeRoutes {
    * data is set aside in turn.
    */
   'POST /volumes/:volume/revert': {
-    out: { volumes: string[]; host: string; notes: string[] } & RestartingTasks;
+    out: { volumes: string[]; host: string; notes: string[] } & WithRestartingTasks;
   };
   /**
    * Looks for the files of a volume that a backup names. If they are not there, the volume is lost, and its
    * tasks wait.
    */
-  'POST /volumes/:volume/locate': { body: LocateVolumeRequest; out: LocateResult };
+  'POST /volumes/:volume/locate': { body: LocateVolumeRequest; out: LocateVolumeResult };
 }

@@ -1,10 +1,10 @@
 /** The API of DNS zones, in which shoal keeps the records of domains. */
 
-export interface ZoneRoutes {
+export interface DnsZoneRoutes {
   /** Lists the zones with their names and addresses, as the last check of each zone has found them. */
-  'GET /zones': { out: ZoneInfo[] };
+  'GET /zones': { out: DnsZoneInfo[] };
   /** Tries a key by writing and deleting one TXT record, and stores it. Takes up to a minute. */
-  'POST /zones': { body: NewZone; out: { zone: string; notes: string[] } };
+  'POST /zones': { body: NewDnsZone; out: { zone: string; notes: string[] } };
   /** Forgets the key of a zone. All records stay. */
   'DELETE /zones/:zone': { out: { removed: string } };
   /**
@@ -14,7 +14,7 @@ export interface ZoneRoutes {
   'POST /domains/:name/take': { body: { replace?: string[] }; out: DnsTakeoverResult };
 }
 
-export interface NewZone {
+export interface NewDnsZone {
   zone: string;
   provider: 'cloudflare' | 'rfc2136';
   /** the text of the file with the API token or the TSIG key */
@@ -37,10 +37,10 @@ export interface DnsTakeoverResult {
   isTaken: boolean;
 }
 
-export interface ZoneInfo {
+export interface DnsZoneInfo {
   name: string;
   /** null: the answering host has no key for the zone */
-  provider: NewZone['provider'] | null;
+  provider: NewDnsZone['provider'] | null;
   isCertificatesOnly: boolean;
   names: ({ name: string } & DnsRecordStatus)[];
   /**

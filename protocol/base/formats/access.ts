@@ -1,8 +1,8 @@
 /** Reads the labels `shoal.access` and `shoal.proxy-options`. */
 import type { ServiceSpec } from '../contract/spec.ts';
 import { didYouMean } from '../text/nearest.ts';
-import { FILE_NAME_PATTERN } from './files.ts';
-import { ACCESS_LABEL, ACCESS_RULE_LABEL } from './labels.ts';
+import { STORED_FILE_NAME_PATTERN } from './files.ts';
+import { DOMAIN_ACCESS_LABEL, EFFECTIVE_ACCESS_LABEL } from './labels.ts';
 
 /** The value of `shoal.access` that removes an access rule. */
 export const PUBLIC_ACCESS = 'public';
@@ -16,15 +16,15 @@ export interface AccessRule {
 }
 
 /** One part of an open path. It has no `..`, `;`, `%` or `\`, which applications read in different ways. */
-export const PATH_SEGMENT = String.raw`/\.?[\w~@+=-]+(?:\.[\w~@+=-]+)*`;
-const OPEN_PATH = new RegExp(String.raw`^(?=.{1,200}$)(?:/|(?:${PATH_SEGMENT})+(?:/\*?)?)$`);
+export const OPEN_PATH_SEGMENT = String.raw`/\.?[\w~@+=-]+(?:\.[\w~@+=-]+)*`;
+const OPEN_PATH = new RegExp(String.raw`^(?=.{1,200}$)(?:/|(?:${OPEN_PATH_SEGMENT})+(?:/\*?)?)$`);
 
 const wordsOf = (text: string): string[] => text.split(/[\s,]+/).filter((word) => word !== '');
 
 export function readAccessRule(text: string): AccessRule | { why: string } {
   const [rule = '', ...rest] = wordsOf(text);
   const isScoped = rule !== PUBLIC_ACCESS && (rest[0] === 'only' || rest[0] === 'except');
-  if (!FILE_NAME_PATTERN.test(rule) || (rest.length > 0 && !isScoped))
+  if (!STORED_FILE_NAME_PATTERN.test(rule) || (rest.length > 0 && !isScoped))
     return {
       why: `write the name of a rule, as in 'staff', 'staff, only /admin' or 'staff, except /api/health', or '${PUBLIC_ACCESS}'`,
     };
@@ -72,7 +72,7 @@ export const ruleUnlessPublic = (text: string | undefined): string | undefined =
 const CLOSED_MARK = '(domain)';
 
 export function storedAccessRule(spec: ServiceSpec | undefined): string | undefined {
-  const text = spec?.Labels?.[ACCESS_RULE_LABEL];
+  const text = spec?.Labels?.[EFFECTIVE_ACCESS_LABEL];
   return text?.startsWith(CLOSED_MARK) ? text.slice(CLOSED_MARK.length) || undefined : text;
 }
 
@@ -81,7 +81,7 @@ export function storedAccessRule(spec: ServiceSpec | undefined): string | undefi
  * stored.
  */
 export const accessRuleText = (spec: ServiceSpec): string | undefined =>
-  storedAccessRule(spec) ?? ruleUnlessPublic(serviceOrTaskLabel(spec, ACCESS_LABEL));
+  storedAccessRule(spec) ?? ruleUnlessPublic(serviceOrTaskLabel(spec, DOMAIN_ACCESS_LABEL));
 
 /** Reads an access rule. An unreadable text gives the rule `?`, which does not exist. */
 export function accessRuleFromText(text: string | undefined): AccessRule | undefined {
@@ -113,8 +113,8 @@ export function proxyOptionsFault(text: string | undefined): string | null {
   return `'${wrong.slice(0, 100)}' is not one of ${PROXY_OPTIONS.join(', ')}${didYouMean(wrong, PROXY_OPTIONS)}`;
 }
 
-export const accessLabelOf = (spec: ServiceSpec | undefined): string | undefined =>
-  spec && serviceOrTaskLabel(spec, ACCESS_LABEL);
+export const domainAccessLabelOf = (spec: ServiceSpec | undefined): string | undefined =>
+  spec && serviceOrTaskLabel(spec, DOMAIN_ACCESS_LABEL);
 
 /** Lists the keys of a service's labels and of its containers' labels. */
 export const allLabelKeys = ({ Labels, TaskTemplate }: ServiceSpec): string[] =>

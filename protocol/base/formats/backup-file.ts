@@ -1,5 +1,5 @@
 /** The file of a backup, as the command line and the agent both check it. */
-import type { Backup, BackupDocument } from '../contract/backup.ts';
+import type { BackupDocument, StateBackup } from '../contract/backup.ts';
 
 const FORMAT = 'shoal backup';
 /** Raise this when an older shoal would misread the file. Additional keys do not need it. */
@@ -10,7 +10,7 @@ export const MAX_RESTORE_BYTES = 64 * 1024 * 1024;
 
 type Hash = (text: string) => string;
 
-export const toBackupDocument = (backup: Backup, sha256: Hash): BackupDocument => ({
+export const toBackupDocument = (backup: StateBackup, sha256: Hash): BackupDocument => ({
   format: FORMAT,
   version: VERSION,
   sha256: sha256(JSON.stringify(backup)),

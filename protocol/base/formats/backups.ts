@@ -1,9 +1,9 @@
 /** Checks and describes the settings of scheduled backups. */
 import {
+  type BackupRetention,
   KEEP_RULES,
   type ListedBackup,
   type MeshBackupSettings,
-  type Retention,
 } from '../contract/backups.ts';
 
 export const TESTED_RESTIC_VERSION = '0.18.1';
@@ -12,7 +12,7 @@ export const RESTIC_IMAGE = `restic/restic:${TESTED_RESTIC_VERSION}`;
 /** The name of the backup with the mesh's settings. No stack or volume can have it. */
 export const MESH_BACKUP_NAME = '@mesh';
 export const DEFAULT_BACKUP_CRON = '30 2 * * *';
-export const DEFAULT_RETENTION: Retention = { daily: 7, weekly: 4, monthly: 6 };
+export const DEFAULT_RETENTION: BackupRetention = { daily: 7, weekly: 4, monthly: 6 };
 
 export const MAX_RETENTION = 100_000;
 export const repositoryKind = (to: string): 's3' | 'sftp' | 'folder' =>
@@ -51,7 +51,7 @@ export function repositoriesOverlap(one: string, other: string): boolean {
 /** restic ignores a byte order mark, and the space around a password. */
 export const isSameResticPassword = (one: string, other: string): boolean => one.trim() === other.trim();
 
-export const describeRetention = (keep: Retention | null): string =>
+export const describeRetention = (keep: BackupRetention | null): string =>
   keep ? KEEP_RULES.flatMap((rule) => (keep[rule] ? `${rule} ${keep[rule]}` : [])).join(', ') : 'all';
 
 export const describeBackupSchedule = (settings: Omit<MeshBackupSettings, 'keep'>): string =>
@@ -64,5 +64,5 @@ export const describeBackups = (deleted: readonly ListedBackup[]): string =>
   deleted.map(({ id, at, dataAt }) => `${id.slice(0, 8)} of ${truncateToSeconds(dataAt ?? at)}`).join(', ');
 
 /** The message for a restore whose host was lost after it had received all files. */
-export const unknownRestoreMessage = (volume: string): string =>
+export const restoreOutcomeUnknownText = (volume: string): string =>
   `the outcome is unknown: ${volume} is complete, but may have either the restored files or its previous ones. It was restored if \`shoal volume ls\` shows the previous ones as set aside; otherwise check its contents`;

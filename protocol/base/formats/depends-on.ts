@@ -1,4 +1,4 @@
-import { type Dependency, START_CONDITIONS } from '../contract/services.ts';
+import { DEPENDS_ON_CONDITIONS, type Dependency } from '../contract/services.ts';
 
 export const dependsOnText = (dependencies: readonly Dependency[]): string =>
   dependencies
@@ -15,7 +15,7 @@ export function readDependsOn(text: string): Dependency[] | null {
 
 function readDependency(text: string): Dependency | null {
   const [service, condition, ...words] = text.split(':');
-  const known = START_CONDITIONS.find((one) => one === condition);
+  const known = DEPENDS_ON_CONDITIONS.find((one) => one === condition);
   if (!service || !known || !words.every((word) => word === 'restart' || word === 'optional')) return null;
   return {
     service,

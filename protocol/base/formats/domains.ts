@@ -1,6 +1,6 @@
 /** The certificate authorities and the proxy image that shoal knows, and the faults of domains as lines. */
 
-import type { ProtectedName } from '../contract/access.ts';
+import type { AccessRuleSubject } from '../contract/access.ts';
 import type { KnownDomain } from '../contract/state.ts';
 
 /** Directories of the certificate authorities that have a short name. */
@@ -14,7 +14,7 @@ export const DEFAULT_CADDY_VERSION = '2.11.9';
 export const DEFAULT_PROXY_IMAGE = `caddy:${DEFAULT_CADDY_VERSION}`;
 
 /** Returns one line for each fault, prefixed with all names that have this fault. */
-export function faultLines(all: readonly { name: string; faults: readonly string[] }[]): string[] {
+export function domainFaultLines(all: readonly { name: string; faults: readonly string[] }[]): string[] {
   const found = all.flatMap(({ name, faults }) => faults.map((fault) => ({ name, fault })));
   return [...Map.groupBy(found, ({ fault }) => fault)].map(
     ([fault, owners]) =>
@@ -28,7 +28,7 @@ export function faultLines(all: readonly { name: string; faults: readonly string
 export const unconfirmedRuleMessage = ({
   name,
   unconfirmed,
-}: Pick<ProtectedName, 'name' | 'unconfirmed'>): string =>
+}: Pick<AccessRuleSubject, 'name' | 'unconfirmed'>): string =>
   `the access rule of ${name} has not been confirmed by ${unconfirmed.map(({ host, state }) => `${host} (${state})`).join(', ')}`;
 
 export const NO_ROUTE_PORT = -1;

@@ -17,9 +17,9 @@ export const MAX_BYTES_BY_FILE_KIND: Record<FileKind, number> = {
   certificate: SMALL,
 };
 /** Size limit of all present files of one stack: they must fit into one request. */
-export const MAX_STACK_FILE_BYTES = 2000 * 1024;
+export const MAX_STACK_FILES_TOTAL_BYTES = 2000 * 1024;
 
-export const FILE_NAME_PATTERN = /^[a-zA-Z0-9][\w.-]{0,99}$/;
+export const STORED_FILE_NAME_PATTERN = /^[a-zA-Z0-9][\w.-]{0,99}$/;
 /** A registry name may have a port. */
 export const REGISTRY_NAME_PATTERN = /^[a-zA-Z0-9][\w.-]{0,200}(:\d{1,5})?$/;
 

@@ -39,7 +39,7 @@ export function cleanPath(path: string): string {
 }
 
 /** True if the path lies below the folder, or is the folder itself. */
-export const isWithin = (path: string, folder: string): boolean =>
+export const isPathWithin = (path: string, folder: string): boolean =>
   folder === '/' || `${path}/`.startsWith(`${folder}/`);
 
 /**
@@ -55,7 +55,7 @@ export const isNetworkFileSystem = (type: string): boolean =>
  * True if a volume of this driver, with this `type` among its options, is the same on every host. Plugins
  * count as file servers.
  */
-export const isRemoteDriver = (driver: string, type = ''): boolean =>
+export const isRemoteVolumeDriver = (driver: string, type = ''): boolean =>
   driver !== 'local' || isNetworkFileSystem(type);
 
 /** Docker's bind propagation modes: how later mounts below a folder spread between host and container. */

@@ -2,8 +2,8 @@
 import type { Grant, GrantKind } from '../contract/users.ts';
 import { shellQuote } from '../text/shell-word.ts';
 import { ruleUnlessPublic } from './access.ts';
-import { FILE_NAME_PATTERN } from './files.ts';
-import { isPortText, readRoutes, routeText } from './route.ts';
+import { STORED_FILE_NAME_PATTERN } from './files.ts';
+import { isPortText, readDomainRoutes, routeText } from './route.ts';
 
 /** Stands for the number of a port that the engine chooses. */
 export const AUTO_PORT = 'auto';
@@ -25,8 +25,9 @@ function cleanName({ kind, name }: Grant): string | null {
     const [, number = ''] = PORT.exec(name) ?? [];
     return isPortText(number) || number === AUTO_PORT ? name.toLowerCase().replace(/\/tcp$/, '') : null;
   }
-  if (kind !== 'domain') return (kind === 'volume' ? VOLUME : FILE_NAME_PATTERN).test(name) ? name : null;
-  const routes = readRoutes(name);
+  if (kind !== 'domain')
+    return (kind === 'volume' ? VOLUME : STORED_FILE_NAME_PATTERN).test(name) ? name : null;
+  const routes = readDomainRoutes(name);
   const [route, ...more] = 'why' in routes ? [] : routes;
   return route && more.length === 0 ? routeText({ ...route, port: null, redirect: null }) : null;
 }

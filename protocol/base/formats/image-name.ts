@@ -4,7 +4,7 @@
  * Writes a name as Docker's client does: without Docker's own registry, and with the tag `latest` if there is
  * none.
  */
-export const familiarImage = (image: string): string => {
+export const familiarImageName = (image: string): string => {
   if (isImageId(image)) return image;
   const short = image.replace(/^(index\.)?docker\.io\//, '').replace(/^library\/(?=[^/]+$)/, '');
   const isPinned = short.includes('@') || /:[^/]+$/.test(short);
@@ -24,7 +24,7 @@ export function withoutDigest(image: string): string {
 
 /** Removes tag and digest: `nginx` for `docker.io/library/nginx:1.31`. */
 export const imageRepository = (image: string): string =>
-  familiarImage(image.replace(/@.*/, '')).replace(/:[^:/]*$/, '');
+  familiarImageName(image.replace(/@.*/, '')).replace(/:[^:/]*$/, '');
 
 /** Registry at the start of a name; null means Docker's own. */
 export function imageRegistry(image: string): string | null {

@@ -13,7 +13,7 @@ export * from './service-labels.ts';
  */
 export const LABEL_PREFIX = 'shoal.';
 /** The prefix of the mesh's labels that revoke the invites of a role (rule T6). */
-export const INVITE_ROTATION_PREFIX = 'shoal.rotated.';
+export const INVITE_ROTATION_LABEL_PREFIX = 'shoal.rotated.';
 /**
  * The prefix of the labels by which operators confirm an attribute of a worker, such as `node.hostname`
  * (rule S3).
@@ -33,7 +33,7 @@ export const PUBLIC_ADDRESS_LABEL = 'shoal.public-address';
  * the site of this host, such as `home`. Hosts of one site reach each other at their own addresses, and all
  * hosts without the label form one site.
  */
-export const SITE_LABEL = 'shoal.site';
+export const HOST_SITE_LABEL = 'shoal.site';
 
 // ## In `ContainerSpec.Labels`
 
@@ -46,7 +46,7 @@ export const HTTP_CHECK_LABEL = 'shoal.check'; // rule C31
 /** the domains by which the check asks, such as `https://shop.example.com` */
 export const CHECK_DOMAINS_LABEL = 'shoal.check-origins'; // rule C31
 /** `x-shoal: {socket: ...}`: `read-only` */
-export const SOCKET_ACCESS_LABEL = 'shoal.socket';
+export const READ_ONLY_SOCKET_LABEL = 'shoal.socket';
 /** `privileged`: `true` or `false` */
 export const PRIVILEGED_LABEL = 'shoal.privileged';
 /** `network_mode`: `host`, `bridge` or `none` */
@@ -64,7 +64,7 @@ export const PORT_ADDRESSES_LABEL = 'shoal.port-addresses';
 /** all other options, as JSON of Docker's create call: `{"HostConfig":{"CpuShares":512}}` */
 export const CREATE_OPTIONS_LABEL = 'shoal.create';
 /** `build`: the id of the image, which hosts get from each other */
-export const BUILT_ID_LABEL = 'shoal.built';
+export const BUILT_IMAGE_ID_LABEL = 'shoal.built';
 /**
  * `x-shoal: {schedule: ...}`: the cron expression of a service in the mode `replicated-job` or `global-job`
  */
@@ -77,9 +77,9 @@ export const JOB_TIMEOUT_LABEL = 'shoal.timeout';
  * written by `shoal clone` and `shoal drill`: the original stack. Such containers reach only their clone and
  * DNS.
  */
-export const CLONE_LABEL = 'shoal.clone'; // rule Q2
+export const CLONE_OF_LABEL = 'shoal.clone'; // rule Q2
 /** written by each deploy: the mount of `docker.sock` leads to the mesh's Docker API */
-export const MESH_SOCKET_LABEL = 'shoal.mesh-socket';
+export const MESH_DOCKER_SOCKET_LABEL = 'shoal.mesh-socket';
 
 // ## In other places of a specification
 
@@ -93,7 +93,7 @@ export const INTERNAL_NETWORK_OPTION = 'shoal.internal';
  * label of a host, for `docker node demote` and `promote`: with `worker` it does not meet
  * `node.role==manager`; its rights stay
  */
-export const ROLE_LABEL = 'shoal.role';
+export const NODE_ROLE_LABEL = 'shoal.role';
 /** label of a host, for the name that a Docker client has given to the node */
 export const NODE_NAME_LABEL = 'shoal.name';
 /** in a constraint: keeps a service away from hosts whose version of shoal lacks one of its options */
@@ -106,7 +106,7 @@ export const SERVICE_NAME_LABEL = 'shoal.service';
 /** id of the service */
 export const SERVICE_ID_LABEL = 'shoal.service.id';
 /** name of the task without its stack, such as `web.2`; also the variable `SHOAL_TASK` */
-export const TASK_LABEL = 'shoal.task';
+export const TASK_NAME_LABEL = 'shoal.task';
 /** name of the host; also the variable `SHOAL_HOST` */
 export const HOST_NAME_LABEL = 'shoal.node';
 /** id of the host */

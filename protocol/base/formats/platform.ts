@@ -1,6 +1,6 @@
 /** Platforms as Docker writes them, such as `linux/arm64` and `linux/arm/v7`, and which hosts run them. */
 
-export interface MachineType {
+export interface OsAndArch {
   os: string;
   /** in the words of the engine or of Docker's platforms: `x86_64`, `arm64` */
   arch: string;
@@ -31,11 +31,11 @@ function partsOf(platform: string): { os?: string; arch?: string; variant?: stri
 }
 
 /** The platform to build for, so that the image runs on this machine. */
-export const platformOf = ({ os, arch }: MachineType): string =>
+export const platformOf = ({ os, arch }: OsAndArch): string =>
   [os, usual(arch), /^arm(v[67])l$/.exec(arch)?.[1]].filter(Boolean).join('/');
 
 /** The machine that a platform is meant for. */
-export function machineOf(platform: string): MachineType {
+export function machineOf(platform: string): OsAndArch {
   const { os = 'linux', arch = '' } = partsOf(platform);
   return { os, arch };
 }
@@ -44,13 +44,13 @@ export function machineOf(platform: string): MachineType {
  * True if the platform names this machine's system and architecture. It may be one part alone, such as
  * `arm64`.
  */
-export function matchesPlatform(platform: string, { os, arch }: MachineType): boolean {
+export function matchesPlatform(platform: string, { os, arch }: OsAndArch): boolean {
   const wanted = partsOf(platform);
   return (wanted.os ?? os) === os && (wanted.arch === undefined || wanted.arch === usual(arch));
 }
 
 /** True if the machine runs the programs of this platform without an emulator. */
-export function runsNatively(platform: string, machine: MachineType): boolean {
+export function runsNatively(platform: string, machine: OsAndArch): boolean {
   if (machine.arch === 'armv6l' && partsOf(platform).variant === 'v7') return false;
   const older = OLDER[usual(machine.arch)];
   return (
@@ -60,7 +60,7 @@ export function runsNatively(platform: string, machine: MachineType): boolean {
 }
 
 /** The names under which QEMU may emulate this platform on a machine. */
-export function emulatorNames(platform: string, machine: MachineType): string[] {
+export function emulatorNames(platform: string, machine: OsAndArch): string[] {
   const { os = machine.os, arch } = partsOf(platform);
   if (arch === undefined || os !== machine.os) return [];
   return PROCESSORS.find((names) => names.includes(arch)) ?? [arch];
@@ -70,7 +70,7 @@ export function emulatorNames(platform: string, machine: MachineType): string[] 
  * True if the machine runs one of the platforms. Also true if there are no platforms, or the machine's
  * architecture is unknown.
  */
-export const runsAnyPlatform = (platforms: readonly string[], machine: MachineType): boolean =>
+export const runsOneOfPlatforms = (platforms: readonly string[], machine: OsAndArch): boolean =>
   platforms.length === 0 ||
   machine.arch === '' ||
   platforms.some((platform) => runsNatively(platform, machine));

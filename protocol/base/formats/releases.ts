@@ -1,7 +1,7 @@
 /** Tells by their version numbers which releases work in one mesh (rule K6). */
 
-export const CURRENT_RELEASE = '0.8';
-export const PREVIOUS_RELEASE = '0.7';
+export const CURRENT_SHOAL_RELEASE = '0.8';
+export const PREVIOUS_SHOAL_RELEASE = '0.7';
 
 /** Releases before this one work with all earlier releases. */
 const FIRST_STRICT_RELEASE = '0.5';

@@ -24,7 +24,7 @@ export const DOMAIN_NAME_PATTERN = new RegExp(`^(?=.{1,253}$)(?![\\d.]+$)(?:\\*\
 const PATH = /^(?=.{0,200}$)(?:\/(?!\.\.?(?:\/|$))[\w.~@+=-]+)*$/;
 const FORM = /^(?:(https?):\/\/)?([^:/]*)(?::([^/]*))?(.*)$/is;
 
-export const isWildcard = (name: string): boolean => name.startsWith('*.');
+export const isWildcardDomain = (name: string): boolean => name.startsWith('*.');
 
 /** Returns a name that can be looked up or visited, also for a wildcard domain. */
 export const sampleDomainName = (name: string): string => name.replace('*', 'any-name');
@@ -58,17 +58,20 @@ function readRoute(written: string): DomainRoute | { why: string } {
     return refused(
       'write a path such as /api/v1, with at most 200 characters: letters, digits and . _ ~ @ + = -',
     );
-  if (redirect !== null && (more.length > 0 || port || path || redirect === name || isWildcard(redirect)))
+  if (
+    redirect !== null &&
+    (more.length > 0 || port || path || redirect === name || isWildcardDomain(redirect))
+  )
     return refused('write a redirect with two names, such as www.example.com -> example.com');
   return { name, path, port: port ? Number(port) : null, isPlain: scheme.toLowerCase() === 'http', redirect };
 }
 
 /** The routes of a service are stored in a label, and no host reads a longer one. */
 export const MAX_ROUTES_LABEL_LENGTH = 4_096;
-export const TOO_MANY_ROUTES = `the domains of a service may have ${MAX_ROUTES_LABEL_LENGTH} characters together: use a wildcard such as *.example.com, or spread them over several services`;
+export const TOO_MANY_ROUTES_TEXT = `the domains of a service may have ${MAX_ROUTES_LABEL_LENGTH} characters together: use a wildcard such as *.example.com, or spread them over several services`;
 
 /** Reads routes that commas, spaces or new lines separate. */
-export function readRoutes(text: string): DomainRoute[] | { why: string } {
+export function readDomainRoutes(text: string): DomainRoute[] | { why: string } {
   const words = text
     .replace(/\s+/g, ' ')
     .replace(/ ?-> ?/g, '->')

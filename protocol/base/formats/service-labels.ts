@@ -14,7 +14,7 @@ export const DOMAINS_LABEL = 'shoal.host';
  * the [access rule](../guides/domains-and-https.md#restrict-access) for all domains of the service, such as
  * `staff, only /admin` or `staff, except /api/health`; `public`: none
  */
-export const ACCESS_LABEL = 'shoal.access';
+export const DOMAIN_ACCESS_LABEL = 'shoal.access';
 /**
  * [`compress`, `sticky`, `strip-path` and `https-task`](../guides/domains-and-https.md#set-proxy-options),
  * with commas; `sticky=a.example.com/api` is for one route
@@ -24,18 +24,18 @@ export const PROXY_OPTIONS_LABEL = 'shoal.proxy-options';
 // ## In `Labels` of a ServiceSpec
 
 /** `expose`: the port of domains that name none, unless the first published port may serve HTTP */
-export const DEFAULT_PORT_LABEL = 'shoal.default-port';
+export const DEFAULT_ROUTE_PORT_LABEL = 'shoal.default-port';
 /**
  * `expose`: its TCP ports, such as `80,8000-8010`, unless `shoal.default-port` has the only one. `none` for
  * `expose: []`: new tasks need not listen.
  */
 export const LISTEN_PORTS_LABEL = 'shoal.listens'; // rule C57
 /** `x-shoal: {allow_other_writers: true}`: tasks wait for no other writer of their volumes */
-export const OTHER_WRITERS_LABEL = 'shoal.allow-other-writers'; // rule D16
+export const ALLOW_OTHER_WRITERS_LABEL = 'shoal.allow-other-writers'; // rule D16
 /** `:z` and `:Z`: the sources of bind mounts that get an SELinux label, as in `{"/srv/db":"Z"}` */
 export const SELINUX_LABEL = 'shoal.selinux';
 /** `x-shoal: {metrics: true}`: the tasks may read the metrics of all agents */
-export const METRICS_LABEL = 'shoal.metrics';
+export const READS_METRICS_LABEL = 'shoal.metrics';
 /** `x-shoal: {once: ...}`: `true` or `false` */
 export const RUN_ONCE_LABEL = 'shoal.once'; // rule C67
 /** `x-shoal: {runs: ...}`: `once`, `changed` or `always` */
@@ -46,7 +46,7 @@ export const RUN_POLICY_LABEL = 'shoal.runs'; // rule C67
  */
 export const DONE_ON_EXIT_LABEL = 'shoal.finishes'; // rule C67
 /** `build`: the checksum of the sources, and the id of the image that was built from them */
-export const BUILD_SOURCES_LABEL = 'shoal.sources'; // rule N20
+export const BUILD_CHECKSUM_LABEL = 'shoal.sources'; // rule N20
 /** `x-shoal: {autoscale: ...}`: such as `max=8,cpus=0.6` */
 export const AUTOSCALE_LABEL = 'shoal.autoscale'; // rule U20
 /** `x-shoal: {rebalance: ...}`: `true` or `false` */
@@ -95,9 +95,9 @@ export const DATA_FOLDERS_LABEL = 'shoal.data-folders'; // rule D6
  */
 export const READS_FOLDERS_LABEL = 'shoal.reads-folders'; // rule D6
 /** written by each deploy: the mount point that hosts have for each shared folder, as JSON */
-export const SHARED_MOUNTS_LABEL = 'shoal.mount-points';
+export const SHARED_MOUNT_POINTS_LABEL = 'shoal.mount-points';
 /** `x-shoal: {drill: ...}` of the file: its settings as JSON, with `timeoutMs` for `timeout` */
-export const DRILL_LABEL = 'shoal.drill'; // rule Q6
+export const DRILL_SETTINGS_LABEL = 'shoal.drill'; // rule Q6
 /** `depends_on`: `SERVICE:CONDITION[:restart][:optional]`, separated by commas */
 export const DEPENDS_ON_LABEL = 'shoal.depends-on';
 /** `pull_policy`: `always`, `missing` or `never` */
@@ -107,18 +107,18 @@ export const EXTERNAL_VOLUMES_LABEL = 'shoal.external'; // A mark in the mounts 
 /** the numbers that the mesh has chosen for ports of Docker's clients, separated by commas */
 export const CHOSEN_PORTS_LABEL = 'shoal.chosen-ports';
 /** `attachable`: those of its networks that plain containers may join, separated by commas */
-export const ATTACHABLE_LABEL = 'shoal.attachable';
+export const ATTACHABLE_NETWORKS_LABEL = 'shoal.attachable';
 /** `driver_opts: {encrypted: ...}`: those of its networks that need encryption, separated by commas */
 export const ENCRYPTED_NETWORKS_LABEL = 'shoal.encrypted';
 /** the routes of `shoal domain add`; a deploy keeps them */
 export const ADDED_ROUTES_LABEL = 'shoal.exposed';
 /** the proxy options of `shoal domain add`; a deploy keeps them */
-export const ADDED_OPTIONS_LABEL = 'shoal.exposed-options';
+export const ADDED_PROXY_OPTIONS_LABEL = 'shoal.exposed-options';
 /** the access rule in force, from `shoal.access` or `shoal domain add --access` */
-export const ACCESS_RULE_LABEL = 'shoal.locked'; // rule E17
+export const EFFECTIVE_ACCESS_LABEL = 'shoal.locked'; // rule E17
 /** written by `shoal stop`: the service runs no task. A deploy removes it. */
 export const STOPPED_LABEL = 'shoal.stopped'; // rule C50
 /** marks the one-off service of `shoal run`, and names the original service */
 export const ONE_OFF_LABEL = 'shoal.run';
 /** marks a command that an admin has started with `shoal compose run`; no deployer may enter it */
-export const ADMIN_RUN_LABEL = 'shoal.run-by-admin'; // rule A8
+export const ADMIN_ONE_OFF_LABEL = 'shoal.run-by-admin'; // rule A8

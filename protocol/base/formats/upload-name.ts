@@ -28,7 +28,7 @@ function stackOf(part: string): string {
 }
 
 /** `image`: the name in the compose file. */
-export function uploadName(image: string, { stack, id }: Upload): string {
+export function uploadedImageName(image: string, { stack, id }: Upload): string {
   const end = image.replace(/:latest$/, '').slice(-MAX_NAME_LETTERS);
   const words = end.toLowerCase().match(/[a-z0-9]+/g) ?? ['image'];
   return `${REGISTRY}/${partOf(stack)}/${words.join('-')}:${id.replace('sha256:', '')}`;
@@ -43,5 +43,5 @@ export function parseUploadName(image: string): Upload | null {
 }
 
 /** Also true for other spellings by which Docker could find an upload, such as one with a digest. */
-export const isInUploadRegistry = (image: string): boolean =>
+export const mayNameUploadedImage = (image: string): boolean =>
   imageRegistry(image)?.toLowerCase() === REGISTRY;

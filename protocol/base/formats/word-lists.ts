@@ -12,10 +12,10 @@ export const DUMP_FOLDER_PATTERN = /[/_.-](backup|dump)s?(\/|$)/i;
 export const DUMP_FILE_PATTERN =
   /\.(sql|dump|pgdump|bak|backup|archive|rdb|db|sqlite3?|tar|tgz|zip|gz|bz2|xz|zst)$/i;
 
-export const MIGRATION_PATTERN = /migrat|flyway|liquibase|alembic/i;
+export const DB_MIGRATION_PATTERN = /migrat|flyway|liquibase|alembic/i;
 
 /** Each entry lists words that must all occur. A cron in the background of a web server has no `-f`. */
-export const SCHEDULER_COMMANDS = [
+export const CRON_DAEMON_COMMANDS = [
   ['cron', '-f'],
   ['crond', '-f'],
   ['crond', '-n'],
@@ -25,4 +25,4 @@ export const SCHEDULER_COMMANDS = [
   ['artisan', 'schedule:work'],
 ];
 
-export const SCHEDULER_NAME_PATTERN = /(^|[_-])(crond?|scheduler|(celery)?beat)$/;
+export const CRON_SERVICE_NAME_PATTERN = /(^|[_-])(crond?|scheduler|(celery)?beat)$/;

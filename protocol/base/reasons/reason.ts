@@ -2,7 +2,7 @@
  * Why a task waits, failed or was given up, as data in its claim. The code decides by `kind`; words.ts makes
  * sentences for people (rule C20).
  */
-import { START_CONDITIONS } from '../contract/services.ts';
+import { DEPENDS_ON_CONDITIONS } from '../contract/services.ts';
 import type { HostId } from '../identity.ts';
 import {
   flag,
@@ -105,7 +105,7 @@ const WAITS = {
   'starts-again': { pauseMs: integer(), isJob: optional(flag) },
   'given-up': { restarts: integer() },
   /** `service`: name of a dependency, which must first run, be healthy or have finished */
-  'waits-for': { service: text(80), condition: oneOf(...START_CONDITIONS), isMissing: optional(flag) },
+  'waits-for': { service: text(80), condition: oneOf(...DEPENDS_ON_CONDITIONS), isMissing: optional(flag) },
   /** this service's update waits for the update of a dependency */
   follows: { service: text(80) },
   resumed: {},

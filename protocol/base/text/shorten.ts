@@ -1,7 +1,7 @@
 /**
  * Shortens a text by leaving out its middle, since an error begins with what failed and ends with its cause.
  */
-export function shorten(text: string, letters: number): string {
+export function elideMiddle(text: string, letters: number): string {
   if (text.length <= letters) return text;
   const kept = Math.max(0, letters - 1);
   const head = Math.floor(kept / 3);

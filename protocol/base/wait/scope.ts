@@ -6,8 +6,8 @@ import type { Problem } from '../contract/problems.ts';
 import type { DeployedService } from '../contract/results.ts';
 import type { ReleaseProblem, ServiceInfo, TaskInfo } from '../contract/services.ts';
 import { causalRoleOf } from '../formats/problem-kinds.ts';
-import { hasChange } from '../words/older.ts';
-import { changesVersion, isRunningOrDone, type ServiceProgress } from './standing.ts';
+import { hasChangeOfKind } from '../words/older.ts';
+import { groupsChangeGeneration, isRunningOrDone, type ServiceProgress } from './standing.ts';
 
 export interface WaitScope {
   /** the domains that must work; absent: a domain's problem counts only if it is new */
@@ -70,7 +70,9 @@ export function withReleaseOutcomes(
     const { outcome, isDone, isReplaced, wentBack } = standing;
     if (!outcome || isReplaced) return standing;
     const isNew =
-      result.result === 'created' || changesVersion(result.changed) || hasChange(result, 'domains');
+      result.result === 'created' ||
+      groupsChangeGeneration(result.changed) ||
+      hasChangeOfKind(result, 'domains');
     // Scaling or starting a bad release has still done what was asked.
     const isJudged = isNew || result.result === 'unchanged';
     const counts = (problem: ReleaseProblem): boolean => {

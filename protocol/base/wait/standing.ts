@@ -54,7 +54,7 @@ export interface ServiceProgress {
 /** Changes of these field groups make a new version of a service. */
 const NEW_VERSION = new Set(['TaskTemplate', 'HostPorts']);
 
-export const changesVersion = (groups: readonly string[]): boolean =>
+export const groupsChangeGeneration = (groups: readonly string[]): boolean =>
   groups.some((one) => NEW_VERSION.has(one));
 
 export const isRunningOrDone = ({ state }: TaskInfo): boolean => state === 'running' || state === 'finished';
@@ -87,7 +87,7 @@ export const assessProgress = (
       state === 'running' && (isFormer ? service?.awaitsFormerRun : service?.isAwaited),
   );
   // Ignore an earlier rollback if this command made no new version: the service is then as the command asked.
-  const wentBack = service?.wentBack === true && (changesVersion(result.changed) || wasForward);
+  const wentBack = service?.wentBack === true && (groupsChangeGeneration(result.changed) || wasForward);
   const isReplaced = known > asked;
   // A task that has gone back to its previous version gets the time to start, so that the command can say
   // what runs.
@@ -100,7 +100,7 @@ export const assessProgress = (
   const surplus = own.find(({ isSurplus }) => isSurplus);
   const isComplete =
     update === null && troubled.length + jobs.length === 0 && running >= desired && !hasFormer && !surplus;
-  const isNew = result.result === 'created' || changesVersion(result.changed);
+  const isNew = result.result === 'created' || groupsChangeGeneration(result.changed);
   // A new version of a job with `runs: once` may never get a container.
   const started = spec.Labels?.[RUN_POLICY_LABEL] === 'once' ? own.filter((task) => task.containerId) : own;
   const hasBegun = started.some(
@@ -146,7 +146,7 @@ const restText = (jobs: readonly TaskInfo[], hasFormer: boolean, surplus?: TaskI
 };
 
 /** Pairs the specifications of a deploy with its results. */
-export const pairResults = (
+export const pairSpecsWithResults = (
   specs: readonly ServiceSpec[],
   results: readonly DeployResult[],
 ): DeployedService[] =>

@@ -6,9 +6,9 @@
 import type { ServiceInfo, TaskInfo } from '../contract/api.ts';
 import type { DeployedService } from '../contract/results.ts';
 import { nanosToMs } from '../time.ts';
-import { hasChange } from '../words/older.ts';
+import { hasChangeOfKind } from '../words/older.ts';
 import { isCrashProblem, narrowToTasks, type WaitScope, withReleaseOutcomes } from './scope.ts';
-import { assessProgress, changesVersion, type ServiceProgress } from './standing.ts';
+import { assessProgress, groupsChangeGeneration, type ServiceProgress } from './standing.ts';
 
 export const DEFAULT_WAIT_TIMEOUT_MS = 60_000;
 
@@ -82,7 +82,8 @@ export function createDeployWait(
     if (!service) return known.has(one.result.id) ? { ...standing, ...REMOVED } : standing;
     known.add(service.id);
     if (!service.stopped) started.add(service.id);
-    else if (started.has(service.id) && !hasChange(one.result, 'stopped')) return { ...standing, ...STOPPED };
+    else if (started.has(service.id) && !hasChangeOfKind(one.result, 'stopped'))
+      return { ...standing, ...STOPPED };
     // A repeated command changes nothing, and yet waits for the update that the first one has begun.
     if (service.wentBack === false && service.release === one.result.release) forward.add(service.id);
     return watch(now, look, one, service, standing);
@@ -227,7 +228,7 @@ function createWatch({ monitorMs, watchesAll, tasks }: WaitLimits & WaitScope) {
     service: ServiceInfo,
     standing: ServiceProgress,
   ): ServiceProgress => {
-    const isUpdate = result.result === 'updated' && changesVersion(result.changed);
+    const isUpdate = result.result === 'updated' && groupsChangeGeneration(result.changed);
     const watchMs = monitorMs ?? service.monitorMs ?? 0;
     const young = standing.arrived.filter(({ state, name, containerId, since, hasHealthCheck, lastExit }) => {
       if (tasks && lastExit?.isClean && ageOf(lastExit.at) < watchMs) return false;

@@ -26,5 +26,5 @@ export const anonymousMountNote = (service: string, path: string): string =>
   `${fact(service, path)}. For a new, empty named volume mount \`source=${keyOf(service, path)},target=${path}\``;
 
 /** The agent's host may lack the image, so the note must also be true of an older Redis. */
-export const unmountedDataNote = (service: string): string =>
+export const dataWithoutVolumeNote = (service: string): string =>
   `${service} saves its data to disk, but has no mount for it. Redis 8 and Valkey declare no volume, so they start empty after a crash or an update: mount a named volume at the data folder, which is /data by default`;

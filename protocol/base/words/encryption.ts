@@ -7,7 +7,7 @@ export const WIREGUARD_PORT = 7949;
 
 export const ENCRYPT_COMMAND = 'shoal network encrypt on';
 
-export const SITES_NEED_ENCRYPTION = 'a mesh with sites needs encryption';
+export const SITES_NEED_ENCRYPTION_TEXT = 'a mesh with sites needs encryption';
 
 /** Says in one line why `traffic` is `mixed`, and what to do. */
 export function describeMixedEncryption({ isOn, hosts, pairs, openPairs, obstacle }: EncryptionInfo): string {

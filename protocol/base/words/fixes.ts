@@ -2,9 +2,9 @@
 import type { Fix, Problem } from '../contract/problems.ts';
 
 /** A fix that no single command carries out. `does` is an instruction, such as `switch h2 on`. */
-export const manualFix = (does: string): Fix => ({ command: null, does, loses: null });
+export const fixWithoutCommand = (does: string): Fix => ({ command: null, does, loses: null });
 
-export const hasCommand = ({ command }: Fix): boolean => command !== null;
+export const fixHasCommand = ({ command }: Fix): boolean => command !== null;
 
 export const describeFixEffect = ({ does, loses }: Fix): string =>
   loses === null ? does : `${does}, and loses ${loses}`;

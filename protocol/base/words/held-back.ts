@@ -1,12 +1,12 @@
 /** Words for a change that waits for the disruption budget. */
 import type { Fix } from '../contract/problems.ts';
-import type { BlockingTask } from '../contract/services.ts';
+import type { UpdateBlockingTask } from '../contract/services.ts';
 import { shortList } from '../text/few-of.ts';
-import { manualFix } from './fixes.ts';
+import { fixWithoutCommand } from './fixes.ts';
 
 const MAX_NAMED = 3;
 
-export function blockedUpdateMessage(awaited: readonly BlockingTask[]): string {
+export function blockedUpdateMessage(awaited: readonly UpdateBlockingTask[]): string {
   const down = awaited.filter(({ isDown }) => isDown);
   const names = (down.length > 0 ? down : awaited).map(({ name }) => name);
   const tasks = shortList(names, MAX_NAMED);
@@ -21,6 +21,6 @@ export const allowDowntimeFix = (services: readonly string[]): Fix => ({
 });
 
 export const blockedUpdateFixes = (services: readonly string[]): [Fix, Fix] => [
-  manualFix('bring back the tasks that are down'),
+  fixWithoutCommand('bring back the tasks that are down'),
   allowDowntimeFix(services),
 ];

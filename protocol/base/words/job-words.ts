@@ -4,19 +4,19 @@
  */
 import type { JobInfo, JobRun } from '../contract/jobs.ts';
 
-export const isFailedResult = (result: JobRun['result'] | null | undefined): boolean =>
+export const isFailedJobResult = (result: JobRun['result'] | null | undefined): boolean =>
   result === 'failed' || result === 'timed-out' || result === 'lost';
 
 /** Returns the task whose result stands for the whole run: one that has failed, else the first. */
 export const decisiveTaskOfRun = (tasks: readonly JobRun[]): JobRun | undefined =>
-  tasks.find(({ result }) => isFailedResult(result)) ?? tasks[0];
+  tasks.find(({ result }) => isFailedJobResult(result)) ?? tasks[0];
 
 /** Returns the task whose result stands for the last run that has ended. */
-export function lastEndedRun({ runs, isRunning }: JobInfo): JobRun | undefined {
+export function lastEndedJobRun({ runs, isRunning }: JobInfo): JobRun | undefined {
   const ended = runs.filter(({ result }) => result !== 'running');
   const present = isRunning ? runs[0]?.scheduledAt : undefined;
   // A task that has succeeded says nothing while other tasks of its run go on.
-  const last = ended.find(({ scheduledAt, result }) => scheduledAt !== present || isFailedResult(result));
+  const last = ended.find(({ scheduledAt, result }) => scheduledAt !== present || isFailedJobResult(result));
   return decisiveTaskOfRun(ended.filter(({ scheduledAt }) => scheduledAt === last?.scheduledAt));
 }
 
@@ -30,7 +30,7 @@ export function firstRunSince({ runs }: JobInfo, time: string): JobRun[] {
 }
 
 /** True once all tasks of the first run at or after a time have ended. */
-export function isRunOver(job: JobInfo, time: string): boolean {
+export function isJobRunOver(job: JobInfo, time: string): boolean {
   const tasks = firstRunSince(job, time);
   const at = tasks[0]?.scheduledAt;
   if (at === undefined || tasks.some(({ result }) => result === 'running')) return false;
@@ -45,7 +45,7 @@ export const describeJobRun = ({ result, exitCode }: JobRun): string =>
 /** Says why a job is not well; null if it is. */
 export function jobFault(job: JobInfo): string | null {
   if (job.waiting?.why) return `a run is due and has not started: ${job.waiting.why}`;
-  const last = lastEndedRun(job);
-  if (!last || !isFailedResult(last.result)) return null;
+  const last = lastEndedJobRun(job);
+  if (!last || !isFailedJobResult(last.result)) return null;
   return `the last run ${last.result === 'lost' ? 'was ' : ''}${describeJobRun(last)} on ${last.host}`;
 }

@@ -7,7 +7,7 @@ import type { WhatIfCase } from '../contract/whatif.ts';
 import { formatBytes } from '../text/bytes.ts';
 import { shellQuote } from '../text/shell-word.ts';
 
-export const MIN_MOVE_BYTES_PER_SECOND = 65_536;
+export const MIN_MOVE_BANDWIDTH = 65_536;
 /** The target of a broken move keeps what has arrived for this long. */
 export const PARTIAL_MOVE_KEPT_HOURS = 24;
 
@@ -30,7 +30,7 @@ export const partialMoveMessage = (copied: MoveProgressLine['copied'] | undefine
 /** True if a move has failed because it filled the target's disk. The target then keeps nothing. */
 export const isNoSpaceError = (why: string): boolean => /no space/i.test(why);
 
-export const describeRemainder = ({ tasks, containers }: DrainRemainder): string =>
+export const describeDrainRemainder = ({ tasks, containers }: DrainRemainder): string =>
   tasks.length > 0
     ? `${tasks.length} still to move (${tasks.map(({ name }) => name).join(', ')})`
     : containers === null
@@ -56,8 +56,8 @@ export function containerCountOn({ state, self, load }: HostInfo, waitedMs: numb
   return waitedMs < REPORT_MS ? null : 0;
 }
 
-export const remainderLines = (left: DrainRemainder, host: string): string[] => [
-  `${host}: ${describeRemainder(left)}`,
+export const drainRemainderLines = (left: DrainRemainder, host: string): string[] => [
+  `${host}: ${describeDrainRemainder(left)}`,
   ...left.tasks.map(
     (task) => `  ${[task.name, task.host, task.state, task.message].filter((word) => word).join('  ')}`,
   ),

@@ -5,5 +5,5 @@ const graceText = (graceMs: Millis): string => `its \`stop_grace_period\` of ${g
 
 export const killedMessage = (graceMs: Millis): string => `it did not exit within ${graceText(graceMs)}`;
 
-export const stopGraceWarning = (graceMs: Millis): string =>
+export const pendingKillWarning = (graceMs: Millis): string =>
   `will be killed unless it exits within ${graceText(graceMs)}`;

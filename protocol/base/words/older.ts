@@ -4,7 +4,7 @@
  * reworded.
  */
 import type { FailureKind } from '../contract/errors.ts';
-import type { ChangeKind, DeployResult, ListedChange, SpecDifference } from '../contract/results.ts';
+import type { ChangeKind, DeployChangeItem, DeployResult, SpecDifference } from '../contract/results.ts';
 import type { FailureReason, FailureRecord, TaskReason } from '../reasons/reason.ts';
 
 /** Texts of a claim, as release 0.1 has stored them. */
@@ -65,7 +65,7 @@ const CHANGES: [ChangeKind, RegExp][] = [
   ['secret', /^secret /],
 ];
 
-function olderChange(text: string): ListedChange {
+function olderChange(text: string): DeployChangeItem {
   const kind = kindBy(CHANGES, text) ?? 'setting';
   return kind === 'config' || kind === 'secret'
     ? { kind, text, names: text.split(/,? /).slice(1) }
@@ -74,10 +74,10 @@ function olderChange(text: string): ListedChange {
 
 type Changes = Pick<DeployResult, 'changes' | 'changeList'>;
 
-export const changeListOf = ({ changeList, changes = [] }: Changes): ListedChange[] =>
+export const changeListOf = ({ changeList, changes = [] }: Changes): DeployChangeItem[] =>
   changeList ?? changes.map(olderChange);
 
-export const hasChange = (result: Changes, kind: ChangeKind): boolean =>
+export const hasChangeOfKind = (result: Changes, kind: ChangeKind): boolean =>
   changeListOf(result).some((one) => one.kind === kind);
 
 /** Reads what a stored deploy has changed besides the containers. */

@@ -1,12 +1,12 @@
 /** Describes the restore that takes a release back, and tells what a restore has left undone. */
 
 import type { RestoreOffer } from '../contract/backups.ts';
-import type { RestoredItem } from '../contract/restore.ts';
+import type { StateRestoreItem } from '../contract/restore.ts';
 import { truncateToSeconds } from '../formats/backups.ts';
 import { shellQuote } from '../text/shell-word.ts';
 import { isoText, type Millis } from '../time.ts';
 
-export const isNotRestored = ({ action, error, waits }: RestoredItem): boolean =>
+export const isNotRestored = ({ action, error, waits }: StateRestoreItem): boolean =>
   action === 'impossible' || error !== null || waits !== null;
 
 /**

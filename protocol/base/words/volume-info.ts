@@ -1,6 +1,11 @@
 /** Describes the copies of a volume. */
 
-import type { RecoveryOption, StandbyListRow, VolumeCopy, VolumeInfo } from '../contract/volume-info.ts';
+import type {
+  StandbyListRow,
+  VolumeCopy,
+  VolumeInfo,
+  VolumeRecoveryOption,
+} from '../contract/volume-info.ts';
 import { isSetAsideName } from '../formats/standby.ts';
 import { shellQuote } from '../text/shell-word.ts';
 import { isoText } from '../time.ts';
@@ -50,11 +55,11 @@ const ASIDE = {
   restore: (of: string) => `${of} before the restore of`,
 };
 
-export const isRecoveryOffered = ({ isRejected, obstacle }: RecoveryOption): boolean =>
+export const isRecoveryOffered = ({ isRejected, obstacle }: VolumeRecoveryOption): boolean =>
   !isRejected && obstacle === null;
 
 /** Names the data with its time, as in `the copy on h1 of 2026-03-01 14:05:09 UTC`. */
-export function describeRecovery({ kind, until }: RecoveryOption, host: string): string {
+export function describeRecovery({ kind, until }: VolumeRecoveryOption, host: string): string {
   const what = {
     standby: 'the standby copy',
     copy: 'the copy',
@@ -71,7 +76,7 @@ const OWN_WRITES = 'may have writes that no other copy has';
  * Advises how to delete a copy that may have writes of its own (rule D20). The caller supplies the subject of
  * the sentence.
  */
-export function saveFirstAdvice(volume: string, host = 'HOST'): string {
+export function saveBeforeDeleteAdvice(volume: string, host = 'HOST'): string {
   const copy = `${shellQuote(volume)} --host ${host}`;
   return `${OWN_WRITES}: save it with \`shoal volume backup ${copy} > FILE\` before you delete it with \`shoal volume rm ${copy}\``;
 }

@@ -1,21 +1,21 @@
 /** Returns the blocks of virtual IPs that are in use (rules L3, L4). */
 
-import { chooseServiceBlock } from '../../base/addresses/service-block.ts';
+import { chooseServiceIpBlock } from '../../base/addresses/service-block.ts';
 import type { DeployResult } from '../../base/contract/results.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { isVipMode, storedServiceBlock, VIP_BLOCK_GROUP } from '../../model/services/addresses.ts';
-import { changeFields } from '../../model/services/changes.ts';
-import { liveServiceIds } from '../../model/services/read.ts';
+import { isVipMode, storedVipBlock, VIP_BLOCK_GROUP } from '../../model/services/addresses.ts';
+import { changeListFields } from '../../model/services/changes.ts';
+import { existingServiceIds } from '../../model/services/read.ts';
 import { writeGroup } from '../../model/services/write.ts';
 import type { ChangeOrigin, ChangeStep } from '../guards/change.ts';
 
 /** `giveAddresses` adds to the set, so a deploy reads them only once. */
 export const takenVipBlocks = ({ table }: State): Set<number | null> =>
-  new Set(liveServiceIds(table).map((id) => storedServiceBlock(table, id)));
+  new Set(existingServiceIds(table).map((id) => storedVipBlock(table, id)));
 
 function giveAddresses(state: State, id: string, name: string, taken: Set<number | null>): void {
-  const block = chooseServiceBlock(name, taken);
+  const block = chooseServiceIpBlock(name, taken);
   taken.add(block);
   writeGroup(state, id, VIP_BLOCK_GROUP, block);
 }
@@ -31,7 +31,7 @@ export function assignVirtualIps(
   origin: ChangeOrigin,
   taken: Set<number | null>,
 ): DeployResult {
-  if (storedServiceBlock(state.table, result.id) !== null) return result;
+  if (storedVipBlock(state.table, result.id) !== null) return result;
   // A restore, and a Docker client that scales a service, only repeat the stored endpoint mode: that is no
   // request.
   const isAsked =
@@ -46,6 +46,6 @@ export function assignVirtualIps(
     ...result,
     result: 'updated',
     changed: [...result.changed, VIP_BLOCK_GROUP],
-    ...changeFields(changes),
+    ...changeListFields(changes),
   };
 }

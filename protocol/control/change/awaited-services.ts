@@ -1,16 +1,16 @@
 /** Tells whether the services that an earlier deploy has waited for work by now (rule C91). */
 
-import { viewsOf } from '../../auction/updates/watch.ts';
+import { slotViewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
 import { serviceNamed } from '../../model/services/find.ts';
 import type { Service } from '../../model/services/read.ts';
 import { serviceInfo } from '../../views/queries/services.ts';
-import { updateInfo } from '../../views/queries/update.ts';
+import { updateProgressInfo } from '../../views/queries/update.ts';
 import { repeatedCrashes } from '../../views/trial/crashes.ts';
 import type { ChangeStep } from '../guards/change.ts';
 
 export const hasUnfinishedUpdate = (state: State, service: Service): boolean =>
-  updateInfo(state, service, viewsOf(state, service)).update !== null;
+  updateProgressInfo(state, service, slotViewsOf(state, service)).update !== null;
 
 export function isServiceFailing(state: State, service: Service): boolean {
   const { running, desired } = serviceInfo(state, service);

@@ -6,13 +6,13 @@ import type { Failure } from '../../base/contract/errors.ts';
 import type { DeployResult } from '../../base/contract/results.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';
-import { BUILT_ID_LABEL, ONE_OFF_LABEL } from '../../base/formats/labels.ts';
+import { BUILT_IMAGE_ID_LABEL, ONE_OFF_LABEL } from '../../base/formats/labels.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
-import { shorten } from '../../base/text/shorten.ts';
+import { elideMiddle } from '../../base/text/shorten.ts';
 import type { Millis } from '../../base/time.ts';
-import { changesVersion } from '../../base/wait/standing.ts';
+import { groupsChangeGeneration } from '../../base/wait/standing.ts';
 import { fixText } from '../../base/words/fixes.ts';
 import { createRestoreOffer } from '../../base/words/restore.ts';
 import { refuseUntilUpgraded, SINCE_0_8 } from '../../membership/verdict/level.ts';
@@ -57,7 +57,7 @@ interface ReleasedStack {
 }
 
 const imageKey = ({ TaskTemplate: { ContainerSpec } }: ServiceSpec): string =>
-  `${ContainerSpec.Image} ${ContainerSpec.Labels?.[BUILT_ID_LABEL]}`;
+  `${ContainerSpec.Image} ${ContainerSpec.Labels?.[BUILT_IMAGE_ID_LABEL]}`;
 const stackIn = ({ spec }: ChangeStep): string | undefined => spec.Labels?.[STACK_LABEL];
 const stackSettings = ({ spec }: ChangeStep) =>
   backupSettingsOf(spec).find(({ volume }) => volume === undefined);
@@ -67,7 +67,7 @@ export function stacksBeingReleased(state: State, change: Change): ReleasedStack
   if (!RELEASING.includes(change.origin) || backupPlans(state).length === 0) return [];
   const steps = change.services.filter(({ part, spec }) => !part && !spec.Labels?.[ONE_OFF_LABEL]);
   const isRenewed = ({ held, spec }: ChangeStep) =>
-    !held || changesVersion(groupsToWrite(state, held.id, spec));
+    !held || groupsChangeGeneration(groupsToWrite(state, held.id, spec));
   const renewed = steps.filter(isRenewed);
   const replaced = renewed.flatMap(({ held }) => held ?? []);
   const followers = restartingDependants(state, replaced).filter((held) => !change.spares?.(held));
@@ -144,7 +144,7 @@ function recordBackup(
     at: Math.floor(state.wall),
     backupAt,
     to: settings.to,
-    volumes: shorten(shortList(released.volumes), 300),
+    volumes: elideMiddle(shortList(released.volumes), 300),
     services,
   };
   const all = [...(loadObject(state, backedUpReleasesType, stack) ?? []), release].slice(-MAX_RECORDED);

@@ -8,7 +8,7 @@ import type { UnfinishedDeploy } from '../../base/contract/results.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';
 import type { State } from '../../base/state.ts';
-import { changesVersion } from '../../base/wait/standing.ts';
+import { groupsChangeGeneration } from '../../base/wait/standing.ts';
 import { meshLevel, SINCE_0_8 } from '../../membership/verdict/level.ts';
 import {
   DEFERRED_REMOVALS_GROUP,
@@ -16,7 +16,7 @@ import {
   hasDeferredRemovals,
   NO_REMOVALS,
 } from '../../model/services/deferred.ts';
-import { wantedAddressSpec } from '../../model/services/owners.ts';
+import { specWithWantedAddresses } from '../../model/services/owners.ts';
 import { publishedAddresses } from '../../model/services/published.ts';
 import { isGlobal, replicasOf, type Service } from '../../model/services/read.ts';
 import { writeGroup } from '../../model/services/write.ts';
@@ -36,7 +36,7 @@ interface Deferral {
 
 /** An update that is unfinished or has failed counts too, so that a repeated deploy keeps the same things. */
 const isUpdating = (state: State, { held, spec }: ChangeStep): boolean =>
-  !held || changesVersion(groupsToWrite(state, held.id, spec)) || hasUnfinishedUpdate(state, held);
+  !held || groupsChangeGeneration(groupsToWrite(state, held.id, spec)) || hasUnfinishedUpdate(state, held);
 
 /** Call this before the change is written. */
 export function planDeferredRemovals(state: State, change: Change): Deferral {
@@ -88,7 +88,7 @@ function keepYielded(state: State, held: readonly Service[]): Deferral {
     );
     removals.set(
       service,
-      deferAddressRemovals(state, service, mates.map(wantedAddressSpec).flatMap(publishedAddresses)),
+      deferAddressRemovals(state, service, mates.map(specWithWantedAddresses).flatMap(publishedAddresses)),
     );
   }
   return { removals, awaits: [] };
@@ -98,7 +98,7 @@ function deferRemovals(state: State, change: Change, mates: readonly Service[]):
   const { services: steps, waits = false } = change;
   const hasTasks = (spec: ServiceSpec): boolean => isGlobal(spec) || replicasOf(spec) > 0;
   const owners = waits
-    ? [...steps.map(({ spec }) => spec), ...mates.map(wantedAddressSpec)].filter(hasTasks)
+    ? [...steps.map(({ spec }) => spec), ...mates.map(specWithWantedAddresses)].filter(hasTasks)
     : [];
   const updating = steps.filter((step) => isUpdating(state, step));
   const { successors, dropped } = waits
@@ -143,7 +143,11 @@ export function refuseOversizedDeferral({ config }: State, { removals, awaits }:
   return null;
 }
 
-export function writeDeferred(state: State, { id, deferred }: Service, removals: DeferredRemovals): void {
+export function writeDeferredRemovals(
+  state: State,
+  { id, deferred }: Service,
+  removals: DeferredRemovals,
+): void {
   if (!isEmpty(removals)) writeGroup(state, id, DEFERRED_REMOVALS_GROUP, removals);
   else if (deferred) writeGroup(state, id, DEFERRED_REMOVALS_GROUP, null);
 }
@@ -152,7 +156,10 @@ export function writeDeferred(state: State, { id, deferred }: Service, removals:
  * Writes all rows with one stamp. Returns undefined if nothing is deferred, so that the deploy needs no
  * second request.
  */
-export function writeDeferral(state: State, { removals, awaits }: Deferral): UnfinishedDeploy | undefined {
-  for (const [service, kept] of removals) writeDeferred(state, service, { ...kept, awaits });
+export function writeDeployDeferral(
+  state: State,
+  { removals, awaits }: Deferral,
+): UnfinishedDeploy | undefined {
+  for (const [service, kept] of removals) writeDeferredRemovals(state, service, { ...kept, awaits });
   return [...removals.values()].some(hasDeferredRemovals) ? { stamp: state.meta.hlc, awaits } : undefined;
 }

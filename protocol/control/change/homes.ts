@@ -7,10 +7,10 @@ import { emptyCandidate, whyDataElsewhere } from '../../auction/candidates/candi
 import { canRunGroup } from '../../auction/filters/feasible.ts';
 import { nominate } from '../../auction/placement/nominate.ts';
 import { isBoundToSite, preferredSite } from '../../auction/placement/stack-site.ts';
-import { tasksTiedToVolume, whyCannotRunAll } from '../../auction/placement/volume-users.ts';
+import { tasksTiedToVolume, whyCannotRunVolumeTasks } from '../../auction/placement/volume-users.ts';
 import { specifiedSlots, viewSlot } from '../../auction/slots/slots.ts';
 import { taskGroupHost } from '../../auction/slots/together.ts';
-import { registerService } from '../../auction/start-order/dependency-status.ts';
+import { storeServiceWithDependencies } from '../../auction/start-order/dependency-status.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { isBindPath } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -19,26 +19,26 @@ import type { State } from '../../base/state.ts';
 import { confirmedSiteOf, hasSites } from '../../membership/verdict/sites.ts';
 import { colocatedServices, colocationLeader, findColocationGroups } from '../../model/services/groups.ts';
 import { isGlobal, isOneOff, readService, type Service } from '../../model/services/read.ts';
-import { writersFoldersReadBy } from '../../model/services/read-folders.ts';
+import { followedWriterFolders } from '../../model/services/read-folders.ts';
 import { isServiceOrObjectRow } from '../../model/services/rows.ts';
 import { volumeExists, volumeHome, writeHome, writeSharedFlag } from '../../model/volumes/home.ts';
 import {
   decideSharing,
   hasVolumes,
   remoteVolumesOf,
+  servicesUsingVolume,
   slotVolumes,
   storedSharing,
   volumeSources,
-  volumeUsers,
 } from '../../model/volumes/of-slot.ts';
 import type { VolumeFindings } from '../../model/volumes/search.ts';
-import { areFromDifferentFiles } from '../../model/volumes/sharers.ts';
+import { areFromOtherComposeFiles } from '../../model/volumes/sharers.ts';
 import { formerWriterIdsOf } from '../../model/volumes/writers.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { isRemovedService } from '../../rows/records/service.ts';
 import { volumeNameOfRowId } from '../../rows/records/volume.ts';
-import { protectedSets } from '../../views/backups/companions.ts';
-import { type HostsLackingImage, hostForCompanions } from './one-host.ts';
+import { protectedVolumeSets } from '../../views/backups/companions.ts';
+import { type HostsLackingImage, hostForCompanionVolumes } from './one-host.ts';
 
 /**
  * Call this after the rows of a command were written. `found` lists the hosts that already have each volume:
@@ -50,7 +50,7 @@ export function chooseVolumeHomes(
   lacking: HostsLackingImage = {},
 ): void {
   const changed = [...servicesToPlace(state)].flatMap((id) => readService(state.table, id) ?? []);
-  const isReader = ({ spec }: Service): boolean => writersFoldersReadBy(spec).length > 0;
+  const isReader = ({ spec }: Service): boolean => followedWriterFolders(spec).length > 0;
   // Writers choose first, since the other volumes of their readers must follow them.
   const services = [
     ...changed.filter((service) => !isReader(service) && hasVolumes(service) && !isGlobal(service.spec)),
@@ -59,7 +59,7 @@ export function chooseVolumeHomes(
   if (services.length === 0) return;
   // Placement reads `state.services`, so put all changed services there first: they may share a volume or a
   // host. Later steps find them unchanged.
-  for (const service of changed) registerService(state, service);
+  for (const service of changed) storeServiceWithDependencies(state, service);
   state.groups = findColocationGroups(state.services);
   for (const service of services)
     for (const slot of specifiedSlots(state, service)) voidHomes(state, service, slot);
@@ -80,10 +80,10 @@ export function chooseVolumeHomes(
  * volume (rule D9).
  */
 function sharersOf(state: State, source: string): ServiceSpec[] {
-  const users = volumeUsers(state, source).filter(({ id }) => !isRemovedService(state.table, id));
+  const users = servicesUsingVolume(state, source).filter(({ id }) => !isRemovedService(state.table, id));
   const isReplacedBy = ({ id, ownName }: Service, other: Service): boolean =>
     formerWriterIdsOf(state, other.id).includes(id) ||
-    (other.id < id && (other.ownName === ownName || areFromDifferentFiles(state, id, other.id)));
+    (other.id < id && (other.ownName === ownName || areFromOtherComposeFiles(state, id, other.id)));
   return users.filter((user) => !users.some((other) => isReplacedBy(user, other))).map(({ spec }) => spec);
 }
 
@@ -120,14 +120,15 @@ function voidHomes(state: State, service: Service, slot: Slot): void {
  */
 const dataOf = (state: State, service: Service, slot: Slot): string[] => [
   ...slotVolumes(state, service, slot).map(({ name }) => name),
-  ...writersFoldersReadBy(service.spec),
+  ...followedWriterFolders(service.spec),
 ];
 
 /** Services that this command has changed, and those whose volume it has given up. */
 const servicesToPlace = (state: State): Set<string> =>
   new Set(
     state.out.written.flatMap(({ row }) => {
-      if (row.kind === 'volume') return volumeUsers(state, volumeNameOfRowId(row.id)).map(({ id }) => id);
+      if (row.kind === 'volume')
+        return servicesUsingVolume(state, volumeNameOfRowId(row.id)).map(({ id }) => id);
       return isServiceOrObjectRow(row) ? row.id : [];
     }),
   );
@@ -176,7 +177,8 @@ function suitingHost(
   const service = state.services.get(slotService(leader));
   const [nomination] = service ? nominate(state, service, [leader], null) : [];
   if (!service || !nomination) return null;
-  const sets = service.stack === null || volumes.some(isBindPath) ? [] : protectedSets(state, service.stack);
+  const sets =
+    service.stack === null || volumes.some(isBindPath) ? [] : protectedVolumeSets(state, service.stack);
   const folders = volumes.filter(isBindPath);
   const ranked = nomination.ranking.map(({ host }) => host);
   const hasFolder = (host: HostId): boolean => folders.some((name) => found[name]?.includes(host));
@@ -191,7 +193,7 @@ function suitingHost(
   if (able.includes(state.self) && hasFolder(state.self)) return state.self;
   const best = preferring(able, isAtSite);
   if (folders.length > 0 && best.includes(state.self)) return state.self;
-  return hostForCompanions(state, slot, best, sets, found, lacking) ?? best[0] ?? null;
+  return hostForCompanionVolumes(state, slot, best, sets, found, lacking) ?? best[0] ?? null;
 }
 
 /**
@@ -215,7 +217,7 @@ function nearTiedData(
   if (tied.length === 0) return suitAll(hosts);
   const holders = tied.flatMap((name) => volumeHome(state, name) ?? found[name] ?? []);
   const near = suitAll(preferring(hosts, (host) => holders.includes(host)));
-  const roomy = preferring(near, (host) => whyCannotRunAll(state, host, users) === null);
+  const roomy = preferring(near, (host) => whyCannotRunVolumeTasks(state, host, users) === null);
   return tied.some(isBindPath) ? preferring(roomy, (host) => host === state.self) : roomy;
 }
 
@@ -228,10 +230,12 @@ const preferring = (hosts: HostId[], isBetter: (host: HostId) => boolean): HostI
  */
 function suitsReaders(state: State, host: HostId, folders: readonly string[]): boolean {
   const readers = [...state.services.values()].filter(({ spec }) =>
-    writersFoldersReadBy(spec).some((path) => folders.includes(path)),
+    followedWriterFolders(spec).some((path) => folders.includes(path)),
   );
-  const followed = readers.flatMap(({ spec }) => writersFoldersReadBy(spec));
-  const writers = followed.flatMap((path) => volumeUsers(state, path)).filter(({ spec }) => !isGlobal(spec));
+  const followed = readers.flatMap(({ spec }) => followedWriterFolders(spec));
+  const writers = followed
+    .flatMap((path) => servicesUsingVolume(state, path))
+    .filter(({ spec }) => !isGlobal(spec));
   const group = [...readers, ...writers].filter((service) => specifiedSlots(state, service).length > 0);
   const slots = group.flatMap((service) => specifiedSlots(state, service));
   return canRunGroup(state, host, group) && slots.every((slot) => !whyDataElsewhere(state, host, slot));

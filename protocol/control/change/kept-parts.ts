@@ -10,8 +10,8 @@ import {
   activeAliasesOf,
   activeNetworksOf,
   type DeferredRemovals,
-  deferredAddressSpec,
   NO_REMOVALS,
+  specWithDeferredAddresses,
 } from '../../model/services/deferred.ts';
 import { portKey, publishedAddresses, routesLabel } from '../../model/services/published.ts';
 import { hostPortsOf, type Service, shortName } from '../../model/services/read.ts';
@@ -121,7 +121,7 @@ export function deferNetworkRemovals(
 }
 
 const encryptedNetworksOf = (service: Service): string[] =>
-  [service.spec, deferredAddressSpec(service)].flatMap(encryptedNetworks);
+  [service.spec, specWithDeferredAddresses(service)].flatMap(encryptedNetworks);
 
 const without = (all: readonly string[], some: readonly string[]): string[] =>
   all.filter((one) => !some.includes(one));

@@ -1,17 +1,22 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { accessLabelOf, accessRuleOf, formatAccessRule, isInRuleScope } from '../../base/formats/access.ts';
 import {
-  ACCESS_LABEL,
-  ACCESS_RULE_LABEL,
-  ADDED_OPTIONS_LABEL,
+  accessRuleOf,
+  domainAccessLabelOf,
+  formatAccessRule,
+  isInRuleScope,
+} from '../../base/formats/access.ts';
+import {
+  ADDED_PROXY_OPTIONS_LABEL,
   ADDED_ROUTES_LABEL,
+  DOMAIN_ACCESS_LABEL,
+  EFFECTIVE_ACCESS_LABEL,
 } from '../../base/formats/labels.ts';
 import { withSpecLabels } from '../../model/services/write.ts';
 import { leavesOpen, protectsPath } from '../../network/domains/access/sites.ts';
 
 /** Keeps what `shoal expose` has set in a specification that comes from a file. */
-export function withExposedRoutes({ Labels = {} }: ServiceSpec, given: ServiceSpec): ServiceSpec {
-  const keys = [ADDED_ROUTES_LABEL, ADDED_OPTIONS_LABEL].filter((key) => key in Labels);
+export function withAddedRoutes({ Labels = {} }: ServiceSpec, given: ServiceSpec): ServiceSpec {
+  const keys = [ADDED_ROUTES_LABEL, ADDED_PROXY_OPTIONS_LABEL].filter((key) => key in Labels);
   return keys.length === 0
     ? given
     : withSpecLabels(given, Object.fromEntries(keys.map((key) => [key, Labels[key]])));
@@ -22,10 +27,10 @@ export const copyAccessRule = (
   { Labels = {} }: Pick<ServiceSpec, 'Labels'> = {},
   spec: ServiceSpec,
 ): ServiceSpec =>
-  ACCESS_RULE_LABEL in Labels
+  EFFECTIVE_ACCESS_LABEL in Labels
     ? withSpecLabels(spec, {
-        [ACCESS_RULE_LABEL]: Labels[ACCESS_RULE_LABEL],
-        [ACCESS_LABEL]: Labels[ACCESS_LABEL],
+        [EFFECTIVE_ACCESS_LABEL]: Labels[EFFECTIVE_ACCESS_LABEL],
+        [DOMAIN_ACCESS_LABEL]: Labels[DOMAIN_ACCESS_LABEL],
       })
     : spec;
 
@@ -45,5 +50,8 @@ export function withPendingAccessRule(held: ServiceSpec, next: ServiceSpec): Ser
     only: before.only && [...new Set([...only, ...before.only])],
     except: before.except.filter(staysOpen),
   });
-  return withSpecLabels(spec, { [ACCESS_RULE_LABEL]: text, [ACCESS_LABEL]: accessLabelOf(next) && text });
+  return withSpecLabels(spec, {
+    [EFFECTIVE_ACCESS_LABEL]: text,
+    [DOMAIN_ACCESS_LABEL]: domainAccessLabelOf(next) && text,
+  });
 }

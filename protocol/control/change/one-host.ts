@@ -1,6 +1,6 @@
 /** Lets the protected volumes of a stack begin on one host (rule D32). */
 
-import { whyCannotRunAll } from '../../auction/placement/volume-users.ts';
+import { whyCannotRunVolumeTasks } from '../../auction/placement/volume-users.ts';
 import { isBindPath } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Slot } from '../../base/slot.ts';
@@ -10,7 +10,7 @@ import type { VolumeFindings } from '../../model/volumes/search.ts';
 import {
   companionSets,
   homeOfSet,
-  type ProtectedSet,
+  type ProtectedVolumeSet,
   sameImageSets,
   volumesInSet,
 } from '../../views/backups/companions.ts';
@@ -22,7 +22,7 @@ export type HostsLackingImage = Record<string, HostId[]>;
  * A task that cannot get its image gives up the host of its new volume, which would separate that volume from
  * its companions.
  */
-const hasImages = (host: HostId, { users }: ProtectedSet, lacking: HostsLackingImage): boolean =>
+const hasImages = (host: HostId, { users }: ProtectedVolumeSet, lacking: HostsLackingImage): boolean =>
   !Object.entries(lacking).some(
     ([image, hosts]) =>
       hosts.includes(host) && users.some(({ service }) => specImage(service.spec) === image),
@@ -32,11 +32,11 @@ const hasImages = (host: HostId, { users }: ProtectedSet, lacking: HostsLackingI
  * Chooses the host in `ranked` (best first) that best keeps the slot's volumes with their companions. Returns
  * undefined if they have none.
  */
-export function hostForCompanions(
+export function hostForCompanionVolumes(
   state: State,
   slot: Slot,
   ranked: readonly HostId[],
-  sets: readonly ProtectedSet[],
+  sets: readonly ProtectedVolumeSet[],
   found: VolumeFindings['found'],
   lacking: HostsLackingImage,
 ): HostId | undefined {
@@ -46,7 +46,7 @@ export function hostForCompanions(
   const ofTwins = sameImageSets(own, sets).flatMap((twin) => homeOfSet(state, twin) ?? []);
   if (ofTwins.length > 0) return ranked.find((host) => !ofTwins.includes(host));
   const able = ranked.filter(
-    (host) => hasImages(host, own, lacking) && whyCannotRunAll(state, host, own.users) === null,
+    (host) => hasImages(host, own, lacking) && whyCannotRunVolumeTasks(state, host, own.users) === null,
   );
   const counts = able.map((host) => matesOn(state, host, own, mates, found, lacking));
   return able[counts.indexOf(Math.max(...counts))];
@@ -59,8 +59,8 @@ export function hostForCompanions(
 function matesOn(
   state: State,
   host: HostId,
-  own: ProtectedSet,
-  mates: readonly ProtectedSet[],
+  own: ProtectedVolumeSet,
+  mates: readonly ProtectedVolumeSet[],
   found: VolumeFindings['found'],
   lacking: HostsLackingImage,
 ): number {
@@ -72,7 +72,7 @@ function matesOn(
     else if (
       free &&
       hasImages(host, free, lacking) &&
-      whyCannotRunAll(state, host, [...users, ...free.users]) === null
+      whyCannotRunVolumeTasks(state, host, [...users, ...free.users]) === null
     ) {
       users = [...users, ...free.users];
       count += 1;
@@ -82,10 +82,12 @@ function matesOn(
 }
 
 /** Returns the host that has the data, or that is about to get it because of a bind mount. */
-function boundTo(state: State, set: ProtectedSet, found: VolumeFindings['found']): HostId | undefined {
+function boundTo(state: State, set: ProtectedVolumeSet, found: VolumeFindings['found']): HostId | undefined {
   const home = homeOfSet(state, set);
   if (home !== undefined) return home;
   const holders = volumesInSet(set).flatMap((name) => found[name] ?? []);
   const prefersSelf = set.fixed.some(isBindPath) && (holders.length === 0 || holders.includes(state.self));
-  return prefersSelf && whyCannotRunAll(state, state.self, set.users) === null ? state.self : holders[0];
+  return prefersSelf && whyCannotRunVolumeTasks(state, state.self, set.users) === null
+    ? state.self
+    : holders[0];
 }

@@ -6,7 +6,7 @@
 import type { Failure } from '../../base/contract/errors.ts';
 import { failure } from '../../base/failures/errors.ts';
 import type { State } from '../../base/state.ts';
-import { hlcTick, hlcWall, type Millis } from '../../base/time.ts';
+import { hlcWall, type Millis, nextHlc } from '../../base/time.ts';
 import { type HeardClock, heardClocks, plausibleClocks } from '../../membership/verdict/clocks.ts';
 import { stampsAcceptedUpTo } from '../../membership/verdict/set-back.ts';
 import { hostName } from '../../membership/verdict/view.ts';
@@ -15,7 +15,7 @@ const seconds = (ms: Millis): number => Math.round(ms / 1000);
 
 export function refuseSkewedClock(state: State): Failure | null {
   const { maxClockSkewMs } = state.config.tunables;
-  const stampedAt = hlcWall(hlcTick(state.meta.hlc, state.wall));
+  const stampedAt = hlcWall(nextHlc(state.meta.hlc, state.wall));
   const differs = ({ offsetMs }: HeardClock): boolean => Math.abs(offsetMs) > maxClockSkewMs;
   const holdsAside = ({ host, offsetMs }: HeardClock): boolean =>
     stampedAt > state.wall + offsetMs + maxClockSkewMs &&

@@ -4,19 +4,19 @@
  */
 
 import { isClaimLost } from '../../auction/claims/status.ts';
-import { reasonText } from '../../auction/claims/texts.ts';
+import { taskReasonText } from '../../auction/claims/texts.ts';
 import { mayBeCreatedByTask } from '../../auction/filters/feasible.ts';
-import { isRunOnceJob, storedSuccess, successClaimIn } from '../../auction/jobs/once.ts';
+import { isRunOnceJob, storedJobSuccess, successClaimIn } from '../../auction/jobs/once.ts';
 import { type Nomination, nominate } from '../../auction/placement/nominate.ts';
 import { waitsForReason } from '../../auction/slots/dependencies.ts';
 import type { SlotView } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
-import { viewsOf } from '../../auction/updates/watch.ts';
+import { slotViewsOf } from '../../auction/updates/watch.ts';
 import type { Failure } from '../../base/contract/errors.ts';
-import type { DeployPlan, DeployResult, PlannedTask } from '../../base/contract/results.ts';
+import type { DeployResult, PlannedTask, ServiceDeployPlan } from '../../base/contract/results.ts';
 import type { HostRequirement } from '../../base/engine.ts';
 import type { HostId } from '../../base/identity.ts';
-import type { Deploy } from '../../base/input.ts';
+import type { DeployCommand } from '../../base/input.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { hostName } from '../../membership/verdict/view.ts';
@@ -50,7 +50,7 @@ export type UnmetByHost = ReadonlyMap<HostId, readonly HostRequirement[] | null>
  * Lists the requirements to ask the hosts for, since they check only those of stored services by themselves
  * (rule C30). A path that a service of the deploy may still create is left out.
  */
-export function requirementsToCheck(state: State, command: Deploy): HostRequirement[] {
+export function requirementsToCheck(state: State, command: DeployCommand): HostRequirement[] {
   const specs = specsChangedBy(state, command);
   const written = specs.flatMap(volumeSources);
   return [...new Set(specs.flatMap(hostRequirementsOf))].filter((one) => !mayBeCreatedByTask(one, written));
@@ -58,9 +58,9 @@ export function requirementsToCheck(state: State, command: Deploy): HostRequirem
 
 export function dryRunDeploy(
   state: State,
-  command: Deploy,
+  command: DeployCommand,
   lacks: UnmetByHost = new Map(),
-): DeployPlan[] | Failure {
+): ServiceDeployPlan[] | Failure {
   if (state.commands.readOnly !== null) return readOnlyRefusal(state.commands);
   const after = copyState(state);
   after.foundLacks = lacks;
@@ -77,7 +77,7 @@ export function dryRunDeploy(
     const next = nextReleaseOf(after.table, id);
     const [first] = next?.spec ? next.awaits : [];
     if (next) applyPendingRelease(after, id, next);
-    if (first) waits.set(id, reasonText(state, waitsForReason(first)));
+    if (first) waits.set(id, taskReasonText(state, waitsForReason(first)));
     const service = result === 'removed' ? undefined : readService(after.table, id);
     if (service) after.services.set(id, service);
     else after.services.delete(id);
@@ -131,7 +131,7 @@ const isFollower = (state: State, id: string): boolean =>
 
 function tasksAfter(before: State, after: State, id: string): PlannedTask[] {
   const service = after.services.get(id);
-  const views = service ? viewsOf(after, service) : [];
+  const views = service ? slotViewsOf(after, service) : [];
   const open = views.filter(({ holder }) => holder === undefined).map(({ slot }) => slot);
   const nominations = new Map(
     service && open.length > 0
@@ -153,7 +153,7 @@ function plannedTask(
   const name = (host: HostId | null | undefined): string | null => (host ? hostName(state, host) : null);
   const task = taskName(state, slot);
   const kept = holder ?? (isRunOnceJob(service.spec) ? successClaimIn(state, service, slot) : undefined);
-  if (kept || !nomination || storedSuccess(state, service))
+  if (kept || !nomination || storedJobSuccess(state, service))
     return { task, action: 'keep', from: name(kept?.row.origin), to: name(kept?.row.origin), why: null };
   const former = older[0] ?? leaving[0];
   return {

@@ -3,7 +3,7 @@
 import type { Failure } from '../../base/contract/errors.ts';
 import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import type { DownPlan, DownRequest } from '../../base/contract/stacks.ts';
+import type { ComposeDownPlan, ComposeDownRequest } from '../../base/contract/stacks.ts';
 import type { VolumeInfo } from '../../base/contract/volume-info.ts';
 import { failure } from '../../base/failures/errors.ts';
 import { declaredVolumeNames } from '../../base/formats/own-volumes.ts';
@@ -14,27 +14,27 @@ import type { State } from '../../base/state.ts';
 import { isFailure, serviceNamed } from '../../model/services/find.ts';
 import type { Service } from '../../model/services/read.ts';
 import { copyHostsOf } from '../../model/volumes/home.ts';
-import { anonymousUseOf, isOfSource } from '../../model/volumes/of-slot.ts';
-import { protectedByHand, rulesEndingWithService } from '../../network/domains/access/kept.ts';
-import { commandDomains } from '../../network/domains/routes.ts';
+import { anonymousUseOf, isVolumeOfSource } from '../../model/volumes/of-slot.ts';
+import { routesProtectedByCommand, rulesEndingWithService } from '../../network/domains/access/kept.ts';
+import { domainsAddedByCommand } from '../../network/domains/routes.ts';
 import { stackServices } from '../../views/queries/stacks.ts';
 import { listVolumes } from '../../views/queries/volumes.ts';
 import { copyState } from '../commands/copy-state.ts';
 import { executeCommand } from '../commands/execute.ts';
 import { readOnlyRefusal } from '../commands/state.ts';
-import { newlyPublicPaths, opensImplicitly } from '../guards/opened-paths.ts';
+import { becomesPublicImplicitly, newlyPublicPaths } from '../guards/opened-paths.ts';
 import { firstRefusal } from '../users/asked.ts';
 import { refuseRedeploy } from '../users/changes.ts';
-import { refuseAccess, userRefusal } from '../users/host-access.ts';
+import { refuseServiceAccess, userRefusal } from '../users/host-access.ts';
 
 const namesOf = (all: readonly { name: string }[]): string[] => all.map(({ name }) => name);
 
 export function planComposeDown(
   state: State,
   stack: string,
-  request: DownRequest,
+  request: ComposeDownRequest,
   user: User | undefined,
-): DownPlan | Failure {
+): ComposeDownPlan | Failure {
   const members = stackServices(state, stack);
   const meant = members.filter(({ name }) => request.services?.includes(name) ?? true);
   const others = members.filter((one) => !meant.includes(one));
@@ -49,7 +49,7 @@ export function planComposeDown(
   return {
     removed: namesOf(removed),
     left: namesOf(members.filter((one) => !removed.includes(one))),
-    domains: removed.flatMap(commandDomains),
+    domains: removed.flatMap(domainsAddedByCommand),
     unprotected: meant.flatMap((one) => unprotectedDomains(state, one, removed)),
     deleted: volumes
       .filter((volume) => staysWith(volume).length === 0)
@@ -75,11 +75,12 @@ interface Chosen {
 function refuseDown(
   state: State,
   { stack, meant, removed }: Chosen,
-  { deleteVolumes, services }: DownRequest,
+  { deleteVolumes, services }: ComposeDownRequest,
   user: User | undefined,
 ): Failure | null {
   const deployer = restrictedUser(user);
-  const barred = deployer && firstRefusal(removed, (one) => refuseAccess(state, deployer, one, 'remove'));
+  const barred =
+    deployer && firstRefusal(removed, (one) => refuseServiceAccess(state, deployer, one, 'remove'));
   if (barred) return barred;
   const isWhole = services === null || meant.length === stackServices(state, stack).length;
   const stop = `\`shoal stop ${isWhole ? `stack:${stack}` : namesOf(meant).join(' ')}\``;
@@ -93,7 +94,10 @@ function refuseDown(
   if (!deployer) return null;
   for (const { id } of removed) after.services.delete(id);
   const specs = meant.map(({ spec, next }) => next?.spec ?? spec);
-  const [byHand] = meant.flatMap((one) => [...commandDomains(one), ...protectedByHand(one).map(routeKey)]);
+  const [byHand] = meant.flatMap((one) => [
+    ...domainsAddedByCommand(one),
+    ...routesProtectedByCommand(one).map(routeKey),
+  ]);
   const later = byHand
     ? userRefusal(deployer, `repeat the \`shoal domain add\` for the domain ${byHand}`)
     : (refuseRedeploy(after, deployer, stack, specs) ?? refuseReopening(after, deployer, specs));
@@ -103,7 +107,7 @@ function refuseDown(
 function refuseReopening(after: State, deployer: User, specs: ServiceSpec[]): Failure | null {
   const services = specs.map((spec) => ({ held: undefined, spec }));
   const change = { origin: 'file', services } as const;
-  const opened = newlyPublicPaths(after, change).find((one) => opensImplicitly(after, change, one));
+  const opened = newlyPublicPaths(after, change).find((one) => becomesPublicImplicitly(after, change, one));
   return opened ? userRefusal(deployer, `open ${opened.path} below a private path of that domain`) : null;
 }
 
@@ -134,7 +138,7 @@ function ownVolumes(
   state: State,
   stack: string,
   removed: readonly Service[],
-  { volumes: declared }: DownRequest,
+  { volumes: declared }: ComposeDownRequest,
 ): VolumeInfo[] | Failure {
   const all = listVolumes(state).filter((volume) => hasData(state, volume));
   const unused = all.filter(({ name, services }) => name.startsWith(`${stack}_`) && services.length === 0);
@@ -150,7 +154,9 @@ function ownVolumes(
   const sources = declared ?? mounted.filter((source) => source.startsWith(`${stack}_`));
   const isAnonymous = (name: string): boolean =>
     removed.some(({ id }) => id === slotService(anonymousUseOf(state, name)?.slot ?? ''));
-  const own = all.filter(({ name }) => isAnonymous(name) || sources.some((one) => isOfSource(one, name)));
+  const own = all.filter(
+    ({ name }) => isAnonymous(name) || sources.some((one) => isVolumeOfSource(one, name)),
+  );
   return firstRefusal(own, (volume) => refuseShared(state, stack, volume)) ?? own;
 }
 

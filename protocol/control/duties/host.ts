@@ -2,9 +2,9 @@
 
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { hostsOutOfSync, isOnMinoritySide } from '../../gossip/unlinked.ts';
+import { hostsWithoutGossip, isOnMinoritySide } from '../../gossip/unlinked.ts';
 import { isTooOld } from '../../membership/verdict/level.ts';
-import { responsibleFor } from '../../membership/verdict/responsible.ts';
+import { rendezvousHostFor } from '../../membership/verdict/responsible.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { type DutySubject, dutyId, dutyTurns } from '../../rows/records/duty.ts';
@@ -27,11 +27,11 @@ export function hostOfDuty(state: State, duty: AnyDuty, subject: DutySubject): H
   const failure = last?.body.failure;
   // A host that gets no rows would never learn that it is next, so the larger side chooses among its own
   // (rule V30).
-  const apart = duty.isForEachSide || !last || failure ? hostsOutOfSync(state) : [];
+  const apart = duty.isForEachSide || !last || failure ? hostsWithoutGossip(state) : [];
   const isOnSmallerSide = apart.length > 0 && isOnMinoritySide(state, (host) => !apart.includes(host));
   if (isOnSmallerSide && !duty.isForEachSide) return undefined;
   const able = liveHosts(state).filter((host) => !apart.includes(host) && isAble(host));
-  return responsibleFor(
+  return rendezvousHostFor(
     dutyId(duty.type, subject),
     able,
     failure ? { turn: failure.tries % HOSTS_TRIED } : { isPreferred: (host) => host === last?.row.origin },

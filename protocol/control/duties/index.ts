@@ -12,11 +12,11 @@ import { drillDuty } from './types/drill.ts';
 import { drillCleanupDuty } from './types/drill-remains.ts';
 import { stackExpiryDuty } from './types/expiry.ts';
 import { imageCheckDuty } from './types/image-check.ts';
-import { imageRollbackDuty } from './types/image-return.ts';
+import { autoUpdateRollbackDuty } from './types/image-return.ts';
 import { publicDnsDuty } from './types/public-dns.ts';
-import { repositoryDuty } from './types/repository.ts';
+import { repoTestDuty } from './types/repository.ts';
 import { spareCapacityDuty } from './types/room.ts';
-import { domainVisitDuty } from './types/visit.ts';
+import { testVisitDuty } from './types/visit.ts';
 
 // biome-ignore format: one line for each duty
 export const DUTIES: AnyDuty[] = [
@@ -24,13 +24,13 @@ export const DUTIES: AnyDuty[] = [
   deliveryDuty,
   spareCapacityDuty,
   imageCheckDuty,
-  imageRollbackDuty,
-  repositoryDuty,
+  autoUpdateRollbackDuty,
+  repoTestDuty,
   backupDuty,
   drillDuty,
   drillCleanupDuty,
   publicDnsDuty,
   stackExpiryDuty,
-  domainVisitDuty,
+  testVisitDuty,
   autoscaleDuty,
 ];

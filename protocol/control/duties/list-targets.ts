@@ -29,7 +29,7 @@ export function listAlertTargets(state: State): ListedAlertTarget[] {
 }
 
 /** Returns a warning if alerts would reach nobody. */
-export function alertTargetWarnings(state: State): string[] {
+export function alertsReachNobodyWarnings(state: State): string[] {
   const targets = listAlertTargets(state).filter(({ kind }) => kind !== 'watcher');
   if (targets.length === 0) return ['alerts are sent to nobody: add a target with `shoal notify add`'];
   const isSilent = targets.every((one) => one.pausedUntil !== null);

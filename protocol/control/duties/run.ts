@@ -3,7 +3,7 @@
  */
 
 import { emit, log, type State } from '../../base/state.ts';
-import { shorten } from '../../base/text/shorten.ts';
+import { elideMiddle } from '../../base/text/shorten.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { hasTooOldHost } from '../../membership/verdict/level.ts';
 import { isEverybodyHeard } from '../../membership/verdict/view.ts';
@@ -19,7 +19,7 @@ import { writeRow } from '../../rows/records/write.ts';
 import type { ActionOutcome, AnyDuty } from './duty.ts';
 import { canDoDuties, hostOfDuty } from './host.ts';
 import { DUTIES } from './index.ts';
-import type { AssignedDuty } from './state.ts';
+import type { HeldDuty } from './state.ts';
 
 /** After a longer gap between two runs of the duties, other hosts may have taken over. */
 const STANDSTILL_MS = 5_000;
@@ -64,13 +64,13 @@ function mayAct(state: State): boolean {
   return canDoDuties(state, state.self) && (awakeMs >= UNHEARD_MS || isEverybodyHeard(state));
 }
 
-const memoryOf = ({ table }: State, { duty, subject }: AssignedDuty): unknown =>
+const memoryOf = ({ table }: State, { duty, subject }: HeldDuty): unknown =>
   readDuty(table, duty, subject)?.memory ?? null;
 
-const failureOf = ({ table }: State, { duty, subject }: AssignedDuty): DutyBody['failure'] =>
+const failureOf = ({ table }: State, { duty, subject }: HeldDuty): DutyBody['failure'] =>
   dutyTurns(table, duty.type, subject)[0]?.body.failure ?? null;
 
-function look(state: State, held: AssignedDuty): void {
+function look(state: State, held: HeldDuty): void {
   const { duty, subject, notes } = held;
   const [memory, failure] = [memoryOf(state, held), failureOf(state, held)];
   const { memory: next = memory, action, isUrgent } = duty.look(state, { subject, memory, notes }) ?? {};
@@ -103,14 +103,14 @@ export function onActionOutcome(state: State, token: number, outcome: ActionOutc
   const tries = Math.min(MAX_DUTY_TURN, (failure?.tries ?? 0) + 1);
   const usualMs = Math.min(duty.longestPauseMs, FIRST_PAUSE_MS * 2 ** (tries - 1));
   const pauseMs = Math.ceil(Math.max(usualMs, Math.min(MAX_ASKED_MS, outcome.retryAfterMs || 0)));
-  const error = shorten(outcome.error, MAX_DUTY_ERROR_LENGTH);
+  const error = elideMiddle(outcome.error, MAX_DUTY_ERROR_LENGTH);
   log(state, 'warn', 'a background operation has failed', { duty: dutyId(duty.type, subject), error, tries });
   writeTurn(state, held, memory, { tries, error, at: Math.max(0, Math.floor(state.wall)), pauseMs });
 }
 
 function writeTurn(
   state: State,
-  { duty, subject }: AssignedDuty,
+  { duty, subject }: HeldDuty,
   memory: unknown,
   failure: DutyBody['failure'],
 ): void {

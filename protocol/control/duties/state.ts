@@ -4,7 +4,7 @@ import type { Millis } from '../../base/time.ts';
 import type { DutySubject } from '../../rows/records/duty.ts';
 import type { AnyDuty } from './duty.ts';
 
-export interface AssignedDuty {
+export interface HeldDuty {
   duty: AnyDuty;
   subject: DutySubject;
   notes: unknown;
@@ -14,7 +14,7 @@ export interface AssignedDuty {
 
 export interface DutiesState {
   /** by type and id of the subject */
-  held: Map<string, AssignedDuty>;
+  held: Map<string, HeldDuty>;
   /** when the duties last ran, and when they first ran after a start or a stall */
   lookedAt: Millis;
   awakeSince: Millis;

@@ -6,10 +6,10 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';
 import {
-  accessLabelOf,
   accessRuleOf,
   accessRuleText,
   allLabelKeys,
+  domainAccessLabelOf,
   formatAccessRule,
   PUBLIC_ACCESS,
   proxyOptionsFault,
@@ -17,7 +17,7 @@ import {
   serviceOrTaskLabel,
 } from '../../base/formats/access.ts';
 import {
-  ACCESS_LABEL,
+  DOMAIN_ACCESS_LABEL,
   DOMAINS_LABEL,
   ONE_OFF_LABEL,
   PROXY_OPTIONS_LABEL,
@@ -31,7 +31,7 @@ import { domainAccessRulesOf, hasDomainRule, nonRedirectRoutes } from '../../net
 import { accessRuleFault, findAccessRule } from '../../network/domains/access/rules.ts';
 import { consoleRoute } from '../../network/domains/routes.ts';
 import { type ChangeGuard, type ChangeStep, faultsPerService } from './change.ts';
-import { fallsWithinStack, newlyPublicPaths, opensImplicitly } from './opened-paths.ts';
+import { becomesPublicImplicitly, fallsWithinStack, newlyPublicPaths } from './opened-paths.ts';
 
 export const accessRulesGuard: ChangeGuard = (state, change) => [
   ...faultsOfServices(state, change),
@@ -47,13 +47,13 @@ const openingFaults: ChangeGuard = (state, change) =>
     if (isCaused && fallsWithinStack(state, opened))
       return failure(
         'BAD_SPEC',
-        `${path} is private, but ${service} would now answer it for everybody: deploy the service that protects it too, or name the path after 'only' in the label ${ACCESS_LABEL} of ${service}; to open it, an admin adds it to the label ${DOMAINS_LABEL} of ${service}, with \`${ACCESS_LABEL}: ${PUBLIC_ACCESS}\``,
+        `${path} is private, but ${service} would now answer it for everybody: deploy the service that protects it too, or name the path after 'only' in the label ${DOMAIN_ACCESS_LABEL} of ${service}; to open it, an admin adds it to the label ${DOMAINS_LABEL} of ${service}, with \`${DOMAIN_ACCESS_LABEL}: ${PUBLIC_ACCESS}\``,
       );
-    if (!former.lock || !opensImplicitly(state, change, opened)) return [];
+    if (!former.lock || !becomesPublicImplicitly(state, change, opened)) return [];
     const advice =
       change.origin === 'label'
         ? `--access: add it with a rule, or write --access ${PUBLIC_ACCESS}`
-        : `the label \`${ACCESS_LABEL}: ${formatAccessRule(former.lock)}\`: add that label, or as an admin write \`${ACCESS_LABEL}: ${PUBLIC_ACCESS}\``;
+        : `the label \`${DOMAIN_ACCESS_LABEL}: ${formatAccessRule(former.lock)}\`: add that label, or as an admin write \`${DOMAIN_ACCESS_LABEL}: ${PUBLIC_ACCESS}\``;
     return {
       ...failure('BAD_SPEC', `service ${service}: ${path} would lose its access rule without ${advice}`),
       service,
@@ -68,7 +68,7 @@ const faultsOfServices: ChangeGuard = (state, change) =>
     const common = [labelFault(state, spec), ...domainFaults(state, spec)];
     if (text !== undefined) return [...common, ruleFault(state, spec, text)];
     // `shoal expose` drops a rule only if it is asked to.
-    const isMeant = change.origin === 'label' || accessLabelOf(spec) !== undefined;
+    const isMeant = change.origin === 'label' || domainAccessLabelOf(spec) !== undefined;
     return isMeant ? common : [...common, lostRuleFault(state, step), openNameFault(state, step)];
   });
 
@@ -93,15 +93,16 @@ export function newlyPublicDomain(state: State, { held, spec }: ChangeStep): str
 function openNameFault(state: State, step: ChangeStep): string | null {
   const name = newlyPublicDomain(state, step);
   if (name === undefined) return null;
-  return `it is private now, but ${name} has no access rule: an admin can run \`shoal access set RULE --domain '${name}'\`, or deploy it with \`${ACCESS_LABEL}: ${PUBLIC_ACCESS}\``;
+  return `it is private now, but ${name} has no access rule: an admin can run \`shoal access set RULE --domain '${name}'\`, or deploy it with \`${DOMAIN_ACCESS_LABEL}: ${PUBLIC_ACCESS}\``;
 }
 
 function labelFault(state: State, spec: ServiceSpec): string | null {
   const misspelt = allLabelKeys(spec).find(
-    (key) => key !== ACCESS_LABEL && /^s[hoa]{2,3}l/i.test(key) && nearestName(key, [ACCESS_LABEL]),
+    (key) =>
+      key !== DOMAIN_ACCESS_LABEL && /^s[hoa]{2,3}l/i.test(key) && nearestName(key, [DOMAIN_ACCESS_LABEL]),
   );
   if (misspelt)
-    return `the label ${misspelt} is misspelled and would leave it unprotected: use ${ACCESS_LABEL}`;
+    return `the label ${misspelt} is misspelled and would leave it unprotected: use ${DOMAIN_ACCESS_LABEL}`;
   const keys = routesOf(spec).map(routeKey);
   const stray = declaredProxyOptions(spec).find(({ route }) => route !== undefined && !keys.includes(route));
   const fault =
@@ -114,7 +115,7 @@ function labelFault(state: State, spec: ServiceSpec): string | null {
 
 function ruleFault(state: State, spec: ServiceSpec, text: string): string | null {
   const accessRule = readAccessRule(text);
-  if ('why' in accessRule) return `label ${ACCESS_LABEL}: ${accessRule.why}`;
+  if ('why' in accessRule) return `label ${DOMAIN_ACCESS_LABEL}: ${accessRule.why}`;
   const rule = findAccessRule(state, accessRule.rule);
   return typeof rule === 'string' ? rule : accessRuleFault(rule, spec);
 }
@@ -126,5 +127,5 @@ function lostRuleFault(state: State, { held, spec }: ChangeStep): string | null 
   const routes = routesOf(spec);
   const open = routes.find(({ name }) => !hasDomainRule(state, name, rule));
   if (routes.length > 0 && !open) return null;
-  return `${open ? routeKey(open) : 'it'} would lose its access rule: name one in the label ${ACCESS_LABEL}, or write \`${ACCESS_LABEL}: ${PUBLIC_ACCESS}\``;
+  return `${open ? routeKey(open) : 'it'} would lose its access rule: name one in the label ${DOMAIN_ACCESS_LABEL}, or write \`${DOMAIN_ACCESS_LABEL}: ${PUBLIC_ACCESS}\``;
 }

@@ -6,7 +6,7 @@ import { hasNoNetwork } from '../../model/services/options/network-mode.ts';
 import type { ChangeGuard } from './change.ts';
 import { faultsPerService } from './change.ts';
 
-export const agentChecksGuard: ChangeGuard = (_state, change) =>
+export const httpCheckGuard: ChangeGuard = (_state, change) =>
   faultsPerService(change, ({ spec }) => {
     const check = httpCheckOf(spec);
     if (check === undefined) return null;

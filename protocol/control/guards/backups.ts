@@ -3,7 +3,7 @@
 import { type BackupSettings, KEEP_RULES, type MeshBackupSettings } from '../../base/contract/backups.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { repositoriesOverlap, repositoryFault, repositoryKind } from '../../base/formats/backups.ts';
-import { FILE_NAME_PATTERN } from '../../base/formats/files.ts';
+import { STORED_FILE_NAME_PATTERN } from '../../base/formats/files.ts';
 import { imageNameFault } from '../../base/formats/image-name.ts';
 import { BACKUP_LABEL } from '../../base/formats/labels.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
@@ -12,7 +12,7 @@ import { escapeBreaks } from '../../base/text/line-breaks.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { ShapeError } from '../../base/wire/shape.ts';
 import { refuseUntilUpgraded, SINCE_0_8 } from '../../membership/verdict/level.ts';
-import { newestVersion } from '../../model/objects/files/versions.ts';
+import { newestFileVersion } from '../../model/objects/files/versions.ts';
 import { meshBackupOf } from '../../model/objects/mesh-backup.ts';
 import { backupSecretsOf, backupSettingsOf, parseBackupLabel } from '../../model/services/backups.ts';
 import { hasJobMode } from '../../model/services/read.ts';
@@ -55,7 +55,7 @@ function labelFault({ Labels }: ServiceSpec): string | null {
 function secretFault(state: State, spec: ServiceSpec, { files }: Change): string | null {
   for (const name of backupSecretsOf(spec)) {
     const isOfFile = files?.has('secret', name);
-    if (!isOfFile && !newestVersion(state.table, 'secret', name))
+    if (!isOfFile && !newestFileVersion(state.table, 'secret', name))
       return `its backup needs the secret ${name}; create it with \`shoal secret set --standalone ${name} FILE\``;
   }
   return null;
@@ -82,7 +82,7 @@ function accessFault(state: State, { to, credentials }: BackupSettings): string 
 function mountFault(spec: ServiceSpec, settings: BackupSettings): string | null {
   const { volume, to, exclude = [], before, after } = settings;
   const sources = dataMountsOf(spec).filter((one) => (volume ?? one) === one && !exclude.includes(one));
-  if (!FILE_NAME_PATTERN.test(backupPlanName(spec, settings)))
+  if (!STORED_FILE_NAME_PATTERN.test(backupPlanName(spec, settings)))
     return 'the name must have at most 100 characters';
   if (volume === undefined && spec.Labels?.[STACK_LABEL] === undefined)
     return 'the service is not in a stack: specify a volume';

@@ -3,12 +3,12 @@
  * without new containers (rule C57).
  */
 
-import { viewsOf } from '../../auction/updates/watch.ts';
+import { slotViewsOf } from '../../auction/updates/watch.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { MAX_LISTEN_PORTS } from '../../base/reasons/reason.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
-import { changesVersion } from '../../base/wait/standing.ts';
+import { groupsChangeGeneration } from '../../base/wait/standing.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { tcpPortsByAddress } from '../../model/services/published.ts';
 import type { Service } from '../../model/services/read.ts';
@@ -19,12 +19,14 @@ import { type ChangeGuard, faultsPerService } from './change.ts';
 
 const replacesContainers = (before: ServiceSpec, after: ServiceSpec): boolean => {
   const [old, wanted] = [fieldGroupsOf(before), fieldGroupsOf(after)];
-  return changesVersion([...wanted.keys()].filter((group) => !sameValue(old.get(group), wanted.get(group))));
+  return groupsChangeGeneration(
+    [...wanted.keys()].filter((group) => !sameValue(old.get(group), wanted.get(group))),
+  );
 };
 
 /** Returns nothing unless the ports of all serving tasks are known. */
 function openPorts(state: State, service: Service): number[] {
-  const serving = viewsOf(state, service).flatMap(({ holder }) =>
+  const serving = slotViewsOf(state, service).flatMap(({ holder }) =>
     holder && isHealthy(holder.body) ? holder.body : [],
   );
   const areKnown = serving.every(({ listening }) => listening && listening.length < MAX_LISTEN_PORTS);

@@ -10,7 +10,7 @@ import type { State } from '../../base/state.ts';
 import { hostBody, hostName, knownHosts } from '../../membership/verdict/view.ts';
 import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import { isGlobal, replicasOf } from '../../model/services/read.ts';
-import { writersFoldersReadBy } from '../../model/services/read-folders.ts';
+import { followedWriterFolders } from '../../model/services/read-folders.ts';
 import { volumeExists, volumeHome } from '../../model/volumes/home.ts';
 import { isLostHomeMarker } from '../../model/volumes/lost.ts';
 import {
@@ -28,9 +28,9 @@ interface Data {
 }
 
 /** Names the volumes and folders that tie a service to a host. */
-const tiesOf = (spec: ServiceSpec): string[] => [...volumeSources(spec), ...writersFoldersReadBy(spec)];
+const tiesOf = (spec: ServiceSpec): string[] => [...volumeSources(spec), ...followedWriterFolders(spec)];
 
-export function dataApartGuard(state: State, change: Change): GuardFault[] {
+export function unreachableDataGuard(state: State, change: Change): GuardFault[] {
   const found = change.facts?.volumes?.found ?? {};
   const services = change.services.filter(({ spec }) => !isGlobal(spec) && tiesOf(spec).length > 0);
   const ofReplicas = faultsPerService({ ...change, services }, ({ spec }) => {
@@ -40,7 +40,7 @@ export function dataApartGuard(state: State, change: Change): GuardFault[] {
     const local = volumeSources(spec).filter((source) => !remote.includes(replicaVolumeName(source, 1)));
     return Array.from({ length: replicasOf(spec) }, (_, at) => {
       const names = local.map((source) => (shared.has(source) ? source : replicaVolumeName(source, at + 1)));
-      return faultOf(state, spec, dataOf(state, [...names, ...writersFoldersReadBy(spec)], found));
+      return faultOf(state, spec, dataOf(state, [...names, ...followedWriterFolders(spec)], found));
     });
   });
   const nowhere = nowhereFault(
@@ -57,7 +57,7 @@ export function dataApartGuard(state: State, change: Change): GuardFault[] {
 function nowhereFault(state: State, specs: ServiceSpec[]): Failure | null {
   const singles = [...new Set(specs.flatMap(tiesOf))].map((source) => [source]);
   // A reader ties all the folders that it follows to one host.
-  for (const group of [...singles, ...specs.map(writersFoldersReadBy)]) {
+  for (const group of [...singles, ...specs.map(followedWriterFolders)]) {
     const users = specs.filter((spec) => tiesOf(spec).some((source) => group.includes(source)));
     const isNew = (source: string) => !volumeExists(state, source) && decideSharing(state, source, specs);
     if (users.length < 2 || !group.some(isNew)) continue;

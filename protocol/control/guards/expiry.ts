@@ -3,15 +3,15 @@
 import { failure } from '../../base/failures/errors.ts';
 import type { State } from '../../base/state.ts';
 import { loadObject } from '../../model/objects/store.ts';
-import { createdVolumesType } from '../../model/objects/types/stack-volumes.ts';
+import { stackVolumesAndExpiryType } from '../../model/objects/types/stack-volumes.ts';
 import {
-  foundVolumes,
   isSearchIncomplete,
-  ownLocalVolumesOf,
+  plainNamedVolumesOf,
   recordedVolumes,
+  unrecordedVolumesFound,
   VOLUME_SEARCH_FAILURE,
 } from '../../model/volumes/fresh.ts';
-import { isOfSource } from '../../model/volumes/of-slot.ts';
+import { isVolumeOfSource } from '../../model/volumes/of-slot.ts';
 import { stackServices } from '../../views/queries/stacks.ts';
 import type { Change, GuardFault } from './change.ts';
 
@@ -19,7 +19,7 @@ export function stackExpiryGuard(
   state: State,
   { origin, stack, services, facts, expiresMs, replacesCompose }: Change,
 ): GuardFault[] {
-  const record = loadObject(state, createdVolumesType, stack ?? '');
+  const record = loadObject(state, stackVolumesAndExpiryType, stack ?? '');
   if (replacesCompose && record?.expiry)
     return [
       failure(
@@ -36,8 +36,8 @@ export function stackExpiryGuard(
   const exists = (source: string): boolean =>
     !(record?.expiry && record.volumes.includes(source)) &&
     (recordedVolumes(state, source).length > 0 ||
-      foundVolumes(facts?.volumes).some((name) => isOfSource(source, name)));
-  const volume = services.flatMap(({ spec }) => ownLocalVolumesOf(spec)).find(exists);
+      unrecordedVolumesFound(facts?.volumes).some((name) => isVolumeOfSource(source, name)));
+  const volume = services.flatMap(({ spec }) => plainNamedVolumesOf(spec)).find(exists);
   if (!isThere && volume) return [keepsData(`the volume ${volume} already exists`)];
   return isSearchIncomplete(state, facts?.volumes) ? [VOLUME_SEARCH_FAILURE] : [];
 }

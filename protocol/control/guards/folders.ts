@@ -3,7 +3,7 @@
  * (rules D25, D26).
  */
 
-import { isWantedIn } from '../../auction/slots/rollout-rows.ts';
+import { isWantedGeneration } from '../../auction/slots/rollout-rows.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { StaleBindMount } from '../../base/engine.ts';
 import { READS_FOLDERS_LABEL, SHARED_FOLDERS_LABEL } from '../../base/formats/labels.ts';
@@ -14,8 +14,8 @@ import type { State } from '../../base/state.ts';
 import { shellQuote } from '../../base/text/shell-word.ts';
 import { hostArgument, hostName } from '../../membership/verdict/view.ts';
 import { readPathListLabel, readSharedFolders } from '../../model/services/shared-folders.ts';
-import { folderPlansOf } from '../../model/volumes/folders.ts';
-import { isOfSource } from '../../model/volumes/of-slot.ts';
+import { bindMountPlansOf } from '../../model/volumes/folders.ts';
+import { isVolumeOfSource } from '../../model/volumes/of-slot.ts';
 import type { ChangeGuard } from './change.ts';
 import { type Change, type ChangeStep, faultsPerService } from './change.ts';
 
@@ -34,7 +34,7 @@ export type OriginAndFacts = Pick<Change, 'origin' | 'facts'>;
  * Only the deploy of a file is checked: Docker's clients send a whole service just to scale it, and a restore
  * deploys what has run before.
  */
-export function staleFoldersOf(
+export function staleBindMountsOf(
   state: State,
   { origin, facts }: OriginAndFacts,
   { held, spec }: ChangeStep,
@@ -42,10 +42,13 @@ export function staleFoldersOf(
   if (!held || origin !== 'file') return [];
   const counts = ({ claim, path, isWritten, change }: StaleBindMount): boolean => {
     const { slot, generation } = splitClaimId(claim);
-    if (slotService(slot) !== held.id || !folderPlansOf(spec).some((one) => isOfSource(one.path, path)))
+    if (
+      slotService(slot) !== held.id ||
+      !bindMountPlansOf(spec).some((one) => isVolumeOfSource(one.path, path))
+    )
       return false;
     // A container of an older version is being replaced anyway, so only its data matters.
-    return isWantedIn(state, held, slot, generation) || (isWritten && change !== 'accepted');
+    return isWantedGeneration(state, held, slot, generation) || (isWritten && change !== 'accepted');
   };
   return (facts?.volumes?.folders ?? []).flatMap(({ host, stale }) =>
     stale.filter(counts).map((one) => ({ ...one, host })),
@@ -66,7 +69,7 @@ function sharingFault(spec: ServiceSpec): string | null {
   const filled = shared.find(hasTemplate);
   if (filled !== undefined)
     return `the path of the shared folder ${filled} contains a template: share its parent folder instead`;
-  const unknown = shared.find((path) => !folderPlansOf(spec).some((folder) => folder.path === path));
+  const unknown = shared.find((path) => !bindMountPlansOf(spec).some((folder) => folder.path === path));
   return unknown === undefined
     ? null
     : `the shared folder ${unknown} is not one of its bind-mounted data folders: remove it from ${SHARED_FOLDERS_LABEL}`;
@@ -79,7 +82,7 @@ function followingFault(spec: ServiceSpec): string | null {
 
 /** Returns why a new container might not get the data that the running one has written. */
 function lossOf(state: State, source: OriginAndFacts, step: ChangeStep): string | null {
-  const lost = staleFoldersOf(state, source, step).filter(
+  const lost = staleBindMountsOf(state, source, step).filter(
     ({ isWritten, change }) => isWritten && change !== 'accepted',
   );
   const [first] = lost;

@@ -2,7 +2,7 @@
 
 import { specImageFault } from '../../model/services/check.ts';
 import type { ChangeGuard } from './change.ts';
-import { rawFaultsPerService } from './change.ts';
+import { unprefixedFaultsPerService } from './change.ts';
 
 export const imageNameGuard: ChangeGuard = (_state, change) =>
-  rawFaultsPerService(change, ({ spec }) => specImageFault(spec));
+  unprefixedFaultsPerService(change, ({ spec }) => specImageFault(spec));

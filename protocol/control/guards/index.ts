@@ -8,15 +8,15 @@ import type { GuardKind } from '../../base/contract/findings.ts';
 import { failure } from '../../base/failures/errors.ts';
 import type { State } from '../../base/state.ts';
 import { accessRulesGuard } from './access-rules.ts';
-import { lostDomainsGuard } from './added-domains.ts';
-import { agentChecksGuard } from './agent-checks.ts';
+import { addedDomainLossGuard } from './added-domains.ts';
+import { httpCheckGuard } from './agent-checks.ts';
 import { autoUpdatesGuard } from './auto-updates.ts';
 import { autoscaleGuard } from './autoscale.ts';
 import { backupSettingsGuard } from './backups.ts';
 import { accessBypassGuard } from './bypass.ts';
 import { CHANGE_ORIGINS, type Change, type ChangeGuard, type GuardFault, noOpChange } from './change.ts';
 import { closedPortGuard } from './closed-port.ts';
-import { dataApartGuard } from './data-apart.ts';
+import { unreachableDataGuard } from './data-apart.ts';
 import { compressionGuard, domainsGuard } from './domains.ts';
 import { drillSettingsGuard } from './drills.ts';
 import { encryptionGuard } from './encryption.ts';
@@ -25,10 +25,10 @@ import { bindFoldersGuard } from './folders.ts';
 import { imageNameGuard } from './image-name.ts';
 import { cloneIsolationGuard } from './isolation.ts';
 import { folderRollbackGuard } from './kept-folders.ts';
-import { lostFilesGuard } from './lost-files.ts';
+import { lostFileVersionsGuard } from './lost-files.ts';
 import { swappedVolumeGuard } from './other-folder.ts';
-import { otherStackGuard } from './other-stack.ts';
-import { overtakenGuard } from './overtaken.ts';
+import { stackNameClashGuard } from './other-stack.ts';
+import { staleDeployGuard } from './overtaken.ts';
 import { portsGuard } from './ports.ts';
 import { architectureGuard } from './processors.ts';
 import { unresolvedTagGuard } from './registry.ts';
@@ -44,7 +44,7 @@ import { readOnlySocketGuard } from './socket.ts';
 import { standbysGuard } from './standbys.ts';
 import { startOrderGuard } from './start-order.ts';
 import { unhealthySettingGuard } from './unhealthy.ts';
-import { volumeLocationGuard } from './volume-search.ts';
+import { volumeSearchGuard } from './volume-search.ts';
 import { rollbackClashGuard } from './way-back.ts';
 
 const REFUSE = 'refuse';
@@ -66,9 +66,11 @@ type Line = [ChangeGuard, GuardKind, ...OneForEach<typeof CHANGE_ORIGINS>];
  * - `rollbackClashGuard` only warns, because the update that it concerns may be the very repair.
  * - Nothing may keep an operator from taking a domain off the internet.
  * - Docker's clients may move a service to another stack.
- * - A release waits in one row only after a deploy, and `lostFilesGuard` and `folderRollbackGuard` concern
+ * - A release waits in one row only after a deploy, and `lostFileVersionsGuard` and `folderRollbackGuard`
+ *   concern
  *   only earlier versions.
- * - Only a file is planned before a build, or renames a service, so `overtakenGuard` and `lostDomainsGuard`
+ * - Only a file is planned before a build, or renames a service, so `staleDeployGuard` and
+ *   `addedDomainLossGuard`
  *   concern no other origin.
  * - An operator may pin an image by hand although it has automatic updates, and those check their services
  *   themselves.
@@ -79,17 +81,17 @@ type Line = [ChangeGuard, GuardKind, ...OneForEach<typeof CHANGE_ORIGINS>];
 export const GUARDS: readonly Line[] = [
   //                      kind                file    docker  restore update  scale   label   rollback secret
   [specShapeGuard,        'shape',            REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [overtakenGuard,        'overtaken',        REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
+  [staleDeployGuard,        'overtaken',        REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
   [cloneIsolationGuard,   'isolation',        REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [drillSettingsGuard,    'drills',           REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [stackExpiryGuard,      'expiry-settings',  REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [volumeLocationGuard,   'volume-search',    REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [volumeSearchGuard,   'volume-search',    REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [swappedVolumeGuard,    'other-folder',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, SKIP,    REFUSE, REFUSE,   REFUSE],
   [renamedStackGuard,     'renamed-stack',    REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [standbysGuard,         'standby-settings', REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
-  [dataApartGuard,        'data-apart',       REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [unreachableDataGuard,        'data-apart',       REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [unresolvedTagGuard,    'registry',         REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [otherStackGuard,       'other-stack',      REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [stackNameClashGuard,       'other-stack',      REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [imageNameGuard,        'image-name',       REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [scheduleGuard,         'schedule',         REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [readOnlySocketGuard,   'socket',           REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
@@ -99,7 +101,7 @@ export const GUARDS: readonly Line[] = [
   [portsGuard,            'ports',            REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [closedPortGuard,       'closed-port',      REFUSE, WARN,   SKIP,   WARN,   SKIP,   REFUSE, SKIP,    SKIP,   SKIP,     SKIP],
   [grantClashGuard,       'reserved',         REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
-  [agentChecksGuard,      'agent-checks',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [httpCheckGuard,      'agent-checks',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [unhealthySettingGuard, 'unhealthy',        REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [runPolicyGuard,        'job-runs',         REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [autoscaleGuard,        'autoscale',        REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
@@ -110,12 +112,12 @@ export const GUARDS: readonly Line[] = [
   [architectureGuard,     'processors',       REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [domainsGuard,          'domains',          REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
   [compressionGuard,      'domains',          REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, SKIP,    REFUSE, REFUSE,   SKIP],
-  [lostDomainsGuard,      'added-domains',    REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
+  [addedDomainLossGuard,      'added-domains',    REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
   [rollbackClashGuard,    'way-back',         WARN,   WARN,   WARN,   WARN,   WARN,   WARN,   WARN,    WARN,   WARN,     WARN],
   [accessRulesGuard,      'access-rules',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
   [accessBypassGuard,     'bypass',           REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [encryptionGuard,       'encryption',       REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [lostFilesGuard,        'lost-files',       SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   REFUSE,  SKIP,   SKIP,     SKIP],
+  [lostFileVersionsGuard,        'lost-files',       SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   REFUSE,  SKIP,   SKIP,     SKIP],
   [folderRollbackGuard,   'kept-folders',     SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   WARN,    SKIP,   SKIP,     SKIP],
 ];
 

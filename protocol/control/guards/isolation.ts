@@ -6,12 +6,13 @@ import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
 import { clonedFrom } from '../../model/services/options/clone.ts';
 import { routesOf } from '../../model/services/routes.ts';
-import { isolationBreaches } from '../../views/clone/isolation.ts';
+import { cloneIsolationBreaches } from '../../views/clone/isolation.ts';
 import type { Change, GuardFault } from './change.ts';
-import { rawFaultsPerService } from './change.ts';
+import { unprefixedFaultsPerService } from './change.ts';
 
 export function cloneIsolationGuard(state: State, change: Change): GuardFault[] {
-  if (change.origin !== 'label') return rawFaultsPerService(change, ({ spec }) => faultsOf(state, spec));
+  if (change.origin !== 'label')
+    return unprefixedFaultsPerService(change, ({ spec }) => faultsOf(state, spec));
   const exposed = change.services.filter(
     ({ spec }) => clonedFrom(spec) !== undefined && routesOf(spec).length > 0,
   );
@@ -30,7 +31,7 @@ function faultsOf(state: State, spec: ServiceSpec): string | string[] | null {
   if (clone === null) return `service ${spec.Name} is not in a stack, so it cannot be a clone`;
   if (clonedFrom(spec) === undefined || stack !== clone)
     return `${clone} is a clone of ${of}, and this would break its isolation: change its services with \`shoal update\`, or run \`shoal stack rm ${clone}\` first`;
-  return isolationBreaches(spec, clone).map(
+  return cloneIsolationBreaches(spec, clone).map(
     (breach) => `${clone} is a clone of ${of} and stays isolated, but the new ${spec.Name} ${breach}`,
   );
 }

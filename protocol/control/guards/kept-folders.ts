@@ -7,10 +7,10 @@ import { hostName } from '../../membership/verdict/view.ts';
 import { fileUses } from '../../model/files/uses.ts';
 import { readFileVersion } from '../../model/objects/files/versions.ts';
 import { storedFileOrigins } from '../../model/services/origins.ts';
-import { type ChangeGuard, rawFaultsPerService } from './change.ts';
+import { type ChangeGuard, unprefixedFaultsPerService } from './change.ts';
 
 export const folderRollbackGuard: ChangeGuard = (state, change) =>
-  rawFaultsPerService(change, ({ held, spec }) =>
+  unprefixedFaultsPerService(change, ({ held, spec }) =>
     fileUses(spec).map(({ id }) => {
       const origin = readFileVersion(state.table, id)?.origin;
       if (!origin || !held || fileUses(held.spec).some((use) => use.id === id)) return null;

@@ -8,11 +8,11 @@ import { fileUses } from '../../model/files/uses.ts';
 import { readFileVersion } from '../../model/objects/files/versions.ts';
 import type { ChangeGuard } from './change.ts';
 
-export const lostFilesGuard: ChangeGuard = (state, { services }) =>
-  services.flatMap(({ spec }) => refuseLostFiles(state, spec) ?? []);
+export const lostFileVersionsGuard: ChangeGuard = (state, { services }) =>
+  services.flatMap(({ spec }) => refuseLostFileVersions(state, spec) ?? []);
 
 /** Returns why a service cannot roll back to this specification, or null. */
-export function refuseLostFiles({ table }: State, spec: ServiceSpec): Failure | null {
+export function refuseLostFileVersions({ table }: State, spec: ServiceSpec): Failure | null {
   const lost = fileUses(spec).find(({ id }) => !readFileVersion(table, id));
   return lost
     ? failure('BAD_REQUEST', `${spec.Name}: the ${lost.kind} ${lost.name} of that version is no longer kept`)

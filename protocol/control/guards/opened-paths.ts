@@ -3,9 +3,9 @@
  * (rule E17).
  */
 
-import { accessLabelOf, accessRuleFromText, ruleUnlessPublic } from '../../base/formats/access.ts';
+import { accessRuleFromText, domainAccessLabelOf, ruleUnlessPublic } from '../../base/formats/access.ts';
 import { bareGrantName } from '../../base/formats/grants.ts';
-import { isWildcard, routeKey } from '../../base/formats/route.ts';
+import { isWildcardDomain, routeKey } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
 import { routesInLabel, routesOf } from '../../model/services/routes.ts';
 import {
@@ -85,7 +85,7 @@ export function newlyPublicPaths(state: State, change: Change, names = namesIn(c
     if (!former || !heir || ![former.name, heir.name].includes(name)) return [];
     const isClosed = (route: RouteWithRule, all: RouteWithRule[]): boolean =>
       route.path.length < former.path.length &&
-      (route.name === former.name || (isWildcard(route.name) && all.some((one) => one.name === name)));
+      (route.name === former.name || (isWildcardDomain(route.name) && all.some((one) => one.name === name)));
     const wasOpen =
       !former.spec && present && !isClosed(present, served) && isPathPublic(state, present, name, path);
     if (wasOpen && present.name === heir.name) return [];
@@ -100,7 +100,7 @@ export function newlyPublicPaths(state: State, change: Change, names = namesIn(c
  */
 function saysPublic({ origin, services }: Change, { path, former, heir }: NewlyPublicPath): boolean {
   if (heir.lock || services.every(({ spec }) => spec !== heir.spec)) return false;
-  const isWritten = accessLabelOf(heir.spec) !== undefined;
+  const isWritten = domainAccessLabelOf(heir.spec) !== undefined;
   // `shoal domain add` drops a rule only if it is asked to.
   if (former.spec?.Name === heir.spec.Name) return isWritten || origin === 'label';
   return routeKey(heir) === path && (isWritten || explicitlyPublicRoutes(heir.spec).includes(path));
@@ -132,8 +132,12 @@ const isGrantedOpen = (state: State, route: RouteWithRule): boolean =>
     .some((one) => bareGrantName(one) === routeKey(route) && ruleUnlessPublic(one.access) === undefined);
 
 /** True if a route that says nothing about access takes the place of a private one, or a part of it. */
-export function opensImplicitly(state: State, change: Change, { former, heir }: NewlyPublicPath): boolean {
-  if (heir.lock || accessLabelOf(heir.spec) !== undefined) return false;
+export function becomesPublicImplicitly(
+  state: State,
+  change: Change,
+  { former, heir }: NewlyPublicPath,
+): boolean {
+  if (heir.lock || domainAccessLabelOf(heir.spec) !== undefined) return false;
   if (heir.name !== former.name || heir.path.length < former.path.length) return false;
   if (routeKey(heir) === routeKey(former) && change.origin !== 'label')
     return !hasDomainRule(state, heir.name, former.lock?.rule);

@@ -8,7 +8,7 @@ import { stackDeploysType } from '../../model/objects/types/stack-deploys.ts';
 import { describeSpecChanges } from '../../model/services/changes.ts';
 import type { ChangeGuard, ChangeStep } from './change.ts';
 
-export const overtakenGuard: ChangeGuard = (state, { stack, plannedAt, services, removed = [] }) => {
+export const staleDeployGuard: ChangeGuard = (state, { stack, plannedAt, services, removed = [] }) => {
   if (!stack || plannedAt === undefined) return [];
   const changing = [
     ...services.filter(isChange).map(({ spec }) => spec.Name),

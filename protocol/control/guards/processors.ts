@@ -2,8 +2,8 @@
 
 import { runningClaims } from '../../auction/slots/slots.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { familiarImage, withoutDigest } from '../../base/formats/image-name.ts';
-import { emulatorNames, machineOf, platformOf, runsAnyPlatform } from '../../base/formats/platform.ts';
+import { familiarImageName, withoutDigest } from '../../base/formats/image-name.ts';
+import { emulatorNames, machineOf, platformOf, runsOneOfPlatforms } from '../../base/formats/platform.ts';
 import type { State } from '../../base/state.ts';
 import type { HostAttributes } from '../../model/services/constraints/parse.ts';
 import { containerOptions } from '../../model/services/options/index.ts';
@@ -12,16 +12,16 @@ import type { ImageChange, PlatformFindings } from '../../views/queries/platform
 import {
   discoveredPlatforms,
   emulatedPlatformOf,
+  hostsMeetingConstraints,
   isNewImage,
   joinHostNames,
-  matchingHosts,
   pinnedImageOf,
 } from '../../views/queries/platforms.ts';
 import type { ChangeGuard } from './change.ts';
-import { rawFaultsPerService } from './change.ts';
+import { unprefixedFaultsPerService } from './change.ts';
 
 export const architectureGuard: ChangeGuard = (state, change) =>
-  rawFaultsPerService(change, (step) => architectureFault(state, step, change.facts?.platforms));
+  unprefixedFaultsPerService(change, (step) => architectureFault(state, step, change.facts?.platforms));
 
 const platformsIn = (hosts: HostAttributes[]): string =>
   [...new Set(hosts.map(platformOf))].sort().join(', ');
@@ -36,17 +36,17 @@ export function architectureFault(
   const platforms = discoveredPlatforms(state, wanted, facts) ?? [];
   const { platform } = containerOptions(spec);
   if (platforms.length === 0 && platform === undefined) return null;
-  const hosts = matchingHosts(state, spec);
-  const isOnly = `${spec.Name}: image ${familiarImage(withoutDigest(pinnedImageOf(wanted)))} is for ${platforms.join(', ')}`;
+  const hosts = hostsMeetingConstraints(state, spec);
+  const isOnly = `${spec.Name}: image ${familiarImageName(withoutDigest(pinnedImageOf(wanted)))} is for ${platforms.join(', ')}`;
   const none = `but no host has that CPU architecture (the eligible hosts are ${platformsIn(hosts)})`;
   if (platform !== undefined) {
     if (isUnrunnable(state, spec, facts?.emulated))
       return `${spec.Name}: its platform is ${platform}, ${none}: remove or change \`platform\`, or install QEMU on a host`;
-    return runsAnyPlatform(platforms, machineOf(platform))
+    return runsOneOfPlatforms(platforms, machineOf(platform))
       ? null
       : `${isOnly}, but its platform is ${platform}: remove or change \`platform\`, or use another image`;
   }
-  const unfit = hosts.filter((host) => !runsAnyPlatform(platforms, host));
+  const unfit = hosts.filter((host) => !runsOneOfPlatforms(platforms, host));
   if (unfit.length > 0 && unfit.length === hosts.length)
     return `${isOnly}, ${none}: build or choose an image for ${platformsIn(hosts)}, or set \`platform\` if a host emulates it`;
   if (!held || !isGlobal(spec) || !isNewImage(wanted)) return null;
@@ -59,7 +59,7 @@ export function architectureFault(
 function isUnrunnable(state: State, spec: ServiceSpec, emulated: string[] | undefined): boolean {
   const platform = emulated && emulatedPlatformOf(state, spec);
   if (!platform) return false;
-  return !matchingHosts(state, spec).some((host) =>
+  return !hostsMeetingConstraints(state, spec).some((host) =>
     emulatorNames(platform, host).some((name) => emulated.includes(name)),
   );
 }

@@ -4,11 +4,11 @@
  */
 
 import { failure } from '../../base/failures/errors.ts';
-import { familiarImage } from '../../base/formats/image-name.ts';
+import { familiarImageName } from '../../base/formats/image-name.ts';
 import { PULL_POLICY_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import type { ImageTagUse } from '../../views/queries/tags.ts';
-import { digestRequirement, keepsSameTag } from '../../views/queries/tags.ts';
+import { keepsSameTag, whenDigestRequired } from '../../views/queries/tags.ts';
 import type { Change, GuardFault } from './change.ts';
 
 export function unresolvedTagGuard(
@@ -19,17 +19,17 @@ export function unresolvedTagGuard(
   const failed = (facts.tagUses ?? []).flatMap((use) => {
     const finding = tags.get(use.image);
     if (!finding || !('why' in finding)) return [];
-    const need = digestRequirement(state, use);
+    const need = whenDigestRequired(state, use);
     const willDo = finding.isLocal || (use.policy === 'missing' && finding.isPresent);
-    // The present release of a Compose project is the image that its host has.
+    // A Compose container that this deploy replaces counts as the present release, if its host has the image.
     const hasRelease = need === 'unlessLocal' || (replacesCompose && !use.held && finding.isPresent);
     return need === 'always' || (hasRelease && !willDo) ? [{ ...use, why: finding.why }] : [];
   });
   const [first] = failed;
   if (!first) return [];
-  const others = [...new Set(failed.map(({ image }) => familiarImage(image)))].slice(1);
+  const others = [...new Set(failed.map(({ image }) => familiarImageName(image)))].slice(1);
   const also = others.length > 0 ? `, nor for ${others.join(', ')}` : '';
-  const fault = `the registry returned no digest for ${familiarImage(first.image)} of ${first.service} (${first.why})${also}`;
+  const fault = `the registry returned no digest for ${familiarImageName(first.image)} of ${first.service} (${first.why})${also}`;
   return [
     failure('REGISTRY_FAILED', `nothing was changed: ${fault}; ${wayOut(failed, origin === 'docker')}`),
   ];

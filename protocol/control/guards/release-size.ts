@@ -8,13 +8,13 @@ import type { State } from '../../base/state.ts';
 import { NEXT_RELEASE_GROUP } from '../../model/services/next-release.ts';
 import { rowSizeFault } from '../../rows/records/write.ts';
 import type { ChangeGuard } from './change.ts';
-import { type ChangeStep, rawFaultsPerService } from './change.ts';
+import { type ChangeStep, unprefixedFaultsPerService } from './change.ts';
 
 /** Room for the hosts that have the release's new volumes, and for the caller's name. */
 const FOUND_BYTES = 2_000;
 
 export const releaseSizeGuard: ChangeGuard = (state, change) =>
-  rawFaultsPerService(change, (step) => faultOf(state, step));
+  unprefixedFaultsPerService(change, (step) => faultOf(state, step));
 
 function faultOf(state: State, { held, spec }: ChangeStep): string | null {
   const order = spec.Labels?.[DEPENDS_ON_LABEL];

@@ -7,7 +7,7 @@ import {
   grantText,
 } from '../../base/formats/grants.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
-import { exclusiveGrants, grantUsers, storedGrants } from '../../views/queries/grants.ts';
+import { exclusiveGrants, servicesUsingGrant, storedGrants } from '../../views/queries/grants.ts';
 import { type ChangeGuard, faultsPerService } from './change.ts';
 
 export const grantClashGuard: ChangeGuard = (state, change) => {
@@ -18,7 +18,9 @@ export const grantClashGuard: ChangeGuard = (state, change) => {
       const isOwn = holders.some(({ stack }) => stack === spec.Labels?.[STACK_LABEL]);
       if (isOwn || (wanted.kind === 'port' && bareGrantName(wanted).startsWith(AUTO_PORT))) return null;
       // The guards of ports and domains judge those that are in use.
-      const idle = holders.find((one) => grantUsers(state, one).every(({ stack }) => stack !== one.stack));
+      const idle = holders.find((one) =>
+        servicesUsingGrant(state, one).every(({ stack }) => stack !== one.stack),
+      );
       if (!idle) return null;
       const command = grantCommand('revoke', idle.stack, [idle]);
       return `${grantText(idle)} is reserved for the stack ${idle.stack}: choose another, or free it as an admin with ${command}`;

@@ -2,7 +2,7 @@
 
 import { scheduleFault } from '../../model/services/schedule.ts';
 import type { ChangeGuard } from './change.ts';
-import { rawFaultsPerService } from './change.ts';
+import { unprefixedFaultsPerService } from './change.ts';
 
 export const scheduleGuard: ChangeGuard = (state, change) =>
-  rawFaultsPerService(change, ({ spec }) => scheduleFault(state.calendar, spec));
+  unprefixedFaultsPerService(change, ({ spec }) => scheduleFault(state.calendar, spec));

@@ -2,10 +2,10 @@
 
 import { checkStoredSpec } from '../../model/services/check.ts';
 import type { ChangeGuard } from './change.ts';
-import { rawFaultsPerService } from './change.ts';
+import { unprefixedFaultsPerService } from './change.ts';
 
 export const specShapeGuard: ChangeGuard = (_state, change) =>
-  rawFaultsPerService(change, ({ spec, part }) => {
+  unprefixedFaultsPerService(change, ({ spec, part }) => {
     const checked = checkStoredSpec(spec);
     if (!('why' in checked)) return null;
     if (part !== 'labels' && part !== 'lock') return checked.why;

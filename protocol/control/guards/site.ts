@@ -5,7 +5,7 @@
 
 import { siteNames } from '../../auction/placement/stack-site.ts';
 import { failure } from '../../base/failures/errors.ts';
-import { SITE_LABEL, STACK_SITE_LABEL } from '../../base/formats/labels.ts';
+import { HOST_SITE_LABEL, STACK_SITE_LABEL } from '../../base/formats/labels.ts';
 import { shortList } from '../../base/text/few-of.ts';
 import { shellQuote } from '../../base/text/shell-word.ts';
 import { hostArgument, membershipView } from '../../membership/verdict/view.ts';
@@ -20,7 +20,7 @@ export const knownSiteGuard: ChangeGuard = (state, { services }) => {
     if (sites.includes(site)) return [];
     const [worker] = [...membershipView(state).sites].find(([, stated]) => stated === site) ?? [];
     if (worker !== undefined) {
-      const confirm = `shoal host label ${hostArgument(state, worker)} ${shellQuote(`${SITE_LABEL}=${site}`)}`;
+      const confirm = `shoal host label ${hostArgument(state, worker)} ${shellQuote(`${HOST_SITE_LABEL}=${site}`)}`;
       return failure(
         'BAD_SPEC',
         `x-shoal.site: only a worker says that it is at site '${site}': confirm that with \`${confirm}\``,

@@ -8,14 +8,14 @@ import type { State } from '../../base/state.ts';
 import { containerJoins } from '../../model/services/options/joins.ts';
 import { declaredDependencies } from '../../model/services/parts.ts';
 import type { Change, GuardFault } from './change.ts';
-import { rawFaultsPerService } from './change.ts';
+import { unprefixedFaultsPerService } from './change.ts';
 
 /** Finds services that depend on an unknown one, or that wait for each other in a cycle. */
 export function startOrderGuard(state: State, change: Change): GuardFault[] {
   const specs = change.services.map(({ spec }) => spec);
   const present = [...state.services.values()].map(({ spec }) => spec);
   const all = new Map([...present, ...specs].map((spec) => [spec.Name, spec]));
-  const faults = rawFaultsPerService(change, ({ spec }) => faultsOf(spec, all));
+  const faults = unprefixedFaultsPerService(change, ({ spec }) => faultsOf(spec, all));
   const names = specs.map(({ Name }) => Name);
   const circle = findDependencyCycle(names, (name) => awaitedBy(all.get(name)));
   if (!circle) return faults;

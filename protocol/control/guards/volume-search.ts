@@ -12,7 +12,7 @@ import { sortedNames } from '../../membership/verdict/view.ts';
 import { hostsWithData, type VolumeFindings } from '../../model/volumes/search.ts';
 import type { Change, GuardFault } from './change.ts';
 
-export function volumeLocationGuard(state: State, { facts }: Change): GuardFault[] {
+export function volumeSearchGuard(state: State, { facts }: Change): GuardFault[] {
   const volumes = facts?.volumes;
   const fault = volumes && (absentFault(state, volumes) ?? severalFault(state, volumes));
   return fault ? [fault] : [];

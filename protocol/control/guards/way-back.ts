@@ -7,11 +7,11 @@ import type { State } from '../../base/state.ts';
 import type { Change, GuardFault } from './change.ts';
 import { domainsGuard } from './domains.ts';
 import { portsGuard } from './ports.ts';
-import { specsAfterFailure } from './upcoming.ts';
+import { autoRollbackSpecs } from './upcoming.ts';
 
 export function rollbackClashGuard(state: State, change: Change): GuardFault[] {
   return change.services.flatMap((step) =>
-    (step.held ? specsAfterFailure(state, step.held, step.spec) : []).flatMap((spec) => {
+    (step.held ? autoRollbackSpecs(state, step.held, step.spec) : []).flatMap((spec) => {
       const back = { held: step.held, spec };
       // The step comes last, since `ports` compares each service with those before it.
       const services = [...change.services.filter((other) => other !== step), back];

@@ -64,7 +64,7 @@ export const ownInviteUseLimit = (state: State): number | undefined =>
  * Returns one line if this joining host must give way, since other members have let in other hosts by the
  * same invite at the same time. Hosts that work already come first, then the earlier certificates.
  */
-export function inviteUsedUpMessage(state: State): string | null {
+export function whyLostInviteRace(state: State): string | null {
   const invite = inviteUsesOfMember(state, state.self)[0]?.invite;
   if (invite?.uses === undefined) return null;
   const rank = ({ host }: InviteUse): number => Number(isHostJoining(state, host));

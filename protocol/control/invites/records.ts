@@ -19,8 +19,8 @@ import {
 import {
   type InviteRecord,
   inviteListType,
-  MAX_INVITES,
-  removedInviteType,
+  MAX_INVITES_PER_HOST,
+  revokedInviteType,
 } from '../../model/objects/types/invite.ts';
 import { beginCommandWrites } from '../../model/services/write.ts';
 import { lastInviteRotation } from '../../views/swarm/rotation.ts';
@@ -30,7 +30,7 @@ const KEPT_MS = 24 * 3_600_000;
 
 /** True after a rotation (rule T6) or a removal. */
 export const isInviteRevoked = (state: State, { id, role, rotation }: InviteRecord): boolean =>
-  rotation < lastInviteRotation(state, role) || objectsNamed(state, removedInviteType, id).length > 0;
+  rotation < lastInviteRotation(state, role) || objectsNamed(state, revokedInviteType, id).length > 0;
 
 export const isInviteValid = (state: State, invite: InviteRecord): boolean =>
   state.wall <= invite.expiresAt && !isInviteRevoked(state, invite);
@@ -39,15 +39,16 @@ export function recordInvite(state: State, invite: InviteRecord): Failure | null
   const others = (loadObject(state, inviteListType, state.self) ?? []).filter((other) =>
     isInviteValid(state, other),
   );
-  if (others.length < MAX_INVITES) return saveObject(state, inviteListType, state.self, [...others, invite]);
+  if (others.length < MAX_INVITES_PER_HOST)
+    return saveObject(state, inviteListType, state.self, [...others, invite]);
   return failure(
     'BAD_REQUEST',
-    `this host has created ${MAX_INVITES} invites that have not expired: revoke some with \`shoal invite rm\`, or use one for several hosts`,
+    `this host has created ${MAX_INVITES_PER_HOST} invites that have not expired: revoke some with \`shoal invite rm\`, or use one for several hosts`,
   );
 }
 
 export function revokeInvite(state: State, { id, expiresAt }: InviteRecord): void {
-  saveObject(state, removedInviteType, id, { expiresAt });
+  saveObject(state, revokedInviteType, id, { expiresAt });
 }
 
 /**
@@ -65,11 +66,11 @@ export function pruneExpiredInvites(state: State): void {
   const lists = loadObjects(state, inviteListType).filter(
     ({ name, value }) => value?.every(isOld) && (name === state.self || (isGone(name) && isCollector())),
   );
-  const removals = loadObjects(state, removedInviteType).filter(
+  const removals = loadObjects(state, revokedInviteType).filter(
     ({ value }) => value && isOld(value) && isCollector(),
   );
   if (lists.length + removals.length === 0) return;
   beginCommandWrites(state);
   for (const { name } of lists) deleteObject(state, inviteListType, name);
-  for (const { name } of removals) deleteObject(state, removedInviteType, name);
+  for (const { name } of removals) deleteObject(state, revokedInviteType, name);
 }

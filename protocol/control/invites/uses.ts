@@ -7,14 +7,20 @@ import type { InviteRecord } from '../../model/objects/types/invite.ts';
 import { certificateChain } from '../../rows/records/member.ts';
 import { decodeChain, type MeshCertificate } from '../../rows/trust/certificate.ts';
 import { type Crypto, keyId } from '../../rows/trust/crypto.ts';
-import { rotationOf } from '../../views/swarm/rotation.ts';
+import { inviteRotationOf } from '../../views/swarm/rotation.ts';
 
 const ID_CHARACTERS = 12;
 
 export function inviteFromCertificate(invite: MeshCertificate, hash: Crypto['hash']): InviteRecord {
   const { subject, role, notAfter, uses } = invite;
   const id = keyId(subject, hash).slice(0, ID_CHARACTERS);
-  return { id, role, expiresAt: notAfter, rotation: rotationOf(invite), ...(uses !== undefined && { uses }) };
+  return {
+    id,
+    role,
+    expiresAt: notAfter,
+    rotation: inviteRotationOf(invite),
+    ...(uses !== undefined && { uses }),
+  };
 }
 
 export interface InviteUse {

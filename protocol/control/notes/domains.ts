@@ -1,8 +1,8 @@
 /** Says where the domains of a service may not work as its author expects. */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { accessLabelOf, accessRuleOf, allLabelKeys } from '../../base/formats/access.ts';
-import { ACCESS_LABEL, DEFAULT_PORT_LABEL, DOMAINS_LABEL } from '../../base/formats/labels.ts';
+import { accessRuleOf, allLabelKeys, domainAccessLabelOf } from '../../base/formats/access.ts';
+import { DEFAULT_ROUTE_PORT_LABEL, DOMAIN_ACCESS_LABEL, DOMAINS_LABEL } from '../../base/formats/labels.ts';
 import { type DomainRoute, routeKey, routeText } from '../../base/formats/route.ts';
 import { mayServeHttp } from '../../base/formats/web-port.ts';
 import type { State } from '../../base/state.ts';
@@ -16,7 +16,7 @@ import { type Change, type ChangeStep, specsAfterChange, untouchedServices } fro
 export const routeWithoutPort = (spec: ServiceSpec): DomainRoute | undefined =>
   declaredRoutes(spec).find(({ port, redirect }) => port === null && !redirect);
 
-export function defaultPortNotes(_state: State, spec: ServiceSpec): string[] {
+export function nonHttpDefaultPortNotes(_state: State, spec: ServiceSpec): string[] {
   const [route, port] = [routeWithoutPort(spec), defaultRoutePort(spec)];
   if (!route || mayServeHttp(port)) return [];
   const example = routeText({ ...route, port: 3000 });
@@ -29,7 +29,7 @@ export function defaultPortNotes(_state: State, spec: ServiceSpec): string[] {
  * Warns when a deploy moves a domain to another port. Versions that ignored `expose` used port 80, which may
  * have been right.
  */
-export function changedPortNotes(_state: State, { held, spec }: ChangeStep): string[] {
+export function changedRoutePortNotes(_state: State, { held, spec }: ChangeStep): string[] {
   if (!held) return [];
   const [before, port] = [defaultRoutePort(held.spec), defaultRoutePort(spec)];
   const keys = new Set(
@@ -38,14 +38,14 @@ export function changedPortNotes(_state: State, { held, spec }: ChangeStep): str
   const moved = declaredRoutes(spec).find(
     (one) => one.port === null && !one.redirect && keys.has(routeKey(one)),
   );
-  if (!moved || before === port || spec.Labels?.[DEFAULT_PORT_LABEL] === undefined) return [];
+  if (!moved || before === port || spec.Labels?.[DEFAULT_ROUTE_PORT_LABEL] === undefined) return [];
   const kept = routeText({ ...moved, port: before });
   return [
     `${routeKey(moved)} is now routed to port ${port} of \`expose\`; to keep port ${before}, write ${kept}`,
   ];
 }
 
-export function traefikAuthNotes(_state: State, spec: ServiceSpec): string[] {
+export function ignoredTraefikAuthNotes(_state: State, spec: ServiceSpec): string[] {
   const label = allLabelKeys(spec).find((key) =>
     /^traefik\..*\.(basicauth|forwardauth|ip(allow|white)list)\./i.test(key),
   );
@@ -64,7 +64,7 @@ export function deepSubdomainNotes(state: State, { held, spec }: ChangeStep): st
 }
 
 export const stillPrivateNotes = (state: State, spec: ServiceSpec): string[] =>
-  stillProtectedNotes(state, spec, accessLabelOf(spec));
+  stillProtectedNotes(state, spec, domainAccessLabelOf(spec));
 
 /** Names the public addresses at which anyone can reach content that is private under another domain. */
 export function pathBypassNotes(state: State, change: Change): string[] {
@@ -73,7 +73,7 @@ export function pathBypassNotes(state: State, change: Change): string[] {
     .filter(({ spec, closed }) => changed.includes(spec) || changed.includes(closed.spec))
     .map(
       ({ open, spec, closed, rule }) =>
-        `anyone can visit ${open}, although ${routeKey(closed)} is private: give ${spec.Name} the label \`${ACCESS_LABEL}: ${rule}, only ${closed.path}\`, or add that address to its ${DOMAINS_LABEL} if it should be open`,
+        `anyone can visit ${open}, although ${routeKey(closed)} is private: give ${spec.Name} the label \`${DOMAIN_ACCESS_LABEL}: ${rule}, only ${closed.path}\`, or add that address to its ${DOMAINS_LABEL} if it should be open`,
     );
   const ofNames = change.services
     .filter(({ spec }) => accessRuleOf(spec)?.only)

@@ -3,7 +3,7 @@
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
 import { type FileUse, fileUses } from '../../model/files/uses.ts';
-import { newestVersion } from '../../model/objects/files/versions.ts';
+import { newestFileVersion } from '../../model/objects/files/versions.ts';
 import { hasFailedUpdate } from '../../views/queries/update-outcome.ts';
 import type { ChangeStep } from '../guards/change.ts';
 
@@ -12,7 +12,7 @@ export function earlierSecretNotes({ table }: State, { held, spec }: ChangeStep)
   return fileUses(spec)
     .filter(
       ({ kind, name, id }) =>
-        kind === 'secret' && !present.includes(id) && newestVersion(table, kind, name)?.id !== id,
+        kind === 'secret' && !present.includes(id) && newestFileVersion(table, kind, name)?.id !== id,
     )
     .map(
       ({ name }) =>
@@ -20,7 +20,7 @@ export function earlierSecretNotes({ table }: State, { held, spec }: ChangeStep)
     );
 }
 
-export function failedUpdateNotes(state: State, { held }: ChangeStep): string[] {
+export function retriedUpdateNotes(state: State, { held }: ChangeStep): string[] {
   if (!held || !hasFailedUpdate(state, held)) return [];
   return [
     `the failed update of ${held.name} is tried again, and its old tasks keep the earlier content: to change that, run \`shoal rollback ${held.name}\` and repeat this command`,

@@ -1,6 +1,6 @@
 /** Says when a deploy removes a working service before another one, which may be its successor, works. */
 
-import { viewsOf } from '../../auction/updates/watch.ts';
+import { slotViewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
 import type { Service } from '../../model/services/read.ts';
@@ -27,11 +27,11 @@ export function prepareEarlyPruneNotes(
 }
 
 const serves = (state: State, service: Service): boolean =>
-  viewsOf(state, service).some(({ holder, older }) =>
+  slotViewsOf(state, service).some(({ holder, older }) =>
     [holder, ...older].some((claim) => isHealthy(claim?.body) && !claim?.body.finished),
   );
 
 const isDown = (state: State, service: Service): boolean =>
   !service.schedule &&
   !serves(state, service) &&
-  viewsOf(state, service).some(({ holder }) => !holder?.body.finished);
+  slotViewsOf(state, service).some(({ holder }) => !holder?.body.finished);

@@ -15,7 +15,7 @@ import { fileMountPlans } from '../../model/files/uses.ts';
 import { specImage } from '../../model/services/image.ts';
 import { isGlobal, isOneOff, type Service, shortName } from '../../model/services/read.ts';
 import { volumeExists, volumeHome } from '../../model/volumes/home.ts';
-import { sourcesByTarget, volumeSources, volumeUsers } from '../../model/volumes/of-slot.ts';
+import { servicesUsingVolume, sourcesByTarget, volumeSources } from '../../model/volumes/of-slot.ts';
 import { hostsWithData, type VolumeFindings } from '../../model/volumes/search.ts';
 import { listVolumes } from '../../views/queries/volumes.ts';
 import type { Change, ChangeStep } from '../guards/change.ts';
@@ -100,7 +100,7 @@ function dataElsewhere(former: readonly Former[]): string {
 
 /** Returns the other stack that uses a volume, or else the one that it is named after. */
 function otherOwner(state: State, volume: string, own: string | null): string | undefined {
-  const users = volumeUsers(state, volume).flatMap(({ stack }) => stack ?? []);
+  const users = servicesUsingVolume(state, volume).flatMap(({ stack }) => stack ?? []);
   if (users.length > 0) return users.find((stack) => stack !== own);
   const stacks = [own, ...[...state.services.values()].map(({ stack }) => stack)];
   const prefixes = stacks.flatMap((stack) => (stack !== null && volume.startsWith(`${stack}_`) ? stack : []));
@@ -164,7 +164,7 @@ function listed(former: readonly Former[]): string {
 }
 
 /** Names the hosts that have files in a folder for which the command has chosen another host. */
-export function filesElsewhereNotes(state: State, { spec }: ChangeStep, { facts }: Change): string[] {
+export function bindDataElsewhereNotes(state: State, { spec }: ChangeStep, { facts }: Change): string[] {
   const volumes = facts?.volumes;
   if (!volumes) return [];
   return [...new Set(volumeSources(spec))].filter(isBindPath).flatMap((folder) => {
@@ -178,7 +178,7 @@ export function filesElsewhereNotes(state: State, { spec }: ChangeStep, { facts 
 }
 
 /** Names the hosts on which the tasks of a global service do not find its `external` volume. */
-export function missingVolumeNotes(state: State, { spec }: ChangeStep, { facts }: Change): string[] {
+export function missingExternalVolumeNotes(state: State, { spec }: ChangeStep, { facts }: Change): string[] {
   const lacking = facts?.volumes?.lacking ?? {};
   return [...new Set(isGlobal(spec) ? volumeSources(spec) : [])].flatMap((source) => {
     const names = (lacking[source] ?? []).map((host) => hostName(state, host)).sort();

@@ -13,13 +13,13 @@ import { sortedNames } from '../../membership/verdict/view.ts';
 import { bindDeviceOf } from '../../model/services/options/mounts.ts';
 import { hasJobMode, isGlobal, isOneOff, replicasOf } from '../../model/services/read.ts';
 import { sharedFoldersOf } from '../../model/services/shared-folders.ts';
-import { folderPlansOf, unlistedDataPaths } from '../../model/volumes/folders.ts';
+import { bindMountPlansOf, unlistedDataPaths } from '../../model/volumes/folders.ts';
 import { volumeDrivers } from '../../model/volumes/of-slot.ts';
 import { claimsOfOrigin } from '../../rows/records/table.ts';
 import type { ChangeStep } from '../guards/change.ts';
-import { type OriginAndFacts, STALE_MOUNT_TEXTS, staleFoldersOf } from '../guards/folders.ts';
+import { type OriginAndFacts, STALE_MOUNT_TEXTS, staleBindMountsOf } from '../guards/folders.ts';
 
-export const hostMountsAt = ({ facts }: OriginAndFacts, path: string) =>
+export const reportedMountsAt = ({ facts }: OriginAndFacts, path: string) =>
   (facts?.volumes?.folders ?? []).flatMap(({ mounts }) => mounts.filter((mount) => mount.path === path));
 
 export const isFolderReplaced = ({ change }: StaleBindMount): boolean =>
@@ -28,7 +28,7 @@ export const isFolderReplaced = ({ change }: StaleBindMount): boolean =>
 export function replacedFolderNotes(state: State, step: ChangeStep, source: OriginAndFacts): string[] {
   const { spec } = step;
   const stale = Map.groupBy(
-    hasJobMode(spec) ? [] : staleFoldersOf(state, source, step),
+    hasJobMode(spec) ? [] : staleBindMountsOf(state, source, step),
     ({ path, change }) => `${path} ${change}`,
   );
   return [...stale.values()].map((all) => {
@@ -51,8 +51,8 @@ export function sharedFolderNotes(
   { held, spec }: ChangeStep,
   source: OriginAndFacts,
 ): string[] {
-  const notes = folderPlansOf(spec).flatMap(({ path, isWritten, sharedAt }) => {
-    const server = hostMountsAt(source, path).find(({ type }) => isNetworkFileSystem(type));
+  const notes = bindMountPlansOf(spec).flatMap(({ path, isWritten, sharedAt }) => {
+    const server = reportedMountsAt(source, path).find(({ type }) => isNetworkFileSystem(type));
     if (sharedAt === undefined)
       return server && isWritten && !isGlobal(spec)
         ? `${path} is on ${server.type}. If all hosts share it, \`x-shoal: {shared: true}\` on its mount lets the tasks spread and move; in a network partition even a single replica may then write from two hosts at once`
@@ -75,7 +75,7 @@ export function sharedFolderNotes(
   return notes.map((text) => `${spec.Name}: ${text}`);
 }
 
-export function systemFolderNotes(_state: State, spec: ServiceSpec): string[] {
+export function unlistedDataPathNotes(_state: State, spec: ServiceSpec): string[] {
   if (isOneOff({ spec })) return [];
   return unlistedDataPaths(spec).map(
     (path) =>
@@ -93,7 +93,7 @@ export function uncheckedFolderNotes(
       ({ row, body }) => slotService(row.id) === held?.id && body.container !== null,
     );
   const silent =
-    folderPlansOf(spec).length > 0 ? (source.facts?.volumes?.unjudged?.filter(runsOn) ?? []) : [];
+    bindMountPlansOf(spec).length > 0 ? (source.facts?.volumes?.unjudged?.filter(runsOn) ?? []) : [];
   return sortedNames(state, silent).map(
     (host) =>
       `${spec.Name}: ${host} did not answer, so shoal could not check whether its bind mounts were replaced`,

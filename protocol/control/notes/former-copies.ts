@@ -7,7 +7,7 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { cleanPath } from '../../base/formats/folder.ts';
 import type { State } from '../../base/state.ts';
 import { fileMountPlans } from '../../model/files/uses.ts';
-import { readOnlyBindsOf, writersFoldersReadBy } from '../../model/services/read-folders.ts';
+import { followedWriterFolders, readOnlyBindsOf } from '../../model/services/read-folders.ts';
 import type { ChangeStep } from '../guards/change.ts';
 
 /** Returns the sources of those mounts. */
@@ -18,7 +18,7 @@ export function formerlyCopiedPaths(held: ServiceSpec | undefined, spec: Service
 }
 
 export function copyToBindNotes(_state: State, { held, spec }: ChangeStep): string[] {
-  const isFollower = writersFoldersReadBy(spec).length > 0;
+  const isFollower = followedWriterFolders(spec).length > 0;
   const how = isFollower ? ', and run on the host of the service that writes there' : ' from their host';
   return formerlyCopiedPaths(held?.spec, spec).map(
     (path) => `${spec.Name}: its tasks no longer get a copy of ${path}: they now mount it directly${how}`,

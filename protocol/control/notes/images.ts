@@ -1,7 +1,7 @@
 /** Says when the image of a service has failed before, or does not suit all its hosts. */
 
 import { digestOf, imageWithShortDigest } from '../../base/formats/image-name.ts';
-import { runsAnyPlatform } from '../../base/formats/platform.ts';
+import { runsOneOfPlatforms } from '../../base/formats/platform.ts';
 import type { State } from '../../base/state.ts';
 import { readImageCheck } from '../../model/autoupdate/checks.ts';
 import { whyDigestRefused } from '../../model/autoupdate/refused.ts';
@@ -11,14 +11,14 @@ import { storedPlatforms } from '../../model/services/platforms.ts';
 import { isGlobal } from '../../model/services/read.ts';
 import {
   discoveredPlatforms,
+  hostsMeetingConstraints,
   joinHostNames,
-  matchingHosts,
   pinnedImageOf,
 } from '../../views/queries/platforms.ts';
 import type { Change, ChangeStep } from '../guards/change.ts';
 
 /** Warns that a deploy gives a service the digest that automatic updates have refused. */
-export function refusedImageNotes(state: State, { held, spec }: ChangeStep): string[] {
+export function refusedDigestNotes(state: State, { held, spec }: ChangeStep): string[] {
   const image = serviceImage({ spec });
   if (!held || image === serviceImage(held)) return [];
   const set = autoUpdateSets(state).find(({ members }) => members.includes(held));
@@ -38,7 +38,7 @@ export function platformNotes(state: State, step: ChangeStep, { facts }: Pick<Ch
   const platforms = discoveredPlatforms(state, step, facts?.platforms) ?? stored?.platforms ?? [];
   if (platforms.length === 0) return [];
   if (!isGlobal(spec) || containerOptions(spec).platform !== undefined) return [];
-  const unfit = matchingHosts(state, spec).filter((host) => !runsAnyPlatform(platforms, host));
+  const unfit = hostsMeetingConstraints(state, spec).filter((host) => !runsOneOfPlatforms(platforms, host));
   if (unfit.length === 0) return [];
   return [
     `${spec.Name} has no task on ${joinHostNames(unfit)}, since its image is only for ${platforms.join(', ')}`,

@@ -3,44 +3,49 @@
 import type { NoteKind } from '../../base/contract/findings.ts';
 import { openDeployerRouteNotes } from '../../network/domains/access/notes.ts';
 import type { ChangeOrigin } from '../guards/change.ts';
-import { noMetricsNotes, noVirtualIpNotes } from './addresses.ts';
+import { metricsNeedOverlayNotes, noVirtualIpNotes } from './addresses.ts';
 import { backupNotes } from './backups.ts';
 import {
-  changedPortNotes,
+  changedRoutePortNotes,
   deepSubdomainNotes,
-  defaultPortNotes,
+  ignoredTraefikAuthNotes,
+  nonHttpDefaultPortNotes,
   pathBypassNotes,
   portBypassNotes,
   stillPrivateNotes,
-  traefikAuthNotes,
 } from './domains.ts';
 import { droppedOptionNotes } from './dropped-options.ts';
-import { earlierSecretNotes, failedUpdateNotes } from './earlier-files.ts';
+import { earlierSecretNotes, retriedUpdateNotes } from './earlier-files.ts';
 import { emptiedVariableNotes } from './emptied-variables.ts';
 import {
+  bindDataElsewhereNotes,
   emptyStartNotes,
-  filesElsewhereNotes,
   lostMountNotes,
-  missingVolumeNotes,
+  missingExternalVolumeNotes,
   swappedVolumeNotes,
 } from './empty-start.ts';
 import {
   replacedFolderNotes,
   sharedFolderNotes,
-  systemFolderNotes,
   uncheckedFolderNotes,
+  unlistedDataPathNotes,
 } from './folders.ts';
 import { copyToBindNotes } from './former-copies.ts';
-import { platformNotes, refusedImageNotes } from './images.ts';
+import { platformNotes, refusedDigestNotes } from './images.ts';
 import { type NoteFinder, type NotePhase, perChange, perSpec, perStep } from './note.ts';
-import { constraintNotes, ipv6Notes, updateOrderNotes, workerSecretNotes } from './placement.ts';
+import {
+  constraintNotes,
+  forcedStopFirstNotes,
+  ipv4OnlyPortNotes,
+  withheldSecretNotes,
+} from './placement.ts';
 import { duplicateStackNotes } from './project.ts';
-import { repeatedJobNotes } from './repeated-jobs.ts';
+import { jobMayRerunNotes } from './repeated-jobs.ts';
 import { wrongSiteNotes } from './site.ts';
 import { dockerSocketNotes } from './socket-rights.ts';
 import { unfencedFailoverNotes, weakStandbyNotes } from './standbys.ts';
 import { unknownLabelNotes } from './unknown-labels.ts';
-import { otherWriterNotes, replicaVolumeNotes, silentHostNotes, volumeDriverNotes } from './volumes.ts';
+import { otherWriterNotes, replicaVolumeNotes, unsearchedHostNotes, volumeDriverNotes } from './volumes.ts';
 
 /** The level of a note that needs no action, so only `--verbose` prints it. */
 const INFO = 'info';
@@ -75,17 +80,17 @@ export const NOTE_TABLE: Record<NoteKind, [Level] | [Level, ChangeOrigin[], Note
   'kept-port':           [INFO],
   'unknown-setting':     [NOTE,        AUTHORED,     'before',  perSpec(unknownLabelNotes)],
   'socket-access':       [NOTE_IF_NEW, DEPLOYS,      'before',  perStep(dockerSocketNotes)],
-  'refused-image':       [NOTE,        DEPLOYS,      'before',  perStep(refusedImageNotes)],
+  'refused-image':       [NOTE,        DEPLOYS,      'before',  perStep(refusedDigestNotes)],
   'moved-tag':           [NOTE],
-  'silent-host':         [NOTE,        SEARCHING,    'before',  perStep(silentHostNotes)],
+  'silent-host':         [NOTE,        SEARCHING,    'before',  perStep(unsearchedHostNotes)],
   'unmet-constraint':    [NOTE,        DEPLOYS,      'before',  perSpec(constraintNotes)],
-  'unreadable-secret':   [NOTE,        DEPLOYS,      'before',  perSpec(workerSecretNotes)],
-  'stops-first':         [NOTE_IF_NEW, DEPLOYS,      'before',  perSpec(updateOrderNotes)],
+  'unreadable-secret':   [NOTE,        DEPLOYS,      'before',  perSpec(withheldSecretNotes)],
+  'stops-first':         [NOTE_IF_NEW, DEPLOYS,      'before',  perSpec(forcedStopFirstNotes)],
   'ignored-option':      [NOTE_IF_NEW, DEPLOYS,      'before',  perSpec(droppedOptionNotes)],
-  'ipv4-only':           [INFO,        DEPLOYS,      'before',  perSpec(ipv6Notes)],
-  'moved-route':         [NOTE,        DEPLOYS,      'before',  perStep(changedPortNotes)],
-  'unlikely-port':       [NOTE_IF_NEW, DEPLOYS,      'before',  perSpec(defaultPortNotes)],
-  'ignored-protection':  [NOTE_IF_NEW, DEPLOYS,      'before',  perSpec(traefikAuthNotes)],
+  'ipv4-only':           [INFO,        DEPLOYS,      'before',  perSpec(ipv4OnlyPortNotes)],
+  'moved-route':         [NOTE,        DEPLOYS,      'before',  perStep(changedRoutePortNotes)],
+  'unlikely-port':       [NOTE_IF_NEW, DEPLOYS,      'before',  perSpec(nonHttpDefaultPortNotes)],
+  'ignored-protection':  [NOTE_IF_NEW, DEPLOYS,      'before',  perSpec(ignoredTraefikAuthNotes)],
   'open-domain':         [NOTE,        DEPLOYS,      'before',  perSpec(openDeployerRouteNotes)],
   'found-port':          [NOTE],
   'rule-not-in-file':    [NOTE],
@@ -97,7 +102,7 @@ export const NOTE_TABLE: Record<NoteKind, [Level] | [Level, ChangeOrigin[], Note
   'replaced-folder':     [NOTE,        AUTHORED,     'before',  perStep(replacedFolderNotes)],
   'unchecked-folder':    [NOTE,        ['file'],     'before',  perStep(uncheckedFolderNotes)],
   'shared-folder':       [NOTE_IF_NEW, AUTHORED,     'before',  perStep(sharedFolderNotes)],
-  'system-folder':       [NOTE_IF_NEW, AUTHORED,     'before',  perSpec(systemFolderNotes)],
+  'system-folder':       [NOTE_IF_NEW, AUTHORED,     'before',  perSpec(unlistedDataPathNotes)],
   'live-folder':         [NOTE],
   'volume-driver':       [NOTE_IF_NEW, DEPLOYS,      'written', perStep(volumeDriverNotes)],
   'replica-volumes':     [NOTE,        SCALING,      'written', perStep(replicaVolumeNotes)],
@@ -109,21 +114,21 @@ export const NOTE_TABLE: Record<NoteKind, [Level] | [Level, ChangeOrigin[], Note
   'open-path':           [NOTE,        DEPLOYS,      'before',  perChange(pathBypassNotes)],
   'ended-rule':          [NOTE],
   'opened-path':         [NOTE],
-  'no-metrics':          [NOTE,        DEPLOYS,      'before',  perChange(noMetricsNotes)],
+  'no-metrics':          [NOTE,        DEPLOYS,      'before',  perChange(metricsNeedOverlayNotes)],
   'no-virtual-ip':       [INFO,        DEPLOYS,      'written', perChange(noVirtualIpNotes)],
   'kept-data':           [INFO],
   'early-prune':         [ASK],
   'lost-domain':         [NOTE],
   'shared-secret':       [NOTE],
-  'repeated-job':        [NOTE_IF_NEW, AUTHORED,     'before',  perStep(repeatedJobNotes)],
+  'repeated-job':        [NOTE_IF_NEW, AUTHORED,     'before',  perStep(jobMayRerunNotes)],
   'skipped-job':         [NOTE],
   'kept-default':        [NOTE],
   'host-ports':          [NOTE],
   'empty-start':         [NOTE,        AUTHORED,     'before',  perStep(emptyStartNotes)],
   'swapped-volume':      [NOTE,        MOUNTING,     'before',  perStep(swappedVolumeNotes)],
   'lost-mount':          [ASK,         AUTHORED,     'before',  perStep(lostMountNotes)],
-  'ignored-files':       [NOTE,        DEPLOYS,      'placed',  perStep(filesElsewhereNotes)],
-  'missing-volume':      [NOTE,        DEPLOYS,      'before',  perStep(missingVolumeNotes)],
+  'ignored-files':       [NOTE,        DEPLOYS,      'placed',  perStep(bindDataElsewhereNotes)],
+  'missing-volume':      [NOTE,        DEPLOYS,      'before',  perStep(missingExternalVolumeNotes)],
   'weak-standby':        [NOTE,        DEPLOYS,      'placed',  perStep(weakStandbyNotes)],
   'unfenced-failover':   [NOTE_IF_NEW, DEPLOYS,      'placed',  perStep(unfencedFailoverNotes)],
   'other-site':          [NOTE,        DEPLOYS,      'placed',  perStep(wrongSiteNotes)],
@@ -133,7 +138,7 @@ export const NOTE_TABLE: Record<NoteKind, [Level] | [Level, ChangeOrigin[], Note
   'rolls-forward':       [NOTE],
   'pending-rollback':    [NOTE],
   'earlier-secret':      [NOTE,        ['rollback'], 'before',  perStep(earlierSecretNotes)],
-  'failed-update':       [NOTE,        ['secret'],   'before',  perStep(failedUpdateNotes)],
+  'failed-update':       [NOTE,        ['secret'],   'before',  perStep(retriedUpdateNotes)],
   'restarted-dependant': [NOTE],
   'dropped-release':     [NOTE],
   'ambiguous-name':      [NOTE],

@@ -12,10 +12,10 @@ import { hostBody, hostName, knownHosts, liveHosts, sortedNames } from '../../me
 import { fileUses } from '../../model/files/uses.ts';
 import { hasObjectKey } from '../../model/objects/keys.ts';
 import { isOperator } from '../../model/objects/readers.ts';
-import { confirmAdvice, unconfirmedConstraints } from '../../model/services/constraints/confirmed.ts';
+import { confirmWorkerAdvice, unconfirmedConstraints } from '../../model/services/constraints/confirmed.ts';
 import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import { ingressPortsOf, isGlobal } from '../../model/services/read.ts';
-import { cannotOverlap } from '../../model/volumes/replacement.ts';
+import { cannotRunSideBySide } from '../../model/volumes/replacement.ts';
 
 export function constraintNotes(state: State, { Name, TaskTemplate }: ServiceSpec): string[] {
   const constraints = TaskTemplate.Placement?.Constraints ?? [];
@@ -36,7 +36,7 @@ const MAX_WORKERS = 3;
  * Names the workers that meet the constraints only by what they report themselves, and so get no secret
  * (rule S3).
  */
-export function workerSecretNotes(state: State, spec: ServiceSpec): string[] {
+export function withheldSecretNotes(state: State, spec: ServiceSpec): string[] {
   const constraints = spec.TaskTemplate.Placement?.Constraints ?? [];
   const secrets = fileUses(spec).filter(({ kind }) => kind === 'secret');
   if (constraints.length === 0 || secrets.length === 0) return [];
@@ -50,7 +50,7 @@ export function workerSecretNotes(state: State, spec: ServiceSpec): string[] {
     const secret = !isOperator(state, host) && secrets.find(({ id }) => !hasObjectKey(state, id, host));
     const missing = (secret && unconfirmedConstraints(state, host, constraints)) || [];
     if (!secret || missing.every(({ subject }) => hasManager && subject === 'node.role')) return [];
-    return `${spec.Name}: the worker ${hostName(state, host)} cannot decrypt secret ${secret.name}, since ${confirmAdvice(state, host, missing)}`;
+    return `${spec.Name}: the worker ${hostName(state, host)} cannot decrypt secret ${secret.name}, since ${confirmWorkerAdvice(state, host, missing)}`;
   });
   const rest = notes.length - MAX_WORKERS;
   return rest > 0
@@ -58,15 +58,15 @@ export function workerSecretNotes(state: State, spec: ServiceSpec): string[] {
     : notes;
 }
 
-export const updateOrderNotes = (_state: State, spec: ServiceSpec): string[] =>
-  spec.UpdateConfig?.Order === 'start-first' && cannotOverlap({ spec })
+export const forcedStopFirstNotes = (_state: State, spec: ServiceSpec): string[] =>
+  spec.UpdateConfig?.Order === 'start-first' && cannotRunSideBySide({ spec })
     ? [`${spec.Name}: old tasks stop before new ones start, since both need the same volume or host port`]
     : [];
 
 /**
  * Says that ports on every host answer no IPv6 clients, if a host has IPv6. Docker's `-p` would answer them.
  */
-export function ipv6Notes(state: State, spec: ServiceSpec): string[] {
+export function ipv4OnlyPortNotes(state: State, spec: ServiceSpec): string[] {
   const ports = ingressPortsOf(spec).map(
     ({ PublishedPort, Protocol = 'tcp' }) => `${PublishedPort}/${Protocol}`,
   );

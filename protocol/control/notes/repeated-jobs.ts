@@ -28,7 +28,7 @@ const textOf = ({ spec }: ChangeStep): string =>
   `${spec.Name} has a bind mount and another service waits for it, so every deploy can run it again: write \`x-shoal: {runs: once}\` if it must not repeat, or \`always\` if each deploy should run it`;
 
 /** A job that the change leaves out is named at the service that waits for it. */
-export function repeatedJobNotes(state: State, step: ChangeStep, change: Change): string[] {
+export function jobMayRerunNotes(state: State, step: ChangeStep, change: Change): string[] {
   const leftOut = untouchedServices(state, change)
     .filter(({ ownName }) => awaitsCompletion(step.spec, ownName))
     .map((held) => ({ held, spec: held.spec }));

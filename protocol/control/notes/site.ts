@@ -1,6 +1,6 @@
 /** Says when a deployed stack will not run at the site that it names (rules C61, C62). */
 
-import { configuredSite, hostsAt, stackVolumeSites } from '../../auction/placement/stack-site.ts';
+import { configuredSite, hostsAtSite, stackVolumeSites } from '../../auction/placement/stack-site.ts';
 import { strayReplicas } from '../../auction/placement/strays.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
 import type { State } from '../../base/state.ts';
@@ -30,7 +30,7 @@ function noteOf(state: State, service: Service): string | null {
     const advice = moves.length > 0 ? `: move it with \`${moves.join(' && ')}\`` : '';
     return `tasks stay with their data, which is not at site ${site} (${shortList([...places].sort(), MAX_NAMED)})${advice}`;
   }
-  const isOpen = hostsAt(state, site).some(
+  const isOpen = hostsAtSite(state, site).some(
     (host) => liveHosts(state).includes(host) && availabilityOf(state, host) === 'active',
   );
   if (!isOpen)

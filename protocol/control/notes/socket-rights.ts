@@ -2,7 +2,7 @@
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { cleanPath } from '../../base/formats/folder.ts';
-import { SOCKET_ACCESS_LABEL } from '../../base/formats/labels.ts';
+import { READ_ONLY_SOCKET_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { asksReadOnlySocket, isDockerSocket, rawMountsOf } from '../../model/services/options/mesh-socket.ts';
 import type { SpecMount } from '../../model/services/options/mounts.ts';
@@ -13,7 +13,7 @@ const labelsOf = (spec: ServiceSpec) => spec.TaskTemplate.ContainerSpec.Labels;
 /** Folders of a host that contain the engine's or the agent's socket. */
 const WITH_SOCKETS = /^(\/|\/var|(\/var)?\/run(\/shoal(\/shoal\.sock)?)?)$/;
 
-const REMEDY = `\`x-shoal: {socket: read-only}\`, or the container label ${SOCKET_ACCESS_LABEL}=read-only, makes it read-only`;
+const REMEDY = `\`x-shoal: {socket: read-only}\`, or the container label ${READ_ONLY_SOCKET_LABEL}=read-only, makes it read-only`;
 
 export function dockerSocketNotes(_state: State, { held, spec }: ChangeStep): string[] {
   const binds = rawMountsOf(spec).filter(

@@ -17,7 +17,7 @@ import {
 import type { Change, ChangeStep } from '../guards/change.ts';
 import { type StepWithResult, serviceAfterStep } from './note.ts';
 
-export const silentHostNotes = (state: State, { spec }: ChangeStep, { facts }: Change): string[] =>
+export const unsearchedHostNotes = (state: State, { spec }: ChangeStep, { facts }: Change): string[] =>
   unansweredSearchNotes(state, spec, facts?.volumes);
 
 export const volumeDriverNotes = (state: State, { held, spec, result }: StepWithResult): string[] =>

@@ -3,15 +3,15 @@
 import type { Failure } from '../../base/contract/errors.ts';
 import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec, TaskTemplate } from '../../base/contract/spec.ts';
-import { BUILT_ID_LABEL } from '../../base/formats/labels.ts';
-import { isInUploadRegistry, parseUploadName, uploadName } from '../../base/formats/upload-name.ts';
-import type { Deploy } from '../../base/input.ts';
+import { BUILT_IMAGE_ID_LABEL } from '../../base/formats/labels.ts';
+import { mayNameUploadedImage, parseUploadName, uploadedImageName } from '../../base/formats/upload-name.ts';
+import type { DeployCommand } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { rollbackCandidates } from '../../model/services/history.ts';
 import { specsChangedBy } from '../../model/volumes/search.ts';
 import { stackServices } from '../../views/queries/stacks.ts';
-import { refuseStackAccess, specsOf, userRefusal, whyAdminOnly } from './host-access.ts';
+import { currentAndNextSpecs, refuseStackAccess, userRefusal, whyAdminOnly } from './host-access.ts';
 
 export function refuseImageUpload(user: User, image: string): Failure | null {
   const upload = parseUploadName(image);
@@ -24,13 +24,13 @@ export function refuseImageUpload(user: User, image: string): Failure | null {
 
 const buildIn = ({ ContainerSpec }: TaskTemplate) => ({
   image: ContainerSpec.Image,
-  id: ContainerSpec.Labels?.[BUILT_ID_LABEL] ?? null,
+  id: ContainerSpec.Labels?.[BUILT_IMAGE_ID_LABEL] ?? null,
 });
 
 /** Lists the builds of the present and former versions of the services that the user may change. */
 function knownBuilds(state: State, user: User, stack: string) {
   const services = stackServices(state, stack).filter((one) => whyAdminOnly(state, user, one) === null);
-  const present = services.flatMap(specsOf).map((spec) => spec.TaskTemplate);
+  const present = services.flatMap(currentAndNextSpecs).map((spec) => spec.TaskTemplate);
   const former = services.flatMap(({ id }) => rollbackCandidates(state.table, id)).map(({ task }) => task);
   return [...present, ...former].map(buildIn);
 }
@@ -39,10 +39,10 @@ function knownBuilds(state: State, user: User, stack: string) {
  * Returns the built image of a specification unless it is the stack's own. Name and id count together, since
  * a host tags that id with that name.
  */
-export function foreignBuildOf(state: State, user: User, stack: string, spec: ServiceSpec) {
+export function foreignBuiltImageOf(state: State, user: User, stack: string, spec: ServiceSpec) {
   const build = buildIn(spec.TaskTemplate);
   const { image, id } = build;
-  if (id === null && !isInUploadRegistry(image)) return null;
+  if (id === null && !mayNameUploadedImage(image)) return null;
   const isOwnUpload = sameValue(parseUploadName(image), { stack, id });
   if (isOwnUpload) return null;
   if (knownBuilds(state, user, stack).some((known) => sameValue(known, build))) return null;
@@ -55,15 +55,15 @@ const NO_ID = `sha256:${'0'.repeat(64)}`;
  * A dry run comes before the build, so its image has the id `none`. That image is judged as the upload that
  * the build will become.
  */
-export function withPlannedUploads(state: State, command: Deploy): Deploy {
+export function withPlannedUploads(state: State, command: DeployCommand): DeployCommand {
   const { stack } = command;
   if (stack === null || specsChangedBy(state, command).length < command.services.length) return command;
   const services = command.services.map((spec) => {
     const { image, id } = buildIn(spec.TaskTemplate);
     if (id !== 'none') return spec;
     const given = spec.TaskTemplate.ContainerSpec;
-    const Labels = { ...given.Labels, [BUILT_ID_LABEL]: NO_ID };
-    const ContainerSpec = { ...given, Image: uploadName(image, { stack, id: NO_ID }), Labels };
+    const Labels = { ...given.Labels, [BUILT_IMAGE_ID_LABEL]: NO_ID };
+    const ContainerSpec = { ...given, Image: uploadedImageName(image, { stack, id: NO_ID }), Labels };
     return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec } };
   });
   return { ...command, services };

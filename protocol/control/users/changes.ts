@@ -20,45 +20,49 @@ import { DEFERRED_REMOVALS_GROUP } from '../../model/services/deferred.ts';
 import {
   asksAutoRollback,
   formerVersions,
-  lastWorking,
-  PREVIOUS_GROUP,
+  lastWorkingVersion,
+  PREVIOUS_SETUP_GROUP,
   previousSetup,
   withSetup,
 } from '../../model/services/history.ts';
-import { KEPT_DEFAULTS_GROUP } from '../../model/services/kept-defaults.ts';
-import { ORIGINS_GROUP } from '../../model/services/origins.ts';
+import { LEGACY_DEFAULTS_GROUP } from '../../model/services/kept-defaults.ts';
+import { FILE_ORIGINS_GROUP } from '../../model/services/origins.ts';
 import { PLATFORMS_GROUP } from '../../model/services/platforms.ts';
 import { readService, SERVICE_GROUPS, type Service } from '../../model/services/read.ts';
 import { specOfVersion } from '../../model/services/releases.ts';
-import { isRepeatedRow, isServiceOrObjectRow } from '../../model/services/rows.ts';
-import { foundVolumes, isSearchIncomplete, VOLUME_SEARCH_FAILURE } from '../../model/volumes/fresh.ts';
+import { isNoOpRow, isServiceOrObjectRow } from '../../model/services/rows.ts';
+import {
+  isSearchIncomplete,
+  unrecordedVolumesFound,
+  VOLUME_SEARCH_FAILURE,
+} from '../../model/volumes/fresh.ts';
 import { replicaVolumeName } from '../../model/volumes/of-slot.ts';
 import type { VolumeFindings } from '../../model/volumes/search.ts';
-import { SHARERS_GROUP } from '../../model/volumes/sharers.ts';
+import { VOLUME_SHARERS_GROUP } from '../../model/volumes/sharers.ts';
 import { FORMER_WRITERS_GROUP } from '../../model/volumes/writers.ts';
 import type { Row } from '../../rows/records/row.ts';
 import { firstRefusal, refuseDeployerCommand } from './asked.ts';
 import { effectiveGrants, latestSpec } from './grants.ts';
 import {
-  refuseAccess,
+  currentAndNextSpecs,
+  refuseServiceAccess,
   refuseStackAccess,
-  rootSettings,
-  specsOf,
+  rootEquivalentSettings,
   userRefusal,
   whyAdminOnly,
 } from './host-access.ts';
 import { type DeployObstacle, grantObstacles, refuseObstacles, rootObstacles } from './obstacles.ts';
 import { dataProtectionOf } from './reach.ts';
 import { withoutReruns } from './repeats.ts';
-import { stackOwnsFile, type UserScope } from './shared-resources.ts';
+import { type DeployerScope, stackOwnsFile } from './shared-resources.ts';
 
 /** A deploy writes these groups for unchanged services too. They change no container. */
 const NOTES = [
   DEFERRED_REMOVALS_GROUP,
-  KEPT_DEFAULTS_GROUP,
-  ORIGINS_GROUP,
+  LEGACY_DEFAULTS_GROUP,
+  FILE_ORIGINS_GROUP,
   PLATFORMS_GROUP,
-  SHARERS_GROUP,
+  VOLUME_SHARERS_GROUP,
   FORMER_WRITERS_GROUP,
 ];
 
@@ -72,20 +76,24 @@ function specsToJudge({ table }: State, service: Service, rows: readonly Row[]):
       id === service.id && [SERVICE_GROUPS.task, SERVICE_GROUPS.update].some((one) => one === group),
   );
   const former = updates && asksAutoRollback(service.spec.UpdateConfig) && previousSetup(table, service.id);
-  if (!former) return specsOf(service);
+  if (!former) return currentAndNextSpecs(service);
   // After a new version, the settings that would return are those that the service has had until now.
-  const makesVersion = rows.some(({ id, group }) => id === service.id && group === PREVIOUS_GROUP);
-  const older = makesVersion ? undefined : lastWorking(formerVersions(table, service.id));
+  const makesVersion = rows.some(({ id, group }) => id === service.id && group === PREVIOUS_SETUP_GROUP);
+  const older = makesVersion ? undefined : lastWorkingVersion(formerVersions(table, service.id));
   return [
-    ...specsOf(service),
+    ...currentAndNextSpecs(service),
     withSetup(service.spec, former),
     ...(older ? [specOfVersion(service.spec, older)] : []),
   ];
 }
 
-const obstaclesOf = (place: UserScope, held: Service | undefined, spec: ServiceSpec): DeployObstacle[] => [
+const obstaclesOf = (
+  place: DeployerScope,
+  held: Service | undefined,
+  spec: ServiceSpec,
+): DeployObstacle[] => [
   ...grantObstacles(place, held, spec),
-  ...rootObstacles(place.stack, spec, rootSettings(place.state, place.user, spec)),
+  ...rootObstacles(place.stack, spec, rootEquivalentSettings(place.state, place.user, spec)),
 ];
 
 function refuseOtherRule(user: User, held: Service | undefined, spec: ServiceSpec): Failure | null {
@@ -113,7 +121,7 @@ function refuseFound(state: State, user: User, stacks: string[], findings?: Volu
     effectiveGrants(state, stack).some(
       (one) => one.kind === 'volume' && replicaVolumeName(bareGrantName(one), 1) === name,
     );
-  const found = foundVolumes(findings).find(
+  const found = unrecordedVolumesFound(findings).find(
     (name) => !isBindPath(name) && !stacks.some((stack) => hasGrant(stack, name)),
   );
   return found ? userRefusal(user, `use the volume ${found}, which already exists on a host`) : null;
@@ -165,7 +173,7 @@ export function refuseDeployerWrites(
   findings?: VolumeFindings,
 ): Failure | null {
   const all = [...trial.gossip.outbox.values()].filter(
-    (row) => isServiceOrObjectRow(row) && !NOTES.includes(row.group) && !isRepeatedRow(trial.table, row),
+    (row) => isServiceOrObjectRow(row) && !NOTES.includes(row.group) && !isNoOpRow(trial.table, row),
   );
   const rows = withoutReruns(state, trial, dueJobs, all);
   const ids = [...new Set(rows.map(({ id }) => id))];
@@ -192,7 +200,7 @@ export function refuseDeployerWrites(
     refuseFound(state, user, stacks, findings) ??
     // An admin's service may wait to join a service of this name.
     firstRefusal(written, (one) =>
-      state.services.has(one.id) ? null : refuseAccess(state, user, one, 'create'),
+      state.services.has(one.id) ? null : refuseServiceAccess(state, user, one, 'create'),
     ) ??
     firstRefusal(
       ids.flatMap((id) => readFileVersion(trial.table, id) ?? []),

@@ -8,7 +8,7 @@ import { tryOr } from '../../base/failures/try-or.ts';
 import { cleanPath } from '../../base/formats/folder.ts';
 import { READS_FOLDERS_LABEL, SELINUX_LABEL } from '../../base/formats/labels.ts';
 import { isStackOfUser } from '../../base/formats/rights.ts';
-import type { Command, Deploy } from '../../base/input.ts';
+import type { Command, DeployCommand } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { unpackFolder } from '../../model/files/folder.ts';
@@ -103,7 +103,7 @@ function pairUses(given: ServiceSpec, stored: ServiceSpec): [FileUse, FileUse][]
   return [given, stored].every((spec) => fileUses(spec).length === pairs.length) ? pairs : [];
 }
 
-function storedParts(state: State, user: User, command: Deploy): Partial<Deploy> {
+function storedParts(state: State, user: User, command: DeployCommand): Partial<DeployCommand> {
   const specs = specsChangedBy(state, command);
   if (!isStackOfUser(user, command.stack) || specs.length < command.services.length) return {};
   const checkout = new Map(Object.entries(command.checkout ?? {}));

@@ -11,17 +11,22 @@ import { loadObject, loadObjects } from '../../model/objects/store.ts';
 import { type StoredGrant, stackGrantsType } from '../../model/objects/types/stack-grants.ts';
 import { knownUsers } from '../../model/objects/users.ts';
 import type { Service } from '../../model/services/read.ts';
-import { exclusiveGrants, grantSubjects, grantUsers, storedGrants } from '../../views/queries/grants.ts';
+import {
+  exclusiveGrants,
+  grantSubjects,
+  servicesUsingGrant,
+  storedGrants,
+} from '../../views/queries/grants.ts';
 import { stackServices } from '../../views/queries/stacks.ts';
 import { isLatestSpecAdminOnly, whyAdminOnly } from './host-access.ts';
-import { grantsToRedeploy, type UserScope } from './shared-resources.ts';
+import { type DeployerScope, grantsToRedeploy } from './shared-resources.ts';
 
 export const latestSpec = ({ spec, next }: Service): ServiceSpec => next?.spec ?? spec;
 
 /**
  * Returns the scope of all the stack's deployers together. What they may not change there, only an admin may.
  */
-export function deployerScopeOf(state: State, stack: string): UserScope {
+export function deployerScopeOf(state: State, stack: string): DeployerScope {
   const mounts = knownUsers(state).flatMap((one) => (isStackOfUser(one, stack) ? one.mounts : []));
   const user: User = { name: '', role: 'deploy', stacks: [stack], domains: [], access: null, mounts };
   return { state, user, stack };
@@ -69,12 +74,12 @@ export const effectiveGrants = (state: State, stack: string): StoredGrant[] => [
  * Returns a service that the user may not change, if only such services of the stack use what this grant
  * names.
  */
-export function adminOnlyHolder({ state, user, stack }: UserScope, grant: Grant): Service | undefined {
-  const holders = grantUsers(state, grant).filter((one) => one.stack === stack);
+export function adminOnlyHolder({ state, user, stack }: DeployerScope, grant: Grant): Service | undefined {
+  const holders = servicesUsingGrant(state, grant).filter((one) => one.stack === stack);
   return holders.every((one) => whyAdminOnly(state, user, one) !== null) ? holders[0] : undefined;
 }
 
-export const isCovered = (place: UserScope, grants: readonly StoredGrant[], needed: Grant): boolean =>
+export const isGranted = (place: DeployerScope, grants: readonly StoredGrant[], needed: Grant): boolean =>
   grants.some((held) => grantCovers(held, needed) && (held.isShared || !adminOnlyHolder(place, needed)));
 
 /** Lists the grants of all stacks, or those that apply to one. */
@@ -96,6 +101,6 @@ export function listGrants(state: State, only: string | null): GrantInfo[] {
 }
 
 export const serviceNamesUsing = (state: State, pattern: string, grant: Grant): string[] =>
-  grantUsers(state, grant)
+  servicesUsingGrant(state, grant)
     .flatMap(({ name, stack }) => (stack !== null && matchesStack(pattern, stack) ? name : []))
     .sort();

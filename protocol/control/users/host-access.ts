@@ -4,7 +4,7 @@ import type { Failure } from '../../base/contract/errors.ts';
 import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';
-import { isWithin } from '../../base/formats/folder.ts';
+import { isPathWithin } from '../../base/formats/folder.ts';
 import { LABEL_PREFIX, SAME_HOST_LABEL, SHARED_VOLUME_LABEL } from '../../base/formats/labels.ts';
 import { isStackOfUser } from '../../base/formats/rights.ts';
 import type { State } from '../../base/state.ts';
@@ -24,16 +24,17 @@ import {
 } from '../../model/services/options/mounts.ts';
 import { isOnHostNetwork } from '../../model/services/options/network-mode.ts';
 import type { Service } from '../../model/services/read.ts';
-import { writersFoldersReadBy } from '../../model/services/read-folders.ts';
+import { followedWriterFolders } from '../../model/services/read-folders.ts';
 import { serviceTasks } from '../../views/queries/tasks.ts';
-import { settingsWithReach } from './reach.ts';
+import { settingsWithPrivilege } from './reach.ts';
 
 const TIME_ZONE = ['/etc/localtime', '/etc/timezone'];
 const PLAIN_TMPFS = /^(?:r[ow]|(?:no)?exec|nosuid|nodev|noatime|[ug]id|size|mode|nr_inodes)$/;
 
-export const specsOf = ({ spec, next }: Service): ServiceSpec[] => (next?.spec ? [spec, next.spec] : [spec]);
+export const currentAndNextSpecs = ({ spec, next }: Service): ServiceSpec[] =>
+  next?.spec ? [spec, next.spec] : [spec];
 
-const allSpecs = ({ services }: State): ServiceSpec[] => [...services.values()].flatMap(specsOf);
+const allSpecs = ({ services }: State): ServiceSpec[] => [...services.values()].flatMap(currentAndNextSpecs);
 
 /**
  * Finds a mount above or below a folder. The container of the upper one could put a symbolic link in place of
@@ -51,18 +52,18 @@ export function overlappingMount(state: State, path: string): string | undefined
   );
   return [...mounted, ...granted].find(
     ({ folder = path, writes }) =>
-      folder !== path && (isWithin(folder, path) || (writes && isWithin(path, folder))),
+      folder !== path && (isPathWithin(folder, path) || (writes && isPathWithin(path, folder))),
   )?.folder;
 }
 
 const bindText = (path: string): string => `the bind mount ${path}`;
 
-/** Names the bind mounts that may hold ordinary files, as `rootSettings` does. */
+/** Names the bind mounts that may hold ordinary files, as `rootEquivalentSettings` does. */
 export function describeDataBinds(spec: ServiceSpec): string[] {
   const sources = checkedMountsOf(spec.TaskTemplate).flatMap((mount) =>
     mount.Type === 'bind' ? mount.Source : [],
   );
-  return [...sources, ...writersFoldersReadBy(spec)].filter((path) => !path.endsWith('.sock')).map(bindText);
+  return [...sources, ...followedWriterFolders(spec)].filter((path) => !path.endsWith('.sock')).map(bindText);
 }
 
 function hostMount(state: State, { mounts }: User, mount: SpecMount): string[] {
@@ -87,10 +88,10 @@ export const isBackupSecret = (state: State, { kind, name }: { kind: string; nam
   kind === 'secret' && allSpecs(state).some((spec) => backupSecretsOf(spec).includes(name));
 
 /** Lists the settings of a specification that amount to root access on its host. */
-export const rootSettings = (state: State, user: User, spec: ServiceSpec): string[] => [
+export const rootEquivalentSettings = (state: State, user: User, spec: ServiceSpec): string[] => [
   ...checkedMountsOf(spec.TaskTemplate).flatMap((mount) => hostMount(state, user, mount)),
-  ...writersFoldersReadBy(spec).flatMap((path) => (user.mounts.includes(path) ? [] : bindText(path))),
-  ...settingsWithReach(spec).flatMap(({ reach, what }) => (reach === 'host' ? what : [])),
+  ...followedWriterFolders(spec).flatMap((path) => (user.mounts.includes(path) ? [] : bindText(path))),
+  ...settingsWithPrivilege(spec).flatMap(({ reach, what }) => (reach === 'host' ? what : [])),
   ...fileUses(spec).flatMap((use) =>
     isBackupSecret(state, use) ? `the secret ${use.name} of a backup` : [],
   ),
@@ -101,13 +102,14 @@ export const rootSettings = (state: State, user: User, spec: ServiceSpec): strin
 
 /** Containers of a former version count for as long as they run. */
 function accessOf(state: State, user: User, service: Service): string | undefined {
-  const among = (specs: ServiceSpec[]) => specs.flatMap((spec) => rootSettings(state, user, spec))[0];
+  const among = (specs: ServiceSpec[]) =>
+    specs.flatMap((spec) => rootEquivalentSettings(state, user, spec))[0];
   const former = among(
     rollbackCandidates(state.table, service.id).map((made) => withSetup(service.spec, made)),
   );
   return (
-    among(specsOf(service)) ??
-    (specsOf(service).some((spec) => 'why' in checkSpec({ ...spec, Name: service.ownName }))
+    among(currentAndNextSpecs(service)) ??
+    (currentAndNextSpecs(service).some((spec) => 'why' in checkSpec({ ...spec, Name: service.ownName }))
       ? 'settings that this agent does not know'
       : undefined) ??
     (former && serviceTasks(state, service).some(({ isFormer }) => isFormer)
@@ -121,11 +123,11 @@ function accessOf(state: State, user: User, service: Service): string | undefine
  * volumes or host network.
  */
 const joins = (one: Service, other: Service): boolean =>
-  specsOf(one)
+  currentAndNextSpecs(one)
     .flatMap(containerJoins)
     .some(
       ({ service, part }) =>
-        service === other.name && (part !== 'network' || specsOf(other).some(isOnHostNetwork)),
+        service === other.name && (part !== 'network' || currentAndNextSpecs(other).some(isOnHostNetwork)),
     );
 
 /**
@@ -137,8 +139,12 @@ export const whyAdminOnly = (state: State, user: User, service: Service): string
 
 /** Like `whyAdminOnly`, but for the time after the updates that are under way. */
 export const isLatestSpecAdminOnly = (state: State, user: User, service: Service): boolean =>
-  whyTied(state, user, service, ({ spec, next }) => rootSettings(state, user, next?.spec ?? spec)[0]) !==
-  null;
+  whyTied(
+    state,
+    user,
+    service,
+    ({ spec, next }) => rootEquivalentSettings(state, user, next?.spec ?? spec)[0],
+  ) !== null;
 
 function whyTied(
   state: State,
@@ -171,7 +177,12 @@ export const refuseStackAccess = (user: User, stack: string | null | undefined):
         `this user has access to ${user.stacks.join(', ') || 'no stack'}`,
       );
 
-export function refuseAccess(state: State, user: User, service: Service, verb = 'change'): Failure | null {
+export function refuseServiceAccess(
+  state: State,
+  user: User,
+  service: Service,
+  verb = 'change',
+): Failure | null {
   const why = whyAdminOnly(state, user, service);
   return (
     refuseStackAccess(user, service.stack) ??

@@ -8,15 +8,21 @@ import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { Grant } from '../../base/contract/users.ts';
 import { bareGrantName, grantCommand, grantText, leavesPathsOpen } from '../../base/formats/grants.ts';
-import { ACCESS_LABEL, EXTERNAL_VOLUMES_LABEL, ONE_OFF_LABEL } from '../../base/formats/labels.ts';
+import { DOMAIN_ACCESS_LABEL, EXTERNAL_VOLUMES_LABEL, ONE_OFF_LABEL } from '../../base/formats/labels.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import type { Service } from '../../model/services/read.ts';
 import { withSpecLabels } from '../../model/services/write.ts';
-import { foundVolumes } from '../../model/volumes/fresh.ts';
-import { adminOnlyHolder, effectiveGrants, isCovered } from './grants.ts';
-import { describeDataBinds, isBackupSecret, specsOf, userRefusal, whyAdminOnly } from './host-access.ts';
+import { unrecordedVolumesFound } from '../../model/volumes/fresh.ts';
+import { adminOnlyHolder, effectiveGrants, isGranted } from './grants.ts';
+import {
+  currentAndNextSpecs,
+  describeDataBinds,
+  isBackupSecret,
+  userRefusal,
+  whyAdminOnly,
+} from './host-access.ts';
 import { labelAsSetting } from './reach.ts';
-import { type SharedResource, sharedResourcesOf, type UserScope } from './shared-resources.ts';
+import { type DeployerScope, type SharedResource, sharedResourcesOf } from './shared-resources.ts';
 
 export interface DeployObstacle {
   stack: string;
@@ -36,7 +42,7 @@ export interface DeployObstacle {
  * file, the command may have no more than a new service, plus that label.
  */
 function thingsHeld(
-  place: UserScope,
+  place: DeployerScope,
   held: Service | undefined,
   { Labels, TaskTemplate }: ServiceSpec,
 ): SharedResource[] {
@@ -46,7 +52,7 @@ function thingsHeld(
   const original = isNewRun ? [...state.services.values()].find((one) => one.name === name) : undefined;
   if (isNewRun && !original && name?.startsWith(`${stack}_`)) return [labelAsSetting(ONE_OFF_LABEL, name)];
   if (original?.stack !== stack || whyAdminOnly(state, user, original) !== null)
-    return (held ? specsOf(held) : []).flatMap((spec) => sharedResourcesOf(place, spec));
+    return (held ? currentAndNextSpecs(held) : []).flatMap((spec) => sharedResourcesOf(place, spec));
   const spec = withSpecLabels({ ...original.spec, EndpointSpec: {} }, { [ONE_OFF_LABEL]: name });
   // Only a command from a file says which of its volumes are external.
   return [spec, withSpecLabels(spec, { [EXTERNAL_VOLUMES_LABEL]: undefined })].flatMap((one) =>
@@ -55,7 +61,7 @@ function thingsHeld(
 }
 
 function explain(
-  place: UserScope,
+  place: DeployerScope,
   grants: Grant[],
   { what, grant }: SharedResource,
 ): Omit<DeployObstacle, 'stack' | 'service'> {
@@ -64,8 +70,9 @@ function explain(
   if (holder) return { what: `${what}, which belongs to ${holder.name}` };
   const rule = grants.find((one) => grantText(one) === grantText(grant))?.access;
   if (rule !== undefined)
-    return { what: `${what} without the label \`${ACCESS_LABEL}: ${rule}\``, lacksRule: true };
-  const isFound = grant.kind === 'volume' && foundVolumes(place.findings).includes(bareGrantName(grant));
+    return { what: `${what} without the label \`${DOMAIN_ACCESS_LABEL}: ${rule}\``, lacksRule: true };
+  const isFound =
+    grant.kind === 'volume' && unrecordedVolumesFound(place.findings).includes(bareGrantName(grant));
   return { what: isFound ? `${what}, which already exists on a host` : what, grant };
 }
 
@@ -74,7 +81,7 @@ function explain(
  * granted.
  */
 export function grantObstacles(
-  place: UserScope,
+  place: DeployerScope,
   held: Service | undefined,
   spec: ServiceSpec,
 ): DeployObstacle[] {
@@ -88,7 +95,7 @@ export function grantObstacles(
   const grants = effectiveGrants(state, stack);
   return added.flatMap((thing) => {
     const { grant, comesWith = grant ? [grant] : [] } = thing;
-    const isAllowed = comesWith.length > 0 && comesWith.every((one) => isCovered(place, grants, one));
+    const isAllowed = comesWith.length > 0 && comesWith.every((one) => isGranted(place, grants, one));
     // The secret of a backup is listed among the settings that count as root.
     if (isAllowed || (grant && isBackupSecret(state, grant))) return [];
     return { stack, service: spec.Name, ...explain(place, grants, thing) };

@@ -9,25 +9,25 @@ import { labelsOfClass } from '../../base/formats/label-classes.ts';
 import * as label from '../../base/formats/labels.ts';
 import { IMAGE_LABEL, STACK_LABEL, splitKeyPath } from '../../base/formats/spec.ts';
 import { optionsSetIn, SPEC_OPTIONS } from '../../model/services/options/index.ts';
-import type { SettingReach } from '../../model/services/options/option.ts';
+import type { SettingPrivilege } from '../../model/services/options/option.ts';
 import { isGlobal } from '../../model/services/read.ts';
 import { volumeSources } from '../../model/volumes/of-slot.ts';
 
 /** `what` is for messages. Two settings are the same if `what` and `value` are. */
 interface Setting {
-  reach: SettingReach;
+  reach: SettingPrivilege;
   what: string;
   value?: unknown;
 }
 
 /** The labels that affect only their stack, or the mesh. Any other label of shoal has the reach `host`. */
-const OF_LABELS: Record<Exclude<SettingReach, 'host'>, (string | undefined)[]> = {
+const OF_LABELS: Record<Exclude<SettingPrivilege, 'host'>, (string | undefined)[]> = {
   stack: [
     ...[
       label.AWAITS_ATTACH_LABEL,
       label.HTTP_CHECK_LABEL,
       label.CHECK_DOMAINS_LABEL,
-      label.DEFAULT_PORT_LABEL,
+      label.DEFAULT_ROUTE_PORT_LABEL,
       label.LISTEN_PORTS_LABEL,
       label.ENCRYPTED_NETWORKS_LABEL,
       label.PROXY_OPTIONS_LABEL,
@@ -40,23 +40,23 @@ const OF_LABELS: Record<Exclude<SettingReach, 'host'>, (string | undefined)[]> =
       label.RUN_POLICY_LABEL,
       label.REBALANCE_LABEL,
       label.SCHEDULE_LABEL,
-      label.BUILD_SOURCES_LABEL,
+      label.BUILD_CHECKSUM_LABEL,
       label.STACK_SITE_LABEL,
       label.STOPPED_LABEL,
       label.JOB_TIMEOUT_LABEL,
       label.TIMEZONE_LABEL,
       label.UNHEALTHY_POLICY_LABEL,
     ],
-    ...[label.WATCH_REQUESTS_LABEL, label.ADDED_OPTIONS_LABEL, STACK_LABEL, IMAGE_LABEL],
+    ...[label.WATCH_REQUESTS_LABEL, label.ADDED_PROXY_OPTIONS_LABEL, STACK_LABEL, IMAGE_LABEL],
     // These labels are not judged themselves, but what they name or set is.
     ...[
-      label.ACCESS_LABEL,
+      label.DOMAIN_ACCESS_LABEL,
       label.DATA_FOLDERS_LABEL,
       label.DEPENDS_ON_LABEL,
       label.DOMAINS_LABEL,
       label.ADDED_ROUTES_LABEL,
       label.EXTERNAL_VOLUMES_LABEL,
-      label.ACCESS_RULE_LABEL,
+      label.EFFECTIVE_ACCESS_LABEL,
       label.READS_FOLDERS_LABEL,
     ],
     ...[
@@ -65,10 +65,15 @@ const OF_LABELS: Record<Exclude<SettingReach, 'host'>, (string | undefined)[]> =
     ],
   ],
   mesh: [
-    ...[label.ATTACHABLE_LABEL, label.CHOSEN_PORTS_LABEL, label.METRICS_LABEL, label.SHARED_MOUNTS_LABEL],
+    ...[
+      label.ATTACHABLE_NETWORKS_LABEL,
+      label.CHOSEN_PORTS_LABEL,
+      label.READS_METRICS_LABEL,
+      label.SHARED_MOUNT_POINTS_LABEL,
+    ],
     ...[
       label.ONE_OFF_LABEL,
-      label.OTHER_WRITERS_LABEL,
+      label.ALLOW_OTHER_WRITERS_LABEL,
       label.SELINUX_LABEL,
       label.SHARED_FOLDERS_LABEL,
       label.AUTO_UPDATE_LABEL,
@@ -76,7 +81,7 @@ const OF_LABELS: Record<Exclude<SettingReach, 'host'>, (string | undefined)[]> =
   ],
 };
 
-export function reachOfLabel(key: string): SettingReach {
+export function privilegeOfLabel(key: string): SettingPrivilege {
   if (OF_LABELS.stack.includes(key)) return 'stack';
   // Tools tell stacks and Compose projects by Docker's labels.
   if (OF_LABELS.mesh.includes(key) || /^com\.docker\./i.test(key)) return 'mesh';
@@ -84,14 +89,14 @@ export function reachOfLabel(key: string): SettingReach {
 }
 
 export const labelAsSetting = (key: string, value: string): Setting => ({
-  reach: reachOfLabel(key),
+  reach: privilegeOfLabel(key),
   what: `the label ${key}`,
   value,
 });
 
 const OPTING_OUT = ['traefik.enable=false', `${label.AUTO_UPDATE_LABEL}=${AUTO_UPDATE_OFF}`];
 
-export function settingsWithReach(spec: ServiceSpec): Setting[] {
+export function settingsWithPrivilege(spec: ServiceSpec): Setting[] {
   const options = optionsSetIn(spec).flatMap(
     ({ option: { reach = 'host', needs, key }, value }): Setting[] => {
       const what = `\`${needs ?? splitKeyPath(key).at(-1)}\``;

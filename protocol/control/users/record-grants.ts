@@ -28,7 +28,7 @@ import {
   withCurrentAccessRules,
 } from './grants.ts';
 import { grantObstacles } from './obstacles.ts';
-import { isUserDomain } from './shared-resources.ts';
+import { isDomainAllowedForUser } from './shared-resources.ts';
 
 /**
  * An empty record stays while the stack has services, since what they have would otherwise count as granted.
@@ -61,7 +61,8 @@ function restoredGrants(before: State, after: State, stack: string): StoredGrant
   const held = effectiveGrants(before, stack);
   const users = knownUsers(before).filter((user) => isStackOfUser(user, stack));
   const isOfUser = (one: StoredGrant): boolean =>
-    one.kind === 'domain' && users.some((user) => isUserDomain(user, bareGrantName(one).replace(/\/.*/, '')));
+    one.kind === 'domain' &&
+    users.some((user) => isDomainAllowedForUser(user, bareGrantName(one).replace(/\/.*/, '')));
   const added = missingIn(grantsInUse(before, stack), grantsInUse(after, stack));
   return added.filter((one) => !isOfUser(one) && !held.some((other) => grantCovers(other, one)));
 }

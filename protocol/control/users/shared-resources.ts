@@ -8,22 +8,22 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { Grant } from '../../base/contract/users.ts';
 import { accessRuleText, serviceOrTaskLabel } from '../../base/formats/access.ts';
 import { bareGrantName, grantText, leavesPathsOpen } from '../../base/formats/grants.ts';
-import { ACCESS_LABEL, EXTERNAL_VOLUMES_LABEL } from '../../base/formats/labels.ts';
-import { isWildcard } from '../../base/formats/route.ts';
+import { DOMAIN_ACCESS_LABEL, EXTERNAL_VOLUMES_LABEL } from '../../base/formats/labels.ts';
+import { isWildcardDomain } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
 import { fileUses } from '../../model/files/uses.ts';
 import { type FileVersion, fileVersionsOf } from '../../model/objects/files/versions.ts';
 import { loadObject } from '../../model/objects/store.ts';
 import { networkType } from '../../model/objects/types/network.ts';
-import { createdVolumesType } from '../../model/objects/types/stack-volumes.ts';
+import { stackVolumesAndExpiryType } from '../../model/objects/types/stack-volumes.ts';
 import { aliasesOf, networksOf } from '../../model/services/attachments.ts';
-import { deferredAddressSpec } from '../../model/services/deferred.ts';
+import { specWithDeferredAddresses } from '../../model/services/deferred.ts';
 import { containerJoins } from '../../model/services/options/joins.ts';
 import { declaredDependencies } from '../../model/services/parts.ts';
 import { isOneOff, type Service } from '../../model/services/read.ts';
 import { routesOf } from '../../model/services/routes.ts';
 import { isNewVolume } from '../../model/volumes/fresh.ts';
-import { isOfSource, replicaVolumeName } from '../../model/volumes/of-slot.ts';
+import { isVolumeOfSource, replicaVolumeName } from '../../model/volumes/of-slot.ts';
 import type { VolumeFindings } from '../../model/volumes/search.ts';
 import { domainCovers, hasDomainRule } from '../../network/domains/access/names.ts';
 import { consoleRoute } from '../../network/domains/routes.ts';
@@ -35,12 +35,12 @@ import {
   portGrants,
   storedGrants,
 } from '../../views/queries/grants.ts';
-import { foreignBuildOf } from './builds.ts';
-import { isBackupSecret, specsOf, whyAdminOnly } from './host-access.ts';
-import { settingsWithReach } from './reach.ts';
+import { foreignBuiltImageOf } from './builds.ts';
+import { currentAndNextSpecs, isBackupSecret, whyAdminOnly } from './host-access.ts';
+import { settingsWithPrivilege } from './reach.ts';
 
 /** A deployer and the stack that it acts on, in the state before the command. */
-export interface UserScope {
+export interface DeployerScope {
   state: State;
   user: User;
   stack: string;
@@ -65,18 +65,18 @@ export interface SharedResource {
 }
 
 const servicesWith = (
-  { state }: UserScope,
+  { state }: DeployerScope,
   has: (spec: ServiceSpec, service: Service) => boolean,
 ): Service[] =>
   [...state.services.values()].filter((service) =>
-    [...specsOf(service), deferredAddressSpec(service)].some((spec) => has(spec, service)),
+    [...currentAndNextSpecs(service), specWithDeferredAddresses(service)].some((spec) => has(spec, service)),
   );
 
-const isOwn = ({ state, user, stack }: UserScope, service: Service): boolean =>
+const isOwn = ({ state, user, stack }: DeployerScope, service: Service): boolean =>
   service.stack === stack && whyAdminOnly(state, user, service) === null;
 
 /** The name alone proves nothing: `shop_x_data` may be of the stack `shop` or `shop_x`. */
-const mayName = ({ stack }: UserScope, name: string): boolean => name.startsWith(`${stack}_`);
+const mayName = ({ stack }: DeployerScope, name: string): boolean => name.startsWith(`${stack}_`);
 
 const externalIn = ({ Labels }: ServiceSpec): string[] => Labels?.[EXTERNAL_VOLUMES_LABEL]?.split(',') ?? [];
 
@@ -84,19 +84,20 @@ const externalIn = ({ Labels }: ServiceSpec): string[] => Labels?.[EXTERNAL_VOLU
  * True if a volume has the stack's prefix, no service has it as external, and the user may change all that
  * mount it.
  */
-function isPlainVolume(place: UserScope, source: string): boolean {
+function isPlainVolume(place: DeployerScope, source: string): boolean {
   const overlaps = (other: string): boolean =>
-    isOfSource(source, replicaVolumeName(other, 1)) || isOfSource(other, replicaVolumeName(source, 1));
+    isVolumeOfSource(source, replicaVolumeName(other, 1)) ||
+    isVolumeOfSource(other, replicaVolumeName(source, 1));
   const users = servicesWith(place, (spec) => namedMounts(spec).some(({ Source }) => overlaps(Source)));
   return (
     mayName(place, source) && users.every((one) => isOwn(place, one) && !externalIn(one.spec).some(overlaps))
   );
 }
 
-const isRecorded = ({ state, stack }: UserScope, source: string): boolean =>
-  loadObject(state, createdVolumesType, stack)?.volumes.includes(source) ?? false;
+const isRecorded = ({ state, stack }: DeployerScope, source: string): boolean =>
+  loadObject(state, stackVolumesAndExpiryType, stack)?.volumes.includes(source) ?? false;
 
-function ownsVolume(place: UserScope, source: string): boolean {
+function ownsVolume(place: DeployerScope, source: string): boolean {
   if (!isPlainVolume(place, source)) return false;
   const users = servicesWith(place, (spec) => namedMounts(spec).some(({ Source }) => Source === source));
   return users.length > 0 || isRecorded(place, source) || isNewVolume(place.state, place.findings, source);
@@ -107,7 +108,7 @@ function ownsVolume(place: UserScope, source: string): boolean {
  * limits.
  */
 function volumeGrant(
-  place: UserScope,
+  place: DeployerScope,
   spec: ServiceSpec,
   mount: ReturnType<typeof namedMounts>[number],
 ): Grant {
@@ -119,14 +120,14 @@ function volumeGrant(
   return { kind: 'volume', name: isWhole ? Source : `${Source}${subpath}${ReadOnly ? ':ro' : ''}` };
 }
 
-function ownsNetwork(place: UserScope, name: string): boolean {
+function ownsNetwork(place: DeployerScope, name: string): boolean {
   const users = servicesWith(place, (spec, { stack }) => networksOf({ spec, stack }).includes(name));
   const isFree = users.length === 0 && !loadObject(place.state, networkType, name);
   return mayName(place, name) && (isFree || users.some((one) => isOwn(place, one)));
 }
 
 export const servicesUsingFile = (
-  place: UserScope,
+  place: DeployerScope,
   { kind, name }: Pick<FileVersion, 'kind' | 'name'>,
 ): Service[] =>
   servicesWith(place, (spec) => fileUses(spec).some((use) => use.kind === kind && use.name === name));
@@ -134,7 +135,7 @@ export const servicesUsingFile = (
 /** Matches the copies of files that a one-off command gets, such as `shop_run-x1y2-1`. */
 const COPY_NAME = /_run-\w{4}-\d+$/;
 
-export function stackOwnsFile(place: UserScope, file: Pick<FileVersion, 'kind' | 'name'>): boolean {
+export function stackOwnsFile(place: DeployerScope, file: Pick<FileVersion, 'kind' | 'name'>): boolean {
   const held = fileVersionsOf(place.state.table, file.kind, file.name);
   const users = servicesUsingFile(place, file);
   // A copy outlives its command for a while, and is for no other service.
@@ -148,21 +149,21 @@ export function stackOwnsFile(place: UserScope, file: Pick<FileVersion, 'kind' |
   );
 }
 
-function ownsService(place: UserScope, name: string, mayBeBarred = false): boolean {
+function ownsService(place: DeployerScope, name: string, mayBeBarred = false): boolean {
   const [held] = servicesWith(place, (_, one) => one.name === name);
   if (!held) return mayBeBarred ? mayName(place, name) : place.created?.includes(name) === true;
   return mayBeBarred ? held.stack === place.stack : isOwn(place, held);
 }
 
-export const isUserDomain = ({ domains }: User, name: string): boolean =>
-  !isWildcard(name) && domains.some((one) => domainCovers(one, name));
+export const isDomainAllowedForUser = ({ domains }: User, name: string): boolean =>
+  !isWildcardDomain(name) && domains.some((one) => domainCovers(one, name));
 
-const isReserved = ({ state, stack }: UserScope, name: string): boolean =>
+const isReserved = ({ state, stack }: DeployerScope, name: string): boolean =>
   storedGrants(state).some(
     (one) => one.kind === 'domain' && one.stack !== stack && bareGrantName(one).split('/')[0] === name,
   );
 
-function ownsDomain(place: UserScope, spec: ServiceSpec, name: string): boolean {
+function ownsDomain(place: DeployerScope, spec: ServiceSpec, name: string): boolean {
   const { state, user } = place;
   // An exact name takes requests away from the wildcard over it.
   const names =
@@ -171,7 +172,7 @@ function ownsDomain(place: UserScope, spec: ServiceSpec, name: string): boolean 
       : [name, wildcardOver(name)];
   const holders = servicesWith(place, (one) => routesOf(one).some((route) => names.includes(route.name)));
   return (
-    isUserDomain(user, name) &&
+    isDomainAllowedForUser(user, name) &&
     (user.access === null ||
       accessRuleText(spec) === user.access ||
       hasDomainRule(state, name, user.access)) &&
@@ -184,23 +185,23 @@ function ownsDomain(place: UserScope, spec: ServiceSpec, name: string): boolean 
 
 /** Only an admin leaves paths open, or writes `public`. */
 function openings(spec: ServiceSpec): string[] {
-  const text = accessRuleText(spec) ?? serviceOrTaskLabel(spec, ACCESS_LABEL);
-  return leavesPathsOpen(text) ? [`\`${ACCESS_LABEL}: ${text}\``] : [];
+  const text = accessRuleText(spec) ?? serviceOrTaskLabel(spec, DOMAIN_ACCESS_LABEL);
+  return leavesPathsOpen(text) ? [`\`${DOMAIN_ACCESS_LABEL}: ${text}\``] : [];
 }
 
-const foreignFiles = (place: UserScope, spec: ServiceSpec): Grant[] =>
+const foreignFiles = (place: DeployerScope, spec: ServiceSpec): Grant[] =>
   fileUses(spec)
     .filter((use) => !stackOwnsFile(place, use))
     .map(({ kind, name }) => ({ kind: kind === 'config' ? kind : 'secret', name }));
 
-const networkGrants = ({ stack }: UserScope, spec: ServiceSpec): Grant[] =>
+const networkGrants = ({ stack }: DeployerScope, spec: ServiceSpec): Grant[] =>
   networksOf({ spec, stack }).map((name) => ({ kind: 'network', name }));
 
 /**
  * Lists the grants that a deployer would need to deploy a present service again, after removing all the
  * services that it may remove.
  */
-export function grantsToRedeploy(place: UserScope, spec: ServiceSpec): Grant[] {
+export function grantsToRedeploy(place: DeployerScope, spec: ServiceSpec): Grant[] {
   const isPrivate = ({ name }: Grant): boolean => {
     const users = servicesWith(place, (one, { stack }) => networksOf({ spec: one, stack }).includes(name));
     return (
@@ -222,7 +223,7 @@ export function grantsToRedeploy(place: UserScope, spec: ServiceSpec): Grant[] {
 
 const thingOf = (grant: Grant): SharedResource => ({ what: grantText(grant), grant });
 
-function volumeThings(place: UserScope, spec: ServiceSpec): SharedResource[] {
+function volumeThings(place: DeployerScope, spec: ServiceSpec): SharedResource[] {
   const external = externalIn(spec);
   const foreign = namedMounts(spec).filter(({ Source }) => !ownsVolume(place, Source));
   const mounts = foreign.map((mount) => ({
@@ -237,14 +238,14 @@ function volumeThings(place: UserScope, spec: ServiceSpec): SharedResource[] {
   return [...mounts, ...marks];
 }
 
-export function sharedResourcesOf(place: UserScope, spec: ServiceSpec): SharedResource[] {
+export function sharedResourcesOf(place: DeployerScope, spec: ServiceSpec): SharedResource[] {
   const unless = <T>(all: readonly T[], owns: (one: T) => boolean, words: (one: T) => string) =>
     all.filter((one) => !owns(one)).map((one) => ({ what: words(one) }));
   const domains = routesOf(spec)
     .filter(({ name }) => !ownsDomain(place, spec, name))
     .map((route) => domainGrant(spec, route));
   const networks = networkGrants(place, spec).filter(({ name }) => !ownsNetwork(place, name));
-  const build = foreignBuildOf(place.state, place.user, place.stack, spec);
+  const build = foreignBuiltImageOf(place.state, place.user, place.stack, spec);
   return [
     ...(build ? [build] : []),
     ...[...portGrants(spec), ...domains, ...foreignFiles(place, spec), ...networks].map(thingOf),
@@ -265,6 +266,6 @@ export function sharedResourcesOf(place: UserScope, spec: ServiceSpec): SharedRe
       ({ service }) => ownsService(place, service, true),
       ({ service }) => `a dependency on ${service}`,
     ),
-    ...settingsWithReach(spec).filter(({ reach }) => reach === 'mesh'),
+    ...settingsWithPrivilege(spec).filter(({ reach }) => reach === 'mesh'),
   ];
 }

@@ -3,7 +3,7 @@
  * `trial`), and is compared with the present.
  */
 
-import { taskRequest } from '../../auction/candidates/candidates.ts';
+import { singleTaskRequest } from '../../auction/candidates/candidates.ts';
 import { hasReservations } from '../../auction/placement/score.ts';
 import { desiredSlots } from '../../auction/slots/slots.ts';
 import type { Failure } from '../../base/contract/errors.ts';
@@ -28,18 +28,18 @@ import { isPublicEntrance } from '../../network/domains/entrances.ts';
 import { type Domain, domainsOf } from '../../network/domains/routes.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { whyJobCannotRun } from '../../views/queries/job-room.ts';
-import type { ImageCopies } from './images.ts';
+import type { ReportedImageCopies } from './images.ts';
 import { outagesIn } from './outages.ts';
 import { fencedTaskFates } from './paused.ts';
-import { listVacantSlots, type Pausable, simulateAuctions, type VacantSlot } from './place.ts';
-import { serviceQuorumNotes } from './quorum.ts';
+import { listVacantSlots, type PausableComputation, simulateAuctions, type VacantSlot } from './place.ts';
+import { quorumLossNotes } from './quorum.ts';
 import { stateForScenario, type WhatIfScenario, whatIfSnapshot } from './scenario.ts';
 import { whatIfStandbyNotes } from './standbys.ts';
 import { fateOfSlot, globalTaskFates, type TaskFate } from './tasks.ts';
 
 interface Mesh {
   snapshot: State;
-  copies: ImageCopies;
+  copies: ReportedImageCopies;
   times: StandbySyncTimes;
   domains: Domain[];
 }
@@ -97,17 +97,21 @@ function findHosts(state: State, name: string): HostId[] | Failure {
 }
 
 /** Reads `state` only during this call. The steps work on a copy. */
-export function whatIf(
+export function simulateScenarios(
   state: State,
   questions: readonly WhatIfScenario[],
-  copies: ImageCopies,
+  copies: ReportedImageCopies,
   times: StandbySyncTimes = new Map(),
-): Pausable<WhatIfReport> {
+): PausableComputation<WhatIfReport> {
   const snapshot = whatIfSnapshot(state);
   return answer({ snapshot, copies, times, domains: domainsOf(snapshot) }, questions, doubtsIn(state));
 }
 
-function* answer(mesh: Mesh, questions: readonly WhatIfScenario[], notes: string[]): Pausable<WhatIfReport> {
+function* answer(
+  mesh: Mesh,
+  questions: readonly WhatIfScenario[],
+  notes: string[],
+): PausableComputation<WhatIfReport> {
   const tried = yield* attempt(mesh, { lose: [], drain: [] });
   const now = { ...tried, dark: outagesIn(tried.trial, mesh.domains, tried.fates) };
   const cases: WhatIfCase[] = [];
@@ -124,7 +128,7 @@ function* attempt(
   { snapshot, copies, times }: Mesh,
   question: WhatIfScenario,
   order?: VacantSlot[],
-): Pausable<Tried> {
+): PausableComputation<Tried> {
   yield;
   const trial = stateForScenario(snapshot, question);
   const vacancies = order?.map((one) => ({ ...one, nomination: null })) ?? (yield* listVacantSlots(trial));
@@ -145,7 +149,7 @@ const unplacedIn = ({ fates }: Tried): number => fates.filter(({ outcome }) => o
  * The slots of one host open together, so they are placed in the usual order. With several hosts any order
  * may happen, so the worst result counts.
  */
-function* tryCase(mesh: Mesh, question: WhatIfScenario, now: Today): Pausable<WhatIfCase> {
+function* tryCase(mesh: Mesh, question: WhatIfScenario, now: Today): PausableComputation<WhatIfCase> {
   const hosts = [...question.lose, ...question.drain];
   const usual = yield* attempt(mesh, question);
   const orders =
@@ -173,7 +177,7 @@ function caseOf(mesh: Mesh, question: WhatIfScenario, now: Today, then: Tried): 
     ...dependantNotes(then.trial, dark),
     ...jobNotes(now.trial, then.trial),
     ...whatIfStandbyNotes(then.trial, question.lose),
-    ...serviceQuorumNotes(mesh.snapshot, question.lose, stranded),
+    ...quorumLossNotes(mesh.snapshot, question.lose, stranded),
   ];
   return { lose, drain, fits: allFit(tasks), isTight: false, tasks, dark, notes };
 }
@@ -261,7 +265,7 @@ function otherPlacementOrders(
   hosts: readonly HostId[],
   vacancies: readonly VacantSlot[],
 ): VacantSlot[][] {
-  const items = new Map(vacancies.map((one) => [one, taskRequest(one.service, one.view.slot)]));
+  const items = new Map(vacancies.map((one) => [one, singleTaskRequest(one.service, one.view.slot)]));
   if ([...items.values()].filter((item) => hasReservations(item) || item.ports.length > 0).length < 2)
     return [];
   const by = (rank: (vacancy: VacantSlot) => number): VacantSlot[] =>

@@ -1,6 +1,6 @@
 /** Tells which hosts could get an image that no registry provides. */
 
-import { pullOf } from '../../auction/images/pull.ts';
+import { pullOpOf } from '../../auction/images/pull.ts';
 import { hostsWithFailedPull } from '../../auction/images/reports.ts';
 import { digestOf, shortImageName } from '../../base/formats/image-name.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -11,7 +11,7 @@ import { type ClaimBody, hasRegistryDigest } from '../../rows/records/claim.ts';
 import { entriesOfService } from '../../rows/records/table.ts';
 
 /** The copies that hosts have reported, by image. `hasDigest`: the copy has come from a registry. */
-export type ImageCopies = ReadonlyMap<string, readonly { host: HostId; hasDigest: boolean }[]>;
+export type ReportedImageCopies = ReadonlyMap<string, readonly { host: HostId; hasDigest: boolean }[]>;
 
 /** The filter name for a host that would take a task, but could not get its image. */
 export const MISSING_IMAGE_FILTER = 'image';
@@ -19,7 +19,7 @@ export const MISSING_IMAGE_FILTER = 'image';
 /** Lists the images that may be in no registry. The agent asks all hosts for their copies of them. */
 export function possiblyLocalImages(state: State): string[] {
   const images = [...state.services.values()].flatMap(({ id, spec }) => {
-    const { image, policy } = pullOf(spec);
+    const { image, policy } = pullOpOf(spec);
     if (policy === 'mesh' || policy === 'never' || hostsWithFailedPull(state, image).length > 0) return image;
     const isPulled = entriesOfService(state.table, id).some(
       ({ row, body }) =>
@@ -36,11 +36,11 @@ export function possiblyLocalImages(state: State): string[] {
  */
 export function whyImageUnavailable(
   state: State,
-  copies: ImageCopies,
+  copies: ReportedImageCopies,
   { spec }: Service,
   host: HostId,
 ): string | null {
-  const { image, policy } = pullOf(spec);
+  const { image, policy } = pullOpOf(spec);
   const held = copies.get(image);
   if (!held || held.some((copy) => copy.host === host)) return null;
   if (policy === 'never') return `does not have the image ${image}, and pull_policy is never`;

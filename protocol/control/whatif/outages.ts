@@ -1,7 +1,7 @@
 /** Finds the services, domains and published ports at which no task would answer. */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { wantedClaims } from '../../auction/slots/rollout-rows.ts';
+import { wantedVersionClaims } from '../../auction/slots/rollout-rows.ts';
 import { desiredSlots } from '../../auction/slots/slots.ts';
 import type { Outage } from '../../base/contract/whatif.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
@@ -26,7 +26,7 @@ const isServing = (trial: State, claim: ClaimEntry): boolean =>
 function isFinishedJob(trial: State, service: Service): boolean {
   const slots = desiredSlots(trial, service);
   const hasEndedWell = (slot: Slot): boolean =>
-    wantedClaims(trial, service, slot).some(({ body }) => body.finished && body.exitCode === 0);
+    wantedVersionClaims(trial, service, slot).some(({ body }) => body.finished && body.exitCode === 0);
   const hasFinished = slots.length > 0 && slots.every(hasEndedWell);
   const mayServe = portsOf(service.spec).length > 0 || routesOf(service.spec).length > 0;
   return hasFinished && !mayServe;

@@ -20,11 +20,11 @@ import { isGlobal, type Service } from '../../model/services/read.ts';
 import { volumeHome } from '../../model/volumes/home.ts';
 import { hasVolumes, remoteVolumesOf } from '../../model/volumes/of-slot.ts';
 import { removeRow } from '../../rows/records/table.ts';
-import { type ImageCopies, MISSING_IMAGE_FILTER, whyImageUnavailable } from './images.ts';
+import { MISSING_IMAGE_FILTER, type ReportedImageCopies, whyImageUnavailable } from './images.ts';
 import { stateAsHost, writableTable } from './scenario.ts';
 
 /** A computation that pauses often, so that the agent can do its other work in between. */
-export type Pausable<T> = Generator<void, T, void>;
+export type PausableComputation<T> = Generator<void, T, void>;
 
 /** A slot that needs a task and has no holder. */
 export interface VacantSlot {
@@ -37,12 +37,12 @@ export interface VacantSlot {
 
 interface Auctions {
   trial: State;
-  copies: ImageCopies;
+  copies: ReportedImageCopies;
   candidates: Candidate[];
 }
 
 /** Lists the vacancies in the order in which all hosts place them. */
-export function* listVacantSlots(trial: State): Pausable<VacantSlot[]> {
+export function* listVacantSlots(trial: State): PausableComputation<VacantSlot[]> {
   const vacancies: VacantSlot[] = [];
   for (const service of [...trial.services.values()].sort((a, b) => (a.id < b.id ? -1 : 1))) {
     const queue = queuedJobSlots(trial, service);
@@ -61,9 +61,9 @@ export function* listVacantSlots(trial: State): Pausable<VacantSlot[]> {
  */
 export function* simulateAuctions(
   trial: State,
-  copies: ImageCopies,
+  copies: ReportedImageCopies,
   vacancies: readonly VacantSlot[],
-): Pausable<void> {
+): PausableComputation<void> {
   let open = vacancies.filter(({ service, view }) => view.open && !hasOneOffBegun(trial, service, view.slot));
   if (open.length === 0) return;
   const auctions: Auctions = { trial, copies, candidates: candidatesOf(trial) };

@@ -1,6 +1,6 @@
 /** Tells when a loss or a drain would stop most members of what may be a quorum (rule C46). */
 
-import { equivalentServices } from '../../auction/candidates/anti-affinity.ts';
+import { quorumPeerServices } from '../../auction/candidates/anti-affinity.ts';
 import { isDeployJob } from '../../auction/jobs/former-runs.ts';
 import { servingClaim } from '../../auction/slots/slots.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -9,13 +9,13 @@ import type { State } from '../../base/state.ts';
 import { isStopped } from '../../model/services/read.ts';
 
 /** `stranded`: the slots that no other host would take over, so that a drain stops them too. */
-export const serviceQuorumNotes = (
+export const quorumLossNotes = (
   today: State,
   lose: readonly HostId[],
   stranded: readonly Slot[] = [],
 ): string[] =>
   [...today.services.values()].flatMap((service) => {
-    const alike = equivalentServices(today, service);
+    const alike = quorumPeerServices(today, service);
     if (alike.length === 0 || alike.some(({ name }) => name < service.name)) return [];
     const members = [service, ...alike];
     const slots = members.flatMap((one) => (isStopped(one) || isDeployJob(today, one) ? [] : one.slots));

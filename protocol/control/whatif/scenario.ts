@@ -17,7 +17,7 @@ import { isOperator } from '../../model/objects/readers.ts';
 import { beginCommandWrites } from '../../model/services/write.ts';
 import { createLocalState } from '../../reconcile/containers/local.ts';
 import { copyTable, type Table } from '../../rows/records/table.ts';
-import { writeAtStamp } from '../../rows/records/write.ts';
+import { writeAtCommandStamp } from '../../rows/records/write.ts';
 import { copyState } from '../commands/copy-state.ts';
 
 export interface WhatIfScenario {
@@ -90,7 +90,7 @@ export function stateForScenario(snapshot: State, { lose, drain }: WhatIfScenari
   for (const host of drain) {
     const writer = stateAsHost(trial, host);
     beginCommandWrites(writer);
-    writeAtStamp(writer, 'node', host, 'availability', { value: 'drain' });
+    writeAtCommandStamp(writer, 'node', host, 'availability', { value: 'drain' });
   }
   return trial;
 }

@@ -1,7 +1,7 @@
 /** Tells what the standby copy of a task's data would do in a simulation. */
 
 import { whyNoFailover } from '../../auction/standby/fail-over.ts';
-import { LEASE_GRANT_MS } from '../../auction/standby/lease.ts';
+import { VOLUME_LEASE_GRANT_MS } from '../../auction/standby/lease.ts';
 import { volumeSetOf } from '../../auction/standby/sets.ts';
 import { splitSyncWarnings } from '../../auction/standby/together.ts';
 import { volumesWithStandbyRows } from '../../auction/standby/write.ts';
@@ -56,7 +56,7 @@ export function describeStandbyFailover(
     2 * liveHosts(trial).length > presentHosts(trial).length;
   return isAuto
     ? {
-        text: `${copy}, and failover would happen after ${formatInterval(Math.max(settings.afterMs, settings.isFenced ? LEASE_GRANT_MS : 0))}`,
+        text: `${copy}, and failover would happen after ${formatInterval(Math.max(settings.afterMs, settings.isFenced ? VOLUME_LEASE_GRANT_MS : 0))}`,
         isAuto: true,
       }
     : { text: `${copy}, and \`${failoverCommand(trial, volume)}\` would fail over to it` };

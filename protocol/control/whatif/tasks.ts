@@ -3,11 +3,11 @@
 import { pinningDatabase } from '../../auction/candidates/anonymous-home.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { claimStatus } from '../../auction/claims/status.ts';
-import { lastFailureText, reasonText } from '../../auction/claims/texts.ts';
-import { lastFailure } from '../../auction/placement/bid.ts';
-import { slotWaitsFor } from '../../auction/slots/dependencies.ts';
+import { lastFailureText, taskReasonText } from '../../auction/claims/texts.ts';
+import { lastSlotFailure } from '../../auction/placement/bid.ts';
+import { awaitedDependencyOfSlot } from '../../auction/slots/dependencies.ts';
 import { hasOneOffBegun, isRunningJob } from '../../auction/slots/one-off.ts';
-import { isWantedIn, updateFailures } from '../../auction/slots/rollout-rows.ts';
+import { isWantedGeneration, updateFailures } from '../../auction/slots/rollout-rows.ts';
 import { desiredSlots } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
 import type { WhatIfTask } from '../../base/contract/whatif.ts';
@@ -17,7 +17,7 @@ import type { State } from '../../base/state.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { hostName, isDrained, liveHosts } from '../../membership/verdict/view.ts';
 import { hasJobMode, isGlobal, type Service } from '../../model/services/read.ts';
-import { inheritedVolumes, isScratchPath } from '../../model/volumes/anonymous.ts';
+import { inheritedAnonymousVolumes, isScratchPath } from '../../model/volumes/anonymous.ts';
 import { homesOnOtherHosts } from '../../model/volumes/home.ts';
 import { whyDataLost } from '../../model/volumes/lost.ts';
 import type { StandbySyncTimes } from '../../model/volumes/standbys.ts';
@@ -104,10 +104,10 @@ function endingOf(trial: State, vacancy: VacantSlot, claim: ClaimEntry | undefin
         }
       : { outcome: 'no-host', why };
   }
-  const awaited = slotWaitsFor(trial, service, view.slot);
+  const awaited = awaitedDependencyOfSlot(trial, service, view.slot);
   return {
     outcome: 'waits',
-    why: awaited ? reasonText(trial, awaited) : 'waiting for a host that may resume it',
+    why: awaited ? taskReasonText(trial, awaited) : 'waiting for a host that may resume it',
   };
 }
 
@@ -127,10 +127,10 @@ function moveOf(
   claim: ClaimEntry | undefined,
   to: HostId,
 ): Ending {
-  const failed = isHealthy(claim?.body) ? undefined : lastFailure(trial, service, view.slot);
-  const isOld = claim !== undefined && !isWantedIn(trial, service, view.slot, claim.row.group);
+  const failed = isHealthy(claim?.body) ? undefined : lastSlotFailure(trial, service, view.slot);
+  const isOld = claim !== undefined && !isWantedGeneration(trial, service, view.slot, claim.row.group);
   const updateFault = isOld ? updateFailures(trial, service).why : null;
-  const left = inheritedVolumes(trial, view.slot).filter(
+  const left = inheritedAnonymousVolumes(trial, view.slot).filter(
     ({ host, path }) => host !== to && !isScratchPath(path),
   );
   const warnings = [

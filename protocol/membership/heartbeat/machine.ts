@@ -5,7 +5,7 @@
  * recorded datagram of a peer may be accepted once, until the peer sends its next one. The core's TCP probes
  * cover that.
  */
-import { type Millis, msUntilAlignedTick } from '../../base/time.ts';
+import { type Millis, msUntilNextPeriod } from '../../base/time.ts';
 import { type HeartbeatLink, type HeartbeatTime, syncLinksWithPeers } from './link.ts';
 import { receiveHeartbeat } from './receive.ts';
 import { sendHeartbeat } from './send.ts';
@@ -106,7 +106,7 @@ function tick(
     if (link.peer.beat && at.now >= link.beatAt) {
       sendHeartbeat(state, link, 'beat', input, effects);
       reportLoad(state, effects);
-      link.beatAt = at.now + msUntilAlignedTick(input.wall, state.tunables.heartbeatMs);
+      link.beatAt = at.now + msUntilNextPeriod(input.wall, state.tunables.heartbeatMs);
     }
     if (link.peer.watch) watch(state, link, input, at, effects);
   }

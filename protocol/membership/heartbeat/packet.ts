@@ -37,18 +37,18 @@ import type { Millis } from '../../base/time.ts';
 import type { HeartbeatDigest, PairMac } from './types.ts';
 
 export const MAX_HEARTBEAT_BYTES = 160;
-export const MAC_BYTES = 8;
+export const HEARTBEAT_TAG_BYTES = 8;
 const VERSION = 1;
 const PREFIX_LENGTH = 8;
 const RELAYS_OFFSET = 54;
 const RELAY_BYTES = 10;
-const MIN_PACKET_BYTES = RELAYS_OFFSET + MAC_BYTES;
+const MIN_PACKET_BYTES = RELAYS_OFFSET + HEARTBEAT_TAG_BYTES;
 const RELAY_AGE_UNIT_MS = 250;
 const MAX_U16 = 0xffff;
 const MAX_U32 = 0xffffffff;
 
 const TYPES = ['beat', 'feeler', 'answer'] as const;
-export type PacketType = (typeof TYPES)[number];
+export type HeartbeatPacketType = (typeof TYPES)[number];
 
 export interface RelayedLoad {
   /** hash32 of the host's id */
@@ -58,7 +58,7 @@ export interface RelayedLoad {
 }
 
 export interface HeartbeatPacket {
-  type: PacketType;
+  type: HeartbeatPacketType;
   /** `hostIdPrefix` of the sender */
   sender: string;
   epoch: number;
@@ -75,7 +75,7 @@ export interface HeartbeatPacket {
   relayed: RelayedLoad[];
 }
 
-export interface OpenedPacket {
+export interface UnverifiedHeartbeat {
   packet: HeartbeatPacket;
   body: Uint8Array;
   tag: Uint8Array;
@@ -95,18 +95,22 @@ const signed = new Uint8Array(MAX_HEARTBEAT_BYTES + 64);
 const signedView = new DataView(signed.buffer);
 
 /** Makes the datagram for one receiver. Returns undefined if there is no key for it. */
-export function sealPacket(packet: HeartbeatPacket, receiver: HostId, mac: PairMac): Uint8Array | undefined {
+export function encodeHeartbeat(
+  packet: HeartbeatPacket,
+  receiver: HostId,
+  mac: PairMac,
+): Uint8Array | undefined {
   const length = encodeBody(packet);
   const tag = mac(receiver, withReceiver(length, receiver));
   if (tag === undefined) return undefined;
-  const bytes = signed.slice(0, length + MAC_BYTES);
-  for (let i = 0; i < MAC_BYTES; i++) bytes[length + i] = tag[i] ?? 0;
+  const bytes = signed.slice(0, length + HEARTBEAT_TAG_BYTES);
+  for (let i = 0; i < HEARTBEAT_TAG_BYTES; i++) bytes[length + i] = tag[i] ?? 0;
   return bytes;
 }
 
 /** True if `sender` made the tag for `self`. Undefined if there is no key for that sender. */
-export function isAuthentic(
-  opened: OpenedPacket,
+export function isHeartbeatAuthentic(
+  opened: UnverifiedHeartbeat,
   sender: HostId,
   self: HostId,
   mac: PairMac,
@@ -115,7 +119,7 @@ export function isAuthentic(
   const expected = mac(sender, withReceiver(opened.body.length, self));
   if (expected === undefined) return undefined;
   let difference = 0;
-  for (let i = 0; i < MAC_BYTES; i++) difference |= (expected[i] ?? 0) ^ (opened.tag[i] ?? 0);
+  for (let i = 0; i < HEARTBEAT_TAG_BYTES; i++) difference |= (expected[i] ?? 0) ^ (opened.tag[i] ?? 0);
   return difference === 0;
 }
 
@@ -123,9 +127,9 @@ export function isAuthentic(
  * Reads untrusted bytes as a packet that is not authenticated yet. Returns undefined if they are malformed or
  * of an unknown version or type.
  */
-export function openPacket(bytes: Uint8Array): OpenedPacket | undefined {
+export function parseHeartbeat(bytes: Uint8Array): UnverifiedHeartbeat | undefined {
   if (bytes.length < MIN_PACKET_BYTES || bytes.length > MAX_HEARTBEAT_BYTES) return undefined;
-  const body = bytes.subarray(0, bytes.length - MAC_BYTES);
+  const body = bytes.subarray(0, bytes.length - HEARTBEAT_TAG_BYTES);
   const type = TYPES[body[1]! - 1];
   const relays = body[53]!;
   if (body[0] !== VERSION || type === undefined) return undefined;
@@ -167,7 +171,7 @@ function encodeBody(packet: HeartbeatPacket): number {
   return disksOffset + disks.length;
 }
 
-function decodeBody(bytes: Uint8Array, type: PacketType, relays: number): HeartbeatPacket {
+function decodeBody(bytes: Uint8Array, type: HeartbeatPacketType, relays: number): HeartbeatPacket {
   let sender = '';
   for (let i = 0; i < PREFIX_LENGTH; i++) sender += String.fromCharCode(bytes[2 + i]!);
   const echoDelay = uint16(bytes, 46);

@@ -1,7 +1,7 @@
 /** Makes and sends the heartbeat machine's datagrams. */
 import type { Millis } from '../../base/time.ts';
 import type { HeartbeatLink } from './link.ts';
-import { type HeartbeatPacket, hostIdPrefix, type PacketType, sealPacket } from './packet.ts';
+import { encodeHeartbeat, type HeartbeatPacket, type HeartbeatPacketType, hostIdPrefix } from './packet.ts';
 import { pickRelayedLoads } from './relay.ts';
 import type { HeartbeatState } from './state.ts';
 import type { HeartbeatEffect } from './types.ts';
@@ -16,7 +16,7 @@ const SENT_KEPT = 8;
 export function sendHeartbeat(
   state: HeartbeatState,
   link: HeartbeatLink,
-  type: PacketType,
+  type: HeartbeatPacketType,
   { now, wall }: { now: Millis; wall: Millis },
   effects: HeartbeatEffect[],
 ): void {
@@ -35,7 +35,7 @@ export function sendHeartbeat(
     echoDelayMs: link.last === undefined ? undefined : now - link.last.at,
     relayed: type === 'beat' ? pickRelayedLoads(state.links, link, now) : [],
   };
-  const bytes = sealPacket(packet, link.peer.host, state.mac);
+  const bytes = encodeHeartbeat(packet, link.peer.host, state.mac);
   if (bytes === undefined) return;
   state.counter = counter;
   state.counters.sent++;

@@ -3,7 +3,7 @@ import type { HostLoad } from '../../base/load.ts';
 import type { Millis } from '../../base/time.ts';
 import { createHeartbeatLinks, type HeartbeatLinks } from './link.ts';
 import type { HeartbeatTunables } from './timing.ts';
-import type { HeartbeatFeed, HeartbeatIdentity, HeartbeatInput, PairMac } from './types.ts';
+import type { HeartbeatFeedFromCore, HeartbeatIdentity, HeartbeatInput, PairMac } from './types.ts';
 
 /** Numbers of datagrams since this machine started. */
 export interface HeartbeatCounters {
@@ -31,7 +31,7 @@ export interface HeartbeatState {
    */
   counter: number;
   links: HeartbeatLinks;
-  feed: Omit<HeartbeatFeed, 'peers'>;
+  feed: Omit<HeartbeatFeedFromCore, 'peers'>;
   /** the own load in the last heartbeats */
   sentLoad: HostLoad | undefined;
   mainAgeMs: Millis;

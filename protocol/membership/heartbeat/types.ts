@@ -7,7 +7,7 @@ import type { Millis } from '../../base/time.ts';
 export type HeartbeatDigest = [high: number, low: number];
 
 /** The core sends this to the machine whenever it changes. */
-export interface HeartbeatFeed {
+export interface HeartbeatFeedFromCore {
   /** the list and its entries are immutable, so the machine skips entries that it has seen */
   peers: readonly HeartbeatPeer[];
   digest: HeartbeatDigest;
@@ -62,7 +62,7 @@ export interface HeartbeatIdentity {
 export const startCountAbove = (counted: number, given: number): number => Math.max(counted + 2, given);
 
 export type HeartbeatInput = { now: Millis; wall: Millis } & (
-  | { kind: 'feed'; feed: HeartbeatFeed }
+  | { kind: 'feed'; feed: HeartbeatFeedFromCore }
   | { kind: 'datagram'; bytes: Uint8Array; address: string; port: number }
   /** mainAgeMs: time since the main loop's last turn, which the worker reads from shared memory */
   | { kind: 'tick'; mainAgeMs: Millis }

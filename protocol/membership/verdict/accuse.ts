@@ -5,10 +5,10 @@
  */
 
 import type { HostId } from '../../base/identity.ts';
-import type { ProbeOutcome } from '../../base/input.ts';
+import type { TcpProbeOutcome } from '../../base/input.ts';
 import { emit, log, type State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
-import type { AlertBody } from '../../rows/records/alert.ts';
+import type { VoteBody } from '../../rows/records/alert.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { bodyByOrigin } from '../../rows/records/table.ts';
 import { writeRow } from '../../rows/records/write.ts';
@@ -195,7 +195,7 @@ function probeTimeoutMs(state: State, host: HostId, { isAnswered }: HostProbe): 
  * Handles the outcome of a TCP connect to a silent host. If the outcome may be chance, it probes once more;
  * otherwise it accuses the host accordingly (rule V10).
  */
-export function onHostProbed(state: State, host: HostId, outcome: ProbeOutcome): void {
+export function onHostProbed(state: State, host: HostId, outcome: TcpProbeOutcome): void {
   const peer = peerOf(state, host);
   const { hostProbe } = peer;
   if (!hostProbe) return;
@@ -220,7 +220,7 @@ function planNextProbe(
   host: HostId,
   peer: PeerState,
   hostProbe: HostProbe,
-  outcome: ProbeOutcome,
+  outcome: TcpProbeOutcome,
 ): void {
   hostProbe.refusals = outcome === 'refused' ? hostProbe.refusals + 1 : 0;
   hostProbe.nextProbeAt = state.now + hostProbe.pauseMs;
@@ -228,7 +228,7 @@ function planNextProbe(
   conclude(state, host, peer, outcome);
 }
 
-function conclude(state: State, host: HostId, peer: PeerState, outcome: ProbeOutcome): void {
+function conclude(state: State, host: HostId, peer: PeerState, outcome: TcpProbeOutcome): void {
   const { loneVerdictMs, confirmMs, heartbeatMs } = state.config.tunables;
   const stillHeard = peer.silentMs === 0 && peer.heardAt !== null;
   if (outcome === 'open') {
@@ -257,7 +257,7 @@ function conclude(state: State, host: HostId, peer: PeerState, outcome: ProbeOut
  * nobody hears it. Observers that start later know of the failure only from such accusations. Otherwise they
  * would wait for votes on endpoints that nobody probes any more.
  */
-function unreachableIfFailed(state: State, host: HostId, says: 'stalled' | 'agent-down'): AlertBody['says'] {
+function unreachableIfFailed(state: State, host: HostId, says: 'stalled' | 'agent-down'): VoteBody['says'] {
   const peer = peerOf(state, host);
   const hasFailed =
     hostState(state, host) === 'failed' || (peer.heardAt === null && isAccusedAsUnreachable(state, host));
@@ -271,7 +271,7 @@ const isAccusedAsUnreachable = (state: State, host: HostId): boolean =>
  * Writes an accusation or objection, unless the same one is held already. A host that has left and only waits
  * for its containers to stop writes none, since it could not take it back.
  */
-function writeAlert(state: State, host: HostId, says: AlertBody['says']): void {
+function writeAlert(state: State, host: HostId, says: VoteBody['says']): void {
   if (hostBody(state, state.self)?.left) return;
   const incarnation = hostBody(state, host)?.incarnation;
   if (incarnation === undefined) return;

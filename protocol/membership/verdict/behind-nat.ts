@@ -3,7 +3,7 @@
  * (rule T14).
  */
 
-import { PUBLIC_ADDRESS_LABEL, SITE_LABEL } from '../../base/formats/labels.ts';
+import { HOST_SITE_LABEL, PUBLIC_ADDRESS_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
@@ -30,7 +30,7 @@ export const isBehindNat = (state: State): boolean =>
   presentHosts(state).some((host) => reachabilityBetween(state, host, state.self) === 'tunnel');
 
 /** Returns the hosts of other sites with which this one can open no connection in either direction. */
-export function hostsOutOfReach(state: State, host: HostId): HostId[] {
+export function hostsCutOffByNat(state: State, host: HostId): HostId[] {
   if (!hasSites(state) || publicIpOf(state, host) !== undefined) return [];
   return hostsBehindNat(state).filter((other) => !isSameSite(state, host, other));
 }
@@ -43,7 +43,7 @@ export function suggestedNatSite(state: State): string {
 
 /** Returns why this host cannot join at its site, or null. */
 export function secondNatSiteError(state: State): string | null {
-  const others = hostsOutOfReach(state, state.self);
+  const others = hostsCutOffByNat(state, state.self);
   if (others[0] === undefined) return null;
   const site = siteOf(state, others[0]);
   const names = shortList(sortedNames(state, others));
@@ -60,7 +60,7 @@ export function unreachableHostAdvice(state: State, host: HostId): string {
   if (!hasPublicPeer) return `${ports}, since --site helps only if another host has a public address`;
   const removal = isAddressGiven ? ` --rm ${PUBLIC_ADDRESS_LABEL}` : '';
   if (siteOf(state, host) === '') {
-    const site = `${SITE_LABEL}=${suggestedNatSite(state)}`;
+    const site = `${HOST_SITE_LABEL}=${suggestedNatSite(state)}`;
     return `it is behind NAT or a firewall, and has joined without --site. Run \`${command} ${site}${removal}\`, or ${ports}`;
   }
   if (removal) return `its public address lets no connections in. Run \`${command}${removal}\`, or ${ports}`;

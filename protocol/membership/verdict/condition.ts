@@ -24,7 +24,7 @@ const EXHAUSTED_AFTER_MS = 10 * MINUTE_MS;
 const EXHAUSTED = 'no-memory';
 
 /** Returns the memory that a host of this size should keep available. */
-export const spareMemory = (memoryBytes: number): number =>
+export const spareMemoryTarget = (memoryBytes: number): number =>
   Math.min(MAX_SPARE_BYTES, (memoryBytes * SPARE_MILLE) / 1000);
 
 export const availableMemory = (memoryBytes: number, memoryMille: number): number =>
@@ -57,7 +57,7 @@ interface Sign {
 function signsIn(reading: LoadReading, memoryBytes: number): Record<Exclude<HostStrain, 'disk'>, Sign> {
   const { cpuMille, memoryMille, syncMs = 0, loopDelayMs = 0 } = reading;
   const available = availableMemory(memoryBytes, memoryMille);
-  const spare = spareMemory(memoryBytes);
+  const spare = spareMemoryTarget(memoryBytes);
   const delayMs = Math.max(syncMs, loopDelayMs);
   return {
     memory: { isBad: available < spare, isGood: available > 1.5 * spare, beginsAfterMs: MINUTE_MS },

@@ -32,7 +32,7 @@ import {
  * Pause between announcements while no host is missing. Hosts announce even then, to test that multicast
  * works.
  */
-export const ANNOUNCE_MS = 10 * 60_000;
+export const DISCOVERY_ANNOUNCE_MS = 10 * 60_000;
 /** Time that a host has after its start to connect to hosts that have not moved. */
 const FIRST_MS = 2_000;
 /**
@@ -51,7 +51,9 @@ export function seekMissingHosts(state: State): void {
   if (state.now - startedAt < FIRST_MS) return;
   const since = missingSince(state);
   const pauseMs =
-    since === null ? ANNOUNCE_MS : feelerIntervalMs(state.now - since) * Math.max(1, liveHosts(state).length);
+    since === null
+      ? DISCOVERY_ANNOUNCE_MS
+      : feelerIntervalMs(state.now - since) * Math.max(1, liveHosts(state).length);
   if (state.now - discovery.announcedAt < pauseMs) return;
   const isNeedless = since === null && discovery.heardSinceTurn.size >= ENOUGH_HEARD;
   discovery.announcedAt = state.now;
@@ -149,7 +151,7 @@ function readAnnouncement(state: State, announcement: Uint8Array): { host: HostI
  * Notes the address at which a missing host was reached, whatever its record says. Its heartbeats then go
  * there.
  */
-export function noteFoundAddress(state: State, host: HostId, at: SocketAddress): void {
+export function noteDiscoveredAddress(state: State, host: HostId, at: SocketAddress): void {
   const peer = state.membership.peers.get(host);
   if (!peer || !isMissing(state, host)) return;
   const known = hostAddressOf(state, host);
@@ -165,7 +167,12 @@ export function noteFoundAddress(state: State, host: HostId, at: SocketAddress):
 export function discoveryWarning(state: State): string | null {
   const { startedAt, discovery } = state.membership;
   const isAlone = knownHosts(state).length < 2;
-  if (isAlone || discovery.heardAny || state.config.hasSeeds || state.now - startedAt < 2 * ANNOUNCE_MS)
+  if (
+    isAlone ||
+    discovery.heardAny ||
+    state.config.hasSeeds ||
+    state.now - startedAt < 2 * DISCOVERY_ANNOUNCE_MS
+  )
     return null;
   return (
     'if all hosts get new addresses at the same time, this one will not find them again: no other host is on its local network ' +

@@ -8,7 +8,7 @@
 
 import { ipBlockOf } from '../../base/addresses/range.ts';
 import type { HostId, SocketAddress } from '../../base/identity.ts';
-import type { ProbeOutcome } from '../../base/input.ts';
+import type { TcpProbeOutcome } from '../../base/input.ts';
 import { isInSortedList } from '../../base/sorted-list.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
@@ -43,7 +43,7 @@ export function isEngineGone(state: State, host: HostId): boolean {
 export const lacksAgentOrEngine = (state: State, host: HostId): boolean =>
   isAgentDownOrStalled(state, host) || isEngineGone(state, host);
 
-export const tcpPort = (body: ClaimBody): number | undefined => {
+export const claimProbePort = (body: ClaimBody): number | undefined => {
   const open = body.ports.filter(({ protocol }) => protocol === 'tcp');
   return open.find(({ published }) => published > 0)?.published ?? open.find(({ entry }) => entry)?.entry;
 };
@@ -66,7 +66,7 @@ const isTriedByAddress = (
  * its own address is used.
  */
 function endpointAt({ network }: State, body: ClaimBody, host: SocketAddress): SocketAddress | undefined {
-  const port = tcpPort(body);
+  const port = claimProbePort(body);
   if (port === undefined)
     return isTriedByAddress(network, body) ? { address: body.address, port: DISCARD_PORT } : undefined;
   const shared = body.ports.find(({ entry, protocol }) => entry === port && protocol === 'tcp');
@@ -78,7 +78,7 @@ function endpointAt({ network }: State, body: ClaimBody, host: SocketAddress): S
 /** Published ports are not open between sites, so a container there is tried only at its own address. */
 function endpointAtOtherSite({ network }: State, body: ClaimBody): SocketAddress | undefined {
   if (!isTriedByAddress(network, body)) return undefined;
-  const port = tcpPort(body);
+  const port = claimProbePort(body);
   if (port === undefined) return { address: body.address, port: DISCARD_PORT };
   const open = body.ports.find((one) => one.protocol === 'tcp' && [one.published, one.entry].includes(port));
   return open && { address: body.address, port: open.target };
@@ -88,7 +88,7 @@ function endpointAtOtherSite({ network }: State, body: ClaimBody): SocketAddress
  * Connects to every published TCP port of the unattended hosts that this host observes, once a second. A host
  * without its engine probes itself too, since the last host of a mesh has no observers.
  */
-export function probeEndpoints(state: State): void {
+export function probeUnattendedEndpoints(state: State): void {
   if (state.now < state.membership.nextEndpointRoundAt) return;
   state.membership.nextEndpointRoundAt = state.now + state.config.tunables.endpointProbeMs;
   const { members, withoutVote } = membershipView(state);
@@ -116,11 +116,11 @@ function probeEndpointsOf(state: State, host: HostId): void {
 export const claimsOfHost = ({ table }: State, host: HostId): readonly RowEntry<ClaimBody>[] =>
   claimsOfOrigin(table, host);
 
-export function onEndpointProbed(state: State, host: HostId, claim: string, outcome: ProbeOutcome): void {
+export function onEndpointProbed(state: State, host: HostId, claim: string, outcome: TcpProbeOutcome): void {
   if (!lacksAgentOrEngine(state, host)) return;
   const probe = probeOf(endpointsOf(state, host), claim);
   const entry = claimsOfHost(state, host).find((one) => claimName(one) === claim);
-  const isByAddress = entry !== undefined && tcpPort(entry.body) === undefined;
+  const isByAddress = entry !== undefined && claimProbePort(entry.body) === undefined;
   const isAnswer = outcome === 'open' || (isByAddress && outcome === 'refused');
   if (isByAddress && isAnswer) probe.hasAnswered = true;
   // A container that has never answered may have a firewall of its own, so its silence proves nothing.
@@ -161,7 +161,7 @@ export function noteDeadEndpoints(state: State, host: HostId): void {
   }
   for (const entry of claimsOfHost(state, host)) {
     const name = claimName(entry);
-    const isDead = isAgreedDead(state, host, name, tcpPort(entry.body) !== undefined);
+    const isDead = isAgreedDead(state, host, name, claimProbePort(entry.body) !== undefined);
     const isReached = !isDead && isReportedReached(state, host, name);
     const { deadSince = null, isReached: wasReached = false } = endpoints.get(name) ?? {};
     if (isDead === (deadSince !== null) && isReached === wasReached) continue;

@@ -7,7 +7,7 @@ import type { HostId } from '../../base/identity.ts';
 import { type DiskFullness, fullestDisk, type HostLoad } from '../../base/load.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
-import { shorten } from '../../base/text/shorten.ts';
+import { elideMiddle } from '../../base/text/shorten.ts';
 import { type HostBody, MAX_DATA_DISKS, MAX_DISK_NAMES_LENGTH } from '../../rows/records/host.ts';
 import { isHeard } from './verdict.ts';
 import { hostBody, loadOf } from './view.ts';
@@ -43,7 +43,12 @@ export function fullDataDisksForRecord(
     const disk = fullestDisk([bytes, inodes], config.tunables);
     if (!disk || disk.usedMille < NEARLY_FULL_MILLE) return [];
     const isOfFiles = disk.usedMille > (fullestDisk([bytes], config.tunables)?.usedMille ?? 0);
-    return { ...disk, names: shorten(shortList(names, 3), MAX_DISK_NAMES_LENGTH), isOfFiles, isOfVolumes };
+    return {
+      ...disk,
+      names: elideMiddle(shortList(names, 3), MAX_DISK_NAMES_LENGTH),
+      isOfFiles,
+      isOfVolumes,
+    };
   });
   return full.length > 0
     ? full.sort((a, b) => b.usedMille - a.usedMille).slice(0, MAX_DATA_DISKS)

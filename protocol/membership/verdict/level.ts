@@ -5,7 +5,7 @@
 
 import type { Failure } from '../../base/contract/errors.ts';
 import { failure } from '../../base/failures/errors.ts';
-import { PREVIOUS_RELEASE } from '../../base/formats/releases.ts';
+import { PREVIOUS_SHOAL_RELEASE } from '../../base/formats/releases.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
@@ -86,7 +86,7 @@ export function refuseUntilUpgraded(state: State, since: Since, feature: string)
 
 function tooOldText(state: State, hosts: HostId[]): string {
   const verb = hosts.length > 1 ? 'run' : 'runs';
-  return `${listOf(state, hosts)} ${verb} a version before ${PREVIOUS_RELEASE}`;
+  return `${listOf(state, hosts)} ${verb} a version before ${PREVIOUS_SHOAL_RELEASE}`;
 }
 
 function upgradeAdvice(state: State, hosts: HostId[]): string {

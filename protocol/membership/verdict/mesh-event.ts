@@ -6,7 +6,7 @@
 import { EVENT_KINDS, type EventKind, type EventSubject } from '../../base/event-kinds.ts';
 import type { HostId } from '../../base/identity.ts';
 import { emit, type State } from '../../base/state.ts';
-import { type Hlc, hlcTick, hlcWall } from '../../base/time.ts';
+import { type Hlc, hlcWall, nextHlc } from '../../base/time.ts';
 import { agreedWall } from './clocks.ts';
 import { isBeyondClockSkew } from './past.ts';
 import { hostName } from './view.ts';
@@ -110,6 +110,6 @@ const isAhead = (state: State, stamp: Hlc): boolean =>
 /** Returns a stamp from a separate clock, so that events do not change the stamps of operators' writes. */
 function nextStamp(state: State): Hlc {
   const earlier = [state.lastEvent, state.meta.hlc].filter((stamp) => !isAhead(state, stamp));
-  state.lastEvent = hlcTick(Math.max(0, ...earlier), state.wall);
+  state.lastEvent = nextHlc(Math.max(0, ...earlier), state.wall);
   return state.lastEvent;
 }

@@ -36,7 +36,7 @@ export function discountOwnStall(state: State, now: Millis): void {
   }
 }
 
-export function onHeartbeat(state: State, report: HeartbeatReport): void {
+export function onHeartbeatReport(state: State, report: HeartbeatReport): void {
   switch (report.report) {
     case 'heard':
       return onHeardReport(state, report);

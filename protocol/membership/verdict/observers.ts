@@ -5,7 +5,7 @@
 import type { HostId } from '../../base/identity.ts';
 import { isInSortedList } from '../../base/sorted-list.ts';
 import type { State } from '../../base/state.ts';
-import { possibleSubjects, ringObservers } from './rings.ts';
+import { possiblyObservedHosts, ringObservers } from './rings.ts';
 import type { MembershipView } from './state.ts';
 import { membershipView } from './view.ts';
 
@@ -44,9 +44,10 @@ export function neighboursOf(state: State): { observed: readonly HostId[]; obser
   const { self } = state;
   const view = membershipView(state);
   const k = state.config.tunables.observers;
-  const near = possibleSubjects(view.rings, self, k, isMemberIn(view));
+  const near = possiblyObservedHosts(view.rings, self, k, isMemberIn(view));
   // Additional observers skip the hosts without a vote, and so reach further.
-  const further = view.withoutVote.size === 0 ? [] : possibleSubjects(view.rings, self, k, isVoterIn(view));
+  const further =
+    view.withoutVote.size === 0 ? [] : possiblyObservedHosts(view.rings, self, k, isVoterIn(view));
   const observed = [...new Set([...near, ...further, ...view.withoutVote])].filter(
     (member) => member !== self && currentObservers(state, member).includes(self),
   );

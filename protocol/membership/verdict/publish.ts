@@ -10,7 +10,7 @@ import { type SortedListKind, updateSorted } from '../../base/sorted-list.ts';
 import { emit, type State } from '../../base/state.ts';
 import { sameBytes } from '../../base/wire/same.ts';
 import { isSameDigest, type TableDigest } from '../../rows/records/table.ts';
-import type { HeartbeatFeed, HeartbeatPeer } from '../heartbeat/types.ts';
+import type { HeartbeatFeedFromCore, HeartbeatPeer } from '../heartbeat/types.ts';
 import { observesHost } from './accuse.ts';
 import { releaseLevelOf } from './level.ts';
 import { neighboursOf } from './observers.ts';
@@ -133,7 +133,7 @@ function publishFeed(state: State): void {
 }
 
 const isSameFeed = (
-  published: HeartbeatFeed,
+  published: HeartbeatFeedFromCore,
   digest: TableDigest,
   incarnation: number,
   load: HostLoad,

@@ -1,6 +1,6 @@
 /** Decides how one host reaches another (rule V32). */
 
-import { addressIn } from '../../base/addresses/range.ts';
+import { addressInBlock } from '../../base/addresses/range.ts';
 import { PUBLIC_ADDRESS_LABEL } from '../../base/formats/labels.ts';
 import { isPublicIpv4, readPublicAddresses } from '../../base/formats/public-address.ts';
 import type { HostId, SocketAddress } from '../../base/identity.ts';
@@ -61,5 +61,5 @@ const isOnOwnNetwork = (state: State, host: HostId, { address }: SocketAddress):
 /** Returns the host's address inside WireGuard (rule X1). */
 function endOf({ table }: State, host: HostId): string | undefined {
   const lease = bodyByOrigin(table, 'lease', host, 'block');
-  return lease?.settled ? addressIn(lease.block, 0) : undefined;
+  return lease?.settled ? addressInBlock(lease.block, 0) : undefined;
 }

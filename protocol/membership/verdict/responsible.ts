@@ -18,7 +18,7 @@ interface Choice {
  *
  * Hosts of other versions compute the same, so neither this formula nor the key of a duty may ever change.
  */
-export function responsibleFor(
+export function rendezvousHostFor(
   key: string | null,
   able: readonly HostId[],
   { isPreferred, turn = 0 }: Choice = {},

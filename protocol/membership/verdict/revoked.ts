@@ -7,7 +7,7 @@ import { encode } from '../../base/wire/codec.ts';
 import type { RowEntry } from '../../rows/records/kind.ts';
 import { certificateChain } from '../../rows/records/member.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
-import { type KeyRevocationBody, REVOCATION_HASH_BYTES } from '../../rows/records/revocation.ts';
+import { KEEP_LIST_HASH_BYTES, type KeyRevocationBody } from '../../rows/records/revocation.ts';
 import { type Row, rowKey } from '../../rows/records/row.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { decodeChain, type MeshCertificate } from '../../rows/trust/certificate.ts';
@@ -38,8 +38,8 @@ export function revocationKeepList({ table }: State, host: HostId): Kept | undef
 function unite(entries: readonly RowEntry<KeyRevocationBody>[]): Kept {
   const hashes = new Set<string>();
   for (const { body } of entries)
-    for (let at = 0; at < body.kept.length; at += REVOCATION_HASH_BYTES)
-      hashes.add(toBase64url(body.kept.subarray(at, at + REVOCATION_HASH_BYTES)));
+    for (let at = 0; at < body.kept.length; at += KEEP_LIST_HASH_BYTES)
+      hashes.add(toBase64url(body.kept.subarray(at, at + KEEP_LIST_HASH_BYTES)));
   const lists = Map.groupBy(entries, ({ row, body }) => `${row.group.split('.')[0]} ${body.pieces}`);
   const isComplete = [...lists.values()].some(
     (list) => new Set(list.map(({ row }) => row.group)).size === list[0]?.body.pieces,
@@ -48,7 +48,7 @@ function unite(entries: readonly RowEntry<KeyRevocationBody>[]): Kept {
 }
 
 const hashOf = ({ crypto }: State, value: unknown): Uint8Array =>
-  crypto.hash(encode(value)).subarray(0, REVOCATION_HASH_BYTES);
+  crypto.hash(encode(value)).subarray(0, KEEP_LIST_HASH_BYTES);
 
 /**
  * Identifies one version of a row in a keep list. A part of the signature would not do, since the key's
@@ -124,7 +124,7 @@ export const isRevoked = (state: State, host: HostId): boolean =>
  * True if the verified chain of a host or invite proves nothing any more. While the list of a removed inviter
  * is missing, only the hosts that are members here stay.
  */
-export function restsOnRevoked(state: State, chain: readonly MeshCertificate[]): boolean {
+export function isChainVoid(state: State, chain: readonly MeshCertificate[]): boolean {
   const first = chain.find(({ kind }) => kind === 'host');
   if (first && isRemoved(state, keyId(first.subject, state.crypto.hash))) return true;
   return chainStepsIn(state, chain).some((step) =>

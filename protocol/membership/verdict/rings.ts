@@ -58,7 +58,12 @@ export function ringObservers(rings: Rings, subject: HostId, k: number, isMember
  * are skipped, so the observer is at most r + 1 places before it. One more place covers two hosts with the
  * same hash.
  */
-export function possibleSubjects(rings: Rings, observer: HostId, k: number, isMember: IsMember): HostId[] {
+export function possiblyObservedHosts(
+  rings: Rings,
+  observer: HostId,
+  k: number,
+  isMember: IsMember,
+): HostId[] {
   const found = new Set<HostId>();
   for (let ring = 0; ring < k; ring++)
     for (const host of nearest(rings, ring, observer, 1, ring + 2, isMember)) found.add(host);

@@ -43,7 +43,7 @@ export function publishHost(state: State): void {
   if (!sameValue(held, body)) writeRow(state, 'host', state.self, 'self', body);
 }
 
-export function publishDisk(state: State): void {
+export function publishFullDisks(state: State): void {
   const held = hostBody(state, state.self);
   const isSame =
     sameValue(fullDiskForRecord(state), held?.fullDisk) &&

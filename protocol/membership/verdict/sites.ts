@@ -3,7 +3,7 @@
  * site.
  */
 
-import { SITE_LABEL } from '../../base/formats/labels.ts';
+import { HOST_SITE_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { confirmedLabels } from './confirmed.ts';
@@ -18,7 +18,7 @@ export const siteOf = (state: State, host: HostId): string => membershipView(sta
  */
 export function confirmedSiteOf(state: State, host: HostId): string {
   const site = siteOf(state, host);
-  return site !== '' && confirmedLabels(state, host)[SITE_LABEL] === site ? site : '';
+  return site !== '' && confirmedLabels(state, host)[HOST_SITE_LABEL] === site ? site : '';
 }
 
 /** True if any host that has not left has a site label. */

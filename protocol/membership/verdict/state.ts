@@ -10,9 +10,9 @@ import type { HostLoad } from '../../base/load.ts';
 import type { Millis } from '../../base/time.ts';
 import type { HostBody } from '../../rows/records/host.ts';
 import type { Availability } from '../../rows/records/node.ts';
-import type { HeartbeatFeed, HeartbeatPeer } from '../heartbeat/types.ts';
+import type { HeartbeatFeedFromCore, HeartbeatPeer } from '../heartbeat/types.ts';
 import { createDuplicateKeyState, type DuplicateKeyState } from './duplicate-key.ts';
-import type { ProbeTarget } from './probe.ts';
+import type { TcpProbeSubject } from './probe.ts';
 import { createRings, type Rings } from './rings.ts';
 
 /** Value of `opensAt` after the grace. The slots then stay open, whichever hosts fail later. */
@@ -130,7 +130,7 @@ interface Published {
   peers: readonly HeartbeatPeer[];
   /** hosts among `peers` that get datagrams or are watched */
   active: readonly HostId[];
-  feed: HeartbeatFeed | null;
+  feed: HeartbeatFeedFromCore | null;
 }
 
 const NO_VIEW: MembershipView = {
@@ -200,7 +200,7 @@ export interface MembershipState {
   /** the latest `lastStartAt` of all peers */
   lastStartAt: Millis;
   /** probes under way, and what each is about */
-  probes: Map<number, ProbeTarget>;
+  probes: Map<number, TcpProbeSubject>;
   nextProbe: number;
   nextEndpointRoundAt: Millis;
   /** hosts whose agents have lost their engine, and when this host first saw that */

@@ -3,7 +3,7 @@
  */
 
 import type { HostState } from '../../base/contract/api.ts';
-import { CONFIRMED_ATTR_PREFIX, SITE_LABEL } from '../../base/formats/labels.ts';
+import { CONFIRMED_ATTR_PREFIX, HOST_SITE_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { HostLoad } from '../../base/load.ts';
 import { ID_LIST_KIND, isInSortedList, updateSorted } from '../../base/sorted-list.ts';
@@ -148,8 +148,8 @@ function readSite(state: State, host: HostId): string {
   const body = hostBody(state, host);
   // A host that is leaving keeps its own site, since it must still reach the others.
   if (!body || (body.left && host !== state.self) || isRemovedHost(state.table, host)) return '';
-  const set = latestEntry(state.table, 'node', host, labelGroup(SITE_LABEL));
-  return (set ? set.body.value : body.labels[SITE_LABEL]) ?? '';
+  const set = latestEntry(state.table, 'node', host, labelGroup(HOST_SITE_LABEL));
+  return (set ? set.body.value : body.labels[HOST_SITE_LABEL]) ?? '';
 }
 
 /**

@@ -36,7 +36,7 @@ const shape = object({
 });
 export type LastImageCheck = ReturnType<typeof shape>;
 
-export const IMAGE_CHECK_DUTY = { type: 'image-check', shape };
+export const IMAGE_CHECK_MEMORY = { type: 'image-check', shape };
 
 /**
  * Returns the duty subject for a tag. The name is cut and hashed, since that of an image may be too long for
@@ -48,4 +48,4 @@ export const imageCheckSubject = (tag: string): { name: string; id: string } => 
 });
 
 export const readImageCheck = ({ table }: State, tag: string) =>
-  readDuty(table, IMAGE_CHECK_DUTY, imageCheckSubject(tag));
+  readDuty(table, IMAGE_CHECK_MEMORY, imageCheckSubject(tag));

@@ -3,7 +3,7 @@ import type { AutoUpdateSettings } from '../../base/contract/auto-update.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { AUTO_UPDATE_OFF, readAutoUpdateLabel } from '../../base/formats/auto-update.ts';
 import { httpCheckOf } from '../../base/formats/check.ts';
-import { familiarImage, isImageId, withoutDigest } from '../../base/formats/image-name.ts';
+import { familiarImageName, isImageId, withoutDigest } from '../../base/formats/image-name.ts';
 import { AUTO_UPDATE_LABEL, PULL_POLICY_LABEL } from '../../base/formats/labels.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
@@ -28,7 +28,7 @@ export interface AutoUpdateSet<T extends Specified = Service>
 }
 
 export const serviceImage = ({ spec }: Specified): string => spec.TaskTemplate.ContainerSpec.Image;
-const tagOf = (service: Specified): string => familiarImage(withoutDigest(serviceImage(service)));
+const tagOf = (service: Specified): string => familiarImageName(withoutDigest(serviceImage(service)));
 const labelOf = ({ spec }: Specified): string | undefined => spec.Labels?.[AUTO_UPDATE_LABEL];
 const stackOf = ({ spec }: Specified): string | null => spec.Labels?.[STACK_LABEL] ?? null;
 const mayFollow = (service: Specified): boolean => labelOf(service) !== AUTO_UPDATE_OFF && !isOneOff(service);
@@ -39,7 +39,7 @@ export const asksForAutoUpdates = (service: Specified): boolean =>
 const settingsOf = (service: Specified): AutoUpdateSettings | null =>
   readAutoUpdateLabel(labelOf(service) ?? '');
 
-export function groupUpdateSets<T extends Specified>(services: readonly T[]): AutoUpdateSet<T>[] {
+export function groupAutoUpdateSets<T extends Specified>(services: readonly T[]): AutoUpdateSet<T>[] {
   if (!services.some(asksForAutoUpdates)) return [];
   const keyOf = (one: T): string => `${stackOf(one) ?? `/${one.spec.Name}`} ${tagOf(one)}`;
   const sorted = services.filter(mayFollow).sort((a, b) => (a.spec.Name < b.spec.Name ? -1 : 1));
@@ -54,7 +54,7 @@ export function groupUpdateSets<T extends Specified>(services: readonly T[]): Au
 }
 
 export const autoUpdateSets = ({ services }: State): AutoUpdateSet[] =>
-  groupUpdateSets([...services.values()]);
+  groupAutoUpdateSets([...services.values()]);
 
 /**
  * True for the job modes, and for a service that another member waits for to complete, such as a migration.
@@ -72,7 +72,7 @@ function hasHealthCheck({ spec }: Specified): boolean {
  * Returns one line on a member that must not be updated automatically, and on how to fix that; null if there
  * is none.
  */
-export function updateSetFault({ members }: AutoUpdateSet<Specified>): string | null {
+export function autoUpdateSetFault({ members }: AutoUpdateSet<Specified>): string | null {
   const isChecked = members.some(hasHealthCheck);
   for (const member of members) {
     const isUnchecked = asksForAutoUpdates(member) && !hasHealthCheck(member);
@@ -97,10 +97,11 @@ function imageFault(member: Specified): string | null {
     return 'its image is built and not in a registry: push it, and remove `build`';
   if (member.spec.Labels?.[PULL_POLICY_LABEL] === 'never')
     return 'hosts never pull its image: remove `pull_policy: never`';
-  return tagOf(member).includes('@') || isImageId(tagOf(member)) ? PINNED_IMAGE_FAULT : null;
+  return tagOf(member).includes('@') || isImageId(tagOf(member)) ? AUTO_UPDATE_PINNED_FAULT : null;
 }
 
-export const PINNED_IMAGE_FAULT = 'its image is pinned to a digest, which never changes: use only a tag';
+export const AUTO_UPDATE_PINNED_FAULT =
+  'its image is pinned to a digest, which never changes: use only a tag';
 
 const dataFault = (member: Specified): string | null =>
   writesData(member) && !settingsOf(member)?.withVolumes

@@ -5,7 +5,7 @@ import type { AlertTarget } from '../../base/contract/notify.ts';
 import type { State } from '../../base/state.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import { removedHosts } from '../../rows/records/merge.ts';
-import { newestVersion } from './files/versions.ts';
+import { newestFileVersion } from './files/versions.ts';
 import { removedKeyHolders } from './keys.ts';
 import { loadObjects } from './store.ts';
 import type { ObjectType } from './type.ts';
@@ -13,7 +13,7 @@ import { alertTargetType } from './types/target.ts';
 
 /** True if a removed host has the key of the newest version. */
 export function isExposedToRemoved(state: State, kind: FileKind, name: string): boolean {
-  const id = removedHosts(state.table).size > 0 ? newestVersion(state.table, kind, name)?.id : undefined;
+  const id = removedHosts(state.table).size > 0 ? newestFileVersion(state.table, kind, name)?.id : undefined;
   return id !== undefined && removedKeyHolders(state, id).length > 0;
 }
 

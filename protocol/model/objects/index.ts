@@ -12,23 +12,23 @@ import { certificateType } from './types/certificate.ts';
 import { acmeThumbprintType } from './types/challenge.ts';
 import { configType } from './types/config.ts';
 import { dataRewindsType } from './types/data-returns.ts';
-import { publicZoneType, zoneCheckRequestType } from './types/dns-zone.ts';
+import { publicZoneType, zoneRereadRequestType } from './types/dns-zone.ts';
 import { domainSettingsType } from './types/domain-settings.ts';
 import { drillResultType } from './types/drill-result.ts';
 import { encryptionType } from './types/encryption.ts';
 import { failoverType } from './types/failover.ts';
-import { inviteListType, removedInviteType } from './types/invite.ts';
+import { inviteListType, revokedInviteType } from './types/invite.ts';
 import { registryLoginType } from './types/login.ts';
-import { backupHoldType, meshBackupKeyType, meshBackupType } from './types/mesh-backup.ts';
+import { backupPausesType, meshBackupKeyType, meshBackupType } from './types/mesh-backup.ts';
 import { swarmSettingType } from './types/mesh-setting.ts';
 import { muteType } from './types/mute.ts';
 import { networkType } from './types/network.ts';
 import { acmeOrderType } from './types/order.ts';
 import { secretType } from './types/secret.ts';
 import { stackDeploysType } from './types/stack-deploys.ts';
-import { stackFileType } from './types/stack-file.ts';
+import { composeFileType } from './types/stack-file.ts';
 import { stackGrantsType } from './types/stack-grants.ts';
-import { createdVolumesType } from './types/stack-volumes.ts';
+import { stackVolumesAndExpiryType } from './types/stack-volumes.ts';
 import { alertTargetType } from './types/target.ts';
 import { meshUserType, removedUserType } from './types/user.ts';
 
@@ -49,7 +49,7 @@ export const OBJECT_TYPES: ObjectType[] = [
   ...Object.values(FILES_API_TYPES),
   encryptionType,
   inviteListType,
-  removedInviteType,
+  revokedInviteType,
   swarmSettingType,
   networkType,
   alertTargetType,
@@ -57,7 +57,7 @@ export const OBJECT_TYPES: ObjectType[] = [
   muteType,
   backupRequestType,
   backedUpReleasesType,
-  backupHoldType,
+  backupPausesType,
   meshBackupType,
   meshBackupKeyType,
   drillResultType,
@@ -65,15 +65,15 @@ export const OBJECT_TYPES: ObjectType[] = [
   dataRewindsType,
   abandonedCopyType,
   stackDeploysType,
-  stackFileType,
+  composeFileType,
   publicZoneType,
-  zoneCheckRequestType,
+  zoneRereadRequestType,
   accessRuleType,
   domainRuleType,
   publishedConsoleType,
   meshUserType,
   removedUserType,
-  createdVolumesType,
+  stackVolumesAndExpiryType,
   stackGrantsType,
 ];
 

@@ -15,7 +15,7 @@ import { isRemovedHost } from '../../rows/records/merge.ts';
 import { OBJECT_KEYS_GROUP } from '../../rows/records/object.ts';
 import type { ServiceBody } from '../../rows/records/service.ts';
 import { entriesOf } from '../../rows/records/table.ts';
-import { writeAtStamp } from '../../rows/records/write.ts';
+import { writeAtCommandStamp } from '../../rows/records/write.ts';
 
 /** A row fits the keys of this many hosts. */
 const MAX_HOSTS = 600;
@@ -93,7 +93,7 @@ export function writeObjectKeys(
   // Write only a change. No key can be encrypted for a host whose certificate has an invalid X25519 key, so
   // the row would otherwise be written again and again.
   if (!sameValue(boxes, own))
-    writeAtStamp(state, 'service', id, OBJECT_KEYS_GROUP, { writes: 1, value: boxes });
+    writeAtCommandStamp(state, 'service', id, OBJECT_KEYS_GROUP, { writes: 1, value: boxes });
 }
 
 /**

@@ -7,8 +7,8 @@ import { shellQuote } from '../../base/text/shell-word.ts';
 import { isOperator } from './readers.ts';
 import { loadObject } from './store.ts';
 import {
-  type BackupHold,
-  backupHoldType,
+  type BackupPauseForRestore,
+  backupPausesType,
   MESH_BACKUP_OBJECT_NAME,
   meshBackupKeyType,
   meshBackupType,
@@ -26,21 +26,23 @@ export function isMeshBackupPassword(state: State, password: string): boolean {
  * False if the host is a worker and the repository is the mesh's. That is also recognized by the password,
  * since an address can be written in several ways.
  */
-export function mayOpenRepository(state: State, { to, password }: ResticRepo, host: HostId): boolean {
+export function mayHostOpenBackupRepo(state: State, { to, password }: ResticRepo, host: HostId): boolean {
   const own = meshBackupOf(state);
   const isOwnAddress = own !== null && normalizeRepository(own.to) === normalizeRepository(to);
   return isOperator(state, host) || !(isOwnAddress || isMeshBackupPassword(state, password));
 }
 
-export const backupHoldsOf = (state: State): BackupHold[] =>
-  loadObject(state, backupHoldType, MESH_BACKUP_OBJECT_NAME) ?? [];
+export const backupPausesOf = (state: State): BackupPauseForRestore[] =>
+  loadObject(state, backupPausesType, MESH_BACKUP_OBJECT_NAME) ?? [];
 
-export const isHoldFromRepo = ({ addresses: [first = ''] }: BackupHold, from: string): boolean =>
-  normalizeRepository(first) === normalizeRepository(from);
+export const isRestoreFromRepo = (
+  { addresses: [first = ''] }: BackupPauseForRestore,
+  from: string,
+): boolean => normalizeRepository(first) === normalizeRepository(from);
 
 /** Returns why nothing may be written at an address, or null. */
 export function whyBackupsPaused(state: State, to: string): string | null {
-  const hold = backupHoldsOf(state).find(({ addresses }) =>
+  const hold = backupPausesOf(state).find(({ addresses }) =>
     addresses.some((one) => normalizeRepository(one) === normalizeRepository(to)),
   );
   if (!hold) return null;

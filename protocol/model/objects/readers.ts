@@ -4,11 +4,11 @@ import { storedFileTitle } from '../../base/formats/files.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { isTooOld } from '../../membership/verdict/level.ts';
-import { responsibleFor } from '../../membership/verdict/responsible.ts';
+import { rendezvousHostFor } from '../../membership/verdict/responsible.ts';
 import { hostState, knownHosts, presentHosts } from '../../membership/verdict/view.ts';
 import { OBJECT_GROUP } from '../../rows/records/object.ts';
 import { fileUses } from '../files/uses.ts';
-import { confirmAdvice, unconfirmedConstraints } from '../services/constraints/confirmed.ts';
+import { confirmWorkerAdvice, unconfirmedConstraints } from '../services/constraints/confirmed.ts';
 import type { Service } from '../services/read.ts';
 import { beginCommandWrites } from '../services/write.ts';
 import { allFileVersions, readFileVersion } from './files/versions.ts';
@@ -17,7 +17,7 @@ import { objectHeadersOf } from './headers.ts';
 import { FILES_API_TYPES, OBJECT_TYPES } from './index.ts';
 import { hasObjectKey, openObjectKey, writeObjectKeys } from './keys.ts';
 import type { ObjectType } from './type.ts';
-import { stackFileType } from './types/stack-file.ts';
+import { composeFileType } from './types/stack-file.ts';
 
 /** Each host has a turn of this length to pass on the keys of a new type. */
 const TURN_MS = 2_000;
@@ -44,14 +44,14 @@ export function secretsReadableBy(state: State, host: HostId): string[] {
     ...allFileVersions(state.table).map((version) => ({ id: version.id, title: storedFileTitle(version) })),
     // Leave out compose files: every host has their variables anyway, in the specifications.
     ...sealedObjects(state)
-      .filter(({ type }) => type !== stackFileType)
+      .filter(({ type }) => type !== composeFileType)
       .map(({ id, type, name }) => ({ id, title: `the ${type.type} ${name}` })),
   ];
   return [...new Set(all.flatMap(({ id, title }) => (hasObjectKey(state, id, host) ? title : [])))].sort();
 }
 
 /** Returns why this host cannot have the files of a service, or null. */
-export function whyFilesUnreadable(
+export function whyFileUsesUnreadable(
   state: State,
   { spec, constraints }: Service,
   host: HostId,
@@ -62,7 +62,7 @@ export function whyFilesUnreadable(
     if (kind !== 'secret' || hasObjectKey(state, id, host)) continue;
     const missing = isOperator(state, host) ? null : unconfirmedConstraints(state, host, constraints);
     return missing?.length
-      ? `it is a worker and may not read secret ${name}, since ${confirmAdvice(state, host, missing)}`
+      ? `it is a worker and may not read secret ${name}, since ${confirmWorkerAdvice(state, host, missing)}`
       : `it has not received the key to decrypt secret ${name} yet`;
   }
   return null;
@@ -107,5 +107,5 @@ export function maintainerOf(
   const able = knownHosts(state)
     .filter((host) => hostState(state, host) === 'alive' && isOperator(state, host))
     .filter((host) => !isTooOld(state, host) && isAble(host));
-  return responsibleFor(duty, able);
+  return rendezvousHostFor(duty, able);
 }

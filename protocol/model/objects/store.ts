@@ -11,7 +11,7 @@ import { ShapeError } from '../../base/wire/shape.ts';
 import type { Row } from '../../rows/records/row.ts';
 import { documentStorageFormat, fileStorageFormat } from './formats/file.ts';
 import type { ObjectHeader, StorageFormat } from './formats/format.ts';
-import { labelStorageFormat } from './formats/label.ts';
+import { meshSettingStorageFormat } from './formats/label.ts';
 import { networkStorageFormat } from './formats/network.ts';
 import { objectStorageFormat } from './formats/object.ts';
 import type { ObjectType } from './type.ts';
@@ -20,7 +20,7 @@ const OLDER = {
   file: fileStorageFormat,
   document: documentStorageFormat,
   network: networkStorageFormat,
-  label: labelStorageFormat,
+  label: meshSettingStorageFormat,
 };
 
 const formatOf = ({ format }: ObjectType): StorageFormat => (format ? OLDER[format] : objectStorageFormat);

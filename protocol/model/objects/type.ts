@@ -3,7 +3,7 @@
  * objects.
  */
 
-import { FILE_NAME_PATTERN } from '../../base/formats/files.ts';
+import { STORED_FILE_NAME_PATTERN } from '../../base/formats/files.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import type { Validator } from '../../base/wire/shape.ts';
@@ -44,7 +44,7 @@ interface Names {
 }
 
 export const PLAIN_NAME_RULE: Names = {
-  pattern: FILE_NAME_PATTERN,
+  pattern: STORED_FILE_NAME_PATTERN,
   advice: "use letters, digits, '_', '.' and '-', at most 100",
 };
 

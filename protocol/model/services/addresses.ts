@@ -3,7 +3,7 @@
  * (rule L3).
  */
 import type { IpBlock } from '../../base/addresses/range.ts';
-import { isServiceBlock } from '../../base/addresses/service-block.ts';
+import { isServiceIpBlock } from '../../base/addresses/service-block.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { latestEntry, type Table } from '../../rows/records/table.ts';
 import { hasNetworkMode } from './options/network-mode.ts';
@@ -16,9 +16,9 @@ import { isJobModeOrOneOff } from './parts.ts';
 export const VIP_BLOCK_GROUP = 'Addresses';
 
 /** Null: an older version has created the service, and no deploy has asked for addresses since (rule L4). */
-export function storedServiceBlock(table: Table, id: string): IpBlock | null {
+export function storedVipBlock(table: Table, id: string): IpBlock | null {
   const block = latestEntry(table, 'service', id, VIP_BLOCK_GROUP)?.body.value;
-  return isServiceBlock(block) ? block : null;
+  return isServiceIpBlock(block) ? block : null;
 }
 
 /** False for jobs and commands of `shoal run`, which end, and for containers outside the overlay network. */

@@ -9,11 +9,11 @@ import type { Generation } from '../../rows/records/generation.ts';
 import { latestEntry, type Table } from '../../rows/records/table.ts';
 
 // Hosts of all versions report no events for groups that begin with `Former.`.
-export const AUTO_RELEASE_GROUP = 'Former.auto';
+export const AUTO_UPDATE_GROUP = 'Former.auto';
 /** the generation at which an operator has ended the service's automatic updates */
-export const AUTO_ENDED_GROUP = 'Former.auto-ended';
+export const AUTO_UPDATE_ENDED_GROUP = 'Former.auto-ended';
 /** the digests that a service had refused at the time of the backup from which it was restored */
-export const AUTO_REFUSED_GROUP = 'Former.auto-refused';
+export const REFUSED_DIGESTS_GROUP = 'Former.auto-refused';
 
 export const MAX_TRIED_DIGESTS = 10;
 export const MAX_REFUSED_DIGESTS = 30;
@@ -25,25 +25,25 @@ const shape = object({
   /** the digests of this and of earlier automatic updates, the latest first */
   tried: list(text(140), MAX_TRIED_DIGESTS),
 });
-export type AutoReleaseValue = ReturnType<typeof shape>;
+export type AutoUpdateValue = ReturnType<typeof shape>;
 
-export interface AutoRelease extends AutoReleaseValue {
+export interface AutoUpdateRecord extends AutoUpdateValue {
   stamp: Hlc;
 }
 
 /** Returns the last automatic update of a service, even if an operator has changed the service since. */
-export function autoReleaseOf(table: Table, id: string): AutoRelease | undefined {
-  const entry = latestEntry(table, 'service', id, AUTO_RELEASE_GROUP);
-  const value = entry && readIfValid(shape, entry.body.value, AUTO_RELEASE_GROUP);
+export function lastAutoUpdateOf(table: Table, id: string): AutoUpdateRecord | undefined {
+  const entry = latestEntry(table, 'service', id, AUTO_UPDATE_GROUP);
+  const value = entry && readIfValid(shape, entry.body.value, AUTO_UPDATE_GROUP);
   return value && { ...value, stamp: entry.row.hlc };
 }
 
-export const isSameAutoRelease = (a: AutoRelease | undefined, b: AutoRelease | undefined): boolean =>
+export const isSameAutoUpdate = (a: AutoUpdateRecord | undefined, b: AutoUpdateRecord | undefined): boolean =>
   a !== undefined && a.image === b?.image && a.at === b.at;
 
 /** Returns when the change of a service with this stamp was made. */
 export function serviceChangedAt(table: Table, id: string, stamp: Hlc): Millis {
-  const auto = autoReleaseOf(table, id);
+  const auto = lastAutoUpdateOf(table, id);
   return auto?.stamp === stamp ? auto.at : hlcWall(stamp);
 }
 
@@ -54,17 +54,18 @@ export function serviceChangedAt(table: Table, id: string, stamp: Hlc): Millis {
 export function operatorKeptGeneration(
   table: Table,
   id: string,
-  { stamp }: AutoRelease,
+  { stamp }: AutoUpdateRecord,
 ): Generation | undefined {
-  const entry = latestEntry(table, 'service', id, AUTO_ENDED_GROUP);
+  const entry = latestEntry(table, 'service', id, AUTO_UPDATE_ENDED_GROUP);
   return entry && entry.row.hlc > stamp
-    ? readIfValid(text(80), entry.body.value, AUTO_ENDED_GROUP)
+    ? readIfValid(text(80), entry.body.value, AUTO_UPDATE_ENDED_GROUP)
     : undefined;
 }
 
 export function restoredRefusedDigests(table: Table, id: string): string[] {
-  const entry = latestEntry(table, 'service', id, AUTO_REFUSED_GROUP);
+  const entry = latestEntry(table, 'service', id, REFUSED_DIGESTS_GROUP);
   return (
-    (entry && readIfValid(list(text(140), MAX_REFUSED_DIGESTS), entry.body.value, AUTO_REFUSED_GROUP)) ?? []
+    (entry && readIfValid(list(text(140), MAX_REFUSED_DIGESTS), entry.body.value, REFUSED_DIGESTS_GROUP)) ??
+    []
   );
 }

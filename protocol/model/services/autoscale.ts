@@ -66,5 +66,5 @@ export function readAutoscale(table: Table, id: string, spec: ServiceSpec): Auto
 export const clampReplicas = ({ min, max }: Pick<AutoscaleInfo, 'min' | 'max'>, count: number): number =>
   min === 0 ? 0 : Math.max(min, Math.min(max, count));
 
-export const isAddedReplica = ({ autoscale }: { autoscale?: AutoscaleInfo }, slot: Slot): boolean =>
+export const isAutoscaledReplica = ({ autoscale }: { autoscale?: AutoscaleInfo }, slot: Slot): boolean =>
   autoscale !== undefined && Number(slotIndex(slot)) > autoscale.min;

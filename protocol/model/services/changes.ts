@@ -3,43 +3,43 @@
  * secret, so they are left out.
  */
 
-import type { ChangeKind, ListedChange } from '../../base/contract/results.ts';
+import type { ChangeKind, DeployChangeItem } from '../../base/contract/results.ts';
 import type { PortConfig, ServiceSpec, TaskTemplate } from '../../base/contract/spec.ts';
 import { shortImageName } from '../../base/formats/image-name.ts';
 import {
-  ATTACHABLE_LABEL,
+  ALLOW_OTHER_WRITERS_LABEL,
+  ATTACHABLE_NETWORKS_LABEL,
   AUTO_UPDATE_LABEL,
   AUTOSCALE_LABEL,
   BACKUP_LABEL,
-  BUILD_SOURCES_LABEL,
-  BUILT_ID_LABEL,
+  BUILD_CHECKSUM_LABEL,
+  BUILT_IMAGE_ID_LABEL,
   CHOSEN_PORTS_LABEL,
-  CLONE_LABEL,
+  CLONE_OF_LABEL,
   CREATE_OPTIONS_LABEL,
   DATA_FOLDERS_LABEL,
-  DEFAULT_PORT_LABEL,
+  DEFAULT_ROUTE_PORT_LABEL,
   DEPENDS_ON_LABEL,
   DOMAINS_LABEL,
   DONE_ON_EXIT_LABEL,
-  DRILL_LABEL,
+  DRILL_SETTINGS_LABEL,
   ENCRYPTED_NETWORKS_LABEL,
   EXTERNAL_VOLUMES_LABEL,
   FENCED_LABEL,
   LABEL_PREFIX,
   LISTEN_PORTS_LABEL,
   MAX_SYNC_PAUSE_LABEL,
-  MESH_SOCKET_LABEL,
-  METRICS_LABEL,
-  OTHER_WRITERS_LABEL,
+  MESH_DOCKER_SOCKET_LABEL,
   PULL_POLICY_LABEL,
+  READ_ONLY_SOCKET_LABEL,
   READS_FOLDERS_LABEL,
+  READS_METRICS_LABEL,
   REBALANCE_LABEL,
   RUN_ONCE_LABEL,
   RUN_POLICY_LABEL,
   SELINUX_LABEL,
   SHARED_FOLDERS_LABEL,
-  SHARED_MOUNTS_LABEL,
-  SOCKET_ACCESS_LABEL,
+  SHARED_MOUNT_POINTS_LABEL,
   STACK_SITE_LABEL,
   STANDBY_LABEL,
   STOPPED_LABEL,
@@ -62,16 +62,18 @@ export interface ContainerSetup {
   shared?: PortConfig[] | undefined;
 }
 
-const change = (kind: ChangeKind, text: string): ListedChange => ({ kind, text });
-const setting = ({ key }: ChangedKey): ListedChange => change('setting', specKeyInWords(key));
-const textsOf = (list: readonly ListedChange[]): string[] => list.map(({ text }) => text);
+const change = (kind: ChangeKind, text: string): DeployChangeItem => ({ kind, text });
+const setting = ({ key }: ChangedKey): DeployChangeItem => change('setting', specKeyInWords(key));
+const textsOf = (list: readonly DeployChangeItem[]): string[] => list.map(({ text }) => text);
 
 /** The keys of a result that say what has changed. */
-export const changeFields = (list: ListedChange[]): { changes: string[]; changeList?: ListedChange[] } =>
+export const changeListFields = (
+  list: DeployChangeItem[],
+): { changes: string[]; changeList?: DeployChangeItem[] } =>
   list.length > 0 ? { changes: textsOf(list), changeList: list } : { changes: [] };
 
 /** `image web:1 -> web:2`, `environment LOG_LEVEL`, `replicas 2 -> 3`; one entry for each difference. */
-export function listChanges(before: ServiceSpec, after: ServiceSpec): ListedChange[] {
+export function listChanges(before: ServiceSpec, after: ServiceSpec): DeployChangeItem[] {
   const found = compareSpecs(before, after);
   const { Name, Mode, EndpointSpec, Networks, ...others } = keyed(found.service);
   const {
@@ -107,7 +109,7 @@ const specOf = ({ task, shared = [], hostPorts }: ContainerSetup): ServiceSpec =
 const keyed = (list: ChangedKey[]): Record<string, ChangedKey> =>
   Object.fromEntries(list.map((one) => [one.key, one]));
 
-function changesOfTask(found: SpecComparison): ListedChange[] {
+function changesOfTask(found: SpecComparison): DeployChangeItem[] {
   const { Image, Configs, Secrets, ...container } = keyed(found.container);
   const others = Object.values(container);
   const changes = [
@@ -125,7 +127,7 @@ function changesOfTask(found: SpecComparison): ListedChange[] {
 }
 
 /** `config nginx.conf, tls.pem`, or `configs` if one has another place in the containers or none. */
-function fileChange(type: 'Config' | 'Secret', changed: ChangedKey): ListedChange {
+function fileChange(type: 'Config' | 'Secret', changed: ChangedKey): DeployChangeItem {
   const [old = [], now = []] = [changed.before, changed.after].map((uses) =>
     Array.isArray(uses) ? uses.map(Object) : [],
   );
@@ -139,12 +141,12 @@ function fileChange(type: 'Config' | 'Secret', changed: ChangedKey): ListedChang
 }
 
 /** Some labels are options of containers, which have names of their own. */
-function containerLabelChanges({ containerLabels, hasNewImage }: SpecComparison): ListedChange[] {
+function containerLabelChanges({ containerLabels, hasNewImage }: SpecComparison): DeployChangeItem[] {
   const all = containerLabels.flatMap(({ key, before, after }) => {
     // This label also changes when a built image gives way to one that was not built.
-    if (key === BUILT_ID_LABEL && hasNewImage) return [];
+    if (key === BUILT_IMAGE_ID_LABEL && hasNewImage) return [];
     if (key === CREATE_OPTIONS_LABEL) return changedKeys(partsIn(before), partsIn(after)).map(setting);
-    if (key === MESH_SOCKET_LABEL && containerLabels.some((one) => one.key === SOCKET_ACCESS_LABEL))
+    if (key === MESH_DOCKER_SOCKET_LABEL && containerLabels.some((one) => one.key === READ_ONLY_SOCKET_LABEL))
       return [];
     const text = key.startsWith(LABEL_PREFIX)
       ? key.slice(LABEL_PREFIX.length).replaceAll('-', ' ')
@@ -170,7 +172,7 @@ function imageChange(before: string, after: string): string {
   return `image ${now} (${from} -> ${to})`;
 }
 
-function variableChanges(variables: ChangedKey<string>[]): ListedChange[] {
+function variableChanges(variables: ChangedKey<string>[]): DeployChangeItem[] {
   const set = variables.flatMap(({ key, after }) => (after === undefined ? [] : key));
   const gone = variables.flatMap(({ key, after }) => (after === undefined ? key : []));
   return [
@@ -179,7 +181,7 @@ function variableChanges(variables: ChangedKey<string>[]): ListedChange[] {
   ];
 }
 
-function modeChanges(before: ServiceSpec, after: ServiceSpec): ListedChange[] {
+function modeChanges(before: ServiceSpec, after: ServiceSpec): DeployChangeItem[] {
   const [old, now] = [before, after].map((spec) => (isGlobal(spec) ? 'one on every host' : replicasOf(spec)));
   const [wasJob, isNowJob] = [hasJobMode(before), hasJobMode(after)];
   return [
@@ -190,17 +192,17 @@ function modeChanges(before: ServiceSpec, after: ServiceSpec): ListedChange[] {
 
 /** Words for labels that contain a setting of the service. */
 const LABELS: Record<string, string> = {
-  [ATTACHABLE_LABEL]: 'attachable networks',
+  [ATTACHABLE_NETWORKS_LABEL]: 'attachable networks',
   [CHOSEN_PORTS_LABEL]: 'automatically assigned ports',
   [ENCRYPTED_NETWORKS_LABEL]: 'encrypted networks',
   [PULL_POLICY_LABEL]: 'pull policy',
   [DEPENDS_ON_LABEL]: 'start order',
-  [DEFAULT_PORT_LABEL]: 'exposed port',
+  [DEFAULT_ROUTE_PORT_LABEL]: 'exposed port',
   [LISTEN_PORTS_LABEL]: 'exposed ports',
   [RUN_ONCE_LABEL]: 'repeated runs',
   [RUN_POLICY_LABEL]: 'repeated runs',
   [DONE_ON_EXIT_LABEL]: 'restart after exit code 0',
-  [BUILD_SOURCES_LABEL]: 'build sources',
+  [BUILD_CHECKSUM_LABEL]: 'build sources',
   [REBALANCE_LABEL]: 'rebalancing',
   [AUTOSCALE_LABEL]: 'autoscaling',
   [STACK_SITE_LABEL]: 'site',
@@ -211,26 +213,26 @@ const LABELS: Record<string, string> = {
   [SHARED_FOLDERS_LABEL]: 'shared folders',
   [DATA_FOLDERS_LABEL]: 'system paths with data',
   [READS_FOLDERS_LABEL]: 'written folders that it reads',
-  [SHARED_MOUNTS_LABEL]: 'mount points of shared folders',
+  [SHARED_MOUNT_POINTS_LABEL]: 'mount points of shared folders',
   [AUTO_UPDATE_LABEL]: 'automatic updates',
   [BACKUP_LABEL]: 'backups',
-  [DRILL_LABEL]: 'drills',
-  [CLONE_LABEL]: 'isolation',
+  [DRILL_SETTINGS_LABEL]: 'drills',
+  [CLONE_OF_LABEL]: 'isolation',
   [EXTERNAL_VOLUMES_LABEL]: 'external volumes',
-  [OTHER_WRITERS_LABEL]: 'other writers',
+  [ALLOW_OTHER_WRITERS_LABEL]: 'other writers',
   [SELINUX_LABEL]: 'SELinux labels (running containers get them with `shoal restart`)',
-  [METRICS_LABEL]: 'access to metrics',
+  [READS_METRICS_LABEL]: 'access to metrics',
 };
 
-export const stopOrStartChange = (isStop: boolean): ListedChange =>
+export const stopOrStartChange = (isStop: boolean): DeployChangeItem =>
   isStop ? change('stopped', 'stopped') : change('started', 'started');
 
-function labelChange({ key, after }: ChangedKey<string>): ListedChange {
+function labelChange({ key, after }: ChangedKey<string>): DeployChangeItem {
   if (key === STOPPED_LABEL) return stopOrStartChange(after !== undefined);
   return change(key === DOMAINS_LABEL ? 'domains' : 'setting', LABELS[key] ?? `label ${key}`);
 }
 
-function portChange(before: PortConfig[], after: PortConfig[]): ListedChange {
+function portChange(before: PortConfig[], after: PortConfig[]): DeployChangeItem {
   const [old, now] = [before, after].map(
     (ports) => ports.map((port) => `${port.PublishedPort || '*'}:${port.TargetPort}`).join(', ') || 'none',
   );

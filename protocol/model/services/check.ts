@@ -10,7 +10,7 @@ import {
   REBALANCE_LABEL,
   RUN_ONCE_LABEL,
 } from '../../base/formats/labels.ts';
-import { MAX_PORTS } from '../../base/formats/ports.ts';
+import { MAX_PUBLISHED_PORTS } from '../../base/formats/ports.ts';
 import { MAX_REPLICAS } from '../../base/formats/spec.ts';
 import { escapeBreaks } from '../../base/text/line-breaks.ts';
 import {
@@ -29,7 +29,7 @@ import { parseConstraint } from './constraints/parse.ts';
 import { containerOptionConflict } from './options/conflicts.ts';
 import { withParsedCreateLabel } from './options/created.ts';
 import { checkSpecOptions, containerOptions } from './options/index.ts';
-import { isObject } from './parts.ts';
+import { isPlainObject } from './parts.ts';
 import { placeholderFault } from './templates.ts';
 import { unsupportedKeyFault } from './unapplied.ts';
 import { rollbackConfigShape, updateConfigShape } from './update-policy.ts';
@@ -43,7 +43,7 @@ const anything: Validator<unknown> = (value) => value;
 const attachments: Validator<unknown> = (value) =>
   Array.isArray(value)
     ? value.map((one) => {
-        if (!isObject(one)) return undefined;
+        if (!isPlainObject(one)) return undefined;
         const internal = Object(one['DriverOpts'])[INTERNAL_NETWORK_OPTION];
         return {
           Target: one['Target'],
@@ -114,7 +114,7 @@ const shape = object({
             PublishedPort: optional(integer(0, 65_535)),
             PublishMode: optional(oneOf('host', 'ingress')),
           }),
-          MAX_PORTS,
+          MAX_PUBLISHED_PORTS,
         ),
       ),
     }),

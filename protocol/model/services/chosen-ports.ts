@@ -7,9 +7,9 @@ import { CHOSEN_PORTS_LABEL } from '../../base/formats/labels.ts';
 import { portsOf } from './parts.ts';
 
 /** Swarm chooses ports from this number on. */
-export const FIRST_CHOSEN_PORT = 30_000;
+export const FIRST_AUTO_ASSIGNED_PORT = 30_000;
 
-export function chosenPortsOf(spec: ServiceSpec): PortConfig[] {
+export function autoAssignedPortsOf(spec: ServiceSpec): PortConfig[] {
   const numbers = spec.Labels?.[CHOSEN_PORTS_LABEL]?.split(',') ?? [];
   return portsOf(spec).filter(({ PublishedPort }) => numbers.includes(String(PublishedPort)));
 }
@@ -27,9 +27,9 @@ export function withPorts(
 }
 
 /** Returns the specification as it was given. */
-export function withoutChosenPorts(spec: ServiceSpec): ServiceSpec {
+export function withoutAutoAssignedPorts(spec: ServiceSpec): ServiceSpec {
   if (spec.Labels?.[CHOSEN_PORTS_LABEL] === undefined) return spec;
-  const chosen = chosenPortsOf(spec);
+  const chosen = autoAssignedPortsOf(spec);
   const given = portsOf(spec).map((port) => {
     const { PublishedPort: _number, ...open } = port;
     return chosen.includes(port) ? open : port;

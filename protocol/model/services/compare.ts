@@ -4,7 +4,7 @@
  */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { BUILD_SOURCES_LABEL } from '../../base/formats/labels.ts';
+import { BUILD_CHECKSUM_LABEL } from '../../base/formats/labels.ts';
 import { IMAGE_LABEL } from '../../base/formats/spec.ts';
 import { compareByKey } from '../../base/formats/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
@@ -29,7 +29,7 @@ export interface SpecComparison {
 }
 
 /** A change of these labels only repeats that the image is new. */
-const OF_IMAGE: string[] = [IMAGE_LABEL, BUILD_SOURCES_LABEL];
+const OF_IMAGE: string[] = [IMAGE_LABEL, BUILD_CHECKSUM_LABEL];
 
 export function compareSpecs(before: ServiceSpec, after: ServiceSpec): SpecComparison {
   const [old, now] = [partsOf(before), partsOf(after)];

@@ -9,9 +9,9 @@ import { readPathListLabel } from './shared-folders.ts';
 
 type Labelled = Pick<ServiceSpec, 'Labels'>;
 
-export const dataFoldersOf = ({ Labels }: Labelled): string[] =>
+export const systemPathsListedAsData = ({ Labels }: Labelled): string[] =>
   readPathListLabel(Labels?.[DATA_FOLDERS_LABEL]) ?? [];
 
 /** True if the service uses each host's own files at this path, so that the path is no volume. */
 export const isSystemPathOf = (spec: Labelled, path: string): boolean =>
-  isSystemPath(path) && !dataFoldersOf(spec).includes(path);
+  isSystemPath(path) && !systemPathsListedAsData(spec).includes(path);

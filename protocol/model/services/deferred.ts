@@ -7,12 +7,12 @@ import { latestEntry, type Table } from '../../rows/records/table.ts';
 import {
   aliasesOf,
   attachmentsOrDefault,
-  isInternalOnly,
+  hasOnlyInternalNetworks,
   networksOf,
   withAttachments,
 } from './attachments.ts';
 import type { Service } from './read.ts';
-import { withSettings } from './release-settings.ts';
+import { withReleaseSettings } from './release-settings.ts';
 import { withFormerAccessRule } from './releases.ts';
 
 /** Hosts report no events for groups that begin with `Former.`. */
@@ -100,7 +100,11 @@ export function withDeferredNetworks(service: Service, spec: ServiceSpec): Servi
   const aliases = activeAliasesOf(service).filter((alias) => !aliasesOf({ spec }).includes(alias));
   const networks = activeNetworksOf(service).filter((name) => own.every(({ network }) => network !== name));
   if (aliases.length + networks.length === 0) return spec;
-  const added = networks.map((network) => ({ network, aliases: [], isInternal: isInternalOnly(spec) }));
+  const added = networks.map((network) => ({
+    network,
+    aliases: [],
+    isInternal: hasOnlyInternalNetworks(spec),
+  }));
   return withAttachments(spec, [...own, { ...own[0]!, aliases }, ...added]);
 }
 
@@ -108,9 +112,9 @@ export function withDeferredNetworks(service: Service, spec: ServiceSpec): Servi
  * Returns a specification that has only the addresses whose removal is deferred, and all present networks. If
  * nothing is deferred, it returns the wanted specification.
  */
-export function deferredAddressSpec(service: Service): ServiceSpec {
+export function specWithDeferredAddresses(service: Service): ServiceSpec {
   const { spec, deferred } = service;
   if (!deferred) return spec;
-  const addressed = withSettings(spec, { ...deferred.settings, Networks: spec.Networks });
+  const addressed = withReleaseSettings(spec, { ...deferred.settings, Networks: spec.Networks });
   return withDeferredNetworks(service, withFormerAccessRule(addressed, deferred.accessRule));
 }

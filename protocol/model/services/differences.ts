@@ -6,10 +6,10 @@ import * as labels from '../../base/formats/labels.ts';
 import { looksSecret, REDACTED_TEXT } from '../../base/formats/passwords.ts';
 import { IMAGE_LABEL, STACK_LABEL } from '../../base/formats/spec.ts';
 import { compareByKey } from '../../base/formats/state.ts';
-import { shorten } from '../../base/text/shorten.ts';
+import { elideMiddle } from '../../base/text/shorten.ts';
 import { specKeyInWords } from './changes.ts';
 import { type ChangedKey, changedKeys, compareSpecs } from './compare.ts';
-import { isObject } from './parts.ts';
+import { isPlainObject } from './parts.ts';
 
 const MAX_VALUE = 200;
 const OWN_LABELS = new Set<unknown>([...Object.values(labels), IMAGE_LABEL, STACK_LABEL]);
@@ -42,7 +42,7 @@ export function specDifferences(
 function leavesOf({ key, before, after }: ChangedKey, path: string, isInPrivate: boolean): Leaf[] {
   const at = path + specKeyInWords(key);
   const values = [before, after];
-  if (values.some((value) => value !== undefined && !isObject(value)))
+  if (values.some((value) => value !== undefined && !isPlainObject(value)))
     return [
       { key: at, before, after, isPrivate: isInPrivate || values.some((value) => holdsPrivate(key, value)) },
     ];
@@ -53,7 +53,7 @@ function leavesOf({ key, before, after }: ChangedKey, path: string, isInPrivate:
 
 /** Looks inside a value, since a list of mounts or networks is shown as a whole. */
 function holdsPrivate(key: string, value: unknown): boolean {
-  if (COMMANDS.includes(key) || (DRIVER_OPTIONS.includes(key) && isObject(value))) return true;
+  if (COMMANDS.includes(key) || (DRIVER_OPTIONS.includes(key) && isPlainObject(value))) return true;
   if (typeof value !== 'object' || value === null) return false;
   const isPrivate = key === 'Labels' ? isPrivateLabel : holdsPrivate;
   return Object.entries(value).some(([name, inner]) => isPrivate(name, inner));
@@ -86,7 +86,9 @@ function worded({ key, before, after, isPrivate }: Leaf, isHidden: boolean): Spe
   const textOf = (value: unknown): string | null => {
     if (value === undefined) return null;
     const text = typeof value === 'string' ? value : JSON.stringify(value);
-    return isHidden || (key !== 'image' && looksSecret(key, text)) ? REDACTED_TEXT : shorten(text, MAX_VALUE);
+    return isHidden || (key !== 'image' && looksSecret(key, text))
+      ? REDACTED_TEXT
+      : elideMiddle(text, MAX_VALUE);
   };
   return { key, before: textOf(before), after: textOf(after), isPrivate };
 }

@@ -14,7 +14,10 @@ import { fieldGroupRow } from './rows.ts';
  * turns with the other members of a cluster. That includes its automatic rollback, and ends with the next
  * change of the containers or the replicas. It says nothing about other planned stops, such as rebalancing.
  */
-export function allowsDowntime({ table }: Pick<State, 'table'>, { id, generation, auto }: Service): boolean {
+export function changeAllowsDowntime(
+  { table }: Pick<State, 'table'>,
+  { id, generation, auto }: Service,
+): boolean {
   const allowedAt = fieldGroupRow(table, id, SERVICE_GROUPS.downtime)?.row.hlc;
   if (allowedAt === undefined) return false;
   const updatedAt = hlcOfStamp(generation);

@@ -1,13 +1,13 @@
 /** Reads and replaces the image of a specification. */
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { digestOf, familiarImage, isImageId, withoutDigest } from '../../base/formats/image-name.ts';
+import { digestOf, familiarImageName, isImageId, withoutDigest } from '../../base/formats/image-name.ts';
 
 export const isImmutableImage = (image: string): boolean => digestOf(image) !== null || isImageId(image);
 
 export const specImage = (spec: ServiceSpec): string => spec.TaskTemplate.ContainerSpec.Image;
 
 export const isImageOfTag = (image: string, tag: string): boolean =>
-  familiarImage(withoutDigest(image)) === familiarImage(tag);
+  familiarImageName(withoutDigest(image)) === familiarImageName(tag);
 
 export function withImage(spec: ServiceSpec, Image: string): ServiceSpec {
   const { TaskTemplate } = spec;

@@ -8,19 +8,19 @@ import type { LegacyDefaults } from '../../base/contract/backup.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { DONE_ON_EXIT_LABEL, RUN_ONCE_LABEL, RUN_POLICY_LABEL } from '../../base/formats/labels.ts';
 import {
+  CRON_DAEMON_COMMANDS,
+  CRON_SERVICE_NAME_PATTERN,
   DATA_RESET_PATTERN,
-  MIGRATION_PATTERN,
-  SCHEDULER_COMMANDS,
-  SCHEDULER_NAME_PATTERN,
+  DB_MIGRATION_PATTERN,
 } from '../../base/formats/word-lists.ts';
 import { object, oneOf, optional, readIfValid } from '../../base/wire/shape.ts';
 import type { Table } from '../../rows/records/table.ts';
 import { hasJobMode } from './parts.ts';
 import type { Service } from './read.ts';
-import { declaresPort, isPublished } from './requests.ts';
+import { declaresPort, hasPortOrDomain } from './requests.ts';
 import { fieldGroupRow } from './rows.ts';
 
-export const KEPT_DEFAULTS_GROUP = 'KeptDefaults';
+export const LEGACY_DEFAULTS_GROUP = 'KeptDefaults';
 
 const shape = object({
   runs: optional(oneOf('once', 'repeated')),
@@ -28,24 +28,24 @@ const shape = object({
   order: optional(oneOf('stop-first', 'start-first')),
 });
 
-export function readKeptDefaults(table: Table, id: string): LegacyDefaults | undefined {
-  const value = fieldGroupRow(table, id, KEPT_DEFAULTS_GROUP)?.body.value;
-  return value ? (readIfValid(shape, value, KEPT_DEFAULTS_GROUP) ?? undefined) : undefined;
+export function readLegacyDefaults(table: Table, id: string): LegacyDefaults | undefined {
+  const value = fieldGroupRow(table, id, LEGACY_DEFAULTS_GROUP)?.body.value;
+  return value ? (readIfValid(shape, value, LEGACY_DEFAULTS_GROUP) ?? undefined) : undefined;
 }
 
 function runsScheduler(spec: ServiceSpec): boolean {
-  if (SCHEDULER_NAME_PATTERN.test(spec.Name) && !isPublished(spec)) return true;
+  if (CRON_SERVICE_NAME_PATTERN.test(spec.Name) && !hasPortOrDomain(spec)) return true;
   const { Command, Args } = Object(spec.TaskTemplate?.ContainerSpec);
   if (!Command && !Args) return false;
   const words = [Command, Args]
     .flat()
     .flatMap((part) => (typeof part === 'string' ? part.split(/[\s;&]+/) : []));
   const names = new Set(words.map((word) => word.slice(word.lastIndexOf('/') + 1)));
-  return SCHEDULER_COMMANDS.some((needed) => needed.every((name) => names.has(name)));
+  return CRON_DAEMON_COMMANDS.some((needed) => needed.every((name) => names.has(name)));
 }
 
 /** Returns the update order that a service keeps from 0.5. Undefined if the present default applies. */
-export function keptUpdateOrder({ spec, kept }: Pick<Service, 'spec' | 'kept'>): LegacyDefaults['order'] {
+export function legacyUpdateOrder({ spec, kept }: Pick<Service, 'spec' | 'kept'>): LegacyDefaults['order'] {
   if (kept) return kept.order;
   return runsScheduler(spec) ? 'stop-first' : 'start-first';
 }
@@ -65,11 +65,11 @@ interface Facts {
 function isMigration({ TaskTemplate }: ServiceSpec, { action, written }: Facts): boolean {
   if (written.length === 0 || DATA_RESET_PATTERN.test(action)) return false;
   const program = TaskTemplate.ContainerSpec.Image.replace(/^.*\/|[:@].*$/g, '');
-  return MIGRATION_PATTERN.test([action, program, ...written].join(' '));
+  return DB_MIGRATION_PATTERN.test([action, program, ...written].join(' '));
 }
 
 /** Returns what the defaults of 0.5 mean for this service, as far as the present defaults may differ. */
-export function deriveKeptDefaults(spec: ServiceSpec, facts: Facts): LegacyDefaults {
+export function deriveLegacyDefaults(spec: ServiceSpec, facts: Facts): LegacyDefaults {
   const kept: LegacyDefaults = {};
   if (facts.isRepeatable) kept.runs = isMigration(spec, facts) ? 'repeated' : 'once';
   if (!hasJobMode(spec) && !spec.Labels?.[DONE_ON_EXIT_LABEL]) kept.restart = 'untold';
@@ -80,7 +80,7 @@ export function deriveKeptDefaults(spec: ServiceSpec, facts: Facts): LegacyDefau
 }
 
 /** Drops the kept defaults that the given specification sets itself. */
-export function remainingDefaults(
+export function remainingLegacyDefaults(
   { runs, restart, order }: LegacyDefaults,
   given: ServiceSpec,
 ): LegacyDefaults {
@@ -105,7 +105,10 @@ const TEXTS = {
     'its old and new tasks overlap in an update: write `order: start-first` under `deploy.update_config` to keep that, or `stop-first` if it must not run twice',
 };
 
-export function describeKeptDefaults(name: string, { runs, restart, order }: LegacyDefaults = {}): string[] {
+export function describeLegacyDefaults(
+  name: string,
+  { runs, restart, order }: LegacyDefaults = {},
+): string[] {
   return [runs, restart, order].flatMap((answer) =>
     answer && answer !== 'untold' ? `${name} keeps a default of shoal 0.5, so ${TEXTS[answer]}` : [],
   );

@@ -10,14 +10,14 @@ import {
   formerVersions,
   isOnlyForceUpdate,
   isSameSetup,
-  lastWorking,
+  lastWorkingVersion,
   type ServiceVersion,
   versionBeforeLastChange,
 } from './history.ts';
 
 /** Returns the last version that worked, unless that is the wanted one. */
 export function fallbackVersionOf(table: Table, id: string): ServiceVersion | undefined {
-  const version = lastWorking(formerVersions(table, id));
+  const version = lastWorkingVersion(formerVersions(table, id));
   const generation = version?.generations.at(-1);
   if (!version || !generation || generation < generationFloor(table, id)) return undefined;
   const wanted = containerSetup(table, id);
@@ -33,7 +33,7 @@ export function fallbackVersionOf(table: Table, id: string): ServiceVersion | un
 export function skipFailedVersions(table: Table, id: string, from: ServiceVersion): ServiceVersion {
   if (from.updateFailure === undefined) return from;
   const versions = formerVersions(table, id).filter(({ number }) => number <= from.number);
-  const working = lastWorking(versions);
+  const working = lastWorkingVersion(versions);
   return versions.findLast((one) => one === working || one.updateFailure === undefined) ?? from;
 }
 

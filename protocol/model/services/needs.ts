@@ -6,11 +6,11 @@
  * changed one.
  */
 
-import type { Config } from '../../base/config.ts';
+import type { CoreConfig } from '../../base/config.ts';
 import type { ServiceSpec, TaskTemplate } from '../../base/contract/spec.ts';
 import { NEEDED_FEATURE_LABEL, ONE_OFF_LABEL } from '../../base/formats/labels.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { isInternalOnly } from './attachments.ts';
+import { hasOnlyInternalNetworks } from './attachments.ts';
 import { fromStoredConstraint, toStoredConstraint } from './constraints/parse.ts';
 import { CLONES_FEATURE } from './options/clone.ts';
 import { OPTION_FEATURES, optionFeaturesOf } from './options/index.ts';
@@ -60,7 +60,7 @@ const ABILITIES = ['trusted-proxies', 'duties', 'backups', 'standbys', 'drills']
  * Returns the needs that this host meets. Without the overlay network others could not reach its containers
  * for their ports.
  */
-export const hostFeaturesOf = ({ network, rebalances }: Config): string[] => [
+export const hostFeaturesOf = ({ network, rebalances }: CoreConfig): string[] => [
   ...NEEDS.filter((need) => network !== null || (need !== INGRESS_PORTS_FEATURE && need !== CLONES_FEATURE)),
   ...ABILITIES,
   ...(rebalances ? [REBALANCING_FEATURE] : []),
@@ -87,7 +87,7 @@ export function withFeatureNeeds(
   const needs = [
     ...needsOf(task),
     ...(hasJobMode(spec) ? [JOBS] : []),
-    ...(isInternalOnly({ ...spec, TaskTemplate: task }) ? [INTERNAL] : []),
+    ...(hasOnlyInternalNetworks({ ...spec, TaskTemplate: task }) ? [INTERNAL] : []),
     ...(ingressPortsOf(spec).length > 0 ? [INGRESS_PORTS_FEATURE] : []),
   ].map(constraintFor);
   const plain = withoutFeatureNeeds(task);

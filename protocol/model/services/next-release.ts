@@ -5,7 +5,7 @@
  */
 
 import { MAX_CALLER_CHARACTERS } from '../../base/contract/rights.ts';
-import { type Dependency, START_CONDITIONS } from '../../base/contract/services.ts';
+import { DEPENDS_ON_CONDITIONS, type Dependency } from '../../base/contract/services.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { HostId } from '../../base/identity.ts';
 import { type Hlc, hlcOfStamp } from '../../base/time.ts';
@@ -51,7 +51,12 @@ export interface NextRelease extends NextReleaseValue {
 
 const shape = object({
   awaits: list(
-    object({ service: text(300), condition: oneOf(...START_CONDITIONS), required: flag, since: integer() }),
+    object({
+      service: text(300),
+      condition: oneOf(...DEPENDS_ON_CONDITIONS),
+      required: flag,
+      since: integer(),
+    }),
   ),
   spec: optional(plainObject),
   found: optional(dictionary(list(text(40)), 10_000)),

@@ -7,7 +7,7 @@
 import { flag, list, object, readIfValid, text } from '../../base/wire/shape.ts';
 import { latestEntry, type Table } from '../../rows/records/table.ts';
 
-export const ORIGINS_GROUP = 'Origins';
+export const FILE_ORIGINS_GROUP = 'Origins';
 
 const origin = object({
   /** the name of the copy, and the version that was made of the path */
@@ -24,6 +24,6 @@ const shape = list(origin);
 
 /** Undefined if no deploy has recorded any. */
 export function storedFileOrigins(table: Table, id: string): FileOrigin[] | undefined {
-  const value = latestEntry(table, 'service', id, ORIGINS_GROUP)?.body.value;
-  return value ? readIfValid(shape, value, ORIGINS_GROUP) : undefined;
+  const value = latestEntry(table, 'service', id, FILE_ORIGINS_GROUP)?.body.value;
+  return value ? readIfValid(shape, value, FILE_ORIGINS_GROUP) : undefined;
 }

@@ -21,7 +21,7 @@ export interface AddressOwner {
  * Returns the specification with only the addresses that the service's latest file asks for. Of its other
  * addresses the service is only the old owner.
  */
-export function wantedAddressSpec({ spec, failedSpec = spec, deferred, next }: Service): ServiceSpec {
+export function specWithWantedAddresses({ spec, failedSpec = spec, deferred, next }: Service): ServiceSpec {
   if (deferred?.pruned) return withoutAddresses(spec, publishedAddresses(spec));
   if (!deferred || !next?.spec) return failedSpec;
   // The present release still names what the waiting one has given to another service.
@@ -34,7 +34,7 @@ export function wantedAddressSpec({ spec, failedSpec = spec, deferred, next }: S
  * Sorts owners so that, of two whose addresses clash, the first one answers. If their ranks are equal, the
  * older service comes first.
  */
-export function sortAddressOwners<T extends AddressOwner>(
+export function sortOwnersByPrecedence<T extends AddressOwner>(
   all: readonly T[],
   clash: (one: T, other: T) => boolean,
 ): T[] {
@@ -57,8 +57,8 @@ const isStranger = ({ service: one }: AddressOwner, { service: other }: AddressO
  * must not take them back.
  */
 export function withoutYieldedAddresses(state: State, held: Service, spec: ServiceSpec): ServiceSpec {
-  const own = publishedAddresses(wantedAddressSpec(held));
-  const asked = [...state.services.values()].map(wantedAddressSpec).flatMap(publishedAddresses);
+  const own = publishedAddresses(specWithWantedAddresses(held));
+  const asked = [...state.services.values()].map(specWithWantedAddresses).flatMap(publishedAddresses);
   const yielded = asked.filter((address) => !own.includes(address));
   return withoutAddresses(spec, yielded);
 }

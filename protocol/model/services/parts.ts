@@ -15,16 +15,16 @@ export const DIGEST_PIN_GROUP = 'Pin';
 export function pinnedTemplate(table: Table, id: string, task: RowEntry<ServiceBody>): unknown {
   const pin = latestEntry(table, 'service', id, DIGEST_PIN_GROUP)?.body.value;
   const template = task.body.value;
-  if (!isObject(pin) || pin['of'] !== stampOfEntry(task) || !isObject(template)) return template;
+  if (!isPlainObject(pin) || pin['of'] !== stampOfEntry(task) || !isPlainObject(template)) return template;
   const container = template['ContainerSpec'];
-  return isObject(container)
+  return isPlainObject(container)
     ? { ...template, ContainerSpec: { ...container, Image: pin['image'] } }
     : template;
 }
 
 export const stampOfEntry = ({ row }: RowEntry<ServiceBody>): string => formatStamp(row.hlc, row.origin);
 
-export const isObject = (value: unknown): value is Record<string, unknown> =>
+export const isPlainObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
 type Moded = Pick<ServiceSpec, 'Mode'>;

@@ -3,7 +3,7 @@
  * a host of those releases serves none of them (rule E17).
  */
 
-import { ACCESS_RULE_LABEL, ADDED_ROUTES_LABEL, DOMAINS_LABEL } from '../../base/formats/labels.ts';
+import { ADDED_ROUTES_LABEL, DOMAINS_LABEL, EFFECTIVE_ACCESS_LABEL } from '../../base/formats/labels.ts';
 import { labelGroup } from '../../rows/records/label.ts';
 import { latestEntry, type Table } from '../../rows/records/table.ts';
 
@@ -13,7 +13,7 @@ export const ACCESS_RULE_GROUP = 'Access';
 export const PROTECTED_DOMAINS_GROUP = 'PrivateDomains';
 
 const GROUPS = {
-  [ACCESS_RULE_LABEL]: ACCESS_RULE_GROUP,
+  [EFFECTIVE_ACCESS_LABEL]: ACCESS_RULE_GROUP,
   [DOMAINS_LABEL]: PROTECTED_DOMAINS_GROUP,
   [ADDED_ROUTES_LABEL]: 'PrivateExposed',
 };
@@ -34,14 +34,14 @@ export const isProtectedRouteGroup = (group: string): boolean => Object.values(G
  * whichever row arrives first.
  */
 export function protectedRouteLabels(table: Table, id: string): Labels {
-  if (textIn(table, id, GROUPS[ACCESS_RULE_LABEL]) === undefined) return {};
+  if (textIn(table, id, GROUPS[EFFECTIVE_ACCESS_LABEL]) === undefined) return {};
   const all = Object.entries(GROUPS).map(([label, group]) => [label, textIn(table, id, group)]);
   return Object.fromEntries(all.filter(([, text]) => text !== undefined));
 }
 
 /** Returns the field group of each label, with its value. */
 export function labelFieldGroups(labels: Labels): [group: string, value: string | undefined][] {
-  const isPrivate = (key: string): boolean => ACCESS_RULE_LABEL in labels && Object.hasOwn(GROUPS, key);
+  const isPrivate = (key: string): boolean => EFFECTIVE_ACCESS_LABEL in labels && Object.hasOwn(GROUPS, key);
   return [
     ...Object.entries(GROUPS).map(([key, group]) => [group, isPrivate(key) ? labels[key] : undefined]),
     ...Object.entries(labels).flatMap(([key, value]) => (isPrivate(key) ? [] : [[labelGroup(key), value]])),
@@ -52,5 +52,5 @@ export function labelFieldGroups(labels: Labels): [group: string, value: string 
  * True if an ordinary label of the service has a route, which a host before 0.4 would serve without an access
  * rule.
  */
-export const hasOrdinaryRouteLabel = (table: Table, id: string): boolean =>
+export const hasUnprotectedRouteLabel = (table: Table, id: string): boolean =>
   [DOMAINS_LABEL, ADDED_ROUTES_LABEL].some((label) => textIn(table, id, labelGroup(label)));

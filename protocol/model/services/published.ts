@@ -4,7 +4,7 @@
  */
 
 import type { PortConfig, ServiceSpec } from '../../base/contract/spec.ts';
-import { ADDED_ROUTES_LABEL, DEFAULT_PORT_LABEL, DOMAINS_LABEL } from '../../base/formats/labels.ts';
+import { ADDED_ROUTES_LABEL, DEFAULT_ROUTE_PORT_LABEL, DOMAINS_LABEL } from '../../base/formats/labels.ts';
 import { type DomainRoute, routeKey, routeText } from '../../base/formats/route.ts';
 import { ingressPortsOf, portsOf } from './parts.ts';
 import { defaultRoutePort, routesInLabel, routesOf } from './routes.ts';
@@ -88,14 +88,14 @@ export function withPortsAndRoutes(
  * Removes these ports from those that are open on every host. A route that names no port keeps the container
  * port that it had.
  */
-export function withoutPorts(spec: ServiceSpec, closed: readonly PortConfig[]): ServiceSpec {
+export function withoutIngressPorts(spec: ServiceSpec, closed: readonly PortConfig[]): ServiceSpec {
   if (closed.length === 0) return spec;
   const rest = withoutAddresses(spec, closed.map(portKey));
-  return { ...rest, Labels: { ...rest.Labels, [DEFAULT_PORT_LABEL]: String(defaultRoutePort(spec)) } };
+  return { ...rest, Labels: { ...rest.Labels, [DEFAULT_ROUTE_PORT_LABEL]: String(defaultRoutePort(spec)) } };
 }
 
 /** Lists the ports that lead to one of the `locked` container ports, and so bypass their access rule. */
-export const bypassingPorts = (spec: ServiceSpec, locked: readonly number[]): PortConfig[] =>
+export const portsBypassingRule = (spec: ServiceSpec, locked: readonly number[]): PortConfig[] =>
   ingressPortsOf(spec).filter(
     ({ Protocol, TargetPort }) => Protocol !== 'udp' && locked.includes(TargetPort),
   );

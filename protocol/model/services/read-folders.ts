@@ -4,7 +4,7 @@
  * links and its other profiles.
  */
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { isWithin } from '../../base/formats/folder.ts';
+import { isPathWithin } from '../../base/formats/folder.ts';
 import { READS_FOLDERS_LABEL } from '../../base/formats/labels.ts';
 import { isVolumeName } from '../../rows/records/volume.ts';
 import { checkedMountsOf } from './options/mounts.ts';
@@ -15,7 +15,7 @@ import { readPathListLabel } from './shared-folders.ts';
  * Returns the writers' paths, which may lie above or below the service's own mounts. Its tasks run on the
  * home of these paths.
  */
-export function writersFoldersReadBy(spec: ServiceSpec): string[] {
+export function followedWriterFolders(spec: ServiceSpec): string[] {
   const label = spec.Labels?.[READS_FOLDERS_LABEL];
   if (label === undefined || isGlobal(spec)) return [];
   return (readPathListLabel(label) ?? []).filter(isVolumeName);
@@ -29,6 +29,6 @@ export const readOnlyBindsOf = ({ TaskTemplate }: ServiceSpec): { Source: string
  * depends on nginx. It creates nothing inside a writer's folder, since the writer may want a file there.
  */
 export const foldersCreatedByReader = (spec: ServiceSpec): string[] =>
-  writersFoldersReadBy(spec).filter((path) =>
-    readOnlyBindsOf(spec).some(({ Source }) => isWithin(path, Source)),
+  followedWriterFolders(spec).filter((path) =>
+    readOnlyBindsOf(spec).some(({ Source }) => isPathWithin(path, Source)),
   );

@@ -30,13 +30,13 @@ export function releaseSettings(spec: ServiceSpec): ReleaseSettings {
 }
 
 /** Returns the earlier values of the settings that differ. */
-export function replacedSettings(earlier: ServiceSpec, later: ServiceSpec): ReleaseSettings {
+export function replacedReleaseSettings(earlier: ServiceSpec, later: ServiceSpec): ReleaseSettings {
   const changed = changedKeys(releaseSettings(earlier), releaseSettings(later));
   return Object.fromEntries(changed.map(({ key, before }) => [key, before ?? null]));
 }
 
 /** Replaces all settings of the release. Members may write anything, so unreadable ones change nothing. */
-export function withSettings(spec: ServiceSpec, settings: ReleaseSettings | undefined): ServiceSpec {
+export function withReleaseSettings(spec: ServiceSpec, settings: ReleaseSettings | undefined): ServiceSpec {
   if (!settings) return spec;
   const { UpdateConfig, Networks, EndpointMode, Ports = [], ...others } = withoutAbsent(settings);
   const returned = Object.entries(others)

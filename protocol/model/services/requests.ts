@@ -4,12 +4,12 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { serviceOrTaskLabel } from '../../base/formats/access.ts';
 import {
   ADDED_ROUTES_LABEL,
-  DEFAULT_PORT_LABEL,
+  DEFAULT_ROUTE_PORT_LABEL,
   DOMAINS_LABEL,
   LISTEN_PORTS_LABEL,
 } from '../../base/formats/labels.ts';
 
-export const isPublished = (spec: ServiceSpec): boolean =>
+export const hasPortOrDomain = (spec: ServiceSpec): boolean =>
   Boolean(
     spec.EndpointSpec?.Ports?.length ||
       serviceOrTaskLabel(spec, DOMAINS_LABEL) ||
@@ -18,6 +18,6 @@ export const isPublished = (spec: ServiceSpec): boolean =>
 
 /** True if it has `ports`, `expose` or a domain. */
 export function declaresPort(spec: ServiceSpec): boolean {
-  const exposed = spec.Labels?.[LISTEN_PORTS_LABEL] ?? spec.Labels?.[DEFAULT_PORT_LABEL] ?? 'none';
-  return exposed !== 'none' || isPublished(spec);
+  const exposed = spec.Labels?.[LISTEN_PORTS_LABEL] ?? spec.Labels?.[DEFAULT_ROUTE_PORT_LABEL] ?? 'none';
+  return exposed !== 'none' || hasPortOrDomain(spec);
 }

@@ -11,18 +11,18 @@ import { sameValue } from '../../base/wire/same.ts';
 import { ENDPOINT_GROUP, type Generation } from '../../rows/records/generation.ts';
 import { labelGroup } from '../../rows/records/label.ts';
 import { latestEntry, type Table } from '../../rows/records/table.ts';
-import { attachmentsOrDefault, isInternalOnly, withAttachments } from './attachments.ts';
+import { attachmentsOrDefault, hasOnlyInternalNetworks, withAttachments } from './attachments.ts';
 import { readDeferredRemovals } from './deferred.ts';
 import type { ServiceVersion } from './history.ts';
 import { ingressPortsOf, UPDATE_CONFIG_GROUP } from './parts.ts';
 import { PROTECTED_DOMAINS_GROUP } from './private.ts';
 import {
-  bypassingPorts,
   containerPortsByAddress,
   isProxyPort,
   portKey,
+  portsBypassingRule,
   publishedAddresses,
-  withoutPorts,
+  withoutIngressPorts,
   withPortsAndRoutes,
 } from './published.ts';
 import { releaseSettings } from './release-settings.ts';
@@ -74,7 +74,7 @@ function withDomainsForPorts(failed: ServiceSpec, earlier: ServiceSpec): Service
   const routes = routesOf(failed);
   const locked = accessRuleText(earlier) === undefined ? [] : [failed, earlier].flatMap(routedPorts);
   const isBarred = (port: PortConfig): boolean =>
-    bypassingPorts(earlier, locked).includes(port) ||
+    portsBypassingRule(earlier, locked).includes(port) ||
     (routes.length > 0 && isProxyPort(port.PublishedPort, port.Protocol));
   const asked = publishedAddresses(failed);
   const closed = ingressPortsOf(earlier).filter((port) => isBarred(port) && !asked.includes(portKey(port)));
@@ -83,7 +83,7 @@ function withDomainsForPorts(failed: ServiceSpec, earlier: ServiceSpec): Service
   const ledBack = routes.map((route) =>
     opened.includes(route.port) ? route : { ...route, port: closed[0]!.TargetPort },
   );
-  return withPortsAndRoutes(withoutPorts(earlier, closed), [], ledBack);
+  return withPortsAndRoutes(withoutIngressPorts(earlier, closed), [], ledBack);
 }
 
 /**
@@ -99,7 +99,10 @@ function withNetworksOf(
   const own = attachmentsOrDefault(earlier);
   const added = attachmentsOrDefault(failed);
   if (sameValue(own, added)) return earlier;
-  const joined = added.map((one) => ({ ...one, isInternal: one.isInternal || isInternalOnly(earlier) }));
+  const joined = added.map((one) => ({
+    ...one,
+    isInternal: one.isInternal || hasOnlyInternalNetworks(earlier),
+  }));
   const returned = own
     .filter(({ network }) => isFree(network))
     .map((one) => ({ ...one, aliases: one.aliases.filter(isFree) }));

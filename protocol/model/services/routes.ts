@@ -8,29 +8,35 @@ import {
   serviceOrTaskLabel,
 } from '../../base/formats/access.ts';
 import {
-  ADDED_OPTIONS_LABEL,
+  ADDED_PROXY_OPTIONS_LABEL,
   ADDED_ROUTES_LABEL,
-  DEFAULT_PORT_LABEL,
+  DEFAULT_ROUTE_PORT_LABEL,
   DOMAINS_LABEL,
   ONE_OFF_LABEL,
   PROXY_OPTIONS_LABEL,
 } from '../../base/formats/labels.ts';
-import { type DomainRoute, HTTP_PORT, isPortText, readRoutes, routeKey } from '../../base/formats/route.ts';
+import {
+  type DomainRoute,
+  HTTP_PORT,
+  isPortText,
+  readDomainRoutes,
+  routeKey,
+} from '../../base/formats/route.ts';
 import { mayServeHttp } from '../../base/formats/web-port.ts';
 import { portsOf } from './parts.ts';
 
 /** The labels with routes that a compose file can write. */
-export const routeLabelsFromFile = ({ Labels, TaskTemplate }: ServiceSpec): string[] =>
+export const routeLabelsFromCompose = ({ Labels, TaskTemplate }: ServiceSpec): string[] =>
   [Labels?.[DOMAINS_LABEL], TaskTemplate.ContainerSpec.Labels?.[DOMAINS_LABEL]].flatMap((text) => text ?? []);
 
 /** Older versions have stored any text in these labels, so an unreadable one counts as empty. */
 export function routesInLabel(label: string | undefined): DomainRoute[] {
-  const routes = label ? readRoutes(label) : [];
+  const routes = label ? readDomainRoutes(label) : [];
   return 'why' in routes ? [] : routes;
 }
 
-export const routesFromFile = (spec: ServiceSpec): DomainRoute[] =>
-  routeLabelsFromFile(spec).flatMap(routesInLabel);
+export const routesFromCompose = (spec: ServiceSpec): DomainRoute[] =>
+  routeLabelsFromCompose(spec).flatMap(routesInLabel);
 export const routesFromCommand = (spec: ServiceSpec): DomainRoute[] =>
   routesInLabel(spec.Labels?.[ADDED_ROUTES_LABEL]);
 
@@ -41,7 +47,7 @@ export const routesFromCommand = (spec: ServiceSpec): DomainRoute[] =>
 export function declaredRoutes(spec: ServiceSpec): DomainRoute[] {
   if (spec.TaskTemplate.ContainerSpec.Labels?.[ONE_OFF_LABEL] !== undefined) return [];
   const all = new Map(
-    [...routesFromCommand(spec), ...routesFromFile(spec)].map((one) => [routeKey(one), one]),
+    [...routesFromCommand(spec), ...routesFromCompose(spec)].map((one) => [routeKey(one), one]),
   );
   return [...all.values()];
 }
@@ -52,7 +58,7 @@ export const routesOf = (spec: ServiceSpec): (DomainRoute & { port: number })[] 
 /** The port of routes that name none. */
 export function defaultRoutePort(spec: ServiceSpec): number {
   const published = portsOf(spec).find(({ Protocol }) => Protocol !== 'udp');
-  const exposed = spec.Labels?.[DEFAULT_PORT_LABEL] ?? '';
+  const exposed = spec.Labels?.[DEFAULT_ROUTE_PORT_LABEL] ?? '';
   if (published && (mayServeHttp(published.TargetPort) || !isPortText(exposed))) return published.TargetPort;
   return isPortText(exposed) ? Number(exposed) : HTTP_PORT;
 }
@@ -63,7 +69,7 @@ export const routedPorts = (spec: ServiceSpec): number[] => [
 ];
 
 export const declaredProxyOptions = (spec: ServiceSpec) =>
-  [serviceOrTaskLabel(spec, PROXY_OPTIONS_LABEL), spec.Labels?.[ADDED_OPTIONS_LABEL]].flatMap((text) =>
+  [serviceOrTaskLabel(spec, PROXY_OPTIONS_LABEL), spec.Labels?.[ADDED_PROXY_OPTIONS_LABEL]].flatMap((text) =>
     readProxyOptions(text),
   );
 

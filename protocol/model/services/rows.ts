@@ -30,5 +30,5 @@ export const isServiceOverwritten = (state: State, id: string, groups: string[])
 export const hasServiceOrObjectRows = (table: Table): boolean => rowIds(table, 'service').length > 0;
 
 /** True for a row that changed nothing on the host that wrote it (rule R2). */
-export const isRepeatedRow = (table: Table, { id, group, origin }: Row): boolean =>
+export const isNoOpRow = (table: Table, { id, group, origin }: Row): boolean =>
   fieldGroupRowBy(table, id, group, origin)?.body.isRepeat === true;

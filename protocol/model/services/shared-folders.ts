@@ -6,7 +6,7 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { HostRequirement } from '../../base/engine.ts';
 import { tryOr } from '../../base/failures/try-or.ts';
 import { cleanPath, isBindPath } from '../../base/formats/folder.ts';
-import { SHARED_FOLDERS_LABEL, SHARED_MOUNTS_LABEL } from '../../base/formats/labels.ts';
+import { SHARED_FOLDERS_LABEL, SHARED_MOUNT_POINTS_LABEL } from '../../base/formats/labels.ts';
 
 const isPath = (value: unknown): value is string =>
   typeof value === 'string' && isBindPath(value) && value.length <= 2_000;
@@ -24,7 +24,7 @@ export const sharedFoldersOf = (spec: Pick<ServiceSpec, 'Labels'>): string[] => 
 
 /** Returns the point at which hosts mount a shared folder; `/` if no deploy has seen one. */
 export function sharedMountPointOf({ Labels }: Pick<ServiceSpec, 'Labels'>, path: string): string {
-  const point: unknown = tryOr(null, () => JSON.parse(Labels?.[SHARED_MOUNTS_LABEL] ?? '{}')[path]);
+  const point: unknown = tryOr(null, () => JSON.parse(Labels?.[SHARED_MOUNT_POINTS_LABEL] ?? '{}')[path]);
   return isPath(point) ? point : '/';
 }
 

@@ -3,11 +3,11 @@
  */
 import type { TaskTemplate } from '../../base/contract/spec.ts';
 import { hasTemplate, mountTemplateFault, templateFault } from '../../base/formats/templates.ts';
-import { isObject } from './parts.ts';
+import { isPlainObject } from './parts.ts';
 
 const mountsIn = ({ ContainerSpec }: TaskTemplate): Record<string, unknown>[] => {
   const mounts = ContainerSpec['Mounts'];
-  return Array.isArray(mounts) ? mounts.filter(isObject) : [];
+  return Array.isArray(mounts) ? mounts.filter(isPlainObject) : [];
 };
 
 const textsOf = (task: TaskTemplate): string[] => {

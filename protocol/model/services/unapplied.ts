@@ -2,7 +2,7 @@
  * Finds keys of a new specification that nothing applies. Otherwise containers would silently run without
  * these settings.
  */
-import { isObject } from './parts.ts';
+import { isPlainObject } from './parts.ts';
 
 /**
  * Default values that Docker's clients send. Both endpoint modes stand here, since every version stores them
@@ -27,9 +27,9 @@ export function unsupportedKeyFault(given: unknown, known: unknown): string | nu
 
 function firstUnknown(given: unknown, known: unknown, path: string): string | null {
   if (isEmptyOrDefault(given, path)) return null;
-  if (isObject(given)) {
+  if (isPlainObject(given)) {
     for (const [key, value] of Object.entries(given)) {
-      const held = isObject(known) && Object.hasOwn(known, key) ? known[key] : undefined;
+      const held = isPlainObject(known) && Object.hasOwn(known, key) ? known[key] : undefined;
       const found = firstUnknown(value, held, path ? `${path}.${key}` : key);
       if (found !== null) return found;
     }
@@ -49,7 +49,7 @@ export function isEmptyOrDefault(value: unknown, path: string): boolean {
   if (value === undefined || value === null || value === '') return true;
   const defaults = DEFAULTS[path];
   if (defaults) return defaults.includes(value);
-  if (isObject(value))
+  if (isPlainObject(value))
     return Object.entries(value).every(([key, inner]) => isEmptyOrDefault(inner, `${path}.${key}`));
   return value === 0 || value === false || (Array.isArray(value) && value.length === 0);
 }

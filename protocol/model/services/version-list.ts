@@ -1,18 +1,18 @@
 /** Lists and numbers the versions of a service as the API shows them. */
 
 import type { ServiceVersionInfo } from '../../base/contract/api.ts';
-import { BUILT_ID_LABEL } from '../../base/formats/labels.ts';
+import { BUILT_IMAGE_ID_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { isoText } from '../../base/time.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { type ContainerSetup, describeContainerChanges } from './changes.ts';
-import { isWantedAgain, serviceVersions } from './history.ts';
+import { serviceVersions, wantedSetupMatcher } from './history.ts';
 
 /** The number under which `historyOf` lists the version of each generation. */
 export function versionNumbers(state: State, id: string): Map<Generation, number> {
   const versions = serviceVersions(state, id);
   const current = versions.at(-1)?.number ?? 0;
-  const isAgain = isWantedAgain(state.table, id);
+  const isAgain = wantedSetupMatcher(state.table, id);
   return new Map(
     versions.flatMap((version) => {
       const number = isAgain(version) ? current : version.number;
@@ -22,7 +22,7 @@ export function versionNumbers(state: State, id: string): Map<Generation, number
 }
 
 function builtIdOf({ task }: ContainerSetup): Pick<ServiceVersionInfo, 'builtId'> {
-  const builtId = task.ContainerSpec.Labels?.[BUILT_ID_LABEL];
+  const builtId = task.ContainerSpec.Labels?.[BUILT_IMAGE_ID_LABEL];
   return builtId === undefined ? {} : { builtId };
 }
 
@@ -33,7 +33,7 @@ function builtIdOf({ task }: ContainerSetup): Pick<ServiceVersionInfo, 'builtId'
 export function historyOf(state: State, id: string): ServiceVersionInfo[] {
   const versions = serviceVersions(state, id);
   const current = versions.at(-1);
-  const isAgain = isWantedAgain(state.table, id);
+  const isAgain = wantedSetupMatcher(state.table, id);
   const shown = versions.map((version, at) => ({
     number: version.number,
     at: version.at === null ? null : isoText(version.at),

@@ -4,11 +4,11 @@
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
-import { formatStamp, hlcFromWall, hlcTick, hlcWall } from '../../base/time.ts';
+import { formatStamp, hlcFromWall, hlcWall, nextHlc } from '../../base/time.ts';
 import { isBeyondClockSkew } from '../../membership/verdict/past.ts';
 import { REMOVED_GROUP } from '../../rows/records/service.ts';
 import { entriesOf } from '../../rows/records/table.ts';
-import { writeAtStamp } from '../../rows/records/write.ts';
+import { writeAtCommandStamp } from '../../rows/records/write.ts';
 import { withFeatureNeeds } from './needs.ts';
 import { labelFieldGroups } from './private.ts';
 import { hostPortsOf, ingressPortsOf, SERVICE_GROUPS, unknownSpecKeysOf } from './read.ts';
@@ -17,7 +17,7 @@ import { hostPortsOf, ingressPortsOf, SERVICE_GROUPS, unknownSpecKeysOf } from '
 export function beginCommandWrites(state: State): void {
   // Readers distinguish commands by their milliseconds, which do not advance after the clock was set back.
   if (isBeyondClockSkew(state, hlcWall(state.meta.hlc))) state.meta.hlc += hlcFromWall(1);
-  state.meta.hlc = hlcTick(state.meta.hlc, state.wall);
+  state.meta.hlc = nextHlc(state.meta.hlc, state.wall);
 }
 
 /** Returns the id for a new service or object: the stamp of its creation (rule R3). */
@@ -39,7 +39,13 @@ export function removeService(state: State, id: string): void {
 export function writeGroup(state: State, id: string, group: string, value: unknown, isRepeat = false): void {
   const own = entriesOf(state.table, 'service', id).filter((entry) => entry.row.origin === state.self);
   const writes = Math.max(0, ...own.map((entry) => entry.body.writes)) + 1;
-  writeAtStamp(state, 'service', id, group, isRepeat ? { writes, value, isRepeat } : { writes, value });
+  writeAtCommandStamp(
+    state,
+    'service',
+    id,
+    group,
+    isRepeat ? { writes, value, isRepeat } : { writes, value },
+  );
 }
 
 export function fieldGroupsOf(spec: ServiceSpec): Map<string, unknown> {

@@ -15,7 +15,7 @@ import { deleteObject, loadObjects, saveObject } from '../objects/store.ts';
 import { type AbandonedCopy, abandonedCopyType } from '../objects/types/abandoned-copy.ts';
 import { beginCommandWrites } from '../services/write.ts';
 import { awaitsSetAside, recordedFailovers, setAsideVolumes } from './aside.ts';
-import { copiesOf, isCopySuperseded, mayHaveOwnWrites, ownCopy, volumeHome } from './home.ts';
+import { copiesOf, isCopySuperseded, mayCopyHaveDiverged, ownCopy, volumeHome } from './home.ts';
 import { homeRows } from './home-row.ts';
 
 /** `keptIn`: the volume that has these writes now */
@@ -40,7 +40,7 @@ function allAbandoned(state: State): AbandonedCopy[] {
 }
 
 const isStillThere = (state: State, { volume, host, since }: AbandonedCopy): boolean =>
-  copyOn(state, volume, host)?.since === since && mayHaveOwnWrites(state, volume, host);
+  copyOn(state, volume, host)?.since === since && mayCopyHaveDiverged(state, volume, host);
 
 /**
  * Lists the volumes that went on without the latest writes on this host, by an operator's choice or a
@@ -75,9 +75,9 @@ export function recordOverruledCopy(state: State, volume: string): void {
   const [winner, ...losers] = homeRows(table, volume);
   const since = ownCopy(state, volume)?.since;
   if (!winner?.body.filled || since === undefined || identity.role !== 'operator') return;
-  // A choice on a host of 0.7 leaves no record either, although it was made knowingly.
+  // Hosts of 0.7 record no abandoned copy even if an operator has chosen another home on purpose.
   if (meshLevel(state) < SINCE_0_8.level) return;
-  if (!mayHaveOwnWrites(state, volume, self) || isCopySuperseded(state, volume, self)) return;
+  if (!mayCopyHaveDiverged(state, volume, self) || isCopySuperseded(state, volume, self)) return;
   const chooser = membership.peers.get(winner.row.origin);
   const isHeard =
     chooser?.state === 'alive' && state.now - chooser.stateSince >= state.wall - winner.body.since;
@@ -94,7 +94,7 @@ export const undatedAbandonedCopies = (state: State): AbandonedCopy[] =>
     .filter((one) => one.host === state.self && isStillThere(state, one))
     .filter(({ volume, at }) => (ownCopy(state, volume)?.wroteUntil ?? 0) < at);
 
-export function dateAbandonedCopy(state: State, volume: string, writtenAt: Millis): void {
+export function recordAbandonedLastWrite(state: State, volume: string, writtenAt: Millis): void {
   const abandoned = undatedAbandonedCopies(state).find((one) => one.volume === volume);
   const copy = ownCopy(state, volume);
   if (!abandoned || !copy) return;

@@ -4,7 +4,7 @@
  */
 
 import type { Fix } from '../../base/contract/problems.ts';
-import type { RecoveryOption } from '../../base/contract/volume-info.ts';
+import type { VolumeRecoveryOption } from '../../base/contract/volume-info.ts';
 import { isBindPath } from '../../base/formats/folder.ts';
 import { isSetAsideName } from '../../base/formats/standby.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -12,7 +12,7 @@ import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { shellQuote } from '../../base/text/shell-word.ts';
 import type { Millis } from '../../base/time.ts';
-import { fixText, manualFix } from '../../base/words/fixes.ts';
+import { fixText, fixWithoutCommand } from '../../base/words/fixes.ts';
 import { describeRecovery, formatUtc, isRecoveryOffered } from '../../base/words/volume-info.ts';
 import {
   hostArgument,
@@ -23,9 +23,9 @@ import {
   presentHosts,
 } from '../../membership/verdict/view.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
-import { copiesOf, copyHostsOf, hasOwnCopy, mayHaveOwnWrites, volumeExists, volumeHome } from './home.ts';
+import { copiesOf, copyHostsOf, hasOwnCopy, mayCopyHaveDiverged, volumeExists, volumeHome } from './home.ts';
 import { isOnEachHost, knownVolumeNames } from './known.ts';
-import { isRemoteVolume, volumeUsers } from './of-slot.ts';
+import { isRemoteVolume, servicesUsingVolume } from './of-slot.ts';
 import {
   copyCurrentUntil,
   firstVolumeToRecover,
@@ -33,7 +33,7 @@ import {
   recoveriesOf,
   whyVolumeUnusableOn,
 } from './recoveries.ts';
-import { bestStandby, failoverAdvice, isFailoverDue, volumeToFailOver } from './standbys.ts';
+import { bestStandby, failoverAdvice, volumeToFailOver, willAutoFailOver } from './standbys.ts';
 
 /** True for a host that no task may wait for, since it does not come back by itself. */
 export const isHostGone = (state: State, host: HostId): boolean =>
@@ -43,13 +43,13 @@ export const isHostGone = (state: State, host: HostId): boolean =>
  * Returns the time since which a copy lacks writes, as text. The copy may be older still if the home has
  * since changed by other means than a move.
  */
-export const unusedSinceText = (state: State, volume: string, host: HostId): string =>
+export const copyStaleSinceText = (state: State, volume: string, host: HostId): string =>
   formatUtc(copyCurrentUntil(state, volume, host));
 
-const nameOf = (state: State, recovery: RecoveryOption): string =>
+const nameOf = (state: State, recovery: VolumeRecoveryOption): string =>
   describeRecovery(recovery, hostName(state, recovery.host ?? ''));
 
-function offerText(state: State, volume: string, recovery: RecoveryOption): string {
+function offerText(state: State, volume: string, recovery: VolumeRecoveryOption): string {
   const { kind, host, until, command } = recovery;
   const isBestStandby = kind === 'standby' && host === bestStandby(state, volume)?.host;
   if (isBestStandby) return failoverAdvice(state, volume) ?? '';
@@ -59,7 +59,7 @@ function offerText(state: State, volume: string, recovery: RecoveryOption): stri
   return `\`${command}\` ${verb} ${nameOf(state, recovery)}, and loses all writes since then`;
 }
 
-export function blockedRecoveryText(state: State, recovery: RecoveryOption): string {
+export function blockedRecoveryText(state: State, recovery: VolumeRecoveryOption): string {
   const { kind, host, obstacle, command } = recovery;
   if (host === null) return `\`${command}\` restores ${nameOf(state, recovery)}, but ${obstacle}`;
   return kind === 'standby'
@@ -152,13 +152,13 @@ export function lostHomeAdvice(state: State, volume: string, lost: HostId): stri
  * Returns the volume whose failover would bring a waiting task back. Undefined: there is none, or other data
  * is newer and no failover is due.
  */
-export function volumeBestFailedOver(state: State, slot: Slot): string | undefined {
+export function volumeWorthFailingOver(state: State, slot: Slot): string | undefined {
   const lost = firstVolumeToRecover(state, slot);
   const first = lost && recoveriesOf(state, lost).find((one) => isRecoveryOffered(one) && one.until !== null);
   if (!lost || !first) return volumeToFailOver(state, slot);
   const standby = bestStandby(state, lost);
   const isFirst = first.kind === 'standby' && first.host === standby?.host;
-  return isFirst || (standby && isFailoverDue(standby)) ? lost : undefined;
+  return isFirst || (standby && willAutoFailOver(standby)) ? lost : undefined;
 }
 
 /** A host that joins again has a new id. Returns that. */
@@ -171,7 +171,7 @@ export function rejoinedAs(state: State, lost: HostId): HostId | undefined {
  * Lists the volumes whose data in use this host had before it joined again. It looks whether it still has
  * them.
  */
-export const formerVolumesHere = (state: State): string[] =>
+export const volumesFromBeforeRejoin = (state: State): string[] =>
   knownVolumeNames(state).filter((volume) => {
     const home = volumeHome(state, volume);
     return home !== null && rejoinedAs(state, home) === state.self && !isRemoteVolume(state, volume);
@@ -194,18 +194,20 @@ export function rejoinedHostFix(state: State, volume: string, lost: HostId): Fix
   const obstacle = liveHosts(state).includes(host)
     ? whyVolumeUnusableOn(state, volume, host, null)
     : `${name} is ${hostState(state, host)}`;
-  return obstacle === null ? fix : manualFix(`${obstacle}: once you have changed that, ${fixText(fix)}`);
+  return obstacle === null
+    ? fix
+    : fixWithoutCommand(`${obstacle}: once you have changed that, ${fixText(fix)}`);
 }
 
 /**
  * True if this host's files may have writes of their own. If it has joined again, they are listed under its
  * former id.
  */
-export const mayHaveOwnWritesHere = (state: State, volume: string): boolean =>
+export const mayOwnCopyHaveDiverged = (state: State, volume: string): boolean =>
   copiesOf(state, volume)
     .map(({ row }) => row.group)
     .filter((host) => (hasOwnCopy(state, volume) ? host === state.self : isHostGone(state, host)))
-    .some((host) => mayHaveOwnWrites(state, volume, host));
+    .some((host) => mayCopyHaveDiverged(state, volume, host));
 
 /**
  * Returns the argument by which commands name the copy on this host: the host's name, or its id if the host
@@ -219,16 +221,16 @@ export function hostArgForCopy(state: State, volume: string, host: HostId): stri
 }
 
 /** Returns the host whose copy takes the place of a forgotten one. Undefined: tasks start empty. */
-export const nextCopyHost = (state: State, volume: string, lost: HostId): HostId | undefined =>
+export const fallbackCopyHost = (state: State, volume: string, lost: HostId): HostId | undefined =>
   copyHostsOf(state, volume).find((host) => host !== lost && !isHostGone(state, host));
 
 export function forgetVolumeEffect(state: State, volume: string, lost: HostId): Pick<Fix, 'does' | 'loses'> {
-  const next = nextCopyHost(state, volume, lost);
+  const next = fallbackCopyHost(state, volume, lost);
   if (next === undefined || isOnEachHost(state, volume))
     return { does: 'lets its task start empty', loses: `all data of ${volume}` };
   return {
     does: `makes its task use the older copy on ${hostName(state, next)}`,
-    loses: `all writes since ${unusedSinceText(state, volume, next)}`,
+    loses: `all writes since ${copyStaleSinceText(state, volume, next)}`,
   };
 }
 
@@ -246,7 +248,7 @@ export const removedHostDataNotes = (state: State, host: HostId): string[] =>
   volumesHomedAt(state, host).map((volume) => {
     const name = hostName(state, host);
     if (isSetAsideName(volume)) return `the set-aside data ${volume} stays on ${name}: no task needs it`;
-    if (volumeUsers(state, volume).length === 0)
+    if (servicesUsingVolume(state, volume).length === 0)
       return `the data of ${volume} stays on ${name}: no service uses it`;
     return `the data of ${volume} is on ${name}: ${lostHomeAdvice(state, volume, host)}`;
   });

@@ -3,7 +3,7 @@ import { STANDBY_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { shellQuote } from '../../base/text/shell-word.ts';
 import type { Service } from '../services/read.ts';
-import { volumeUsers } from './of-slot.ts';
+import { servicesUsingVolume } from './of-slot.ts';
 
 /** Returns the service's stack, or its own name if it has no stack. */
 export const failoverArgOfService = ({ stack, name }: Service): string => stack ?? name;
@@ -13,7 +13,7 @@ export const failoverArgOfService = ({ stack, name }: Service): string => stack 
  * service it returns the volume's name.
  */
 export function failoverArgOfVolume(state: State, volume: string): string {
-  const users = volumeUsers(state, volume);
+  const users = servicesUsingVolume(state, volume);
   const asking = users.filter(({ spec }) => spec.Labels?.[STANDBY_LABEL] !== undefined);
   const names = (asking.length > 0 ? asking : users).map(failoverArgOfService).sort();
   return names.find((name) => volume.startsWith(`${name}_`)) ?? names[0] ?? volume;

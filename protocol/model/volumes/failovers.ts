@@ -3,7 +3,7 @@ import type { State } from '../../base/state.ts';
 import { formatUtc } from '../../base/words/volume-info.ts';
 import { type FailoverWithAside, openVolumeFailovers, setAsideVolumes } from './aside.ts';
 import { failoverArgOfVolume } from './failover-name.ts';
-import { lastFailover } from './home.ts';
+import { lastFailoverStamp } from './home.ts';
 
 /** The open failovers of one stack's volumes from one host. */
 export interface StackFailover {
@@ -33,7 +33,7 @@ export function openStackFailovers(state: State): StackFailover[] {
  * data again.
  */
 export const isFailoverUndoable = (state: State, { volume, stamp, isUndo }: FailoverWithAside): boolean =>
-  !isUndo && stamp === lastFailover(state, volume);
+  !isUndo && stamp === lastFailoverStamp(state, volume);
 
 /** Returns the moment of the oldest data that these failovers have brought, or null if that is not known. */
 export function oldestFailoverDataAt(volumeFailovers: readonly FailoverWithAside[]): number | null {

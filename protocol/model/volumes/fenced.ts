@@ -9,7 +9,7 @@ import { isRemovedHost } from '../../rows/records/merge.ts';
 import { bodyByOrigin } from '../../rows/records/table.ts';
 import { volumeRowId } from '../../rows/records/volume.ts';
 import { volumeHome } from './home.ts';
-import { volumeUsers } from './of-slot.ts';
+import { servicesUsingVolume } from './of-slot.ts';
 
 /**
  * Returns the successors of the volume's primary: the hosts in whose favour it has promised to pause its
@@ -33,6 +33,8 @@ export function isFencedAgainst(state: State, volume: string, host: HostId): boo
   if ((volumeHome(state, volume) ?? host) === host) return false;
   if (fenceSuccessors(state, volume).length > 0) return true;
   if (presentHosts(state).length < 3 || hasTooOldHost(state)) return false;
-  const isAsked = volumeUsers(state, volume).some(({ spec }) => spec.Labels?.[FENCED_LABEL] !== undefined);
+  const isAsked = servicesUsingVolume(state, volume).some(
+    ({ spec }) => spec.Labels?.[FENCED_LABEL] !== undefined,
+  );
   return isAsked && state.gossip.members.get(host)?.role === 'operator';
 }

@@ -20,7 +20,7 @@ import { multiHostVolumes, slotVolumes } from './of-slot.ts';
  * Returns the sources of bind mounts, and the folders that volumes bind. Each host has its own system paths,
  * so those hold no data.
  */
-export function folderPlansOf(spec: ServiceSpec): BindMountPlan[] {
+export function bindMountPlansOf(spec: ServiceSpec): BindMountPlan[] {
   const shared = sharedFoldersOf(spec);
   const byPath = Map.groupBy(checkedMountsOf(spec.TaskTemplate), hostPathOf);
   return [...byPath].flatMap(([path, mounts]) => {
@@ -53,13 +53,13 @@ export const unlistedDataPaths = (spec: ServiceSpec): string[] =>
  * listing it as data would run a finished job again.
  */
 export const hasNonSystemBind = (spec: ServiceSpec): boolean =>
-  folderPlansOf(spec).some(({ path }) => !isSystemPath(path));
+  bindMountPlansOf(spec).some(({ path }) => !isSystemPath(path));
 
 /**
  * Names the volumes of this host's tasks, each by its folder if it binds one. A task that a full disk keeps
  * from running counts too.
  */
-export function dataNamesOnThisHost(state: State): string[] {
+export function localTaskVolumeNames(state: State): string[] {
   const working = new Set([...state.local.work.values()].map(({ slot }) => slot));
   const slots = new Set([...working, ...[...state.services.values()].flatMap((service) => service.slots)]);
   const volumes = [...slots].flatMap((slot) => {

@@ -7,7 +7,7 @@ import type { State } from '../../base/state.ts';
 import { hostState } from '../../membership/verdict/view.ts';
 import { copiesOf, volumeHome } from './home.ts';
 import { knownVolumeNames } from './known.ts';
-import { isOfSource, replicaVolumeName, volumeDrivers } from './of-slot.ts';
+import { isVolumeOfSource, replicaVolumeName, volumeDrivers } from './of-slot.ts';
 import type { VolumeFindings } from './search.ts';
 
 /**
@@ -16,11 +16,12 @@ import type { VolumeFindings } from './search.ts';
 export const recordedVolumes = (state: State, source: string): string[] =>
   knownVolumeNames(state).filter(
     (name) =>
-      isOfSource(source, name) && (volumeHome(state, name) !== null || copiesOf(state, name).length > 0),
+      isVolumeOfSource(source, name) &&
+      (volumeHome(state, name) !== null || copiesOf(state, name).length > 0),
   );
 
 /** Lists the volumes that hosts have although no record says so (rule D3). */
-export const foundVolumes = (findings: VolumeFindings | undefined): string[] =>
+export const unrecordedVolumesFound = (findings: VolumeFindings | undefined): string[] =>
   Object.entries(findings?.found ?? {}).flatMap(([name, hosts]) => (hosts.length > 0 ? name : []));
 
 /**
@@ -37,11 +38,11 @@ export const isSearchIncomplete = (state: State, findings: VolumeFindings | unde
 export const isNewVolume = (state: State, findings: VolumeFindings | undefined, source: string): boolean =>
   Object.hasOwn(findings?.found ?? {}, replicaVolumeName(source, 1)) &&
   !isSearchIncomplete(state, findings) &&
-  !foundVolumes(findings).some((name) => isOfSource(source, name)) &&
+  !unrecordedVolumesFound(findings).some((name) => isVolumeOfSource(source, name)) &&
   recordedVolumes(state, source).length === 0;
 
 /** Lists the service's named volumes, except external ones and those with a driver or driver options. */
-export const ownLocalVolumesOf = (spec: ServiceSpec): string[] =>
+export const plainNamedVolumesOf = (spec: ServiceSpec): string[] =>
   volumeDrivers(spec).flatMap(([name, made]) =>
     made || spec.Labels?.[EXTERNAL_VOLUMES_LABEL]?.split(',').includes(name) ? [] : name,
   );

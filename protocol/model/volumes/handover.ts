@@ -109,7 +109,7 @@ export function repairOrRemoveAdvice(state: State, hosts: HostId[]): string {
 }
 
 /** Guards the target of a restore: a stalled host would stop tasks that it cannot start again. */
-export function refuseStalled(state: State, volume: string, host: HostId): Failure | null {
+export function refuseStalledRestoreHost(state: State, volume: string, host: HostId): Failure | null {
   const isStalled =
     host === state.self ? state.commands.readOnly !== null : hostState(state, host) === 'stalled';
   if (!isStalled || isRemovedHost(state.table, host)) return null;

@@ -16,11 +16,11 @@ import {
   type VolumeBody,
   volumeRowId,
 } from '../../rows/records/volume.ts';
-import { writeAtStamp, writeRow } from '../../rows/records/write.ts';
+import { writeAtCommandStamp, writeRow } from '../../rows/records/write.ts';
 import { colocatedSlots } from '../services/groups.ts';
 import { hasRemoteDriver } from '../services/options/mounts.ts';
 import { isGlobal, type Service } from '../services/read.ts';
-import { writersFoldersReadBy } from '../services/read-folders.ts';
+import { followedWriterFolders } from '../services/read-folders.ts';
 import { failoverStampIn, homeChoiceStamp, homeRows, latestHomeRow, latestSharedFlag } from './home-row.ts';
 import { foldersReadBy, hasVolumes, slotVolumes, writtenVolumesOf } from './of-slot.ts';
 import { lastRewindAt } from './rewinds.ts';
@@ -135,7 +135,7 @@ export function dataLineageSince(state: State, volume: string): Millis {
  * True for an unused copy, unless the data in use descends from it, that is, unless a move has brought or
  * left the copy since the lineage began (rule D20).
  */
-export function mayHaveOwnWrites(state: State, volume: string, host: HostId): boolean {
+export function mayCopyHaveDiverged(state: State, volume: string, host: HostId): boolean {
   const copy = copiesOf(state, volume).find(({ row }) => row.group === host);
   if (!copy || host === volumeHome(state, volume)) return false;
   // A choice of this copy on one side of a partition may have lost against a move on the other side.
@@ -149,7 +149,7 @@ export function mayHaveOwnWrites(state: State, volume: string, host: HostId): bo
 /**
  * Returns when the volume's data began. A move, a failover or a restore makes a new copy of the same data.
  */
-export function dataSince(state: State, volume: string): Millis | undefined {
+export function dataCreatedAt(state: State, volume: string): Millis | undefined {
   const home = homeRow(state, volume);
   return home?.dataSince ?? copiesOf(state, volume).find((copy) => !isForgotten(home, copy))?.body.since;
 }
@@ -158,12 +158,12 @@ export function dataSince(state: State, volume: string): Millis | undefined {
 function datesFor(state: State, volume: string, next: HostId | null): Pick<VolumeBody, 'dataSince' | 'left'> {
   // A date after the start of the lineage would let a move overwrite the copy.
   const limitOf = (host: HostId): Millis =>
-    mayHaveOwnWrites(state, volume, host) ? dataLineageSince(state, volume) : Number.POSITIVE_INFINITY;
+    mayCopyHaveDiverged(state, volume, host) ? dataLineageSince(state, volume) : Number.POSITIVE_INFINITY;
   const left = copyHostsOf(state, volume)
     .filter((host) => host !== next && host !== volumeHome(state, volume))
     .slice(0, MAX_LEFT_BEHIND_COPIES)
     .map((host): [HostId, Millis] => [host, Math.min(copyLeftBehindAt(state, volume, host), limitOf(host))]);
-  return { dataSince: dataSince(state, volume), ...(left.length > 0 && { left }) };
+  return { dataSince: dataCreatedAt(state, volume), ...(left.length > 0 && { left }) };
 }
 
 /** Sets the home of a volume; null: any host. `filled`: that host has the data already. */
@@ -176,7 +176,7 @@ export function writeHome(
 ): void {
   const forgotten = (homeRow(state, volume)?.forgotten ?? []).filter(([other]) => !filled || other !== host);
   const isShared = latestSharedFlag(state.table, volume);
-  writeAtStamp(state, 'volume', volumeRowId(volume), 'home', {
+  writeAtCommandStamp(state, 'volume', volumeRowId(volume), 'home', {
     host,
     since: state.wall,
     filled,
@@ -192,7 +192,7 @@ export function writeHome(
 export function writeSharedFlag(state: State, volume: string, isShared: boolean): void {
   const home = homeRow(state, volume) ?? { host: null, since: state.wall, filled: false, forgotten: [] };
   const chosen = repeatedChoice(state, volume);
-  writeAtStamp(state, 'volume', volumeRowId(volume), 'home', { ...home, isShared, chosen });
+  writeAtCommandStamp(state, 'volume', volumeRowId(volume), 'home', { ...home, isShared, chosen });
 }
 
 /**
@@ -206,7 +206,7 @@ export function giveUpCopy(state: State, volume: string, lost: HostId): void {
     .map(({ row, body }): [HostId, Millis] => [row.group, body.since]);
   const others = copyHostsOf(state, volume).filter((holder) => holder !== lost);
   const isHome = home?.host === undefined || home.host === null || home.host === lost;
-  writeAtStamp(state, 'volume', volumeRowId(volume), 'home', {
+  writeAtCommandStamp(state, 'volume', volumeRowId(volume), 'home', {
     ...(isHome
       ? others[0] !== undefined && { ...datesFor(state, volume, others[0]), isByOperator: true }
       : home),
@@ -267,7 +267,7 @@ const homesOf = (state: State, service: Service, slot: Slot, except: readonly st
 export const runsOnOutdatedCopy = (state: State, service: Service, slot: Slot, host: HostId): boolean =>
   (hasVolumes(service) ||
     state.groups.has(slot) ||
-    writersFoldersReadBy(service.spec).length > 0 ||
+    followedWriterFolders(service.spec).length > 0 ||
     foldersReadBy(state, service).some((folder) => homeRow(state, folder)?.movedFrom === host)) &&
   homesOnOtherHosts(state, service, slot, host).some((home) => hostState(state, home) === 'alive');
 
@@ -275,7 +275,7 @@ export const runsOnOutdatedCopy = (state: State, service: Service, slot: Slot, h
  * Returns true if the volume was on this host before, so it must still exist. An empty volume in its place
  * would hide a fault (rule D2).
  */
-export function expectsData(state: State, volume: string): boolean {
+export function mustVolumeExistHere(state: State, volume: string): boolean {
   return hasOwnCopy(state, volume) || homeWithData(state, volume) === state.self;
 }
 
@@ -285,13 +285,13 @@ export const ownCopy = ({ table, self }: State, volume: string): CopyBody | unde
 export const hasOwnCopy = (state: State, volume: string): boolean => ownCopy(state, volume)?.gone === false;
 
 /** Returns the stamp of the volume's last failover, or 0. */
-export const lastFailover = ({ table }: State, volume: string): Hlc =>
+export const lastFailoverStamp = ({ table }: State, volume: string): Hlc =>
   failoverStampIn(latestHomeRow(table, volume));
 
 /** True if the host has a copy from before the last failover, which it must set aside (rule F5). */
 export function isCopySuperseded(state: State, volume: string, host: HostId): boolean {
   const copy = bodyByOrigin(state.table, 'copy', volumeRowId(volume), host, host);
-  if (!copy || copy.gone || (copy.takeover ?? 0) >= lastFailover(state, volume)) return false;
+  if (!copy || copy.gone || (copy.takeover ?? 0) >= lastFailoverStamp(state, volume)) return false;
   return volumeHome(state, volume) !== host;
 }
 
@@ -313,7 +313,7 @@ export const writesAbandonedCopy = (state: State, service: Service, slot: Slot):
 export function writeCopy(
   state: State,
   volume: string,
-  failover = lastFailover(state, volume),
+  failover = lastFailoverStamp(state, volume),
   at = state.wall,
   lineage?: Millis,
 ): void {
@@ -346,7 +346,7 @@ export function recordCopiesInUse(state: State, service: Service, slot: Slot): v
     if (hasRemoteDriver(how.made) || copyHostsOf(state, name).includes(state.self)) continue;
     if (isCopySuperseded(state, name, state.self) && !isGlobal(service.spec)) continue;
     const isHome = (volumeHome(state, name) ?? state.self) === state.self && !homeRow(state, name)?.isStandby;
-    if (isHome || lastFailover(state, name) === 0 || isGlobal(service.spec)) writeCopy(state, name);
+    if (isHome || lastFailoverStamp(state, name) === 0 || isGlobal(service.spec)) writeCopy(state, name);
     else if (!hasOwnCopy(state, name) && volumeHome(state, name) !== state.self) writeCopy(state, name, 0);
   }
 }
@@ -363,7 +363,11 @@ export function recordCopyGone(state: State, volume: string): null {
  */
 export function declineHomes(state: State, service: Service, slot: Slot): void {
   for (const { name } of slotVolumes(state, service, slot)) {
-    if (volumeHome(state, name) !== state.self || expectsData(state, name) || isNeededHere(state, name, slot))
+    if (
+      volumeHome(state, name) !== state.self ||
+      mustVolumeExistHere(state, name) ||
+      isNeededHere(state, name, slot)
+    )
       continue;
     writeGone(state, name);
   }

@@ -8,7 +8,7 @@ import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { MAX_FORGOTTEN_COPIES, volumeRowId } from '../../rows/records/volume.ts';
-import { writeAtStamp } from '../../rows/records/write.ts';
+import { writeAtCommandStamp } from '../../rows/records/write.ts';
 import type { Service } from '../services/read.ts';
 import { latestHomeRow, latestSharedFlag } from './home-row.ts';
 import { foldersReadBy, slotVolumes } from './of-slot.ts';
@@ -50,7 +50,7 @@ export function whyDataLost(state: State, service: Service, slot: Slot): string 
 export function giveUpLostVolume(state: State, volume: string): null {
   const { forgotten = [] } = latestHomeRow(state.table, volume) ?? {};
   const given: [HostId, Millis] = [PREFIX, state.wall];
-  writeAtStamp(state, 'volume', volumeRowId(volume), 'home', {
+  writeAtCommandStamp(state, 'volume', volumeRowId(volume), 'home', {
     host: null,
     since: state.wall,
     filled: false,

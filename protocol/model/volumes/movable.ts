@@ -1,10 +1,10 @@
 /** Tells from the records which bind mounts cannot move to another host (rule M12). */
 import type { Failure } from '../../base/contract/errors.ts';
 import { failure } from '../../base/failures/errors.ts';
-import { isBindPath, isSystemPath, isWithin } from '../../base/formats/folder.ts';
+import { isBindPath, isPathWithin, isSystemPath } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { folderPlansOf } from './folders.ts';
+import { bindMountPlansOf } from './folders.ts';
 import { volumeHome } from './home.ts';
 import { isOnEachHost } from './known.ts';
 import { slotVolumes } from './of-slot.ts';
@@ -12,7 +12,7 @@ import { slotVolumes } from './of-slot.ts';
 /** Lists the folders that tasks may write on these hosts. One without a single home counts on every host. */
 export function foldersWrittenOn(state: State, hosts: readonly HostId[]): string[] {
   const paths = [...state.services.values()].flatMap((service) => [
-    ...folderPlansOf(service.spec).flatMap(({ path, isWritten }) => (isWritten ? path : [])),
+    ...bindMountPlansOf(service.spec).flatMap(({ path, isWritten }) => (isWritten ? path : [])),
     ...service.slots.flatMap((slot) => slotVolumes(state, service, slot).map(({ name }) => name)),
   ]);
   return [...new Set(paths)].filter(isBindPath).filter((path) => {
@@ -22,7 +22,7 @@ export function foldersWrittenOn(state: State, hosts: readonly HostId[]): string
 }
 
 export const foldersOverlap = (one: string, other: string): boolean =>
-  isWithin(one, other) || isWithin(other, one);
+  isPathWithin(one, other) || isPathWithin(other, one);
 
 export const folderOverlapError = (folder: string, other: string): string =>
   `${folder} cannot move, because it overlaps ${other}, which tasks also write: mount folders that lie side by side, or use named volumes`;

@@ -23,7 +23,7 @@ import {
   type SpecMount,
 } from '../services/options/mounts.ts';
 import { isGlobal, isOneOff, replicasOf, type Service } from '../services/read.ts';
-import { writersFoldersReadBy } from '../services/read-folders.ts';
+import { followedWriterFolders } from '../services/read-folders.ts';
 import { sharedFoldersOf } from '../services/shared-folders.ts';
 
 export interface SlotVolume {
@@ -116,7 +116,7 @@ export function slotVolumes(state: State, service: Service, slot: Slot): SlotVol
   const index = indexOf(service.spec, slot);
   return mountsOf(service.spec).map((mount) => ({
     source: mount.Source,
-    name: isShared(state, mount.Source) ? mount.Source : replicaVolumeName(mount.Source, index),
+    name: isSharedByAllTasks(state, mount.Source) ? mount.Source : replicaVolumeName(mount.Source, index),
     how: howToMake(mount),
   }));
 }
@@ -161,7 +161,7 @@ export const remoteVolumesOf = ({ spec }: Pick<Service, 'spec'>): string[] =>
   );
 
 export const isRemoteVolume = (state: State, volume: string): boolean =>
-  volumeUsers(state, volume).some((service) => remoteVolumesOf(service).includes(volume));
+  servicesUsingVolume(state, volume).some((service) => remoteVolumesOf(service).includes(volume));
 
 /**
  * Returns the volume name of a replica. `{{.Task.Slot}}` in the name marks where the replica's number goes.
@@ -189,7 +189,7 @@ export const storedSharing = ({ table }: State, source: string): boolean | null 
     ? false
     : isBindPath(source) || (latestEntry(table, 'volume', source, 'home')?.body.isShared ?? null);
 
-export const isShared = (state: State, source: string): boolean =>
+export const isSharedByAllTasks = (state: State, source: string): boolean =>
   storedSharing(state, source) ?? mustShare(specsIn(state), source);
 
 /**
@@ -232,12 +232,12 @@ export const otherReplicaVolumes = ({ table }: State, source: string): string[] 
     .sort();
 
 /** Services that have this volume, or had it when they ran more tasks. */
-export function volumeUsers(state: State, volume: string): Service[] {
+export function servicesUsingVolume(state: State, volume: string): Service[] {
   const slot = slotOfAnonymous(state, volume);
   return [...state.services.values()].filter(
     ({ id, spec }) =>
       (slot && id === slotService(slot)) ||
-      allMountsOf(spec).some(({ Source }) => isOfSource(Source, volume)),
+      allMountsOf(spec).some(({ Source }) => isVolumeOfSource(Source, volume)),
   );
 }
 
@@ -262,7 +262,7 @@ function slotOfAnonymous(state: State, volume: string): Slot | undefined {
  * Returns true if `volume` is the volume named `source` in a specification, or a replica's volume of that
  * name.
  */
-export const isOfSource = (source: string, volume: string): boolean =>
+export const isVolumeOfSource = (source: string, volume: string): boolean =>
   volume === source || isOfReplica(volume, source);
 
 /** Returns true if a task of the service has this volume now. */
@@ -278,11 +278,11 @@ export const isVolumeUsedBy = (state: State, service: Service, volume: string): 
 
 /** Returns the bind mounts that this service reads and that another service writes on a single host. */
 export const foldersReadBy = (state: State, { spec, requirements }: Service): string[] => [
-  ...writersFoldersReadBy(spec),
+  ...followedWriterFolders(spec),
   ...requirements
     .flatMap((requirement) => (requirement.startsWith(PATH) ? requirement.slice(PATH.length) : []))
     .filter((path) => {
-      const writers = volumeUsers(state, path);
+      const writers = servicesUsingVolume(state, path);
       return (
         writers.length > 0 &&
         !writers.some(({ spec }) => isGlobal(spec) || sharedFoldersOf(spec).includes(path))

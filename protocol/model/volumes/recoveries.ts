@@ -3,7 +3,7 @@
  * (rule D20).
  */
 
-import type { RecoveryOption } from '../../base/contract/volume-info.ts';
+import type { VolumeRecoveryOption } from '../../base/contract/volume-info.ts';
 import { isBindPath } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Slot } from '../../base/slot.ts';
@@ -28,17 +28,17 @@ import { failoverArgOfVolume, failoverCommand } from './failover-name.ts';
 import { refuseHandover, whyTwoWriters } from './handover.ts';
 import { copiesOf, copyHostsOf, copyLeftBehindAt, volumeExists, volumeHome } from './home.ts';
 import { isOnEachHost, knownVolumeNames } from './known.ts';
-import { isRemoteVolume, slotVolumeNames, volumeUsers } from './of-slot.ts';
+import { isRemoteVolume, servicesUsingVolume, slotVolumeNames } from './of-slot.ts';
 import { dataRewindsOf, isDiscardedByRewind } from './rewinds.ts';
 import { type LatestVolumeBackup, latestBackupOf } from './saved.ts';
-import { bestStandby, isLostHost, isUndoneStandby, standbysOf } from './standbys.ts';
-import { dataPointOf, setAsideWith } from './way-back.ts';
+import { bestStandby, hasDiscardedWrites, isLostHost, standbysOf } from './standbys.ts';
+import { setAsideOriginAndTime, volumesSetAsideWith } from './way-back.ts';
 
 /**
  * Data on a host. `along`: the volumes that its command brings back together, or null if each has a command
  * of its own.
  */
-type Kept = RecoveryOption & { host: HostId; until: Millis; along: string[] | null };
+type Kept = VolumeRecoveryOption & { host: HostId; until: Millis; along: string[] | null };
 
 const isLive = (state: State, host: HostId): boolean => liveHosts(state).includes(host);
 
@@ -52,7 +52,7 @@ function tiedTo(state: State, volume: string): string[] {
   const names = new Set([volume]);
   // The loop also visits names that are added meanwhile.
   for (const name of names) {
-    const slots = volumeUsers(state, name).flatMap((service) => service.slots);
+    const slots = servicesUsingVolume(state, name).flatMap((service) => service.slots);
     const own = slots.filter((slot) => slotVolumeNames(state, slot).includes(name));
     const together = own.flatMap((slot) => colocatedSlots(state, slot));
     for (const other of together.flatMap((slot) => slotVolumeNames(state, slot))) names.add(other);
@@ -89,7 +89,8 @@ function standbysIn(state: State, volume: string): Kept[] {
       kind: 'standby',
       host,
       until: isCurrent ? Math.max(takenAt, Math.floor(state.wall - lostMs)) : takenAt,
-      isRejected: isUndoneStandby(state, volume, standby) || (!isCurrent && wasLeft(state, volume, takenAt)),
+      isRejected:
+        hasDiscardedWrites(state, volume, standby) || (!isCurrent && wasLeft(state, volume, takenAt)),
       obstacle: whyTwoWriters(state, [volume], host) ?? (isBest ? null : fault),
       command: failoverCommand(state, volume) + (isBest ? '' : ` --to ${hostArgument(state, host)}`),
       request: {
@@ -124,7 +125,7 @@ function asidesIn(state: State, volume: string): Kept[] {
   const asides = setAsideVolumes(state).filter(({ of, isGone }) => of === volume && !isGone);
   return asides.map((aside) => {
     const { name, kind, host } = aside;
-    const until = dataPointOf(aside).since;
+    const until = setAsideOriginAndTime(aside).since;
     return {
       kind: 'aside',
       host,
@@ -133,7 +134,7 @@ function asidesIn(state: State, volume: string): Kept[] {
       obstacle: whyTwoWriters(state, [volume], host),
       command: `shoal volume revert ${name}`,
       request: { route: 'POST /volumes/:volume/revert', params: { volume: name } },
-      along: setAsideWith(state, aside).map(({ of }) => of),
+      along: volumesSetAsideWith(state, aside).map(({ of }) => of),
     };
   });
 }
@@ -158,7 +159,7 @@ export function whyVolumeUnusableOn(
   if (isDrained(state, host)) return `${name} is drained`;
   const tied = tiedTo(state, volume);
   const constraints = tied
-    .flatMap((one) => volumeUsers(state, one))
+    .flatMap((one) => servicesUsingVolume(state, one))
     .flatMap((service) => service.constraints);
   const unmet = unmetConstraint(hostAttributes(state, host), constraints);
   if (unmet !== null) return `the constraints of its tasks rule out ${name}, a host ${unmet}`;
@@ -206,7 +207,7 @@ function suitsStackRestore(state: State, volume: string, stack: string): boolean
   if (!isBindPath(volume) && !volume.startsWith(`${stack}_`)) return false;
   const lost = knownVolumeNames(state)
     .filter((one) => one === volume || hasLostHome(state, one))
-    .filter((one) => volumeUsers(state, one).some((service) => service.stack === stack));
+    .filter((one) => servicesUsingVolume(state, one).some((service) => service.stack === stack));
   return lost.every((one) => {
     const backup = latestBackupOf(state, one);
     if (backup === null) return true;
@@ -216,7 +217,7 @@ function suitsStackRestore(state: State, volume: string, stack: string): boolean
   });
 }
 
-function backupIn(state: State, volume: string): RecoveryOption[] {
+function backupIn(state: State, volume: string): VolumeRecoveryOption[] {
   const backup = latestBackupOf(state, volume);
   if (backup === null) return [];
   const { stack, until, isRejected } = backup;
@@ -246,9 +247,9 @@ function backupIn(state: State, volume: string): RecoveryOption[] {
  * Lists all data of the volume besides the copy in use, the newest first, and last a backup whose time is not
  * known.
  */
-export function recoveriesOf(state: State, volume: string): RecoveryOption[] {
+export function recoveriesOf(state: State, volume: string): VolumeRecoveryOption[] {
   if (isOnEachHost(state, volume)) return [];
-  const kept = keptOf(state, volume).map(({ along, ...one }): RecoveryOption => {
+  const kept = keptOf(state, volume).map(({ along, ...one }): VolumeRecoveryOption => {
     const { host, obstacle } = one;
     if (!isLive(state, host))
       return { ...one, obstacle: `${hostName(state, host)} is ${hostState(state, host)}` };

@@ -46,7 +46,7 @@ export function rerunOrderOf(state: State, job: Service): JobRerunOrder | undefi
 export const hasClaimSucceeded = ({ finished, exitCode }: ClaimBody): boolean => finished && exitCode === 0;
 
 /** True for the record of a run whose work a failover has given up. It no longer holds its slot. */
-export const isRunUndone = (state: State, job: Service, body: ClaimBody): boolean =>
+export const isRunLostByFailover = (state: State, job: Service, body: ClaimBody): boolean =>
   hasClaimSucceeded(body) && (body.repeats ?? 0) < (rerunOrderOf(state, job)?.stamp ?? 0);
 
 /** Claims that 0.4 has stored have no `endedAt`. */

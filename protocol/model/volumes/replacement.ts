@@ -34,7 +34,7 @@ export interface TaskReplacement {
 export function replacementOf(service: Service, handsOver = false, takesNoRequests = false): TaskReplacement {
   const isAsked = updatePolicyOf(service).asksToStopFirst || usesHostNetOrDevice(service) || takesNoRequests;
   const needsData = writesVolumes(service) || handsOver;
-  const isStopFirst = isAsked || handsOver || cannotOverlap(service);
+  const isStopFirst = isAsked || handsOver || cannotRunSideBySide(service);
   return {
     isStopFirst,
     needsData,
@@ -63,7 +63,7 @@ export function usesHostNetOrDevice(service: Service): boolean {
  * True if two containers of one slot cannot run side by side, since both would write one volume or need one
  * port of the host.
  */
-export const cannotOverlap = (service: Pick<Service, 'spec'>): boolean =>
+export const cannotRunSideBySide = (service: Pick<Service, 'spec'>): boolean =>
   writesVolumes(service) || needsHostPort(service);
 
 export const needsHostPort = ({ spec }: Pick<Service, 'spec'>): boolean =>

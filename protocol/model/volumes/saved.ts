@@ -8,9 +8,9 @@ import { readDuty } from '../../rows/records/duty.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import { meshBackupOf } from '../objects/mesh-backup.ts';
 import { backupPlanId, backupSettingsOf } from '../services/backups.ts';
-import { dataSince, volumeHome } from './home.ts';
+import { dataCreatedAt, volumeHome } from './home.ts';
 import { isOnEachHost } from './known.ts';
-import { isOfSource, volumeDrivers, volumeUsers } from './of-slot.ts';
+import { isVolumeOfSource, servicesUsingVolume, volumeDrivers } from './of-slot.ts';
 import { dataRewindsOf, isDiscardedByRewind } from './rewinds.ts';
 
 /** The part of the duty's memory that lists the backups, the newest first. */
@@ -37,10 +37,12 @@ export interface LatestVolumeBackup {
  */
 function plansWith(state: State, volume: string) {
   const hasIt = ({ volume: only, exclude = [] }: Pick<BackupSettings, 'volume' | 'exclude'>): boolean =>
-    only === undefined ? !exclude.some((source) => isOfSource(source, volume)) : isOfSource(only, volume);
+    only === undefined
+      ? !exclude.some((source) => isVolumeOfSource(source, volume))
+      : isVolumeOfSource(only, volume);
   const ofMesh = isWorker(state.table, volumeHome(state, volume) ?? '') ? null : meshBackupOf(state);
-  return volumeUsers(state, volume).flatMap(({ name, stack, spec }) => {
-    if (volumeDrivers(spec).some(([source, made]) => made && isOfSource(source, volume))) return [];
+  return servicesUsingVolume(state, volume).flatMap(({ name, stack, spec }) => {
+    if (volumeDrivers(spec).some(([source, made]) => made && isVolumeOfSource(source, volume))) return [];
     const own = backupSettingsOf(spec);
     const plans = own.filter(hasIt).map(({ volume: only, to }) => ({
       name: only === undefined ? (stack ?? name) : fillSlotTemplate(only, 'N'),
@@ -60,7 +62,7 @@ function plansWith(state: State, volume: string) {
 export function latestBackupOf(state: State, volume: string): LatestVolumeBackup | null {
   if (isOnEachHost(state, volume)) return null;
   const returns = dataRewindsOf(state, volume);
-  const begunAt = dataSince(state, volume) ?? 0;
+  const begunAt = dataCreatedAt(state, volume) ?? 0;
   const plans = plansWith(state, volume);
   const made = plans.flatMap((plan) => {
     const listed = readDuty(state.table, LISTED, plan)?.memory?.backups ?? [];

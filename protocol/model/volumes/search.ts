@@ -1,5 +1,5 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import type { BindMountFindings, VolumeWriter } from '../../base/engine.ts';
+import type { BindMountFindings, VolumeWriterContainer } from '../../base/engine.ts';
 import { EXTERNAL_VOLUMES_LABEL } from '../../base/formats/labels.ts';
 import { hasTemplate } from '../../base/formats/templates.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -10,10 +10,16 @@ import { isVolumeName } from '../../rows/records/volume.ts';
 import { checkStoredSpec } from '../services/check.ts';
 import { findService, isFailure } from '../services/find.ts';
 import { isGlobal, modeScaledTo, replicasOf } from '../services/read.ts';
-import { writersFoldersReadBy } from '../services/read-folders.ts';
+import { followedWriterFolders } from '../services/read-folders.ts';
 import { unlistedDataPaths } from './folders.ts';
 import { volumeHome } from './home.ts';
-import { decideSharing, isOfSource, remoteVolumesOf, replicaVolumeName, volumeSources } from './of-slot.ts';
+import {
+  decideSharing,
+  isVolumeOfSource,
+  remoteVolumesOf,
+  replicaVolumeName,
+  volumeSources,
+} from './of-slot.ts';
 
 /** What the hosts have answered about their volumes, just before a command. */
 export interface VolumeFindings {
@@ -30,7 +36,7 @@ export interface VolumeFindings {
   /** hosts that did not answer */
   silent: HostId[];
   /** running containers that write volumes of a deploy (rule D16) */
-  writers?: (VolumeWriter & { host: HostId })[];
+  writers?: (VolumeWriterContainer & { host: HostId })[];
   /** the bind mounts of a deploy (rules D25, D26) */
   folders?: (BindMountFindings & { host: HostId })[];
   /** hosts that did not answer about the bind mounts */
@@ -50,7 +56,7 @@ export function volumesToFind(state: State, command: Command): string[] {
   // What the hosts have at a system path tells a deploy whether it holds data.
   const undecided = command.command === 'deploy' ? changed.flatMap(unlistedDataPaths) : [];
   const ofSystem = undecided.filter((path) => !hasTemplate(path));
-  return [...new Set([...needed, ...changed.flatMap(writersFoldersReadBy), ...ofSystem])].filter(
+  return [...new Set([...needed, ...changed.flatMap(followedWriterFolders), ...ofSystem])].filter(
     (name) => volumeHome(state, name) === null,
   );
 }
@@ -111,7 +117,7 @@ export function unansweredSearchNotes(
 ): string[] {
   if (!findings || findings.silent.length === 0) return [];
   const sources = volumeSources(spec);
-  const isOfSpec = (name: string): boolean => sources.some((source) => isOfSource(source, name));
+  const isOfSpec = (name: string): boolean => sources.some((source) => isVolumeOfSource(source, name));
   const names = Object.keys(findings.found).filter((name) => isOfSpec(name) && !findings.found[name]?.length);
   if (names.length === 0) return [];
   const hosts = sortedNames(state, findings.silent);

@@ -15,7 +15,7 @@ import { volumeSources } from './of-slot.ts';
  * The field group with the volumes that a service was created with, and the ids of the services that shared
  * them in its files.
  */
-export const SHARERS_GROUP = 'Shares';
+export const VOLUME_SHARERS_GROUP = 'Shares';
 
 const MAX_LENGTH = 10_000;
 const shape = object({
@@ -25,12 +25,12 @@ const shape = object({
 
 /** Undefined for a service that came without a whole file, or from an older version. */
 function sharesOf({ table }: State, id: string): ReturnType<typeof shape> | undefined {
-  const value = fieldGroupRow(table, id, SHARERS_GROUP)?.body.value;
-  return value === undefined ? undefined : (readIfValid(shape, value, SHARERS_GROUP) ?? undefined);
+  const value = fieldGroupRow(table, id, VOLUME_SHARERS_GROUP)?.body.value;
+  return value === undefined ? undefined : (readIfValid(shape, value, VOLUME_SHARERS_GROUP) ?? undefined);
 }
 
 /** True if both services were created with one volume, and no file has had both of them. */
-export function areFromDifferentFiles(state: State, a: string, b: string): boolean {
+export function areFromOtherComposeFiles(state: State, a: string, b: string): boolean {
   const [ofA, ofB] = [sharesOf(state, a), sharesOf(state, b)];
   if (!ofA || !ofB || ofA.services.includes(b) || ofB.services.includes(a)) return false;
   return ofA.volumes.some((volume) => ofB.volumes.includes(volume));
@@ -47,14 +47,14 @@ export function recordVolumeSharers(
       (other) => other.id !== id && volumeSources(other.spec).some((one) => volumes.includes(one)),
     );
     if (volumes.length > 0)
-      writeGroup(state, id, SHARERS_GROUP, { volumes, services: sharing.map((other) => other.id) });
+      writeGroup(state, id, VOLUME_SHARERS_GROUP, { volumes, services: sharing.map((other) => other.id) });
   }
   for (const { id } of file) {
     const held = sharesOf(state, id);
     const met = file.flatMap((other) =>
-      other.id !== id && areFromDifferentFiles(state, id, other.id) ? other.id : [],
+      other.id !== id && areFromOtherComposeFiles(state, id, other.id) ? other.id : [],
     );
     if (held && met.length > 0)
-      writeGroup(state, id, SHARERS_GROUP, { ...held, services: [...held.services, ...met] });
+      writeGroup(state, id, VOLUME_SHARERS_GROUP, { ...held, services: [...held.services, ...met] });
   }
 }

@@ -22,7 +22,7 @@ import { formatDuration } from '../../rows/trust/certificate.ts';
 import { colocatedSlots } from '../services/groups.ts';
 import { failoverCommand } from './failover-name.ts';
 import { whyTwoWriters } from './handover.ts';
-import { copiesOf, lastFailover, volumeHome } from './home.ts';
+import { copiesOf, lastFailoverStamp, volumeHome } from './home.ts';
 import { latestHomeRow } from './home-row.ts';
 import { slotVolumes } from './of-slot.ts';
 import { dataRewindsOf } from './rewinds.ts';
@@ -93,7 +93,7 @@ export function standbysOf(state: State, volume: string): KnownStandby[] {
  * True for a standby with writes that the volume's last undo or revert has given up: it was not made from the
  * copy that came back (rule F7).
  */
-export function isUndoneStandby(
+export function hasDiscardedWrites(
   state: State,
   volume: string,
   { from, line, takenAt }: StandbyRecord,
@@ -102,7 +102,7 @@ export function isUndoneStandby(
   if (home?.fromAside === undefined || takenAt <= (dataRewindsOf(state, volume).at(-1)?.since ?? 0))
     return false;
   const source = copiesOf(state, volume).find(({ row }) => row.group === from)?.body;
-  return from !== home.host || source?.takeover !== lastFailover(state, volume) || line < source.since;
+  return from !== home.host || source?.takeover !== lastFailoverStamp(state, volume) || line < source.since;
 }
 
 /**
@@ -143,7 +143,7 @@ export function lostWritesText(state: State, volume: string, lostMs: Millis): st
 }
 
 /** True if the volume will fail over to this standby automatically. */
-export const isFailoverDue = ({ waits, isDue }: KnownStandby): boolean =>
+export const willAutoFailOver = ({ waits, isDue }: KnownStandby): boolean =>
   isDue ?? isStandbyWaiting(waits ?? '');
 
 /**
@@ -158,7 +158,7 @@ export function failoverAdvice(state: State, volume: string): string | null {
   if (unsafe !== null) return `${standbyHost} has a standby copy, but ${unsafe}`;
   const command = `\`${failoverCommand(state, volume)}\``;
   const loses = `loses ${lostWritesText(state, volume, best.lostMs)}`;
-  if (isFailoverDue(best))
+  if (willAutoFailOver(best))
     return `${standbyHost} will take over by itself, but ${best.waits}: wait, or run ${command}; either way that ${loses}`;
   const { waits } = best;
   const fault = best.fault && best.fault !== waits ? `; but ${best.fault}` : '';

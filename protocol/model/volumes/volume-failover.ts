@@ -8,9 +8,16 @@ import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { bodyByOrigin } from '../../rows/records/table.ts';
 import { MAX_FORGOTTEN_COPIES, type VolumeBody, volumeRowId } from '../../rows/records/volume.ts';
-import { writeAtStamp } from '../../rows/records/write.ts';
+import { writeAtCommandStamp } from '../../rows/records/write.ts';
 import { isGlobal, type Service } from '../services/read.ts';
-import { copiesOf, copyHostsOf, dataSince, isCopySuperseded, lastFailover, volumeHome } from './home.ts';
+import {
+  copiesOf,
+  copyHostsOf,
+  dataCreatedAt,
+  isCopySuperseded,
+  lastFailoverStamp,
+  volumeHome,
+} from './home.ts';
 import { FAILOVER_STAMP_KEY, latestHomeRow, latestSharedFlag } from './home-row.ts';
 import { slotVolumes } from './of-slot.ts';
 import { standbyRow } from './standbys.ts';
@@ -35,15 +42,15 @@ export function writeFailover(
     .map(({ row, body }): [HostId, Millis] => [row.group, body.since]);
   const stamp: [HostId, number] = [
     FAILOVER_STAMP_KEY,
-    Math.max(state.meta.hlc, lastFailover(state, volume) + 1),
+    Math.max(state.meta.hlc, lastFailoverStamp(state, volume) + 1),
   ];
-  writeAtStamp(state, 'volume', volumeRowId(volume), 'home', {
+  writeAtCommandStamp(state, 'volume', volumeRowId(volume), 'home', {
     host,
     since: state.wall,
     filled: true,
     isShared: latestSharedFlag(state.table, volume),
     isStandby: true,
-    dataSince: dataSince(state, volume),
+    dataSince: dataCreatedAt(state, volume),
     ...how,
     forgotten: [...forgotten.filter(([one]) => one !== FAILOVER_STAMP_KEY), ...given, stamp].slice(
       -MAX_FORGOTTEN_COPIES,
@@ -57,7 +64,7 @@ export function mustInstallStandby(state: State, volume: string, host = state.se
   if (!home?.isStandby || home.host !== host) return false;
   const isInstalled =
     bodyByOrigin(state.table, 'copy', volumeRowId(volume), host, host)?.takeover ===
-    lastFailover(state, volume);
+    lastFailoverStamp(state, volume);
   return !isInstalled && !copyHostsOf(state, volume).includes(host);
 }
 

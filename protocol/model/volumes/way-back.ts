@@ -3,13 +3,13 @@
 import type { State } from '../../base/state.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';
 import { type SetAsideVolume, setAsideVolumes } from './aside.ts';
-import { volumeUsers, writtenVolumesOf } from './of-slot.ts';
+import { servicesUsingVolume, writtenVolumesOf } from './of-slot.ts';
 
 /**
  * Returns the volumes that the same failover or restore has set aside. Their data is of one moment, so they
  * are reverted together.
  */
-export function setAsideWith(state: State, first: SetAsideVolume): SetAsideVolume[] {
+export function volumesSetAsideWith(state: State, first: SetAsideVolume): SetAsideVolume[] {
   const { batch, takeover, host } = first;
   if (batch === undefined && takeover === undefined) return [first];
   return setAsideVolumes(state)
@@ -21,7 +21,9 @@ export function setAsideWith(state: State, first: SetAsideVolume): SetAsideVolum
 
 /** Warns if the stack writes other volumes, which keep their present data. */
 export function partialRevertWarnings(state: State, asides: readonly SetAsideVolume[]): string[] {
-  const stacks = asides.flatMap(({ of }) => volumeUsers(state, of)).flatMap(({ stack }) => stack ?? []);
+  const stacks = asides
+    .flatMap(({ of }) => servicesUsingVolume(state, of))
+    .flatMap(({ stack }) => stack ?? []);
   const others = [...state.services.values()]
     .filter(({ stack }) => stack !== null && stacks.includes(stack))
     .flatMap((service) => service.slots.flatMap((slot) => writtenVolumesOf(state, service, slot)))
@@ -36,7 +38,11 @@ export function partialRevertWarnings(state: State, asides: readonly SetAsideVol
  * Returns the original volume of a set-aside one. `since`: the time from which the original has writes that
  * the set-aside volume lacks.
  */
-export const dataPointOf = ({ of, at, takeover }: SetAsideVolume): { volume: string; since: Millis } => ({
+export const setAsideOriginAndTime = ({
+  of,
+  at,
+  takeover,
+}: SetAsideVolume): { volume: string; since: Millis } => ({
   volume: of,
   since: takeover === undefined ? at : Math.min(at, hlcWall(takeover)),
 });

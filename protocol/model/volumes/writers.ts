@@ -4,12 +4,12 @@
  */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import type { SoleWriterPlan, VolumeWriter } from '../../base/engine.ts';
+import type { SoleWriterPlan, VolumeWriterContainer } from '../../base/engine.ts';
 import { imageRepository } from '../../base/formats/image-name.ts';
 import {
+  ALLOW_OTHER_WRITERS_LABEL,
   CLAIM_LABEL,
   ONE_OFF_LABEL,
-  OTHER_WRITERS_LABEL,
   SERVICE_NAME_LABEL,
 } from '../../base/formats/labels.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
@@ -18,7 +18,7 @@ import type { State } from '../../base/state.ts';
 import { isGlobal, isOneOff, type Service } from '../services/read.ts';
 import { fieldGroupRow } from '../services/rows.ts';
 import { writtenVolumesOf } from './of-slot.ts';
-import { areFromDifferentFiles } from './sharers.ts';
+import { areFromOtherComposeFiles } from './sharers.ts';
 
 /**
  * The field group with the ids of services that had left the compose file when this one came, and that write
@@ -32,7 +32,7 @@ export function formerWriterIdsOf({ table }: State, id: string): string[] {
 }
 
 export const allowsOtherWriters = ({ Labels }: ServiceSpec): boolean =>
-  Labels?.[OTHER_WRITERS_LABEL] === 'true';
+  Labels?.[ALLOW_OTHER_WRITERS_LABEL] === 'true';
 
 /**
  * True if other writers never keep the service's tasks from starting. A one-off command is checked when it is
@@ -63,7 +63,7 @@ export function soleWriterPlanOf(
   const isOfFile = (other: Service): boolean =>
     other.stack === stack &&
     other.ownName !== ownName &&
-    !areFromDifferentFiles(state, id, other.id) &&
+    !areFromOtherComposeFiles(state, id, other.id) &&
     !formerWriterIdsOf(state, id).includes(other.id) &&
     !formerWriterIdsOf(state, other.id).includes(id);
   return {
@@ -83,7 +83,7 @@ export const volumeWriterFromLabels = (
   image: string,
   labels: Readonly<Record<string, string>>,
   volumes: string[],
-): VolumeWriter => ({
+): VolumeWriterContainer => ({
   container,
   image,
   volumes,
@@ -93,14 +93,16 @@ export const volumeWriterFromLabels = (
   isOneOff: labels[ONE_OFF_LABEL] !== undefined,
 });
 
-export const volumeWrittenByBoth = (task: SoleWriterPlan, writer: VolumeWriter): string | undefined =>
-  task.volumes.find((volume) => writer.volumes.includes(volume));
+export const volumeWrittenByBoth = (
+  task: SoleWriterPlan,
+  writer: VolumeWriterContainer,
+): string | undefined => task.volumes.find((volume) => writer.volumes.includes(volume));
 
 /**
  * True for the containers that share volumes with the task by design: other replicas, services of its file,
  * commands of `shoal run`.
  */
-export function mayWriteBeside(task: SoleWriterPlan, { claim, isOneOff }: VolumeWriter): boolean {
+export function mayWriteBeside(task: SoleWriterPlan, { claim, isOneOff }: VolumeWriterContainer): boolean {
   if (claim === null) return false;
   const { slot } = splitClaimId(claim);
   const id = slotService(slot);
@@ -112,7 +114,10 @@ export function mayWriteBeside(task: SoleWriterPlan, { claim, isOneOff }: Volume
 }
 
 /** Returns why the task waits, in one line with what to do. Null: it may start. */
-export function whyBlockedByWriter(task: SoleWriterPlan, writers: readonly VolumeWriter[]): string | null {
+export function whyBlockedByWriter(
+  task: SoleWriterPlan,
+  writers: readonly VolumeWriterContainer[],
+): string | null {
   for (const writer of writers) {
     const volume = volumeWrittenByBoth(task, writer);
     const cause = volume === undefined || mayWriteBeside(task, writer) ? null : causeOf(task, writer);
@@ -124,7 +129,7 @@ export function whyBlockedByWriter(task: SoleWriterPlan, writers: readonly Volum
 
 function causeOf(
   task: SoleWriterPlan,
-  { container, image, claim, service, stack }: VolumeWriter,
+  { container, image, claim, service, stack }: VolumeWriterContainer,
 ): string | null {
   const id = claim === null ? null : slotService(splitClaimId(claim).slot);
   const living = id === null ? undefined : task.living[id];

@@ -5,19 +5,19 @@
 import { type DnsClient, dnsClientAt } from './client.ts';
 import { composeDnsReply, type DnsResolution } from './compose.ts';
 import { lookUpName, type NameLookup } from './lookup.ts';
-import type { NameOwner } from './owners.ts';
+import type { DnsNameNode } from './owners.ts';
 import type { RecordSet } from './record.ts';
 import { cacheReply, readCacheableQuery, writeCachedReply } from './replies.ts';
 import { recordSetFor } from './sets.ts';
-import { RECORD_TYPES, recordTypeByCode } from './types/index.ts';
+import { DNS_RECORD_TYPES, recordTypeByCode } from './types/index.ts';
 import {
   CLASS_IN,
   DNS_FLAG,
   type DnsQuery,
   type Edns,
-  MAX_TCP_BYTES,
-  MAX_UDP_BYTES,
-  MIN_UDP_BYTES,
+  MAX_DNS_TCP_BYTES,
+  MAX_DNS_UDP_BYTES,
+  MIN_DNS_UDP_BYTES,
   OPCODE_MASK,
   parseQuery,
   QTYPE,
@@ -72,7 +72,8 @@ export function answerDnsQuery(
   rotation: number,
   out: Uint8Array,
 ): Answer {
-  if (out.length < MIN_UDP_BYTES) return { verdict: 'drop', length: 0, limit: out.length, isOfMesh: false };
+  if (out.length < MIN_DNS_UDP_BYTES)
+    return { verdict: 'drop', length: 0, limit: out.length, isOfMesh: false };
   const client = dnsClientAt(zone, address);
   const { isOfMesh, resolvers } = client;
   const recursive = (zone.recursive || resolvers !== undefined) && isOfMesh;
@@ -96,9 +97,9 @@ export function answerDnsQuery(
 }
 
 const limitOf = (transport: Transport, edns: Edns | undefined, out: Uint8Array): number =>
-  Math.min(out.length, transport === 'tcp' ? MAX_TCP_BYTES : udpLimit(edns?.udpBytes ?? 0));
+  Math.min(out.length, transport === 'tcp' ? MAX_DNS_TCP_BYTES : udpLimit(edns?.udpBytes ?? 0));
 
-const udpLimit = (wanted: number): number => Math.min(Math.max(wanted, MIN_UDP_BYTES), MAX_UDP_BYTES);
+const udpLimit = (wanted: number): number => Math.min(Math.max(wanted, MIN_DNS_UDP_BYTES), MAX_DNS_UDP_BYTES);
 
 function resolve(query: DnsQuery, zone: MeshZone, client: DnsClient, recursive: boolean): DnsResolution {
   const fault = faultOf(query);
@@ -147,12 +148,12 @@ function faultOf(query: DnsQuery): Rcode | undefined {
 
 function setAt(
   zone: MeshZone,
-  owner: NameOwner,
+  owner: DnsNameNode,
   code: number,
   client: DnsClient,
 ): { set?: RecordSet; type?: number } {
   if (code === QTYPE.ANY) {
-    const hasAnyRecord = RECORD_TYPES.some(
+    const hasAnyRecord = DNS_RECORD_TYPES.some(
       (type) => recordSetFor(zone, owner, type, client).records.length > 0,
     );
     return hasAnyRecord ? { set: MINIMAL_ANY, type: HINFO } : {};

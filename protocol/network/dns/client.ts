@@ -3,7 +3,7 @@
  * can get a reply that was made for one in another place.
  */
 
-import { contains, isSingleAddress, parseIpv4, unmapIpv4 } from '../../base/addresses/subnet.ts';
+import { isSingleAddress, parseIpv4, subnetContains, unmapIpv4 } from '../../base/addresses/subnet.ts';
 import type { NameSubject, ZoneServiceEntry } from './owners.ts';
 import type { MeshZone, TaskAtAddress } from './zone.ts';
 
@@ -21,8 +21,8 @@ const MAX_ADDRESSES = 4_096;
  * `host`: this host itself, which reaches both. `apart`: like `flat`, but it shares no network with the
  * service.
  */
-export const CLIENT_LOCATION = { outside: 0, bridge: 1, flat: 2, host: 3, apart: 4 } as const;
-export type ClientLocation = (typeof CLIENT_LOCATION)[keyof typeof CLIENT_LOCATION];
+export const DNS_CLIENT_LOCATION = { outside: 0, bridge: 1, flat: 2, host: 3, apart: 4 } as const;
+export type DnsClientLocation = (typeof DNS_CLIENT_LOCATION)[keyof typeof DNS_CLIENT_LOCATION];
 
 /**
  * The relation of a client to a service. `none`: the client is no task on the service's networks.
@@ -30,11 +30,11 @@ export type ClientLocation = (typeof CLIENT_LOCATION)[keyof typeof CLIENT_LOCATI
  * `translated`: a neighbour whose host translates the service's addresses (rule L6). `member`: a task of the
  * service itself.
  */
-export const CLIENT_RELATION = { none: 0, neighbour: 1, translated: 2, member: 3 } as const;
-export type ClientRelation = (typeof CLIENT_RELATION)[keyof typeof CLIENT_RELATION];
+export const DNS_CLIENT_RELATION = { none: 0, neighbour: 1, translated: 2, member: 3 } as const;
+export type DnsClientRelation = (typeof DNS_CLIENT_RELATION)[keyof typeof DNS_CLIENT_RELATION];
 
 export interface DnsClient {
-  readonly from: ClientLocation;
+  readonly from: DnsClientLocation;
   /**
    * true: questions for other names are forwarded; hosts of the mesh forward for each other's containers
    * (rule N3)
@@ -55,7 +55,7 @@ export interface DnsClient {
 }
 
 /** All clients since the last change of the zone. */
-export interface KnownDnsClients {
+export interface DnsClientCache {
   byAddress: Map<string, DnsClient>;
   /** one object for all clients in the same place */
   byStanding: Map<string, DnsClient>;
@@ -64,14 +64,14 @@ export interface KnownDnsClients {
   keptBytes: number;
 }
 
-export const createDnsClientCache = (): KnownDnsClients => ({
+export const createDnsClientCache = (): DnsClientCache => ({
   byAddress: new Map(),
   byStanding: new Map(),
   kept: new Uint8Array(0),
   keptBytes: 0,
 });
 
-export function clearDnsClients(clients: KnownDnsClients): void {
+export function clearDnsClients(clients: DnsClientCache): void {
   clients.byAddress.clear();
   clients.byStanding.clear();
   clients.keptBytes = 0;
@@ -84,13 +84,13 @@ export function dnsClientAt(zone: MeshZone, address: string): DnsClient {
   if (cached !== undefined) return cached;
   const plain = unmapIpv4(address);
   const from = standpointOf(zone, plain);
-  const isOfMesh = from !== CLIENT_LOCATION.outside || zone.hostAddresses.has(plain);
+  const isOfMesh = from !== DNS_CLIENT_LOCATION.outside || zone.hostAddresses.has(plain);
   const known = zone.localTasks.get(plain) ?? [];
   const { stack, resolvers } = known.at(-1)?.entry.service ?? {};
   const networks = known.some(({ entry }) => entry.service.networks)
     ? known.flatMap(({ entry }) => entry.service.networks ?? [])
     : undefined;
-  const tasks = from === CLIENT_LOCATION.flat || from === CLIENT_LOCATION.bridge ? known : [];
+  const tasks = from === DNS_CLIENT_LOCATION.flat || from === DNS_CLIENT_LOCATION.bridge ? known : [];
   // A task gets its own address first, so tasks share no replies.
   const standing = tasks.length > 0 ? plain : JSON.stringify([from, isOfMesh, stack, networks, resolvers]);
   const client = byStanding.get(standing) ?? {
@@ -108,30 +108,30 @@ export function dnsClientAt(zone: MeshZone, address: string): DnsClient {
   return client;
 }
 
-function standpointOf(zone: MeshZone, plain: string): ClientLocation {
-  if (plain === '::1' || plain === zone.hosts.get(zone.self)?.address) return CLIENT_LOCATION.host;
+function standpointOf(zone: MeshZone, plain: string): DnsClientLocation {
+  if (plain === '::1' || plain === zone.hosts.get(zone.self)?.address) return DNS_CLIENT_LOCATION.host;
   const address = parseIpv4(plain);
-  if (address === undefined) return CLIENT_LOCATION.outside;
-  const around = zone.localSubnets.filter((subnet) => contains(subnet, address));
+  if (address === undefined) return DNS_CLIENT_LOCATION.outside;
+  const around = zone.localSubnets.filter((subnet) => subnetContains(subnet, address));
   // A client at any address of this host is this host.
   if (around.some(isSingleAddress) || (around.length > 0 && address >>> 24 === LOOPBACK))
-    return CLIENT_LOCATION.host;
-  if (zone.flat.has(address >>> 8)) return CLIENT_LOCATION.flat;
-  return around.length > 0 ? CLIENT_LOCATION.bridge : CLIENT_LOCATION.outside;
+    return DNS_CLIENT_LOCATION.host;
+  if (zone.flat.has(address >>> 8)) return DNS_CLIENT_LOCATION.flat;
+  return around.length > 0 ? DNS_CLIENT_LOCATION.bridge : DNS_CLIENT_LOCATION.outside;
 }
 
 /** Returns the client's place for this service. */
-export const clientLocationFor = (client: DnsClient, subject: NameSubject): ClientLocation =>
-  client.from === CLIENT_LOCATION.flat && 'entry' in subject && !sharesNetwork(client, subject.entry)
-    ? CLIENT_LOCATION.apart
+export const clientLocationFor = (client: DnsClient, subject: NameSubject): DnsClientLocation =>
+  client.from === DNS_CLIENT_LOCATION.flat && 'entry' in subject && !sharesNetwork(client, subject.entry)
+    ? DNS_CLIENT_LOCATION.apart
     : client.from;
 
-export function relationTo(client: DnsClient, subject: NameSubject): ClientRelation {
-  if (client.tasks.length === 0 || !('entry' in subject)) return CLIENT_RELATION.none;
-  if (client.tasks.some(({ entry }) => entry === subject.entry)) return CLIENT_RELATION.member;
-  if (!sharesNetwork(client, subject.entry)) return CLIENT_RELATION.none;
-  const isTranslated = client.from === CLIENT_LOCATION.flat && client.tasks.some(({ isHere }) => isHere);
-  return isTranslated ? CLIENT_RELATION.translated : CLIENT_RELATION.neighbour;
+export function relationTo(client: DnsClient, subject: NameSubject): DnsClientRelation {
+  if (client.tasks.length === 0 || !('entry' in subject)) return DNS_CLIENT_RELATION.none;
+  if (client.tasks.some(({ entry }) => entry === subject.entry)) return DNS_CLIENT_RELATION.member;
+  if (!sharesNetwork(client, subject.entry)) return DNS_CLIENT_RELATION.none;
+  const isTranslated = client.from === DNS_CLIENT_LOCATION.flat && client.tasks.some(({ isHere }) => isHere);
+  return isTranslated ? DNS_CLIENT_RELATION.translated : DNS_CLIENT_RELATION.neighbour;
 }
 
 /**

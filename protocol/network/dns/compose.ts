@@ -2,16 +2,16 @@
  * Writes an outcome as a DNS message: as many records as the client accepts, with names compressed where that
  * is allowed.
  */
-import { CLIENT_LOCATION, CLIENT_RELATION } from './client.ts';
-import { MAX_ANSWER_RECORDS, type RecordSet, TTL_SECONDS } from './record.ts';
+import { DNS_CLIENT_LOCATION, DNS_CLIENT_RELATION } from './client.ts';
+import { DNS_TTL_SECONDS, MAX_ANSWER_RECORDS, type RecordSet } from './record.ts';
 import { recordSet } from './sets.ts';
 import { aRecordType } from './types/a.ts';
 import { soaRecordType } from './types/soa.ts';
 import {
   DNS_FLAG,
+  DNS_HEADER_BYTES,
   type DnsQuery,
   type DnsWriter,
-  HEADER_BYTES,
   OPCODE_MASK,
   OPT_BYTES,
   type Rcode,
@@ -55,7 +55,7 @@ export function composeDnsReply(
 ): ComposedReply {
   const { out } = frame;
   const asked = query.wellFormed && query.questions === 1;
-  const start = asked ? query.questionEnd : HEADER_BYTES;
+  const start = asked ? query.questionEnd : DNS_HEADER_BYTES;
   out.set(packet.subarray(0, start));
   const writer: DnsWriter = {
     bytes: out,
@@ -106,7 +106,12 @@ function writeAnswers(writer: DnsWriter, { set, type }: DnsResolution, rotation:
   const count = Math.min(records.length, MAX_ANSWER_RECORDS);
   for (let i = 0; i < count; i++) {
     const { parts, glue } = records[positionOf(rings, i, rotation)]!;
-    const dataAt = writeRecord(writer, { ownerAt: HEADER_BYTES, type, ttlSeconds: TTL_SECONDS, parts });
+    const dataAt = writeRecord(writer, {
+      ownerAt: DNS_HEADER_BYTES,
+      type,
+      ttlSeconds: DNS_TTL_SECONDS,
+      parts,
+    });
     if (dataAt === 0) return { ...written, isWhole: false, truncated: true };
     written.answers++;
     if (glue !== undefined) glueOwners.push({ ownerAt: dataAt + glue.at, addresses: glue.addresses });
@@ -115,7 +120,7 @@ function writeAnswers(writer: DnsWriter, { set, type }: DnsResolution, rotation:
   // (RFC 2181).
   for (const { ownerAt, addresses } of glueOwners)
     for (const address of addresses) {
-      const record = { ownerAt, type: aRecordType.code, ttlSeconds: TTL_SECONDS, parts: [address] };
+      const record = { ownerAt, type: aRecordType.code, ttlSeconds: DNS_TTL_SECONDS, parts: [address] };
       if (writeRecord(writer, record) === 0) written.isWhole = false;
       else written.glue++;
     }
@@ -134,8 +139,13 @@ function lowestCommonMultiple(one: number, other: number): number {
 
 function writeSoa(writer: DnsWriter, zone: MeshZone): number {
   const apex = zone.nodes.get('')!.owners[0]!;
-  const { parts } = recordSet(zone, apex, soaRecordType, CLIENT_LOCATION.outside, CLIENT_RELATION.none)
-    .records[0]!;
-  const record = { ownerAt: writer.domainAt, type: soaRecordType.code, ttlSeconds: TTL_SECONDS, parts };
+  const { parts } = recordSet(
+    zone,
+    apex,
+    soaRecordType,
+    DNS_CLIENT_LOCATION.outside,
+    DNS_CLIENT_RELATION.none,
+  ).records[0]!;
+  const record = { ownerAt: writer.domainAt, type: soaRecordType.code, ttlSeconds: DNS_TTL_SECONDS, parts };
   return writeRecord(writer, record) === 0 ? 0 : 1;
 }

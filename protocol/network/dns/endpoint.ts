@@ -2,7 +2,7 @@
  * Finds the address at which a client reaches a task (rule N2): its container's if the client can reach that,
  * else its host's address and port.
  */
-import { CLIENT_LOCATION, type ClientLocation } from './client.ts';
+import { DNS_CLIENT_LOCATION, type DnsClientLocation } from './client.ts';
 import { DNS_DISTANCE, type DnsDistance } from './record.ts';
 import { currentVips, isReachableOnOverlay, type VipTarget } from './vips.ts';
 import { isZoneHostDown, type MeshZone } from './zone.ts';
@@ -23,9 +23,9 @@ function endpointOf(
   zone: MeshZone,
   service: ZoneService,
   task: ZoneTask,
-  from: ClientLocation,
+  from: DnsClientLocation,
 ): TaskEndpoint {
-  const isFar = from === CLIENT_LOCATION.outside || from === CLIENT_LOCATION.apart;
+  const isFar = from === DNS_CLIENT_LOCATION.outside || from === DNS_CLIENT_LOCATION.apart;
   const distance = isFar ? DNS_DISTANCE.elsewhere : distanceTo(zone, service, task);
   const isDirect = task.flat ? isOpen(zone, task, from) : isNextDoor(zone, task, from);
   if (isDirect && task.containerAddress !== undefined)
@@ -34,8 +34,8 @@ function endpointOf(
   return { address, distance: distance + DNS_DISTANCE.indirect, portOf: (port) => port.published };
 }
 
-const isKeptInside = (task: ZoneTask, from: ClientLocation): boolean =>
-  task.overlayOnly !== undefined && (from !== CLIENT_LOCATION.outside || task.hostAddress === '');
+const isKeptInside = (task: ZoneTask, from: DnsClientLocation): boolean =>
+  task.overlayOnly !== undefined && (from !== DNS_CLIENT_LOCATION.outside || task.hostAddress === '');
 
 /** Hosts with the same value of this label are near each other, as in one room or site. */
 const ZONE_LABEL = 'zone';
@@ -52,14 +52,15 @@ export function distanceTo(
   return own !== undefined && own === theirs ? DNS_DISTANCE.zone : DNS_DISTANCE.site;
 }
 
-const isOpen = (zone: MeshZone, task: ZoneTask, from: ClientLocation): boolean =>
-  (from === CLIENT_LOCATION.flat || (from === CLIENT_LOCATION.host && zone.flat.size > 0)) && !task.lost;
+const isOpen = (zone: MeshZone, task: ZoneTask, from: DnsClientLocation): boolean =>
+  (from === DNS_CLIENT_LOCATION.flat || (from === DNS_CLIENT_LOCATION.host && zone.flat.size > 0)) &&
+  !task.lost;
 
-const isNextDoor = (zone: MeshZone, task: ZoneTask, from: ClientLocation): boolean =>
-  (from === CLIENT_LOCATION.bridge || from === CLIENT_LOCATION.host) && task.host === zone.self;
+const isNextDoor = (zone: MeshZone, task: ZoneTask, from: DnsClientLocation): boolean =>
+  (from === DNS_CLIENT_LOCATION.bridge || from === DNS_CLIENT_LOCATION.host) && task.host === zone.self;
 
 /** True if the client cannot reach the task: not its container, and no published port. */
-function isBlocked(zone: MeshZone, task: ZoneTask, from: ClientLocation): boolean {
+function isBlocked(zone: MeshZone, task: ZoneTask, from: DnsClientLocation): boolean {
   if (task.flat && isOpen(zone, task, from)) return false;
   if (isKeptInside(task, from)) return task.overlayOnly === 'direct';
   return task.flat === true && task.ports.every(({ published }) => published === 0);
@@ -73,7 +74,7 @@ export function mapServingTasks<T>(
   zone: MeshZone,
   service: ZoneService,
   tasks: readonly ZoneTask[],
-  from: ClientLocation,
+  from: DnsClientLocation,
   pick: (endpoint: TaskEndpoint, task: ZoneTask) => T[],
 ): T[] {
   const usable: T[] = [];
@@ -90,6 +91,8 @@ export function mapServingTasks<T>(
  * serves only at a published port, since the kernel translates virtual IPs only to overlay addresses.
  */
 export function answeredVips(zone: MeshZone, service: ZoneService): VipTarget[] {
-  const serving = mapServingTasks(zone, service, service.tasks, CLIENT_LOCATION.flat, (_, task) => [task]);
+  const serving = mapServingTasks(zone, service, service.tasks, DNS_CLIENT_LOCATION.flat, (_, task) => [
+    task,
+  ]);
   return zone.flat.size > 0 && serving.every(isReachableOnOverlay) ? currentVips(service) : [];
 }

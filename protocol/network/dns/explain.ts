@@ -4,10 +4,10 @@ import type { DnsAnswer, ServiceAddresses } from '../../base/contract/names.ts';
 import { dnsClientAt } from './client.ts';
 import { answeredVips } from './endpoint.ts';
 import { lookUpName, type NameLookup, serviceAtVip } from './lookup.ts';
-import { lowerCase, relativeName } from './name.ts';
-import { TTL_SECONDS } from './record.ts';
+import { lowerCase, relativeDnsName } from './name.ts';
+import { DNS_TTL_SECONDS } from './record.ts';
 import { recordSetFor } from './sets.ts';
-import { RECORD_TYPES, recordTypeByName } from './types/index.ts';
+import { DNS_RECORD_TYPES, recordTypeByName } from './types/index.ts';
 import { type VipTarget, vipTargetOf } from './vips.ts';
 import type { MeshZone } from './zone.ts';
 import type { ZoneService } from './zone-view.ts';
@@ -24,12 +24,14 @@ export function explainDns(zone: MeshZone, name: string, type: string, address: 
   const answer = { name: full, type: type.toUpperCase(), status: statusOf(found) };
   if (found.kind !== 'owner') return { ...answer, answers: [] };
   const types =
-    answer.type === 'ANY' ? RECORD_TYPES : [recordTypeByName(type)].filter((known) => known !== undefined);
+    answer.type === 'ANY'
+      ? DNS_RECORD_TYPES
+      : [recordTypeByName(type)].filter((known) => known !== undefined);
   const answers = types.flatMap((known) =>
     recordSetFor(zone, found.owner, known, client).records.map(({ text }) => ({
       name: full,
       type: known.name,
-      ttl: TTL_SECONDS,
+      ttl: DNS_TTL_SECONDS,
       data: text,
     })),
   );
@@ -62,7 +64,7 @@ const described = (service: ZoneService, leads: readonly VipTarget[]): ServiceAd
 
 function absoluteName(zone: MeshZone, name: string): string {
   if (name.endsWith('.')) return name.slice(0, -1);
-  return relativeName(zone.domain, name) !== undefined || name.endsWith('.arpa')
+  return relativeDnsName(zone.domain, name) !== undefined || name.endsWith('.arpa')
     ? name
     : `${name}.${zone.domain}`;
 }

@@ -6,7 +6,7 @@
 import type { State } from '../../base/state.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import { type GuestContainer, guestsOf } from '../overlay/guests.ts';
-import { hostDnsAddress } from './host-address.ts';
+import { hostAddressInDns } from './host-address.ts';
 import { serviceDnsNames } from './owners.ts';
 import { taskNamesOf } from './task-names.ts';
 import type { ZoneService } from './zone-view.ts';
@@ -20,7 +20,7 @@ export function guestZoneService(state: State, id: string): ZoneService | null {
   const place = {
     host,
     hostName: hostName(state, host),
-    hostAddress: hostDnsAddress(state, host),
+    hostAddress: hostAddressInDns(state, host),
   };
   return {
     id,

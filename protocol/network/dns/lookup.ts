@@ -1,14 +1,14 @@
 /** Finds what the zone contains for a question, without any packets. */
 
 import { ipBlockOf } from '../../base/addresses/range.ts';
-import { isServiceBlock } from '../../base/addresses/service-block.ts';
-import { contains, parseIpv4 } from '../../base/addresses/subnet.ts';
-import { CLIENT_LOCATION, type DnsClient, sharesNetwork } from './client.ts';
-import { lowerCase, relativeName } from './name.ts';
+import { isServiceIpBlock } from '../../base/addresses/service-block.ts';
+import { parseIpv4, subnetContains } from '../../base/addresses/subnet.ts';
+import { DNS_CLIENT_LOCATION, type DnsClient, sharesNetwork } from './client.ts';
+import { lowerCase, relativeDnsName } from './name.ts';
 import {
-  createNameOwner,
+  createDnsNameNode,
+  type DnsNameNode,
   isPortNumber,
-  type NameOwner,
   type NameSubject,
   serviceDnsName,
   taskDnsName,
@@ -20,7 +20,7 @@ import type { MeshZone } from './zone.ts';
 
 /** The result of a search. `ours`: the name is in the mesh's domain, where we are the authority. */
 export type NameLookup =
-  | { kind: 'owner'; ours: boolean; owner: NameOwner }
+  | { kind: 'owner'; ours: boolean; owner: DnsNameNode }
   /** the name exists, but has no records */
   | { kind: 'empty'; ours: boolean }
   | { kind: 'missing'; ours: boolean }
@@ -33,20 +33,21 @@ export type NameLookup =
 
 /** Finds a name, given as lower-case text. */
 export function lookUpName(zone: MeshZone, name: string, client: DnsClient): NameLookup {
-  const relative = relativeName(zone.domain, name);
+  const relative = relativeDnsName(zone.domain, name);
   if (relative !== undefined) return zone.loaded ? findOurs(zone, relative, client) : { kind: 'unloaded' };
-  if (isLocalhost(name)) return { kind: 'owner', ours: false, owner: createNameOwner({ kind: 'loopback' }) };
+  if (isLocalhost(name))
+    return { kind: 'owner', ours: false, owner: createDnsNameNode({ kind: 'loopback' }) };
   const address = reversedAddress(name);
   const known = address === undefined ? undefined : nameOfAddress(zone, address, client);
   if (known !== undefined)
-    return { kind: 'owner', ours: false, owner: createNameOwner({ kind: 'reverse', name: known }) };
+    return { kind: 'owner', ours: false, owner: createDnsNameNode({ kind: 'reverse', name: known }) };
   const short = findShort(zone, name, client);
   if (short !== undefined) return short;
   if (!isPrivateDnsName(name)) return { kind: 'outside' };
   if (address !== undefined && !zone.loaded) return { kind: 'unloaded' };
   // A parent of our domain must exist: otherwise a resolver would take all names below it for missing (RFC
   // 8020).
-  if (relativeName(name, zone.domain) !== undefined) return { kind: 'empty', ours: false };
+  if (relativeDnsName(name, zone.domain) !== undefined) return { kind: 'empty', ours: false };
   const isOurs = address === undefined ? zone.nodes.has(name) : isOwnAddress(zone, address);
   return isOurs || !isIntranetName(name) ? { kind: 'missing', ours: false } : { kind: 'site' };
 }
@@ -63,7 +64,8 @@ const MAY_BE_SERVICE = /^[^.]+(?:\.[^.]+)?$/;
  * resolvers, since `.shop` is a real domain (rule N8).
  */
 function findShort(zone: MeshZone, name: string, client: DnsClient): NameLookup | undefined {
-  if (client.from !== CLIENT_LOCATION.bridge && client.from !== CLIENT_LOCATION.flat) return undefined;
+  if (client.from !== DNS_CLIENT_LOCATION.bridge && client.from !== DNS_CLIENT_LOCATION.flat)
+    return undefined;
   // After this SERVFAIL Docker's resolver asks the agent of another host, which may know.
   if (!zone.loaded) return MAY_BE_SERVICE.test(name) ? { kind: 'unloaded' } : undefined;
   // A task that does not run has no name, but its service has one.
@@ -79,21 +81,25 @@ function findShort(zone: MeshZone, name: string, client: DnsClient): NameLookup 
 /**
  * Lists the owners of a name that Docker would give a task, unless a service or an alias has it (rule N28).
  */
-function taskOwners(zone: MeshZone, name: string, client: DnsClient): NameOwner[] {
+function taskOwners(zone: MeshZone, name: string, client: DnsClient): DnsNameNode[] {
   const subjects = subjectsOfTaskName(zone, name, client).filter((subject) => !isHidden(subject, client));
   if (subjects.length === 0) return [];
   const others = zone.nodes.get(name)?.owners ?? [];
   const isTaken = others.some(
     ({ subject }) => !isHidden(subject, client) && outranksTaskNames(subject, client),
   );
-  return isTaken ? [] : subjects.map(createNameOwner);
+  return isTaken ? [] : subjects.map(createDnsNameNode);
 }
 
 /** True for addresses of containers, of services and of this host, which no other resolver knows. */
 function isOwnAddress({ flat, localSubnets }: MeshZone, text: string): boolean {
   const address = parseIpv4(text) ?? 0;
   const block = ipBlockOf(text) ?? 0;
-  return flat.has(block) || isServiceBlock(block) || localSubnets.some((subnet) => contains(subnet, address));
+  return (
+    flat.has(block) ||
+    isServiceIpBlock(block) ||
+    localSubnets.some((subnet) => subnetContains(subnet, address))
+  );
 }
 
 function findOurs(
@@ -127,10 +133,10 @@ function readPortName(zone: MeshZone, relative: string, client: DnsClient) {
  * A service has a name for every port number, though the zone stores only those of its published ports
  * (rule N31).
  */
-function numberedPortOwner(zone: MeshZone, relative: string, client: DnsClient): NameOwner | undefined {
+function numberedPortOwner(zone: MeshZone, relative: string, client: DnsClient): DnsNameNode | undefined {
   const named = readPortName(zone, relative, client);
   if (named?.port === undefined || !isPortNumber(named.port)) return undefined;
-  return named.entry.owners.get(relative) ?? createNameOwner({ ...named, kind: 'port', port: named.port });
+  return named.entry.owners.get(relative) ?? createDnsNameNode({ ...named, kind: 'port', port: named.port });
 }
 
 /**
@@ -147,7 +153,7 @@ function isEmptyPortName(zone: MeshZone, relative: string, client: DnsClient): b
  * name that only other stacks hold, and several of them, has no owner (rule N6); stacks on a network of the
  * client come first.
  */
-function chooseOwner(all: readonly NameOwner[], client: DnsClient): NameOwner | undefined {
+function chooseOwner(all: readonly DnsNameNode[], client: DnsClient): DnsNameNode | undefined {
   const owners = all.filter(({ subject }) => !isHidden(subject, client));
   if (owners.length <= 1) return owners[0];
   const ranks = owners.map(({ subject }) => {
@@ -195,7 +201,7 @@ function rankOf(subject: NameSubject, clientStack: string | undefined): number {
 function nameOfAddress(zone: MeshZone, address: string, client: DnsClient): string | undefined {
   const host = [...zone.hosts.values()].find((known) => known.alive && known.address === address);
   if (host !== undefined) return `${lowerCase(host.name)}.hosts`;
-  if (client.from === CLIENT_LOCATION.outside) return undefined;
+  if (client.from === DNS_CLIENT_LOCATION.outside) return undefined;
   const task = zone.localTasks.get(address)?.findLast(({ isNamed }) => isNamed);
   const entry = task?.entry ?? serviceAtVip(zone, address);
   if (!entry || !sharesNetwork(client, entry)) return undefined;
@@ -205,6 +211,6 @@ function nameOfAddress(zone: MeshZone, address: string, client: DnsClient): stri
 /** Finds the service that has this address as one of its own. */
 export function serviceAtVip(zone: MeshZone, address: string): ZoneServiceEntry | undefined {
   const block = ipBlockOf(address);
-  if (!isServiceBlock(block)) return undefined;
+  if (!isServiceIpBlock(block)) return undefined;
   return [...zone.services.values()].find(({ service }) => service.addresses?.block === block);
 }

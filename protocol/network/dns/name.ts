@@ -89,14 +89,14 @@ export function skipName(packet: Uint8Array, start: number): number | undefined 
  * Removes the domain: `web.shop` under `shop` is `web`, and `shop` itself is ''. Undefined: the name is not
  * in the domain.
  */
-export function relativeName(domain: string, name: string): string | undefined {
+export function relativeDnsName(domain: string, name: string): string | undefined {
   if (name === domain) return '';
   const cut = name.length - domain.length - 1;
   return cut > 0 && name[cut] === '.' && name.endsWith(domain) ? name.slice(0, cut) : undefined;
 }
 
 /** Returns the name without its first label; '' for a single label. */
-export function parentName(name: string): string {
+export function parentDnsName(name: string): string {
   const dot = name.indexOf('.');
   return dot < 0 ? '' : name.slice(dot + 1);
 }

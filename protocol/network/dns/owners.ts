@@ -1,5 +1,5 @@
 /** Lists the names of a service, and what each of them stands for. */
-import { CLIENT_RELATION, type ClientRelation } from './client.ts';
+import { DNS_CLIENT_RELATION, type DnsClientRelation } from './client.ts';
 import { lowerCase } from './name.ts';
 import type { RecordSet } from './record.ts';
 import type { ZoneHost, ZonePort, ZoneService, ZoneTask } from './zone-view.ts';
@@ -8,7 +8,7 @@ import type { ZoneHost, ZonePort, ZoneService, ZoneTask } from './zone-view.ts';
 export interface ZoneServiceEntry {
   id: string;
   service: ZoneService;
-  owners: Map<string, NameOwner>;
+  owners: Map<string, DnsNameNode>;
 }
 
 /** The kind of a name: `SERVICE.STACK`, the full service name, or only the name within the stack. */
@@ -38,14 +38,18 @@ export type NameSubject =
   | { kind: 'reverse'; name: string };
 
 /** A subject at one name, with its record sets so far. */
-export interface NameOwner {
+export interface DnsNameNode {
   subject: NameSubject;
   sets: Map<number, RecordSet>;
   /** the zone's epoch when `sets` were built */
   epoch: number;
 }
 
-export const createNameOwner = (subject: NameSubject): NameOwner => ({ subject, sets: new Map(), epoch: 0 });
+export const createDnsNameNode = (subject: NameSubject): DnsNameNode => ({
+  subject,
+  sets: new Map(),
+  epoch: 0,
+});
 
 export const METRICS_SRV_NAME = '_metrics._tcp.hosts';
 /** `host`: such as `h1.hosts` */
@@ -125,14 +129,14 @@ function addTaskNames(
  * Returns the tasks that a subject stands for. Tasks on the service's networks also find those that are
  * starting (rules N11, N12).
  */
-export function subjectTasks(subject: ServiceNameSubject, relation: ClientRelation): readonly ZoneTask[] {
+export function subjectTasks(subject: ServiceNameSubject, relation: DnsClientRelation): readonly ZoneTask[] {
   const { tasks, starting = [] } = subject.entry.service;
-  const known = relation === CLIENT_RELATION.none ? tasks : [...tasks, ...starting];
+  const known = relation === DNS_CLIENT_RELATION.none ? tasks : [...tasks, ...starting];
   if (subject.kind === 'slot') return known.filter((task) => lowerCase(task.slot) === subject.slot);
   if (subject.kind === 'container') {
     const hasName = ({ names }: ZoneTask) => names?.includes(subject.name);
     return (tasks.some(hasName) ? tasks : known).filter(hasName);
   }
   const isLastResort = subject.kind === 'service' && !subject.isOfTasks && tasks.length === 0;
-  return relation === CLIENT_RELATION.member || isLastResort ? known : tasks;
+  return relation === DNS_CLIENT_RELATION.member || isLastResort ? known : tasks;
 }

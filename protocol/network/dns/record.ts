@@ -2,7 +2,7 @@
 import type { RdataPart } from './wire.ts';
 
 /** Time to live of our records: at most the time that the mesh takes to notice a dead host. */
-export const TTL_SECONDS = 1;
+export const DNS_TTL_SECONDS = 1;
 /** Most records in an answer, since resolvers refuse larger ones. Of a larger set, a random part is sent. */
 export const MAX_ANSWER_RECORDS = 100;
 

@@ -3,12 +3,12 @@
  * change of the zone. Id, flags, letter case and EDNS are the client's own. Unusual queries take the complete
  * path, so both give the same bytes.
  */
-import { clearDnsClients, type DnsClient, type KnownDnsClients } from './client.ts';
+import { clearDnsClients, type DnsClient, type DnsClientCache } from './client.ts';
 import type { ComposedReply, ReplyBuffer } from './compose.ts';
 import {
   DNS_FLAG,
+  DNS_HEADER_BYTES,
   type Edns,
-  HEADER_BYTES,
   OPCODE_MASK,
   OPT_BYTES,
   QTYPE,
@@ -54,12 +54,12 @@ const LOWER = Uint8Array.from({ length: 256 }, (_, byte) =>
  * a kept message.
  */
 export function readCacheableQuery(packet: Uint8Array): PlainQuery | undefined {
-  if (packet.length < HEADER_BYTES || readUint16(packet, 2) & (DNS_FLAG.response | OPCODE_MASK))
+  if (packet.length < DNS_HEADER_BYTES || readUint16(packet, 2) & (DNS_FLAG.response | OPCODE_MASK))
     return undefined;
   if (readUint16(packet, 4) !== 1 || readUint16(packet, 6) !== 0 || readUint16(packet, 8) !== 0)
     return undefined;
   let hash = 0;
-  let nameEnd = HEADER_BYTES;
+  let nameEnd = DNS_HEADER_BYTES;
   for (let byte = -1; byte !== 0 && nameEnd < packet.length; nameEnd++) {
     byte = LOWER[packet[nameEnd]!]!;
     hash = Math.imul(hash ^ byte, 0x01000193);
@@ -79,7 +79,7 @@ export function readCacheableQuery(packet: Uint8Array): PlainQuery | undefined {
  * `out` is undefined.
  */
 export function writeCachedReply(
-  { kept }: KnownDnsClients,
+  { kept }: DnsClientCache,
   client: DnsClient,
   packet: Uint8Array,
   query: PlainQuery,
@@ -95,7 +95,7 @@ export function writeCachedReply(
   if (length > frame.limit || kept[start + FLAGS_AT] === 0) return 0;
   const { out } = frame;
   out.set(kept.subarray(start, start + messageLength));
-  for (let i = HEADER_BYTES; i < nameEnd; i++) {
+  for (let i = DNS_HEADER_BYTES; i < nameEnd; i++) {
     const byte = packet[i]!;
     if (out[i] !== LOWER[byte]) return 0;
     out[i] = byte;
@@ -116,7 +116,7 @@ export function writeCachedReply(
 
 /** Keeps a successful reply for all clients like this one. */
 export function cacheReply(
-  clients: KnownDnsClients,
+  clients: DnsClientCache,
   { replies }: DnsClient,
   { hash, nameEnd, edns }: PlainQuery,
   { out, rotation }: ReplyBuffer,
@@ -131,7 +131,7 @@ export function cacheReply(
   const start = at + COUNTS_BYTES + (rotation % orders) * messageLength;
   const message = clients.kept.subarray(start, start + messageLength);
   message.set(out.subarray(0, messageLength));
-  for (let i = HEADER_BYTES; i < nameEnd; i++) message[i] = LOWER[message[i]!]!;
+  for (let i = DNS_HEADER_BYTES; i < nameEnd; i++) message[i] = LOWER[message[i]!]!;
   message[FLAGS_AT]! &= ~RECURSION_DESIRED;
   if (edns !== undefined) message[ADDITIONAL_AT]!--;
 }
@@ -140,7 +140,7 @@ export function cacheReply(
  * Finds the place for the messages of a question. They lie side by side, since reading scattered memory takes
  * longer than writing the message again. Undefined: there is no room left.
  */
-function placeFor(clients: KnownDnsClients, known: number | undefined, orders: number, length: number) {
+function placeFor(clients: DnsClientCache, known: number | undefined, orders: number, length: number) {
   const { kept, keptBytes: at } = clients;
   if (known !== undefined && kept[known] === orders && readUint16(kept, known + 1) === length) return known;
   const end = at + COUNTS_BYTES + orders * length;

@@ -2,7 +2,7 @@
  * Completes a container's short name by the search domains of its host (rule N10). The agent does this
  * itself: the search list of a running container cannot change, and musl ignores it on Docker's networks.
  */
-import { CLIENT_LOCATION, dnsClientAt } from './client.ts';
+import { DNS_CLIENT_LOCATION, dnsClientAt } from './client.ts';
 import { lookUpName } from './lookup.ts';
 import { encodeName } from './name.ts';
 import { isPrivateDnsName } from './special.ts';
@@ -10,10 +10,10 @@ import { aRecordType } from './types/a.ts';
 import { aaaaRecordType } from './types/aaaa.ts';
 import { questionEndOffset, readUpstreamAnswer, TTL_TO_RDATA, upstreamReply } from './upstream-answer.ts';
 import {
+  DNS_HEADER_BYTES,
   type DnsQuery,
   type DnsWriter,
-  HEADER_BYTES,
-  MAX_TCP_BYTES,
+  MAX_DNS_TCP_BYTES,
   parseQuery,
   RCODE,
   readUint16,
@@ -36,7 +36,7 @@ interface Completed {
   refusal: Uint8Array;
 }
 
-export interface DomainSearch {
+export interface SearchDomainPlan {
   /**
    * A single label is tried with the domains first, and any other name as it stands first, as on the host.
    */
@@ -47,16 +47,16 @@ export interface DomainSearch {
 /**
  * Plans the search for a query that `answer` wants forwarded. Undefined: the name is only asked as it stands.
  */
-export function planSearch(
+export function planSearchDomains(
   zone: MeshZone,
   packet: Uint8Array,
   address: string,
   refusal: Uint8Array,
   domains: readonly string[],
-): DomainSearch | undefined {
+): SearchDomainPlan | undefined {
   const client = dnsClientAt(zone, address);
   const query = parseQuery(packet);
-  const isContainer = client.from === CLIENT_LOCATION.flat || client.from === CLIENT_LOCATION.bridge;
+  const isContainer = client.from === DNS_CLIENT_LOCATION.flat || client.from === DNS_CLIENT_LOCATION.bridge;
   if (!query || !isContainer || !mayBeShort(zone, query)) return undefined;
   const hasOwnSearch = client.tasks.some(({ entry }) => entry.service.hasOwnSearch);
   const names = (hasOwnSearch ? [] : domains).flatMap((domain) => {
@@ -64,7 +64,7 @@ export function planSearch(
     const name = encodeName(text);
     const { kind } = lookUpName(zone, text, client);
     if (!name || (kind !== 'outside' && kind !== 'site')) return [];
-    const parts = [...refusal.subarray(0, HEADER_BYTES), ...name, ...refusal.subarray(query.nameEnd)];
+    const parts = [...refusal.subarray(0, DNS_HEADER_BYTES), ...name, ...refusal.subarray(query.nameEnd)];
     return { name, isOfSite: kind === 'site', refusal: Uint8Array.from(parts) };
   });
   return { isSingleLabel: !query.name.includes('.'), names };
@@ -105,9 +105,9 @@ export function cnameReply(
     .map((at) => records.subarray(at + TTL_TO_RDATA, at + TTL_TO_RDATA + readUint16(records, at + 4)));
   if (addresses.length === 0) return undefined;
   const start = questionEndOffset(refusal);
-  const bytes = new Uint8Array(MAX_TCP_BYTES);
+  const bytes = new Uint8Array(MAX_DNS_TCP_BYTES);
   const writer: DnsWriter = { bytes, at: start, limit: bytes.length, domain: completed.name, domainAt: 0 };
-  const alias = { ownerAt: HEADER_BYTES, type: CNAME, ttlSeconds, parts: [completed.name] };
+  const alias = { ownerAt: DNS_HEADER_BYTES, type: CNAME, ttlSeconds, parts: [completed.name] };
   const ownerAt = writeRecord(writer, alias);
   const written = addresses.map((one) => writeRecord(writer, { ownerAt, type, ttlSeconds, parts: [one] }));
   const ttlsAt = [ownerAt, ...written].filter((at) => at > 0).map((at) => at - start - TTL_TO_RDATA);

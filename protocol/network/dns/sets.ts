@@ -1,18 +1,18 @@
 /** Builds the records that a client gets at a name, in the order in which they are sent. */
 import {
-  CLIENT_LOCATION,
-  CLIENT_RELATION,
-  type ClientLocation,
-  type ClientRelation,
   clientLocationFor,
+  DNS_CLIENT_LOCATION,
+  DNS_CLIENT_RELATION,
   type DnsClient,
+  type DnsClientLocation,
+  type DnsClientRelation,
   relationTo,
 } from './client.ts';
 import { lowerCase } from './name.ts';
-import type { NameOwner } from './owners.ts';
+import type { DnsNameNode } from './owners.ts';
 import { DNS_DISTANCE, type RecordSet, type ZoneRecord } from './record.ts';
 import { addressRecords, aRecordType } from './types/a.ts';
-import type { RecordType } from './types/record-type.ts';
+import type { DnsRecordType } from './types/record-type.ts';
 import type { MeshZone } from './zone.ts';
 
 /**
@@ -21,8 +21,8 @@ import type { MeshZone } from './zone.ts';
  */
 export function recordSetFor(
   zone: MeshZone,
-  owner: NameOwner,
-  type: RecordType,
+  owner: DnsNameNode,
+  type: DnsRecordType,
   client: DnsClient,
 ): RecordSet {
   const { subject } = owner;
@@ -37,8 +37,8 @@ export function recordSetFor(
   return { records: [...own, ...others.records], rings: [own.length, ...others.rings] };
 }
 
-const STANDPOINTS = Object.keys(CLIENT_LOCATION).length;
-const RELATIONS = Object.keys(CLIENT_RELATION).length;
+const STANDPOINTS = Object.keys(DNS_CLIENT_LOCATION).length;
+const RELATIONS = Object.keys(DNS_CLIENT_RELATION).length;
 
 /**
  * Returns the records of one type at an owner, near ones first and without repetitions. They are kept until
@@ -46,10 +46,10 @@ const RELATIONS = Object.keys(CLIENT_RELATION).length;
  */
 export function recordSet(
   zone: MeshZone,
-  owner: NameOwner,
-  type: RecordType,
-  from: ClientLocation,
-  relation: ClientRelation,
+  owner: DnsNameNode,
+  type: DnsRecordType,
+  from: DnsClientLocation,
+  relation: DnsClientRelation,
 ): RecordSet {
   if (owner.epoch !== zone.epoch) {
     owner.sets.clear();

@@ -1,7 +1,7 @@
 /** Private names outside our zone. Only the site's own resolvers can know them, if any (rule N10). */
 
-import { contains, parseIpv4, parseSubnet } from '../../base/addresses/subnet.ts';
-import { relativeName } from './name.ts';
+import { parseIpv4, parseSubnet, subnetContains } from '../../base/addresses/subnet.ts';
+import { relativeDnsName } from './name.ts';
 
 /**
  * Domains that are private or special by RFC 6761, 6762, 7686 and 8375, and `.internal` by ICANN's resolution
@@ -36,7 +36,7 @@ const PRIVATE_REVERSE_IPV6 = [
   `${'0.'.repeat(31)}ip6.arpa`,
 ];
 
-export const isLocalhost = (name: string): boolean => relativeName('localhost', name) !== undefined;
+export const isLocalhost = (name: string): boolean => relativeDnsName('localhost', name) !== undefined;
 
 /** Names that mean nothing anywhere. */
 const NOWHERE = ['localhost', 'invalid', 'onion', CANARY];
@@ -46,7 +46,7 @@ const NOWHERE = ['localhost', 'invalid', 'onion', CANARY];
  * companies below `.local`.
  */
 export const isIntranetName = (name: string): boolean =>
-  isPrivateDnsName(name) && !NOWHERE.some((domain) => relativeName(domain, name) !== undefined);
+  isPrivateDnsName(name) && !NOWHERE.some((domain) => relativeDnsName(domain, name) !== undefined);
 
 /**
  * True if public resolvers do not know the name. Single labels count as private, since they are short names
@@ -55,17 +55,17 @@ export const isIntranetName = (name: string): boolean =>
 export function isPrivateDnsName(name: string): boolean {
   if (name !== '' && !name.includes('.')) return true;
   if (name === CANARY) return true;
-  if (PRIVATE_DOMAINS.some((domain) => relativeName(domain, name) !== undefined)) return true;
-  const reverse = relativeName(REVERSE_IPV4, name);
+  if (PRIVATE_DOMAINS.some((domain) => relativeDnsName(domain, name) !== undefined)) return true;
+  const reverse = relativeDnsName(REVERSE_IPV4, name);
   if (reverse !== undefined && reverse !== '') return isPrivateReverse(reverse);
-  return PRIVATE_REVERSE_IPV6.some((domain) => relativeName(domain, name) !== undefined);
+  return PRIVATE_REVERSE_IPV6.some((domain) => relativeDnsName(domain, name) !== undefined);
 }
 
 /**
  * Reads the address from `1.0.17.172.in-addr.arpa`, here 172.17.0.1. Undefined: it is not a whole address.
  */
 export function reversedAddress(name: string): string | undefined {
-  const address = relativeName(REVERSE_IPV4, name)?.split('.').reverse().join('.');
+  const address = relativeDnsName(REVERSE_IPV4, name)?.split('.').reverse().join('.');
   return address !== undefined && parseIpv4(address) !== undefined ? address : undefined;
 }
 
@@ -76,5 +76,5 @@ export function reversedAddress(name: string): string | undefined {
 function isPrivateReverse(reverse: string): boolean {
   const octets = reverse.split('.').reverse().slice(0, 4);
   const address = parseIpv4([...octets, '0', '0', '0'].slice(0, 4).join('.'));
-  return address !== undefined && PRIVATE_SUBNETS.some((subnet) => contains(subnet, address));
+  return address !== undefined && PRIVATE_SUBNETS.some((subnet) => subnetContains(subnet, address));
 }

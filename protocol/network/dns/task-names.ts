@@ -2,7 +2,7 @@
  * The names that Docker gives a container: `shop-web-1`, its short id and its hostname (rule N28). They are
  * kept apart from the zone's tree, since they exist only for clients on a shared network.
  */
-import { CLIENT_LOCATION, type DnsClient, sharesNetwork } from './client.ts';
+import { DNS_CLIENT_LOCATION, type DnsClient, sharesNetwork } from './client.ts';
 import { lowerCase } from './name.ts';
 import type { NameSubject, ServiceNameSubject, ZoneServiceEntry } from './owners.ts';
 import type { MeshZone } from './zone.ts';
@@ -27,7 +27,7 @@ type Named = Pick<ZoneService, 'name' | 'stack'>;
 const composeName = ({ name, stack }: Named, slot: string): string | undefined =>
   stack && lowerCase(`${stack}-${name}-${slot}`);
 
-export function dockerNames(service: Named, slot: string, id: string | null, hostname = ''): string[] {
+export function dockerDnsNames(service: Named, slot: string, id: string | null, hostname = ''): string[] {
   const numbered = composeName(service, slot);
   const labels = [id?.slice(0, SHORT_ID_LENGTH) ?? '', hostname].filter(isLabel).map(lowerCase);
   return numbered ? [numbered, ...labels] : labels;
@@ -62,7 +62,7 @@ export function subjectsOfTaskName(zone: MeshZone, name: string, client: DnsClie
   );
   if (own) return [{ kind: 'slot', entry: own.entry, scope: 'full', slot: lowerCase(own.slot) }];
   const entries = zone.taskNames.get(name);
-  const isOnNetworks = client.tasks.length > 0 || client.from === CLIENT_LOCATION.host;
+  const isOnNetworks = client.tasks.length > 0 || client.from === DNS_CLIENT_LOCATION.host;
   if (!entries || !isOnNetworks) return [];
   return [...entries]
     .filter((entry) => sharesNetwork(client, entry))

@@ -1,7 +1,7 @@
 /**
  * Decides which virtual IPs a service's name resolves to, and which tasks are behind each of them (rule L5).
  */
-import { addressIn } from '../../base/addresses/range.ts';
+import { addressInBlock } from '../../base/addresses/range.ts';
 import { serviceAddressIn } from '../../base/addresses/service-block.ts';
 import type { ZoneService, ZoneSlot, ZoneTask } from './zone-view.ts';
 
@@ -51,7 +51,7 @@ export function currentVips(service: ZoneService): VipTarget[] {
   const own = tasksBySlot(service, taking);
   const leadAt = ({ slot, number }: ZoneSlot): VipTarget => {
     const task = own.get(slot);
-    return { address: addressIn(block, number), slot, tasks: task ? [task] : isSharded ? [] : near };
+    return { address: addressInBlock(block, number), slot, tasks: task ? [task] : isSharded ? [] : near };
   };
   // A replica that is still to start is in the answer, since a client may ask only once.
   const usable = slots.filter(({ slot, isAway }) => {
@@ -67,7 +67,7 @@ export function vipTargetOf(service: ZoneService, address: string): VipTarget {
   const taking = routableTasks(service);
   const near = preferLocalSite(taking);
   if (address === serviceAddressIn(block)) return { address, slot: null, tasks: near };
-  const slot = slots.find(({ number }) => addressIn(block, number) === address)?.slot ?? null;
+  const slot = slots.find(({ number }) => addressInBlock(block, number) === address)?.slot ?? null;
   const task = slot === null ? undefined : tasksBySlot(service, taking).get(slot);
   return { address, slot, tasks: task ? [task] : isSharded ? [] : near };
 }

@@ -4,15 +4,15 @@
  */
 import { readName, skipName } from './name.ts';
 
-export const HEADER_BYTES = 12;
+export const DNS_HEADER_BYTES = 12;
 export const OPT_BYTES = 11;
 /**
  * Sizes over UDP: what every resolver accepts without EDNS, and what passes every path in one piece (RFC
  * 9715).
  */
-export const MIN_UDP_BYTES = 512;
-export const MAX_UDP_BYTES = 1232;
-export const MAX_TCP_BYTES = 65_535;
+export const MIN_DNS_UDP_BYTES = 512;
+export const MAX_DNS_UDP_BYTES = 1232;
+export const MAX_DNS_TCP_BYTES = 65_535;
 
 export const DNS_FLAG = {
   response: 0x8000,
@@ -80,7 +80,7 @@ export function writeUint32(bytes: Uint8Array, at: number, value: number): void 
  * Reads a query. Undefined: it must not be answered, since it is shorter than 12 bytes or itself a response.
  */
 export function parseQuery(packet: Uint8Array): DnsQuery | undefined {
-  if (packet.length < HEADER_BYTES) return undefined;
+  if (packet.length < DNS_HEADER_BYTES) return undefined;
   const flags = readUint16(packet, 2);
   if (flags & DNS_FLAG.response) return undefined;
   const query: DnsQuery = {
@@ -89,8 +89,8 @@ export function parseQuery(packet: Uint8Array): DnsQuery | undefined {
     wellFormed: false,
     questions: readUint16(packet, 4),
     name: '',
-    nameEnd: HEADER_BYTES,
-    questionEnd: HEADER_BYTES,
+    nameEnd: DNS_HEADER_BYTES,
+    questionEnd: DNS_HEADER_BYTES,
     type: 0,
     class: 0,
     edns: undefined,
@@ -102,7 +102,7 @@ export function parseQuery(packet: Uint8Array): DnsQuery | undefined {
 }
 
 function readQuestions(packet: Uint8Array, query: DnsQuery): number | undefined {
-  let at = HEADER_BYTES;
+  let at = DNS_HEADER_BYTES;
   for (let i = 0; i < query.questions; i++) {
     const read = readName(packet, at);
     if (read === undefined || read.end + 4 > packet.length) return undefined;
@@ -161,10 +161,10 @@ export function setRcode(reply: Uint8Array, rcode: number): void {
 
 /** Returns the reply without records and marked as truncated, so that its client uses TCP. */
 export function truncatedReply(reply: Uint8Array): Uint8Array {
-  const nameEnd = readUint16(reply, 4) === 1 ? skipName(reply, HEADER_BYTES) : undefined;
-  const empty = new Uint8Array(reply.subarray(0, nameEnd === undefined ? HEADER_BYTES : nameEnd + 4));
+  const nameEnd = readUint16(reply, 4) === 1 ? skipName(reply, DNS_HEADER_BYTES) : undefined;
+  const empty = new Uint8Array(reply.subarray(0, nameEnd === undefined ? DNS_HEADER_BYTES : nameEnd + 4));
   empty[2]! |= DNS_FLAG.truncated >> 8;
-  empty.fill(0, 6, HEADER_BYTES);
+  empty.fill(0, 6, DNS_HEADER_BYTES);
   return empty;
 }
 
@@ -242,7 +242,7 @@ function writeBytes(writer: DnsWriter, bytes: Uint8Array): boolean {
 export function writeOpt(bytes: Uint8Array, at: number, rcode: Rcode, dnssecOk: boolean): void {
   bytes.fill(0, at, at + OPT_BYTES);
   writeUint16(bytes, at + 1, QTYPE.OPT);
-  writeUint16(bytes, at + 3, MAX_UDP_BYTES);
+  writeUint16(bytes, at + 3, MAX_DNS_UDP_BYTES);
   bytes[at + 5] = rcode >>> 4;
   if (dnssecOk) bytes[at + 7] = 0x80;
 }

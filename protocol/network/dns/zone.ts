@@ -6,13 +6,13 @@
 import type { IpBlock } from '../../base/addresses/range.ts';
 import { parseSubnet, type Subnet } from '../../base/addresses/subnet.ts';
 import type { HostId } from '../../base/identity.ts';
-import { clearDnsClients, createDnsClientCache, type KnownDnsClients } from './client.ts';
-import { encodeName, isDnsName, lowerCase, parentName } from './name.ts';
+import { clearDnsClients, createDnsClientCache, type DnsClientCache } from './client.ts';
+import { encodeName, isDnsName, lowerCase, parentDnsName } from './name.ts';
 import {
   agentDnsName,
-  createNameOwner,
+  createDnsNameNode,
+  type DnsNameNode,
   METRICS_SRV_NAME,
-  type NameOwner,
   type NameSubject,
   serviceDnsNames,
   type ZoneServiceEntry,
@@ -25,7 +25,7 @@ import type { ZoneDelta, ZoneHost, ZoneService } from './zone-view.ts';
  * 8020).
  */
 interface ZoneNode {
-  owners: NameOwner[];
+  owners: DnsNameNode[];
   /**
    * number of nodes directly below; the zone's own branches count one more, so that they are never deleted
    */
@@ -63,13 +63,13 @@ export interface MeshZone {
   services: Map<string, ZoneServiceEntry>;
   hosts: Map<HostId, ZoneHost>;
   hostAddresses: Set<string>;
-  hostOwners: [name: string, owner: NameOwner][];
+  hostOwners: [name: string, owner: DnsNameNode][];
   /** tasks of this host and of the overlay network by their container's address */
   localTasks: Map<string, TaskAtAddress[]>;
   /** services by the names that Docker would give their tasks */
   taskNames: Map<string, Set<ZoneServiceEntry>>;
   /** clients since the last change, with their replies */
-  readonly clients: KnownDnsClients;
+  readonly clients: DnsClientCache;
 }
 
 /**
@@ -103,10 +103,10 @@ export function createMeshZone(domain: string, self: HostId, localSubnets: reado
     clients: createDnsClientCache(),
   };
   setLocalSubnets(zone, localSubnets);
-  zone.nodes.set('', { owners: [createNameOwner({ kind: 'apex' })], below: 1 });
+  zone.nodes.set('', { owners: [createDnsNameNode({ kind: 'apex' })], below: 1 });
   for (const branch of ['tasks', 'hosts']) zone.nodes.set(branch, { owners: [], below: 1 });
-  link(zone, 'ns', createNameOwner({ kind: 'nameserver' }));
-  link(zone, 'dns-version', createNameOwner({ kind: 'version' }));
+  link(zone, 'ns', createDnsNameNode({ kind: 'nameserver' }));
+  link(zone, 'dns-version', createDnsNameNode({ kind: 'version' }));
   return zone;
 }
 
@@ -126,7 +126,7 @@ export function applyDelta(zone: MeshZone, delta: ZoneDelta): void {
   }
   for (const [id, service] of delta.services) setService(zone, id, service);
   zone.serial = delta.serial % 2 ** 32;
-  zone.nodes.get('')!.owners = [createNameOwner({ kind: 'apex' })];
+  zone.nodes.get('')!.owners = [createDnsNameNode({ kind: 'apex' })];
   zone.loaded = true;
   clearDnsClients(zone.clients);
 }
@@ -156,7 +156,7 @@ function setService(zone: MeshZone, id: string, service: ZoneService | null): vo
   }
   const renamed = known !== undefined && !sameNames(known.service, service);
   if (renamed) removeOwners(zone, known, () => false);
-  const entry = known ?? { id, service, owners: new Map<string, NameOwner>() };
+  const entry = known ?? { id, service, owners: new Map<string, DnsNameNode>() };
   entry.service = service;
   zone.services.set(id, entry);
   const names = serviceDnsNames(entry);
@@ -208,7 +208,7 @@ function addOwner(zone: MeshZone, entry: ZoneServiceEntry, name: string, subject
     known.sets.clear();
     return;
   }
-  const owner = createNameOwner(subject);
+  const owner = createDnsNameNode(subject);
   if (link(zone, name, owner)) entry.owners.set(name, owner);
 }
 
@@ -225,7 +225,7 @@ function setHosts(zone: MeshZone, hosts: readonly ZoneHost[]): void {
   });
   if (subjects.length > byName.size) subjects.push([METRICS_SRV_NAME, { kind: 'metrics' }]);
   zone.hostOwners = subjects
-    .map(([name, subject]): [string, NameOwner] => [name, createNameOwner(subject)])
+    .map(([name, subject]): [string, DnsNameNode] => [name, createDnsNameNode(subject)])
     .filter(([name, owner]) => link(zone, name, owner));
 }
 
@@ -233,7 +233,7 @@ function setHosts(zone: MeshZone, hosts: readonly ZoneHost[]): void {
  * Adds an owner to a name. False: the text cannot be a name in this domain, and the service is reached by its
  * other names.
  */
-function link(zone: MeshZone, name: string, owner: NameOwner): boolean {
+function link(zone: MeshZone, name: string, owner: DnsNameNode): boolean {
   if (!isDnsName(`${name}.${zone.domain}`)) return false;
   const node = zone.nodes.get(name);
   if (node !== undefined) {
@@ -241,24 +241,24 @@ function link(zone: MeshZone, name: string, owner: NameOwner): boolean {
     return true;
   }
   zone.nodes.set(name, { owners: [owner], below: 0 });
-  for (let child = name; child !== ''; child = parentName(child)) {
-    const parent = zone.nodes.get(parentName(child));
+  for (let child = name; child !== ''; child = parentDnsName(child)) {
+    const parent = zone.nodes.get(parentDnsName(child));
     if (parent !== undefined) {
       parent.below++;
       break;
     }
-    zone.nodes.set(parentName(child), { owners: [], below: 1 });
+    zone.nodes.set(parentDnsName(child), { owners: [], below: 1 });
   }
   return true;
 }
 
-function unlink(zone: MeshZone, name: string, owner: NameOwner): void {
+function unlink(zone: MeshZone, name: string, owner: DnsNameNode): void {
   const node = zone.nodes.get(name);
   if (node === undefined) return;
   node.owners = node.owners.filter((other) => other !== owner);
   for (let at = name, bare = node; bare.owners.length === 0 && bare.below === 0; ) {
     zone.nodes.delete(at);
-    at = parentName(at);
+    at = parentDnsName(at);
     bare = zone.nodes.get(at)!;
     bare.below--;
   }

@@ -19,7 +19,7 @@ export function countResponseForm(forms: ResponseForms, form: string, count = 1)
   forms[name] = (forms[name] ?? 0) + count;
 }
 
-export const emptyResponseCounts = () => ({
+export const emptyStatusCounts = () => ({
   /** 2xx, and also 101 and 304 */
   ok: 0,
   redirect: 0,
@@ -44,7 +44,7 @@ export const emptyResponseCounts = () => ({
   targets: {} as ResponseForms,
 });
 
-export type StatusCounts = ReturnType<typeof emptyResponseCounts>;
+export type StatusCounts = ReturnType<typeof emptyStatusCounts>;
 export type ResponseClass = Exclude<
   keyof StatusCounts,
   'denied' | 'logMs' | 'logMsSquared' | 'bodies' | 'targets'
@@ -65,7 +65,7 @@ export function countResponse(answers: StatusCounts, answerClass: ResponseClass,
 }
 
 export function sumStatusCounts(counts: readonly StatusCounts[], weight = 1): StatusCounts {
-  const sum = emptyResponseCounts();
+  const sum = emptyStatusCounts();
   for (const count of counts) {
     sum.ok += weight * count.ok;
     sum.redirect += weight * count.redirect;

@@ -5,7 +5,7 @@ import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
 import { hasProxy } from '../../membership/verdict/proxies.ts';
 import { ringMembers, sortedNames } from '../../membership/verdict/view.ts';
-import { type AcmeOrder, readDocument } from './documents.ts';
+import { type AcmeOrder, readAcmeDocument } from './documents.ts';
 import { acmeOrderOf } from './orders.ts';
 
 /** After this time the CA is asked anyway, since a late host may not be in DNS. */
@@ -34,7 +34,7 @@ type Reports = readonly { host: HostId; answer?: ProxyReport }[];
  */
 export const isBase64Url = (text: string): boolean => /^[\w-]+$/.test(text);
 
-export function openChallenge(state: State, name: string): AcmeOrder['challenge'] {
+export function pendingAcmeChallenge(state: State, name: string): AcmeOrder['challenge'] {
   const order = acmeOrderOf(state, name);
   return order?.url ? order.challenge : undefined;
 }
@@ -43,9 +43,11 @@ export const servesDomain = (proxy: ProxyReport, name: string): boolean =>
   proxy.sites.some((site) => site.name === name);
 
 function canAnswer(state: State, name: string, proxy: ProxyReport): boolean {
-  const hasToken = proxy.tokens?.includes(openChallenge(state, name)?.token ?? '') ?? true;
+  const hasToken = proxy.tokens?.includes(pendingAcmeChallenge(state, name)?.token ?? '') ?? true;
   return (
-    hasToken && servesDomain(proxy, name) && proxy.thumbprint === readDocument(state, 'challenge')?.thumbprint
+    hasToken &&
+    servesDomain(proxy, name) &&
+    proxy.thumbprint === readAcmeDocument(state, 'challenge')?.thumbprint
   );
 }
 
@@ -62,13 +64,13 @@ function lateHosts(state: State, name: string, reports: Reports): HostId[] {
 
 export function mayValidateChallenge(state: State, name: string, reports: Reports): boolean {
   if (!reports.some(({ answer }) => answer && canAnswer(state, name, answer))) return false;
-  const waitedMs = state.wall - (openChallenge(state, name)?.since ?? state.wall);
+  const waitedMs = state.wall - (pendingAcmeChallenge(state, name)?.since ?? state.wall);
   return waitedMs >= MAX_WAIT_MINUTES * 60_000 || lateHosts(state, name, reports).length === 0;
 }
 
 /** Names the hosts for which the order of this name waits. */
 export function challengeWaitFaults(state: State, name: string, reports: Reports): string[] {
-  const late = openChallenge(state, name)?.isPostponed ? lateHosts(state, name, reports) : [];
+  const late = pendingAcmeChallenge(state, name)?.isPostponed ? lateHosts(state, name, reports) : [];
   if (late.length === 0) return [];
   return [
     `the certificate order waits up to ${MAX_WAIT_MINUTES} minutes for the proxy of ${shortList(sortedNames(state, late), 5)} to load the CA's challenge: check \`shoal status\``,

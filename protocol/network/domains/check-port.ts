@@ -3,7 +3,7 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { httpCheckOf, readHttpCheck } from '../../base/formats/check.ts';
 import { CHECK_DOMAINS_LABEL, HTTP_CHECK_LABEL } from '../../base/formats/labels.ts';
-import { type DomainRoute, isWildcard } from '../../base/formats/route.ts';
+import { type DomainRoute, isWildcardDomain } from '../../base/formats/route.ts';
 import { defaultRoutePort, routedPorts, routesOf } from '../../model/services/routes.ts';
 
 const MAX_ORIGINS = 3;
@@ -13,7 +13,7 @@ export const routeOrigin = ({ isPlain, name }: DomainRoute): string =>
 
 /** Lists the routes that lead to the tasks by a known name. */
 export const visitableRoutes = (spec: ServiceSpec) =>
-  routesOf(spec).filter(({ redirect, name }) => redirect === null && !isWildcard(name));
+  routesOf(spec).filter(({ redirect, name }) => redirect === null && !isWildcardDomain(name));
 
 /**
  * A container keeps the port and the names of its check. Otherwise a release with others would make all old

@@ -14,20 +14,20 @@ export type AcmeOrder = Document<'order'>;
 export type TlsCertificate = Document<'certificate'>;
 
 /** Name of the documents that exist only once in a mesh. */
-export const DOMAIN_SINGLETON_NAME = 'domains';
+export const ACME_SINGLETON_NAME = 'domains';
 
 /**
  * Returns the newest version that this host can read, so that a certificate keeps serving while the rows of
  * its successor arrive.
  */
-export const readDocument = <K extends AcmeFileKind>(
+export const readAcmeDocument = <K extends AcmeFileKind>(
   state: State,
   kind: K,
-  name = DOMAIN_SINGLETON_NAME,
+  name = ACME_SINGLETON_NAME,
 ): Document<K> | null => loadObject<unknown>(state, FILES_API_TYPES[kind], name) as Document<K> | null;
 
 /** Makes the command that stores a document. */
-export const documentCommand = <K extends AcmeFileKind>(
+export const saveAcmeDocumentCommand = <K extends AcmeFileKind>(
   kind: K,
   name: string,
   document: Document<K>,
@@ -39,7 +39,7 @@ export const documentCommand = <K extends AcmeFileKind>(
 });
 
 export function domainSettings(state: State): IngressSettings {
-  const set = readDocument(state, 'settings');
+  const set = readAcmeDocument(state, 'settings');
   return {
     authority: set?.authority ?? ACME_DIRECTORIES.letsencrypt,
     root: set?.root ?? null,
@@ -52,18 +52,18 @@ export function domainSettings(state: State): IngressSettings {
 
 /** False until the mesh has stored its image. Each proxy then keeps the image that it has (rule E9). */
 export const isProxyImageStored = (state: State): boolean =>
-  readDocument(state, 'settings')?.image !== undefined;
+  readAcmeDocument(state, 'settings')?.image !== undefined;
 
 /** Makes the command that changes some settings, and leaves the others as they are stored. */
 export const domainSettingsCommand = (state: State, changes: Partial<Document<'settings'>>): Command =>
-  documentCommand('settings', DOMAIN_SINGLETON_NAME, {
+  saveAcmeDocumentCommand('settings', ACME_SINGLETON_NAME, {
     authority: undefined,
     root: null,
     email: null,
     image: undefined,
     trustedProxies: undefined,
     keptHeaders: undefined,
-    ...readDocument(state, 'settings'),
+    ...readAcmeDocument(state, 'settings'),
     ...changes,
   });
 
@@ -72,9 +72,9 @@ export const domainSettingsCommand = (state: State, changes: Partial<Document<'s
  * wildcard certificate that covers the domain, unless the CA has issued the domain's own one later.
  */
 export function certificateOf(state: State, name: string): TlsCertificate | null {
-  const exact = readDocument(state, 'certificate', name);
+  const exact = readAcmeDocument(state, 'certificate', name);
   if (exact?.authority === null) return exact;
-  const wildcard = readDocument(state, 'certificate', name.replace(/^[^.]+/, '*'));
+  const wildcard = readAcmeDocument(state, 'certificate', name.replace(/^[^.]+/, '*'));
   if (exact && wildcard?.authority && exact.at > wildcard.at) return exact;
   return wildcard && wildcard.notAfter > state.wall ? wildcard : exact;
 }

@@ -55,7 +55,7 @@ export function oldProxyFault(state: State): string | null {
 const withRemedy = (fault: string | null): string | null =>
   fault === null ? null : `${fault}: \`${PROXY_UPDATE_COMMAND}\` replaces it, and restarts the proxies`;
 
-export const oldProxyText = (state: State): string | null => withRemedy(oldProxyFault(state));
+export const oldProxyFaultWithFix = (state: State): string | null => withRemedy(oldProxyFault(state));
 
 /** The warning for somebody who stores a rule with `--ask`, even if no service uses that rule yet. */
 export const unsafeAskProxyWarning = (state: State): string | null => withRemedy(askFault(state));

@@ -3,25 +3,25 @@
 import type { AcmeFileKind } from '../../base/contract/files.ts';
 import { ACME_DIRECTORIES } from '../../base/formats/domains.ts';
 import { isAcmeFileKind } from '../../base/formats/files.ts';
-import { isWildcard } from '../../base/formats/route.ts';
+import { isWildcardDomain } from '../../base/formats/route.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { isTooOld } from '../../membership/verdict/level.ts';
-import { responsibleFor } from '../../membership/verdict/responsible.ts';
+import { rendezvousHostFor } from '../../membership/verdict/responsible.ts';
 import { hostState, isEverybodyHeard, knownHosts, presentHosts } from '../../membership/verdict/view.ts';
 import { isExposedToRemoved } from '../../model/objects/exposed.ts';
-import { isFileAvailable } from '../../model/objects/files/content.ts';
-import { allFileVersions, type FileVersion, newestVersion } from '../../model/objects/files/versions.ts';
+import { isFileVersionReadable } from '../../model/objects/files/content.ts';
+import { allFileVersions, type FileVersion, newestFileVersion } from '../../model/objects/files/versions.ts';
 import { hasObjectKey } from '../../model/objects/keys.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import {
+  ACME_SINGLETON_NAME,
   type AcmeOrder,
   certificateOf,
-  DOMAIN_SINGLETON_NAME,
   domainSettings,
   isProxyImageStored,
-  readDocument,
+  readAcmeDocument,
   type TlsCertificate,
 } from './documents.ts';
 import { type Domain, domainsOf } from './routes.ts';
@@ -65,19 +65,19 @@ export const hearsNoOtherAcmeHost = (state: State): boolean =>
 
 /** Returns the open order for a domain at the configured CA. */
 export function acmeOrderOf(state: State, name: string): AcmeOrder | null {
-  const order = readDocument(state, 'order', name);
+  const order = readAcmeDocument(state, 'order', name);
   return order?.authority === domainSettings(state).authority ? order : null;
 }
 
 /** After each interrupted try the next host takes over, since one host may be unable to reach the CA. */
 export function acmeHostFor(state: State, name: string): HostId | undefined {
-  return responsibleFor(null, orderers(state), { turn: acmeOrderOf(state, name)?.breaks ?? 0 });
+  return rendezvousHostFor(null, orderers(state), { turn: acmeOrderOf(state, name)?.breaks ?? 0 });
 }
 
 /** True if the certificates of this name come from the CA. Only a zone can prove a wildcard. */
 export const usesAcme = (state: State, { name, isPlain }: Domain): boolean =>
   !isPlain &&
-  (!isWildcard(name) || publicZoneOf(state, name) !== undefined) &&
+  (!isWildcardDomain(name) || publicZoneOf(state, name) !== undefined) &&
   certificateOf(state, name)?.authority !== null;
 
 /**
@@ -88,7 +88,7 @@ export function certificateName(state: State, name: string): string {
   const wildcard = wildcardOver(name);
   if (!publicZoneOf(state, wildcard)) return name;
   const isOfMesh =
-    Boolean(readDocument(state, 'certificate', wildcard)?.authority) ||
+    Boolean(readAcmeDocument(state, 'certificate', wildcard)?.authority) ||
     acmeOrderOf(state, wildcard)?.fault === null ||
     domainsOf(state).some((one) => one.name === wildcard && usesAcme(state, one));
   return isOfMesh ? wildcard : name;
@@ -167,8 +167,8 @@ const longestPause = (certificate: TlsCertificate | null): Millis =>
 
 /** True if a document exists, and another host is about to send its missing pieces or its key. */
 function isOnItsWay(state: State, kind: AcmeFileKind, name: string): boolean {
-  const id = newestVersion(state.table, kind, name)?.id;
-  if (id === undefined || isFileAvailable(state, id)) return false;
+  const id = newestFileVersion(state.table, kind, name)?.id;
+  if (id === undefined || isFileVersionReadable(state, id)) return false;
   return orderers(state).some(
     (host) => host !== state.self && (kind === 'settings' || hasObjectKey(state, id, host)),
   );
@@ -190,8 +190,8 @@ export function dueCertificateNames(state: State): string[] {
   const isAwaited = (name: string): boolean =>
     [name, name.replace(/^[^.]+/, '*')].some((one) => isOnItsWay(state, 'certificate', one)) ||
     isOnItsWay(state, 'order', name) ||
-    isOnItsWay(state, 'account', DOMAIN_SINGLETON_NAME) ||
-    isOnItsWay(state, 'settings', DOMAIN_SINGLETON_NAME);
+    isOnItsWay(state, 'account', ACME_SINGLETON_NAME) ||
+    isOnItsWay(state, 'settings', ACME_SINGLETON_NAME);
   return [...orderedNames(state)]
     .filter((name) => acmeHostFor(state, name) === state.self)
     .map((name) => ({ name, at: nextAcmeRequestAt(state, name) }))
@@ -202,21 +202,21 @@ export function dueCertificateNames(state: State): string[] {
 
 /** True on the one host that is to replace an account whose key a removed host has (rule S2). */
 export const mayReplaceAcmeAccount = (state: State): boolean =>
-  isExposedToRemoved(state, 'account', DOMAIN_SINGLETON_NAME) &&
+  isExposedToRemoved(state, 'account', ACME_SINGLETON_NAME) &&
   mayAct(state) &&
-  responsibleFor(null, orderers(state)) === state.self;
+  rendezvousHostFor(null, orderers(state)) === state.self;
 
 /** True on the one host that tidies up, and only while it hears all operator hosts. */
 const tidiesUp = (state: State): boolean =>
-  mayAct(state) && !isCut(state) && responsibleFor(null, orderers(state)) === state.self;
+  mayAct(state) && !isCut(state) && rendezvousHostFor(null, orderers(state)) === state.self;
 
 /** True if the mesh has domains but no stored image, and this host is the one to store it (rule E9). */
-export const mayPinProxyImage = (state: State): boolean =>
+export const shouldStoreProxyImage = (state: State): boolean =>
   !isProxyImageStored(state) &&
   state.network.backends.size > 0 &&
   tidiesUp(state) &&
   knownHosts(state).every((host) => ['alive', 'left'].includes(hostState(state, host))) &&
-  !isOnItsWay(state, 'settings', DOMAIN_SINGLETON_NAME);
+  !isOnItsWay(state, 'settings', ACME_SINGLETON_NAME);
 
 /**
  * Returns the documents of former domains that this host is to remove. A certificate stays while it is valid,
@@ -229,8 +229,8 @@ export function obsoleteAcmeDocuments(state: State): FileVersion[] {
   return documents.filter(({ kind, name }) => {
     if (used.has(name)) return false;
     if (kind === 'order')
-      return (readDocument(state, kind, name)?.at ?? state.wall) + KEEP_ORDER < state.wall;
-    const certificate = kind === 'certificate' ? readDocument(state, kind, name) : null;
+      return (readAcmeDocument(state, kind, name)?.at ?? state.wall) + KEEP_ORDER < state.wall;
+    const certificate = kind === 'certificate' ? readAcmeDocument(state, kind, name) : null;
     return certificate !== null && certificate.authority !== null && certificate.notAfter < state.wall;
   });
 }

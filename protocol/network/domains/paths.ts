@@ -1,19 +1,19 @@
 /** Counts of the requests for the start of a path, and the tests that tell whether it works (rule C59). */
 
 /** Most answers with a status from 400 to 499 are neither good nor failed. */
-export interface PathCount {
+export interface UrlPathCount {
   good: number;
   failed: number;
 }
 
 /** A proxy remembers this many paths, and forgets those that have had no request for the longest time. */
-export const MAX_TRACKED_PATHS = 2_000;
+export const MAX_TRACKED_URL_PATHS = 2_000;
 const MAX_PATH_LENGTH = 120;
 /** Enough for `/api/v1/orders`. */
 const MAX_SEGMENTS = 3;
 
 /** Writes `#` for each segment that has a digit, since such segments are mostly ids. */
-export const withoutIds = (path: string): string =>
+export const maskUrlPathIds = (path: string): string =>
   path
     .split('/')
     .map((segment) => (/\d/.test(segment) ? '#' : segment))
@@ -24,7 +24,7 @@ export const withoutIds = (path: string): string =>
  * `/orders/17`.
  */
 export function pathPrefixKeys(method: string, path: string): string[] {
-  const segments = withoutIds(path).split('/').filter(Boolean).slice(0, MAX_SEGMENTS);
+  const segments = maskUrlPathIds(path).split('/').filter(Boolean).slice(0, MAX_SEGMENTS);
   const starts = segments.map((_, last) => segments.slice(0, last + 1).join('/'));
   const names = (starts.length > 0 ? starts : ['']).map((start) => `${method} /${start}`);
   // Visitors choose these texts, and they end up in messages.
@@ -33,7 +33,7 @@ export function pathPrefixKeys(method: string, path: string): string[] {
     .filter((name) => name.length <= MAX_PATH_LENGTH);
 }
 
-export function sumPathCounts(counts: readonly PathCount[]): PathCount {
+export function sumPathCounts(counts: readonly UrlPathCount[]): UrlPathCount {
   const sum = { good: 0, failed: 0 };
   for (const { good, failed } of counts) {
     sum.good += good;
@@ -50,7 +50,7 @@ export const MIN_RECENT_REQUESTS = 2 * MIN_PATH_FAILURES - 1;
  * At most one request in five fails. A path that fails more often would fail most of them now and then by
  * chance.
  */
-export const isWorking = ({ good, failed }: PathCount): boolean => good > 0 && good >= 4 * failed;
+export const isUrlPathWorking = ({ good, failed }: UrlPathCount): boolean => good > 0 && good >= 4 * failed;
 
-export const isPathFailing = ({ good, failed }: PathCount): boolean =>
+export const isUrlPathFailing = ({ good, failed }: UrlPathCount): boolean =>
   failed >= MIN_PATH_FAILURES && failed > good;

@@ -11,7 +11,7 @@ import { type DutyMemorySpec, readDuty } from '../../rows/records/duty.ts';
 
 export type AuthService = NonNullable<StoredAccessRule['ask']>;
 
-export const MAX_VISIT_FAULTS = 50;
+export const MAX_TEST_VISIT_FAULTS = 50;
 
 export const MAX_TIMED_OUT_HOSTS = 10;
 
@@ -29,15 +29,15 @@ const faultShape: Validator<Fault> = object({
   isForAnyName: optional(flag),
   lateHosts: optional(list(text(40), MAX_TIMED_OUT_HOSTS)),
 });
-const shape = object({ faults: list(faultShape, MAX_VISIT_FAULTS) });
+const shape = object({ faults: list(faultShape, MAX_TEST_VISIT_FAULTS) });
 export type TestVisitMemory = ReturnType<typeof shape>;
 
-export const TEST_VISIT_DUTY: DutyMemorySpec<TestVisitMemory> = { type: 'visit', shape };
+export const TEST_VISIT_MEMORY: DutyMemorySpec<TestVisitMemory> = { type: 'visit', shape };
 
 type Visited = 'domains' | 'sign-in';
 
 const allFaults = (state: State, subject: Visited): Fault[] =>
-  readDuty(state.table, TEST_VISIT_DUTY, { name: subject, id: '' })?.memory?.faults ?? [];
+  readDuty(state.table, TEST_VISIT_MEMORY, { name: subject, id: '' })?.memory?.faults ?? [];
 
 const faultsOf = (state: State, subject: Visited, name: string): Fault[] =>
   allFaults(state, subject).filter((one) => one.name === name);
@@ -64,7 +64,7 @@ export const hasVisitTimeouts = (state: State): boolean =>
   allFaults(state, 'domains').some(({ lateHosts }) => lateHosts);
 
 /** Says why visitors do not reach the proxies of a domain. */
-export function domainVisitFault(state: State, name: string): string | null {
+export function domainUnreachableFault(state: State, name: string): string | null {
   const [overloaded] = hostsTimingOutFor(state, name);
   if (overloaded) return `requests time out, and ${overloadText(state, overloaded)}`;
   return testVisitFault(state, 'domains', name);

@@ -4,7 +4,7 @@
  * as late as possible (rule L8).
  */
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { addressIn, type IpBlock, ipBlockOf } from '../../base/addresses/range.ts';
+import { addressInBlock, type IpBlock, ipBlockOf } from '../../base/addresses/range.ts';
 import { hash32 } from '../../base/random.ts';
 import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
@@ -36,7 +36,7 @@ export const guestAddressOwner = ({ names }: Pick<GuestContainerRecord, 'names'>
  * longest. Those of stopped containers, and of tasks between two containers, come last (rules C70, L14).
  * Null: all are in use.
  */
-export function takeAddress(
+export function allocateContainerIp(
   state: State,
   block: IpBlock,
   owner: number,
@@ -51,7 +51,7 @@ export function takeAddress(
   const address =
     resting.find((one) => one === wanted) ??
     free.find((one) => owners[one] === owner) ??
-    NUMBERS.map((number) => addressIn(block, number)).find((one) => !(one in owners)) ??
+    NUMBERS.map((number) => addressInBlock(block, number)).find((one) => !(one in owners)) ??
     free[0] ??
     resting[0];
   if (address !== undefined) setOwner(state, address, owner);
@@ -61,7 +61,7 @@ export function takeAddress(
 /**
  * Returns the address of the slot's latest container, unless it was given up or has gone to another owner.
  */
-export function lastAddress(state: State, slot: Slot): string | undefined {
+export function lastContainerIp(state: State, slot: Slot): string | undefined {
   const { lastSlots = {}, addresses = {} } = state.meta;
   return Object.keys(lastSlots).find(
     (one) => lastSlots[one] === slot && addresses[one] === taskAddressOwner(state, slot),
@@ -69,8 +69,8 @@ export function lastAddress(state: State, slot: Slot): string | undefined {
 }
 
 /** Returns the last address of this claim's slot, once no other container has it or may get it (rule L14). */
-export function reusableAddress(state: State, block: IpBlock, { row }: ClaimEntry): string | undefined {
-  const address = lastAddress(state, row.id);
+export function reusableContainerIp(state: State, block: IpBlock, { row }: ClaimEntry): string | undefined {
+  const address = lastContainerIp(state, row.id);
   if (!address || ipBlockOf(address) !== block) return undefined;
   const { containers, work } = state.local;
   const isOther = (slot: Slot, generation: string): boolean => slot !== row.id || generation !== row.group;
@@ -113,7 +113,7 @@ function noteLastSlots({ meta, local }: State, block: IpBlock): void {
  * Makes the owner take another address next time. Docker keeps that of a container which it has failed to
  * clean up.
  */
-export const giveUpAddress = (state: State, address: string): void => setOwner(state, address, NOBODY);
+export const avoidContainerIp = (state: State, address: string): void => setOwner(state, address, NOBODY);
 
 function setOwner({ meta, out }: State, address: string, owner: number): void {
   const { [address]: former, ...others } = meta.addresses ?? {};

@@ -10,7 +10,12 @@ import type { State } from '../../base/state.ts';
 import { clonedFrom } from '../../model/services/options/clone.ts';
 import { isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
 import type { Service } from '../../model/services/read.ts';
-import { lastAddress, reusableAddress, takeAddress, taskAddressOwner } from './address-owners.ts';
+import {
+  allocateContainerIp,
+  lastContainerIp,
+  reusableContainerIp,
+  taskAddressOwner,
+} from './address-owners.ts';
 
 /**
  * The hardware addresses of a clone's containers begin with these bytes, by which the firewall knows them
@@ -51,12 +56,12 @@ function addressAtStart(
   wanted?: string | null,
 ): string | null {
   const { row, body } = claim;
-  const former = wanted ? undefined : reusableAddress(state, block, claim);
+  const former = wanted ? undefined : reusableContainerIp(state, block, claim);
   if (former) return former;
   // This address was announced to all hosts when the claim was won, and is not used yet.
   const isPromised = body.container === null && body.address !== null && ipBlockOf(body.address) === block;
   if (isPromised && (wanted ?? body.address) === body.address) return body.address;
-  return takeAddress(state, block, taskAddressOwner(state, row.id), wanted);
+  return allocateContainerIp(state, block, taskAddressOwner(state, row.id), wanted);
 }
 
 /**
@@ -69,16 +74,16 @@ export const reserveClaimAddress = (
   wanted?: string | null,
 ): string | null =>
   state.network.up && isOnMeshNetwork(spec)
-    ? takeAddress(
+    ? allocateContainerIp(
         state,
         state.network.up.block,
         taskAddressOwner(state, slot),
-        wanted ?? lastAddress(state, slot),
+        wanted ?? lastContainerIp(state, slot),
       )
     : null;
 
 /** Lists this host's containers of a service that the engine is starting, each with its slot. */
-export const startingAddresses = ({ local }: State, service: string): [address: string, slot: Slot][] =>
+export const startingContainerIps = ({ local }: State, service: string): [address: string, slot: Slot][] =>
   [...local.work.values()].flatMap(({ phase, address, slot }): [string, Slot][] =>
     phase === 'starting' && address && slotService(slot) === service ? [[address, slot]] : [],
   );

@@ -25,7 +25,7 @@ export interface Backend {
 }
 
 /** A backend as the kernel has it. */
-export interface LocalBackend extends Pick<IngressPort, 'targets'> {
+export interface LoopbackBackend extends Pick<IngressPort, 'targets'> {
   /** the beginning of ten local addresses: `127.130.7.12` stands for 127.130.7.120 to 127.130.7.129 */
   prefix: string;
   /** port of the containers, and their addresses */
@@ -44,7 +44,7 @@ export interface LocalBackend extends Pick<IngressPort, 'targets'> {
 }
 
 /** All local addresses of backends are in this range. */
-export const BACKEND_RANGE = '127.128.0.0/9';
+export const BACKEND_LOOPBACK_RANGE = '127.128.0.0/9';
 const portsFrom = (first: number, length: number): number[] => Array.from({ length }, (_, at) => first + at);
 /**
  * Ports of the local addresses. IANA has assigned none of them, so a request reaches nothing while the kernel
@@ -55,7 +55,7 @@ export const BACKEND_PORTS = [4, 6, 8, 10, ...portsFrom(288, 20), ...portsFrom(3
  * gRPC has ports of its own, so that the kernel can tell its connections from the others. These are
  * unassigned too.
  */
-export const GRPC_PORTS = portsFrom(955, 32);
+export const GRPC_BACKEND_PORTS = portsFrom(955, 32);
 
 export function noteBackends({ network }: State, id: string, backends: Backend[]): void {
   if (sameValue(network.backends.get(id) ?? [], backends)) return;
@@ -74,10 +74,10 @@ export const backendKey = (id: string, port: number, slot = ''): string =>
  * The backends that the kernel leads to, by their keys. Addresses come from a hash, so they stay when the
  * agent restarts.
  */
-export function localBackends({ network }: State): Map<string, LocalBackend> {
-  const local = new Map<string, LocalBackend>();
+export function loopbackBackends({ network }: State): Map<string, LoopbackBackend> {
+  const local = new Map<string, LoopbackBackend>();
   const taken = new Set<string>();
-  const add = (key: string, seed: string, backend: Omit<LocalBackend, 'prefix'>): void => {
+  const add = (key: string, seed: string, backend: Omit<LoopbackBackend, 'prefix'>): void => {
     let number = hash32(seed);
     while (taken.has(prefixOf(number))) number += 1;
     taken.add(prefixOf(number));
@@ -100,8 +100,8 @@ export function localBackends({ network }: State): Map<string, LocalBackend> {
   return local;
 }
 
-function tasksAt(endpoints: string[], target: number): Omit<LocalBackend, 'prefix'> {
-  const tasks: Omit<LocalBackend, 'prefix'> = { target, to: [] };
+function tasksAt(endpoints: string[], target: number): Omit<LoopbackBackend, 'prefix'> {
+  const tasks: Omit<LoopbackBackend, 'prefix'> = { target, to: [] };
   for (const endpoint of endpoints) {
     const [address = '', port] = endpoint.split(':');
     tasks.to.push(address);

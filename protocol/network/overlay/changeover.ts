@@ -8,7 +8,7 @@ import { INSTALL_WIREGUARD_ADVICE } from '../../base/words/encryption.ts';
 import { refuseWhileTooOld } from '../../membership/verdict/level.ts';
 import { hostState, membershipView, presentHosts, sortedNames } from '../../membership/verdict/view.ts';
 import { blockLeasesOf } from '../../model/leases.ts';
-import { isEncrypted } from './encrypted.ts';
+import { isMeshEncryptionOn } from './encrypted.ts';
 import { pairEncryption, wireGuardOf } from './encryption.ts';
 
 interface Changeover {
@@ -26,7 +26,7 @@ interface Changeover {
 const known = new WeakMap<object, { leaseChanges: number; changeover: Changeover }>();
 
 export function encryptionProgress(state: State): Changeover {
-  const [view, isOn, { leaseChanges }] = [membershipView(state), isEncrypted(state), state.table];
+  const [view, isOn, { leaseChanges }] = [membershipView(state), isMeshEncryptionOn(state), state.table];
   const cached = known.get(view);
   if (cached?.leaseChanges === leaseChanges && cached.changeover.isOn === isOn) return cached.changeover;
   const members = presentHosts(state);

@@ -2,8 +2,8 @@
 
 import type { State } from '../../base/state.ts';
 import { loadObject } from '../../model/objects/store.ts';
-import { ENCRYPTION_NAME, encryptionType } from '../../model/objects/types/encryption.ts';
+import { ENCRYPTION_OBJECT_NAME, encryptionType } from '../../model/objects/types/encryption.ts';
 
 /** True if an operator has turned encryption on. Pairs of hosts may still be changing over. */
-export const isEncrypted = (state: State): boolean =>
-  loadObject(state, encryptionType, ENCRYPTION_NAME)?.isOn === true;
+export const isMeshEncryptionOn = (state: State): boolean =>
+  loadObject(state, encryptionType, ENCRYPTION_OBJECT_NAME)?.isOn === true;

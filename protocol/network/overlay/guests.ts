@@ -3,7 +3,7 @@
  * that host's lease. For names and firewalls it counts as a service with one task (rule A4).
  */
 
-import { addressIn } from '../../base/addresses/range.ts';
+import { addressInBlock } from '../../base/addresses/range.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { blockLeasesOf, blockOfHost } from '../../model/leases.ts';
@@ -28,7 +28,7 @@ export function guestsOf(state: State): ReadonlyMap<string, GuestContainer> {
   if (held) return held;
   const all = [...leases.of.values()].flatMap(({ host, block, guests = [] }) =>
     blockOfHost(state, host) === block
-      ? guests.map((one) => ({ ...one, host, address: addressIn(block, one.number) }))
+      ? guests.map((one) => ({ ...one, host, address: addressInBlock(block, one.number) }))
       : [],
   );
   const guests = new Map(all.map((guest) => [idAt(guest.address), guest]));

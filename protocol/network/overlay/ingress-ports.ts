@@ -4,7 +4,7 @@
  */
 
 import type { State } from '../../base/state.ts';
-import { sortAddressOwners } from '../../model/services/owners.ts';
+import { sortOwnersByPrecedence } from '../../model/services/owners.ts';
 import { isProxyPort } from '../../model/services/published.ts';
 
 /** A port that every host opens, with the tasks that take its connections. */
@@ -65,11 +65,11 @@ function ownersInOrder({ network, services }: State) {
       isServed: entry.to.length > 0,
     })),
   );
-  return sortAddressOwners(all, (one, other) => one.port === other.port);
+  return sortOwnersByPrecedence(all, (one, other) => one.port === other.port);
 }
 
 /** True if a service has asked for a port that the proxy would need. */
-export const isProxyPortTaken = ({ network }: State): boolean =>
+export const servicePublishesProxyPort = ({ network }: State): boolean =>
   [...(network.entries?.values() ?? [])].some(({ entries }) =>
     entries.some((entry) => !entry.isOld && isProxyPort(entry.port, entry.protocol)),
   );

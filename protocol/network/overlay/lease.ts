@@ -15,7 +15,7 @@ import {
 } from '../../base/addresses/range.ts';
 import { hash32 } from '../../base/random.ts';
 import { log, type State } from '../../base/state.ts';
-import { shorten } from '../../base/text/shorten.ts';
+import { elideMiddle } from '../../base/text/shorten.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { publishHost } from '../../membership/verdict/self.ts';
 import { hostAddressOf, hostBody, knownHosts, liveHosts } from '../../membership/verdict/view.ts';
@@ -24,7 +24,7 @@ import { MAX_AWAITED_NAT_PEERS, MAX_WIREGUARD_FAULT_LENGTH } from '../../rows/re
 import { entriesOf, rowIds } from '../../rows/records/table.ts';
 import { writeRow } from '../../rows/records/write.ts';
 import { leaseEncryptionFields } from './plain-with.ts';
-import { type BlockLease, FULL_AT_UNSET, type OverlayConfig } from './state.ts';
+import { BLOCKS_NOT_EXHAUSTED, type BlockLease, type OverlayConfig } from './state.ts';
 
 /**
  * Blocks that are tried by hash before the first free one is taken, so that hosts on both sides of a
@@ -48,7 +48,8 @@ export function maintainBlockLease(state: State): void {
       : undefined;
   if (!own && isAskingItsWay(state)) return;
   if (!own || blockLeasesOf(state).holders.get(own.block) !== own) return claimBlock(state, config.network);
-  if (network.fullAt !== FULL_AT_UNSET) Object.assign(network, { failure: null, fullAt: FULL_AT_UNSET });
+  if (network.fullAt !== BLOCKS_NOT_EXHAUSTED)
+    Object.assign(network, { failure: null, fullAt: BLOCKS_NOT_EXHAUSTED });
   if (own.settled) return keepPath(state, own, config.network);
   network.settlesAt ??= state.now + config.tunables.leaseSettleMs;
   if (state.now < network.settlesAt && liveHosts(state).length > 1) return;
@@ -119,7 +120,7 @@ const awaitedBlocks = ({ network }: State): IpBlock[] | undefined =>
 /** Returns why this host cannot encrypt, unless it only lacks the programs. */
 function ownObstacle({ network: { up, failure } }: State): string | undefined {
   const why = up ? up.wireGuardFault : (failure ?? undefined) && `no overlay network: ${failure}`;
-  return why && shorten(why, MAX_WIREGUARD_FAULT_LENGTH);
+  return why && elideMiddle(why, MAX_WIREGUARD_FAULT_LENGTH);
 }
 
 function freeBlock(state: State, config: OverlayConfig, range: AddressRange): IpBlock | undefined {
@@ -158,7 +159,7 @@ function noteFull(state: State, range: AddressRange): void {
  * True while a container that starts now would get no address on the overlay network, or one that will be
  * given up.
  */
-export function isNetworkAwaited(state: State): boolean {
+export function isOverlayAwaited(state: State): boolean {
   const { up, failure } = state.network;
   if (!state.config.network || failure !== null) return false;
   return up === null || up.block !== blockLeasesOf(state).of.get(state.self)?.block;

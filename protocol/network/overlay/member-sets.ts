@@ -5,19 +5,19 @@
 
 import { hasTurnedUnhealthy } from '../../auction/claims/unhealthy.ts';
 import { canonicalIpv4 } from '../../base/addresses/subnet.ts';
-import { METRICS_LABEL } from '../../base/formats/labels.ts';
+import { READS_METRICS_LABEL } from '../../base/formats/labels.ts';
 import { splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { type Millis, nanosToMs } from '../../base/time.ts';
-import { isOnOverlay } from '../../model/leases.ts';
-import { isInternalOnly } from '../../model/services/attachments.ts';
-import { activeNetworksOf, deferredAddressSpec } from '../../model/services/deferred.ts';
+import { isAddressInHostBlock } from '../../model/leases.ts';
+import { hasOnlyInternalNetworks } from '../../model/services/attachments.ts';
+import { activeNetworksOf, specWithDeferredAddresses } from '../../model/services/deferred.ts';
 import { portsOf, type Service } from '../../model/services/read.ts';
 import { specOfTask } from '../../model/services/releases.ts';
 import { hasWon } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
-import { startingAddresses } from './address.ts';
+import { startingContainerIps } from './address.ts';
 
 /** The addresses of all containers on one network, in the whole mesh. */
 export interface NetworkMembers {
@@ -61,7 +61,8 @@ export interface LeavingEndpoints extends OverlayEndpoints {
   until: Millis;
 }
 
-const readsMetrics = ({ spec }: Pick<Service, 'spec'>): boolean => spec.Labels?.[METRICS_LABEL] === 'true';
+const readsMetrics = ({ spec }: Pick<Service, 'spec'>): boolean =>
+  spec.Labels?.[READS_METRICS_LABEL] === 'true';
 
 /**
  * Lists the addresses of a service's tasks on the overlay network, including tasks that will start soon and
@@ -86,7 +87,7 @@ export function serviceOverlayEndpoints(state: State, service: Service): Overlay
       address,
       generation: splitClaimId(claim).generation,
     }));
-  const starting = startingAddresses(state, service.id).map(([address]) => ({
+  const starting = startingContainerIps(state, service.id).map(([address]) => ({
     host: state.self,
     address,
     generation: service.generation,
@@ -94,17 +95,17 @@ export function serviceOverlayEndpoints(state: State, service: Service): Overlay
   // A claim knows the generation of a task that is about to start, so the claims come last.
   const generationAt = new Map(
     [...starting, ...here, ...claimed].flatMap(({ host, address, generation }) =>
-      isOnOverlay(state, host, address) ? [[canonicalIpv4(address), generation] as const] : [],
+      isAddressInHostBlock(state, host, address) ? [[canonicalIpv4(address), generation] as const] : [],
     ),
   );
   const addresses = [...generationAt.keys()].sort();
   const enclosed = addresses.filter((address) => isTaskEnclosed(service, generationAt.get(address)!));
   const unhealthy = claimed.flatMap(({ host, address, isUnhealthy }) =>
-    isUnhealthy && isOnOverlay(state, host, address) ? [canonicalIpv4(address)] : [],
+    isUnhealthy && isAddressInHostBlock(state, host, address) ? [canonicalIpv4(address)] : [],
   );
   const generations = new Set(won.map(({ row }) => row.group));
   const specs = [...generations].sort().map((generation) => specOfTask(state.table, service, generation));
-  const ports = [service.spec, ...specs, deferredAddressSpec(service)].flatMap(portsOf);
+  const ports = [service.spec, ...specs, specWithDeferredAddresses(service)].flatMap(portsOf);
   const { StopGracePeriod } = service.spec.TaskTemplate.ContainerSpec;
   return {
     networks: activeNetworksOf(service),
@@ -121,7 +122,7 @@ export function serviceOverlayEndpoints(state: State, service: Service): Overlay
 /** True if the task may not reach out of the mesh. The task's own release decides. */
 function isTaskEnclosed({ spec, earlier }: Service, generation: Generation): boolean {
   const release = earlier?.find(({ generations }) => generations.includes(generation));
-  return isInternalOnly(release?.spec ?? spec);
+  return hasOnlyInternalNetworks(release?.spec ?? spec);
 }
 
 /** Collects the networks that this host's containers are on. Its kernel does not need the others. */

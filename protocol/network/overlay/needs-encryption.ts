@@ -7,7 +7,7 @@ import { asksForEncryption } from '../../base/words/encryption.ts';
 import { loadObjects } from '../../model/objects/store.ts';
 import { networkType } from '../../model/objects/types/network.ts';
 import { attachmentsOf } from '../../model/services/attachments.ts';
-import { deferredAddressSpec } from '../../model/services/deferred.ts';
+import { specWithDeferredAddresses } from '../../model/services/deferred.ts';
 
 /** Lists the networks of a service that its compose file calls `encrypted`. */
 export function encryptedNetworks(spec: ServiceSpec): string[] {
@@ -21,7 +21,7 @@ export function networksToEncrypt(state: State): string[] {
   );
   const specs = [...state.services.values()].flatMap((service) => [
     service.spec,
-    deferredAddressSpec(service),
+    specWithDeferredAddresses(service),
   ]);
   const named = specs.flatMap(encryptedNetworks);
   return [...new Set([...declared.map(({ name }) => name), ...named])].sort();

@@ -4,7 +4,7 @@ import type { State } from '../../base/state.ts';
 import { publishHost } from '../../membership/verdict/self.ts';
 import { hostBody } from '../../membership/verdict/view.ts';
 import { markAllServicesDirty } from '../../rows/records/changed.ts';
-import { isEncrypted } from './encrypted.ts';
+import { isMeshEncryptionOn } from './encrypted.ts';
 import type { HostOverlay } from './state.ts';
 
 /** Compares with the host's record, which may be from before a restart of the agent. */
@@ -14,7 +14,7 @@ const hasOtherIpv6 = (state: State, up: HostOverlay | null): boolean =>
 /** Has the DNS records of all services derived again when encryption is turned on or off (rule X3). */
 export function noteEncryptionSetting(state: State): void {
   const { network } = state;
-  if (network.wasEncrypted === isEncrypted(state)) return;
+  if (network.wasEncrypted === isMeshEncryptionOn(state)) return;
   network.wasEncrypted = !network.wasEncrypted;
   markAllServicesDirty(state);
 }

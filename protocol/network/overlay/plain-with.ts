@@ -7,7 +7,7 @@ import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { hostState } from '../../membership/verdict/view.ts';
 import { type LeaseBody, MAX_UNENCRYPTED_PEERS } from '../../rows/records/lease.ts';
-import { isEncrypted } from './encrypted.ts';
+import { isMeshEncryptionOn } from './encrypted.ts';
 import type { BlockLease, BlockLeases } from './state.ts';
 
 export const allowsUnencrypted = (from: LeaseBody, to: LeaseBody): boolean =>
@@ -23,7 +23,7 @@ export function leaseEncryptionFields(
   if (!state.config.network) return { wireGuard: undefined, plainWith: undefined };
   const { up } = state.network;
   const wireGuard = up ? up.wireGuard : own?.wireGuard;
-  if (!isEncrypted(state)) return { wireGuard, plainWith: undefined };
+  if (!isMeshEncryptionOn(state)) return { wireGuard, plainWith: undefined };
   // A new host has no connections to keep.
   if (!own?.settled) return { wireGuard, plainWith: [] };
   const isWaitedFor = (block: IpBlock): boolean => {

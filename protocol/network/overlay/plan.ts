@@ -15,10 +15,10 @@ import {
   reachabilityOf,
 } from '../../membership/verdict/reachability.ts';
 import { hostBody, hostState, knownHosts, membershipView } from '../../membership/verdict/view.ts';
-import { blockLeasesOf, blockOfHost, isOnOverlay, leasedBlocks } from '../../model/leases.ts';
+import { blockLeasesOf, blockOfHost, isAddressInHostBlock, leasedBlocks } from '../../model/leases.ts';
 import type { LeaseBody } from '../../rows/records/lease.ts';
 import { refreshAddressOwners } from './address-owners.ts';
-import { type LocalBackend, localBackends } from './backends.ts';
+import { type LoopbackBackend, loopbackBackends } from './backends.ts';
 import { encryptionBetweenSites, encryptionWith, type PeerEncryption } from './encryption.ts';
 import { guestOverlayEndpoints } from './guests.ts';
 import { type IngressPort, ingressPortsToOpen } from './ingress-ports.ts';
@@ -36,14 +36,14 @@ import { type VipTranslation, vipTranslationsFor } from './translations.ts';
  * The plan for the kernel. It becomes part of commands, so its text is made from numbers and checked keys,
  * and never copied from another host.
  */
-export interface NetworkPlan {
+export interface OverlayPlan {
   range: string;
   /** the mesh's blocks, which contain no other addresses */
   leased: IpBlock[];
   block: IpBlock;
   /** hardware address of this host's end of the tunnels */
   mac: string;
-  peers: NetworkPeer[];
+  peers: OverlayPeer[];
   /** where this host's agent listens; the driver adds it */
   listen?: SocketAddress;
   /** present while this host has encryption turned on */
@@ -60,7 +60,7 @@ export interface NetworkPlan {
   /** ports that are open on every host; absent until names are known: the kernel then keeps what it has */
   entries?: IngressPort[];
   /** ports of services that the proxy of this host sends requests to */
-  backends?: LocalBackend[];
+  backends?: LoopbackBackend[];
   /**
    * containers that may still answer connections to these ports, including those that are finishing their
    * work
@@ -72,7 +72,7 @@ export interface NetworkPlan {
   metricsReaders?: string[];
 }
 
-export interface NetworkPeer {
+export interface OverlayPeer {
   block: IpBlock;
   mac: string;
   /** absent within a site */
@@ -97,7 +97,7 @@ export const WIREGUARD_OVERHEAD_BYTES = 60;
 const MAX_MTU_BETWEEN_SITES = 1_500;
 
 /** Sends a new plan if anything has changed. `touched`: services whose tasks may have moved. */
-export function publishNetwork(state: State, touched: Iterable<string>): void {
+export function publishOverlayPlan(state: State, touched: Iterable<string>): void {
   const { network, table } = state;
   if (!state.config.network) return;
   const view = membershipView(state);
@@ -138,7 +138,7 @@ function noteLeaving(state: State, id: string, next: OverlayEndpoints | undefine
   // A task behind a domain has its grace twice: before its stop signal, and after it (rule E5).
   const until = state.now + state.config.tunables.drainMs + before.graceMs * (backends.has(id) ? 2 : 1);
   // Containers of this host stay in the list for as long as they run.
-  const gone = before.addresses.filter((address) => !isOnOverlay(state, state.self, address));
+  const gone = before.addresses.filter((address) => !isAddressInHostBlock(state, state.self, address));
   for (const address of gone)
     if (!next?.addresses.includes(address))
       leaving.set(address, { ...before, addresses: [address], enclosed: [], until });
@@ -152,7 +152,7 @@ function hasLeft({ network: { leaving }, now }: State): boolean {
 }
 
 /** Makes the plan. Null: this host has no settled lease, and its kernel keeps what it has. */
-function networkPlan(state: State): NetworkPlan | null {
+function networkPlan(state: State): OverlayPlan | null {
   const { range, of } = blockLeasesOf(state);
   const { placed, leaving } = state.network;
   const block = blockOfHost(state, state.self);
@@ -191,11 +191,11 @@ function networkPlan(state: State): NetworkPlan | null {
 function portsPlan(
   state: State,
   present: readonly IpBlock[],
-): Pick<NetworkPlan, 'entries' | 'backends' | 'living'> {
+): Pick<OverlayPlan, 'entries' | 'backends' | 'living'> {
   const { placed, leaving } = state.network;
   const entries = ingressPortsToOpen(state);
   if (!entries) return {};
-  const backends = [...localBackends(state).values()];
+  const backends = [...loopbackBackends(state).values()];
   const ports = [...entries, ...backends];
   if (ports.length === 0) return { entries };
   const serving = [...(state.network.entries?.keys() ?? []), ...state.network.backends.keys()].flatMap(
@@ -213,7 +213,7 @@ function portsPlan(
  * Returns the entry of another host. A failed host loses it with the verdict; one that is only silent or not
  * heard yet keeps it.
  */
-function peerPlan(state: State, host: HostId, own: LeaseBody): NetworkPeer[] {
+function peerPlan(state: State, host: HostId, own: LeaseBody): OverlayPeer[] {
   const block = blockOfHost(state, host);
   const theirs = blockLeasesOf(state).of.get(host);
   const at = dialAddressOf(state, host);
@@ -227,7 +227,7 @@ function peerPlan(state: State, host: HostId, own: LeaseBody): NetworkPeer[] {
   const mtu = Math.min(own.mtu, theirs.mtu) - (encryption?.sends ? WIREGUARD_OVERHEAD_BYTES : 0);
   const place = { block, mac: macOf(host), address: ipv4Bytes(address).join('.'), port: at.port };
   const boot = hash32(hostBody(state, host)?.boot ?? '');
-  const peer: NetworkPeer = { ...place, boot, path, mtu, ...(encryption && { encryption }) };
+  const peer: OverlayPeer = { ...place, boot, path, mtu, ...(encryption && { encryption }) };
   if (way === 'local') return [peer];
   peer.way = way;
   peer.mtu = Math.min(mtu, MAX_MTU_BETWEEN_SITES - WIREGUARD_OVERHEAD_BYTES);

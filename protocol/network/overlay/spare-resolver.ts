@@ -3,7 +3,7 @@
  * this one restarts. Docker's own resolver stands before both and tries one after the other.
  */
 
-import { addressIn, type IpBlock } from '../../base/addresses/range.ts';
+import { addressInBlock, type IpBlock } from '../../base/addresses/range.ts';
 import type { State } from '../../base/state.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
 import { blockOfHost } from '../../model/leases.ts';
@@ -20,7 +20,7 @@ export function secondaryResolver(state: State): string[] {
     return block === undefined || lost.includes(block) ? [] : [{ host, block }];
   });
   const next = others.find(({ host }) => host > state.self) ?? others[0];
-  return next ? [addressIn(next.block, 1)] : [...state.config.containerDns];
+  return next ? [addressInBlock(next.block, 1)] : [...state.config.containerDns];
 }
 
 /**
@@ -32,7 +32,7 @@ export function lackingSecondaryResolver(
   residents: readonly { address: string }[],
   peers: readonly { block: IpBlock }[],
 ): string[] {
-  const spares = peers.map(({ block }) => addressIn(block, 1));
+  const spares = peers.map(({ block }) => addressInBlock(block, 1));
   const asked = new Map([...local.containers.values()].map(({ address, resolvers }) => [address, resolvers]));
   return residents
     .map(({ address }) => address)

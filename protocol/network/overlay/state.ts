@@ -90,7 +90,7 @@ export interface NetworkState {
   told: string;
 }
 
-export const FULL_AT_UNSET = -1;
+export const BLOCKS_NOT_EXHAUSTED = -1;
 
 export const createNetworkState = (): NetworkState => ({
   up: null,
@@ -99,7 +99,7 @@ export const createNetworkState = (): NetworkState => ({
   movesAt: 0,
   leases: { range: null, holders: new Map(), of: new Map() },
   countedAt: -1,
-  fullAt: FULL_AT_UNSET,
+  fullAt: BLOCKS_NOT_EXHAUSTED,
   placed: new Map(),
   leaving: new Map(),
   entries: null,

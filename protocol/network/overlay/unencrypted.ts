@@ -6,7 +6,7 @@ import { shortList } from '../../base/text/few-of.ts';
 import { ENCRYPT_COMMAND } from '../../base/words/encryption.ts';
 import { hostAddressOf, hostName, liveHosts } from '../../membership/verdict/view.ts';
 import { blockOfHost } from '../../model/leases.ts';
-import { isEncrypted } from './encrypted.ts';
+import { isMeshEncryptionOn } from './encrypted.ts';
 
 const NAMED = 3;
 
@@ -14,12 +14,12 @@ const NAMED = 3;
  * Null: encryption is on, no host of the overlay network has a public address, or there is no other host to
  * talk to.
  */
-export function unencryptedText(state: State): string | null {
+export function unencryptedInternetWarning(state: State): string | null {
   const hosts = liveHosts(state).filter((host) => blockOfHost(state, host) !== undefined);
   const exposed = hosts.flatMap((host) => {
     const address = hostAddressOf(state, host)?.address ?? '';
     return isPublicIpv4(address) ? `${hostName(state, host)} at ${address}` : [];
   });
-  if (isEncrypted(state) || hosts.length < 2 || exposed.length === 0) return null;
+  if (isMeshEncryptionOn(state) || hosts.length < 2 || exposed.length === 0) return null;
   return `traffic between containers is not encrypted, and uses public addresses (${shortList(exposed.sort(), NAMED)}): run \`${ENCRYPT_COMMAND}\``;
 }

@@ -4,17 +4,21 @@
  * has heard the other hosts (rules C3, C4).
  */
 
-import { ownCandidateNow, taskRequest } from '../../auction/candidates/candidates.ts';
+import { ownCandidateNow, singleTaskRequest } from '../../auction/candidates/candidates.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { adoptedWork, setPhase } from '../../auction/claims/work.ts';
+import { adoptedWork, setClaimWorkPhase } from '../../auction/claims/work.ts';
 import { updateClaim } from '../../auction/claims/write.ts';
 import { capacityFilter } from '../../auction/filters/room.ts';
 import { releaseClaim } from '../../auction/placement/auction.ts';
-import { containerName } from '../../auction/placement/bid.ts';
+import { newContainerName } from '../../auction/placement/bid.ts';
 import { unwantedSlotReason } from '../../auction/placement/release-claim.ts';
 import { awaitedKnownDependency } from '../../auction/slots/dependencies.ts';
-import { isOfFallback, isWantedIn, mayStartIn } from '../../auction/slots/rollout-rows.ts';
-import { isDesired, isTakenByUnheardHost, viewSlot } from '../../auction/slots/slots.ts';
+import {
+  isFallbackGeneration,
+  isWantedGeneration,
+  mayStartGeneration,
+} from '../../auction/slots/rollout-rows.ts';
+import { isSlotDesired, isTakenByUnheardHost, viewSlot } from '../../auction/slots/slots.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
 import type { TaskReason } from '../../base/reasons/reason.ts';
 import { claimId, slotService, splitClaimId } from '../../base/slot.ts';
@@ -25,17 +29,17 @@ import { ownOpenRun } from '../../model/schedules/runs.ts';
 import { isOneOff, isStopped, type Service } from '../../model/services/read.ts';
 import {
   CLAIM_PHASE,
+  CLAIM_WITHOUT_CONTAINER,
   hasWon,
   isBidding,
   isHealthy,
   isReleased,
-  NO_CONTAINER_FIELDS,
 } from '../../rows/records/claim.ts';
 import { handleTaskEnd } from './failed.ts';
 import { dropEndedOldContainer, onContainerChanged } from './observe.ts';
-import { commitNewVersion } from './put-back.ts';
+import { endTaskRollbackWindow } from './put-back.ts';
 import { alwaysRestarts, remainingRestartDelayMs } from './restart-policy.ts';
-import { adoptUnclaimed, runsUnknownService } from './sweep.ts';
+import { adoptUnclaimedContainers, runsUnknownService } from './sweep.ts';
 import { pullAndStart } from './work.ts';
 
 export function adoptInventory(state: State, containers: ObservedContainer[]): void {
@@ -77,7 +81,7 @@ function matchClaim(state: State, entry: ClaimEntry): void {
     // now.
     work.startedAt ||= state.now;
     state.local.work.set(id, work);
-    if (!known && isHealthy(entry.body)) commitNewVersion(state, work);
+    if (!known && isHealthy(entry.body)) endTaskRollbackWindow(state, work);
     onContainerChanged(state, running);
     return;
   }
@@ -86,7 +90,7 @@ function matchClaim(state: State, entry: ClaimEntry): void {
   // A short scheduled task may have started and ended while the agent was down.
   const begun = ownOpenRun(state, service, entry.row.id)?.container;
   const unseen = mine.find((c) => c.name === begun && c.state === 'exited')?.name;
-  const name = entry.body.container ?? unseen ?? containerName(state, service, entry.row.id);
+  const name = entry.body.container ?? unseen ?? newContainerName(state, service, entry.row.id);
   const work = known ?? adoptedWork(entry.row.id, entry.row.group, name);
   state.local.work.set(id, work);
   const ended = mine.find((c) => c.name === work.container && c.state === 'exited');
@@ -97,7 +101,11 @@ function matchClaim(state: State, entry: ClaimEntry): void {
   // The host had won the slot, but the agent ended before it started a container: do that once its delay is
   // over.
   else if (entry.body.container === null)
-    setPhase(work, 'waiting', state.now + remainingRestartDelayMs(service.spec, entry.body, state.wall));
+    setClaimWorkPhase(
+      work,
+      'waiting',
+      state.now + remainingRestartDelayMs(service.spec, entry.body, state.wall),
+    );
   else handleTaskEnd(state, work, entry, { kind: 'container-lost' });
 }
 
@@ -188,13 +196,15 @@ function resumeClaim(state: State, service: Service, entry: ClaimEntry): boolean
     return true;
   }
   // Adopt running containers first: the store may be older than they are (rule C18).
-  adoptUnclaimed(state);
+  adoptUnclaimedContainers(state);
   const view = viewSlot(state, service, entry.row.id);
-  const isDesiredHere = isDesired(state, service, entry.row.id);
-  const isOfNow = mayStartIn(state, service, entry.row.id, entry.row.group);
+  const isDesiredHere = isSlotDesired(state, service, entry.row.id);
+  const isOfNow = mayStartGeneration(state, service, entry.row.id, entry.row.group);
   // A task of the failed update does not replace a task of the last working version (rule C75).
-  const isFallback = isOfNow && !isWantedIn(state, service, entry.row.id, entry.row.group);
-  const holder = isFallback ? view.older.find(({ row }) => isOfFallback(service, row.group)) : view.holder;
+  const isFallback = isOfNow && !isWantedGeneration(state, service, entry.row.id, entry.row.group);
+  const holder = isFallback
+    ? view.older.find(({ row }) => isFallbackGeneration(service, row.group))
+    : view.holder;
   if (!isDesiredHere || !isOfNow || holder) {
     const unwanted: TaskReason = isDesiredHere ? { kind: 'outdated' } : unwantedSlotReason(state, service);
     releaseClaim(state, entry, holder ? { kind: 'taken-over' } : unwanted);
@@ -207,23 +217,23 @@ function resumeClaim(state: State, service: Service, entry: ClaimEntry): boolean
     handleTaskEnd(state, adoptedWork(entry.row.id, entry.row.group, ''), entry, { kind: 'container-lost' });
     return true;
   }
-  const refusal = capacityFilter.refuse(ownCandidateNow(state), taskRequest(service, entry.row.id));
+  const refusal = capacityFilter.refuse(ownCandidateNow(state), singleTaskRequest(service, entry.row.id));
   if (refusal !== null) {
     releaseClaim(state, entry, { kind: 'no-room', text: refusal });
     return true;
   }
-  const work = adoptedWork(entry.row.id, entry.row.group, containerName(state, service, entry.row.id));
+  const work = adoptedWork(entry.row.id, entry.row.group, newContainerName(state, service, entry.row.id));
   const awaited = awaitedKnownDependency(state, service);
   // Remove the earlier container from the claim. Otherwise an agent that restarts now would report it as
   // lost.
   updateClaim(state, entry, {
     ...presentBoot(state),
-    ...NO_CONTAINER_FIELDS,
+    ...CLAIM_WITHOUT_CONTAINER,
     run: CLAIM_PHASE.started,
     reason: awaited ?? { kind: 'resumed' },
   });
   state.local.work.set(id, work);
-  if (awaited) setPhase(work, 'awaiting');
+  if (awaited) setClaimWorkPhase(work, 'awaiting');
   else pullAndStart(state, service, work);
   return true;
 }

@@ -8,7 +8,7 @@ import { ownClaim } from '../../auction/claims/write.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { msUntilAlignedTick } from '../../base/time.ts';
+import { msUntilNextPeriod } from '../../base/time.ts';
 import type { Service } from '../../model/services/read.ts';
 import { hasVolumes } from '../../model/volumes/of-slot.ts';
 import { isReleased } from '../../rows/records/claim.ts';
@@ -24,7 +24,7 @@ export function deferClaimToBatch(state: State, container: ObservedContainer): b
   // Write between two heartbeats, which leave on the full second. Rows in transit at that moment would make
   // digests differ and start a repair.
   const { gatherMs } = state.config.tunables;
-  work.dueAt = state.now + msUntilAlignedTick(state.wall + gatherMs / 2, gatherMs);
+  work.dueAt = state.now + msUntilNextPeriod(state.wall + gatherMs / 2, gatherMs);
   // The container may send DNS queries at once, so DNS has to know its address.
   state.dirty.slots.add(work.slot);
   return true;

@@ -2,10 +2,10 @@
 
 import type { ClaimWork } from '../../auction/claims/work.ts';
 import { isAnyJob } from '../../auction/jobs/former-runs.ts';
-import { taskFields } from '../../auction/slots/task-name.ts';
+import { taskEventFields } from '../../auction/slots/task-name.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
-import { MESH_SOCKET_LABEL } from '../../base/formats/labels.ts';
+import { MESH_DOCKER_SOCKET_LABEL } from '../../base/formats/labels.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { emitEvent } from '../../membership/verdict/mesh-event.ts';
@@ -101,13 +101,13 @@ function mayProxyFollowDocker({ local, services }: State, spec: ServiceSpec): bo
   return [...local.work.values()]
     .flatMap(({ slot }) => services.get(slotService(slot))?.spec ?? [])
     .filter((other) => rawMountsOf(other).some(isDockerSocket))
-    .some((other) => hasUserLabels || !labelsOf(other).includes(MESH_SOCKET_LABEL));
+    .some((other) => hasUserLabels || !labelsOf(other).includes(MESH_DOCKER_SOCKET_LABEL));
 }
 
 /** Leaves the later containers of this version to Docker's schedule. */
-export function noteEarlyCheckHarm(state: State, work: ClaimWork): void {
+export function disableEarlyHealthCheck(state: State, work: ClaimWork): void {
   if (state.local.harmedByCheck.has(versionKey(work))) return;
   state.local.harmedByCheck.add(versionKey(work));
   const cause = 'if the check stops a program that is still starting, set healthcheck.start_interval';
-  emitEvent(state, { kind: 'task.checked-too-early', ...taskFields(state, work.slot), cause });
+  emitEvent(state, { kind: 'task.checked-too-early', ...taskEventFields(state, work.slot), cause });
 }

@@ -2,7 +2,7 @@
 
 import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
 import { onRequirementsChecked } from '../../auction/placement/requirements.ts';
-import { taskFields } from '../../auction/slots/task-name.ts';
+import { taskEventFields } from '../../auction/slots/task-name.ts';
 import type { EngineEvent, ObservedContainer } from '../../base/engine.ts';
 import { logNotice } from '../../base/notices.ts';
 import { splitClaimId } from '../../base/slot.ts';
@@ -136,7 +136,11 @@ function noteKillAfterGrace(state: State, { name, claim, exitCode, oomKilled }: 
   for (const other of killed) if (!containers.has(other)) killed.delete(other);
   killed.add(name);
   const { slot } = splitClaimId(claim);
-  emitEvent(state, { kind: 'task.killed', ...taskFields(state, slot), cause: killedMessage(stop.graceMs) });
+  emitEvent(state, {
+    kind: 'task.killed',
+    ...taskEventFields(state, slot),
+    cause: killedMessage(stop.graceMs),
+  });
 }
 
 /**
@@ -150,5 +154,5 @@ function onOom(state: State, name: string): void {
   const claim = container?.state === 'running' ? ownClaim(state, splitClaimId(container.claim)) : undefined;
   if (!claim || Math.abs(state.wall - (claim.body.oomAt ?? 0)) < NOTED_EVERY_MS) return;
   updateClaim(state, claim, { oomAt: Math.floor(state.wall) });
-  emitEvent(state, { kind: 'task.out-of-memory', ...taskFields(state, claim.row.id) });
+  emitEvent(state, { kind: 'task.out-of-memory', ...taskEventFields(state, claim.row.id) });
 }

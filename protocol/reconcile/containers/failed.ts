@@ -3,17 +3,17 @@
  * again after a pause.
  */
 
-import { candidatesOf, taskRequest } from '../../auction/candidates/candidates.ts';
+import { candidatesOf, singleTaskRequest } from '../../auction/candidates/candidates.ts';
 import { crashLoopFailures } from '../../auction/candidates/quarantine.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { failureText, reasonText } from '../../auction/claims/texts.ts';
-import { type ClaimWork, setPhase } from '../../auction/claims/work.ts';
+import { taskFailureText, taskReasonText } from '../../auction/claims/texts.ts';
+import { type ClaimWork, setClaimWorkPhase } from '../../auction/claims/work.ts';
 import { updateClaim } from '../../auction/claims/write.ts';
 import { releaseClaim } from '../../auction/placement/auction.ts';
-import { containerName } from '../../auction/placement/bid.ts';
+import { newContainerName } from '../../auction/placement/bid.ts';
 import { filterCandidates } from '../../auction/placement/nominate.ts';
 import { hasTriedOneOff } from '../../auction/slots/one-off.ts';
-import { taskFields } from '../../auction/slots/task-name.ts';
+import { taskEventFields } from '../../auction/slots/task-name.ts';
 import type { FailureReason, FailureRecord, TaskReason } from '../../base/reasons/reason.ts';
 import { claimId, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
@@ -26,13 +26,13 @@ import { isOneOff, type Service } from '../../model/services/read.ts';
 import { declineHomes } from '../../model/volumes/home.ts';
 import {
   CLAIM_PHASE,
+  CLAIM_WITHOUT_CONTAINER,
   type ClaimBody,
-  MAX_RESTART_ATTEMPTS,
-  NO_CONTAINER_FIELDS,
+  MAX_COUNTED_RESTARTS,
 } from '../../rows/records/claim.ts';
 import { backOffMs, noteTaskFailure, type TaskEndKind } from './failures.ts';
 import { lastExitRecord, volumeInitCrashOf } from './last-exit.ts';
-import { commitNewVersion, rollBackTask } from './put-back.ts';
+import { endTaskRollbackWindow, rollBackTask } from './put-back.ts';
 import { countedRestarts, mayRestart, restartDelayMs, restartPolicyOf } from './restart-policy.ts';
 import { endScheduledRun } from './runs.ts';
 
@@ -55,7 +55,7 @@ export function handleTaskEnd(
   const ranMs = entry.body.container === null || work.startedAt === 0 ? 0 : state.now - work.startedAt;
   const before = countedRestarts(policy, entry.body.attempts ?? 0, ranMs);
   const isDone = kind === 'ended well' && !mayRestart(policy, 0, 0);
-  if (isDone) commitNewVersion(state, work);
+  if (isDone) endTaskRollbackWindow(state, work);
   else if (rollBackTask(state, service, work, entry, reason)) return;
   // A scheduled task stays on the host that has begun it (rule J1).
   const isOfRun = ownOpenRun(state, service, work.slot) !== undefined;
@@ -87,20 +87,20 @@ export function handleTaskEnd(
   const end = { reason, kind, ranMs, retryAt: failures.retryAt };
   const news = {
     crashLoop: loop === undefined ? undefined : lastFailure,
-    attempts: hasStarted ? Math.min(MAX_RESTART_ATTEMPTS, before + 1) : entry.body.attempts,
+    attempts: hasStarted ? Math.min(MAX_COUNTED_RESTARTS, before + 1) : entry.body.attempts,
     lastFailure,
     ...(hasStarted && {
       lastExit: lastExitRecord(state, service, entry, end),
       fillCrash: volumeInitCrashOf(state, service, entry, end),
     }),
   };
-  const cause = failureText(state, lastFailure);
-  emitEvent(state, { kind: 'task.failed', ...taskFields(state, work.slot), cause });
+  const cause = taskFailureText(state, lastFailure);
+  emitEvent(state, { kind: 'task.failed', ...taskEventFields(state, work.slot), cause });
   if (!hasStarted) declineHomes(state, service, work.slot);
   if (!hasStarted || (loop !== undefined && !isOfRun && canOthersTake(state, service, work)))
     leaveToOthers(state, work, { row: entry.row, body: { ...entry.body, ...news } }, cause);
   else {
-    work.container = containerName(state, service, work.slot);
+    work.container = newContainerName(state, service, work.slot);
     const isJob = (kind === 'ended well' && policy === undefined) || undefined;
     const pause: TaskReason = {
       kind: 'starts-again',
@@ -112,7 +112,7 @@ export function handleTaskEnd(
 }
 
 function leaveToOthers(state: State, work: ClaimWork, entry: ClaimEntry, cause: string): void {
-  emitEvent(state, { kind: 'task.quarantined', ...taskFields(state, work.slot), cause });
+  emitEvent(state, { kind: 'task.quarantined', ...taskEventFields(state, work.slot), cause });
   releaseClaim(state, entry, { kind: 'left-to-others' });
   state.local.work.delete(claimId(work.slot, work.generation));
 }
@@ -120,16 +120,16 @@ function leaveToOthers(state: State, work: ClaimWork, entry: ClaimEntry, cause: 
 type News = Pick<ClaimBody, 'crashLoop' | 'attempts' | 'lastFailure' | 'lastExit' | 'fillCrash' | 'reason'>;
 
 function startLater(state: State, work: ClaimWork, entry: ClaimEntry, at: Millis, news: News): void {
-  setPhase(work, 'waiting', at);
+  setClaimWorkPhase(work, 'waiting', at);
   updateClaim(state, entry, {
     ...news,
     run: CLAIM_PHASE.started,
-    ...NO_CONTAINER_FIELDS,
+    ...CLAIM_WITHOUT_CONTAINER,
   });
 }
 
 function canOthersTake(state: State, service: Service, { slot }: ClaimWork): boolean {
-  const { takers } = filterCandidates(candidatesOf(state), taskRequest(service, slot));
+  const { takers } = filterCandidates(candidatesOf(state), singleTaskRequest(service, slot));
   return takers.some(
     ({ host, quarantine }) =>
       host !== state.self &&
@@ -159,10 +159,10 @@ function finish(
     ...why,
     // Name the container here: one that ended at once was never seen running, so the claim does not have it
     // yet.
-    ...NO_CONTAINER_FIELDS,
+    ...CLAIM_WITHOUT_CONTAINER,
     ...(ended && { container: ended.name, containerId: ended.id }),
   });
-  setPhase(work, 'up');
+  setClaimWorkPhase(work, 'up');
   if (!ended) state.local.work.delete(claimId(work.slot, work.generation));
 }
 
@@ -177,9 +177,9 @@ function revertToOldContainer(state: State, work: ClaimWork, reason: FailureReas
   const { replaces } = work;
   work.replaces = undefined;
   if (replaces === undefined || state.local.containers.get(replaces)?.state !== 'running') return false;
-  log(state, 'warn', `${replaces} keeps running, its replacement failed: ${reasonText(state, reason)}`);
+  log(state, 'warn', `${replaces} keeps running, its replacement failed: ${taskReasonText(state, reason)}`);
   work.container = replaces;
-  setPhase(work, 'up');
+  setClaimWorkPhase(work, 'up');
   state.network.movesAt = state.now + PAUSE_MS;
   return true;
 }

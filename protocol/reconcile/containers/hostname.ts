@@ -10,7 +10,7 @@ import { containerJoins } from '../../model/services/options/joins.ts';
 import { isDockerSocket, rawMountsOf } from '../../model/services/options/mesh-socket.ts';
 import { isGlobal, isOneOff, type Service, shortName } from '../../model/services/read.ts';
 import { volumeHostnames, writeVolumeHostnames } from '../../model/volumes/hostnames.ts';
-import { volumeUsers, writtenVolumesOf } from '../../model/volumes/of-slot.ts';
+import { servicesUsingVolume, writtenVolumesOf } from '../../model/volumes/of-slot.ts';
 
 /**
  * True if shoal must not choose the hostname. That includes programs with Docker's socket, which find their
@@ -56,7 +56,7 @@ function recorded(
   const task = taskOf(state, service, slot);
   const isAlone = (volume: string): boolean =>
     !isGlobal(service.spec) &&
-    volumeUsers(state, volume).every((user) => user.id === service.id || isOneOff(user)) &&
+    servicesUsingVolume(state, volume).every((user) => user.id === service.id || isOneOff(user)) &&
     !service.slots.some(
       (other) => other !== slot && writtenVolumesOf(state, service, other).includes(volume),
     );
@@ -88,7 +88,12 @@ export function hostnameFor(
  * Records the name of a container with its volumes. One that Docker has chosen, as for an older agent,
  * replaces the recorded one.
  */
-export function noteHostname(state: State, service: Service, slot: Slot, container: ObservedContainer): void {
+export function storeVolumeHostname(
+  state: State,
+  service: Service,
+  slot: Slot,
+  container: ObservedContainer,
+): void {
   const { id, hostname, unnamed = [] } = container;
   if (hostname === undefined) return;
   const task = taskOf(state, service, slot);

@@ -17,9 +17,9 @@ export const MAX_RETAINED_PER_SLOT = 5;
  * Names of the ended containers that stay. Slots are read from the containers' labels, so this works after
  * any restart.
  */
-export function retainedContainers(state: State): Set<string> {
+export function containersKeptForLogs(state: State): Set<string> {
   const ended = [...state.local.containers.values()].filter(
-    (one) => one.state === 'exited' && mayRetainContainer(state, one),
+    (one) => one.state === 'exited' && mayKeepForLogs(state, one),
   );
   const bySlot = Map.groupBy(ended, ({ claim }) => splitClaimId(claim).slot);
   const kept = [...bySlot.values()].flatMap((all) => all.sort(latestFirst).slice(0, MAX_RETAINED_PER_SLOT));
@@ -30,7 +30,7 @@ export function retainedContainers(state: State): Set<string> {
  * True if this container is to stay for its logs once it has ended. One of a version no longer in the history
  * does not, since it would block the removal of its image.
  */
-export function mayRetainContainer(state: State, { claim, name }: ObservedContainer): boolean {
+export function mayKeepForLogs(state: State, { claim, name }: ObservedContainer): boolean {
   const { services, membership, config } = state;
   const service = services.get(slotService(claim));
   if (service?.spec.Labels?.[STOPPED_LABEL] === STOP_MODES.removed) return false;

@@ -4,11 +4,11 @@
  */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { reasonText } from '../../auction/claims/texts.ts';
+import { taskReasonText } from '../../auction/claims/texts.ts';
 import { isDependencyDown, isHostJustLost } from '../../auction/start-order/dependency-down.ts';
 import type { FailureReason } from '../../base/reasons/reason.ts';
 import type { State } from '../../base/state.ts';
-import { shorten } from '../../base/text/shorten.ts';
+import { elideMiddle } from '../../base/text/shorten.ts';
 import type { Millis } from '../../base/time.ts';
 import type { Service } from '../../model/services/read.ts';
 import { homeWithData, ownCopy } from '../../model/volumes/home.ts';
@@ -51,7 +51,7 @@ export function lastExitRecord(
   const added = isOwnCrash(state, service, end) ? [at] : [];
   return {
     at,
-    text: shorten(reasonText(state, end.reason), MAX_CLAIM_TEXT),
+    text: elideMiddle(taskReasonText(state, end.reason), MAX_CLAIM_TEXT),
     cleanEnds: end.kind === 'ended well' ? cleanEnds + 1 : 0,
     pauseMs: Math.round(end.retryAt - state.now),
     crashes: [...crashes, ...added].slice(-MAX_RECORDED_CRASHES),
@@ -77,6 +77,6 @@ export function volumeInitCrashOf(
       homeWithData(state, name) === null && (ownCopy(state, name)?.since ?? 0) >= startedAt - NOTED_MS,
   );
   if (volume === undefined) return undefined;
-  const text = shorten(reasonText(state, end.reason), MAX_CLAIM_TEXT);
-  return { at: Math.floor(state.wall), volume: shorten(volume, MAX_CLAIM_TEXT), text };
+  const text = elideMiddle(taskReasonText(state, end.reason), MAX_CLAIM_TEXT);
+  return { at: Math.floor(state.wall), volume: elideMiddle(volume, MAX_CLAIM_TEXT), text };
 }

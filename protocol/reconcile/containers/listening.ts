@@ -3,7 +3,7 @@
 import { viewSlot } from '../../auction/slots/slots.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
-import { DEFAULT_PORT_LABEL, LISTEN_PORTS_LABEL } from '../../base/formats/labels.ts';
+import { DEFAULT_ROUTE_PORT_LABEL, LISTEN_PORTS_LABEL } from '../../base/formats/labels.ts';
 import { type Slot, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
@@ -23,7 +23,7 @@ const MAX_PORT = 65_535;
 export function declaredTcpPorts(spec: ServiceSpec): { first: number; last: number }[] {
   const published = portsOf(spec).filter(({ Protocol }) => Protocol !== 'udp');
   const single = [...published.map(({ TargetPort }) => TargetPort), ...routedPorts(spec)];
-  const label = spec.Labels?.[LISTEN_PORTS_LABEL] ?? spec.Labels?.[DEFAULT_PORT_LABEL] ?? '';
+  const label = spec.Labels?.[LISTEN_PORTS_LABEL] ?? spec.Labels?.[DEFAULT_ROUTE_PORT_LABEL] ?? '';
   const exposed = label.split(',').flatMap((range) => {
     const [first = 0, last = first] = range.split('-').map(Number);
     return Number.isInteger(first) && first > 0 && first <= last && last <= MAX_PORT ? { first, last } : [];
@@ -65,7 +65,7 @@ export function portsThatMustKeepWorking(
  * Returns the ports that the container has yet to listen on. Empty: any port will do. Undefined: nothing is
  * missing.
  */
-export function missingPorts(
+export function portsNotYetListening(
   state: State,
   service: Service,
   { listenedBefore }: ClaimBody,

@@ -11,7 +11,7 @@ import type {
   EngineOp,
   HostRequirement,
   ObservedContainer,
-  PathStatus,
+  ProjectPathStatus,
 } from '../../base/engine.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { DataDisk, DiskSpace } from '../../base/load.ts';
@@ -22,13 +22,13 @@ import { createStrainWatch, type StrainWatch } from '../../membership/verdict/co
 import type { ObservedShutdown } from '../../membership/verdict/shutdown.ts';
 import type { SteadyLoadWatch } from '../../membership/verdict/steady-load.ts';
 import type { StatusCounts } from '../../network/domains/answers.ts';
-import type { PathCount } from '../../network/domains/paths.ts';
+import type { UrlPathCount } from '../../network/domains/paths.ts';
 import type { TrialCounts } from '../../network/domains/requests.ts';
 import type {
   FailingDomainAlarm,
   ImageStatusReport,
-  PathDifference,
-  PathReport,
+  UrlPathDifference,
+  UrlPathReport,
 } from '../../rows/records/host.ts';
 import type { CpuRates } from './used-cpu.ts';
 
@@ -73,7 +73,7 @@ interface Rebalancing {
 }
 
 /** The requests at this host's proxy during one update (rule C29). */
-export interface UpdateRequestWatch {
+export interface UpdateTrafficWatch {
   countsFrom: Millis;
   domains: Map<string, { before: StatusCounts[]; trial: TrialCounts }>;
 }
@@ -92,7 +92,7 @@ export interface DomainWatch {
 }
 
 /** The requests for the start of a path at this host's proxy (rule C59). */
-export interface PathWatch {
+export interface UrlPathWatch {
   domain: string;
   path: string;
   /** the release of the stack that `recent` and `before` are about */
@@ -105,10 +105,10 @@ export interface PathWatch {
   own: StatusCounts;
   /** the answers of the last release that worked, filled up with those of earlier ones if they are few */
   earlier: StatusCounts;
-  recent: (PathCount & { at: Millis })[];
+  recent: (UrlPathCount & { at: Millis })[];
   /** the counts that the next release will be compared with */
-  baseline?: PathCount | undefined;
-  before: PathCount;
+  baseline?: UrlPathCount | undefined;
+  before: UrlPathCount;
   /** true once its failures were attributed to `release` */
   isBlamed?: boolean;
   failingSince?: Millis | undefined;
@@ -128,7 +128,7 @@ export interface LocalState {
   /** the volumes that this host lacks, of stopped services or from before it joined again */
   missingVolumes: string[];
   /** the watched project paths, each with the time since which it has had its inode */
-  paths: Map<string, PathStatus & { since: Millis }>;
+  paths: Map<string, ProjectPathStatus & { since: Millis }>;
   /** the hosts whose records show a shutdown */
   shutdowns: Map<HostId, ObservedShutdown>;
   /**
@@ -140,16 +140,16 @@ export interface LocalState {
     failing: FailingDomainAlarm[];
     /** the domains whose excused requests mostly fail */
     excused: string[];
-    differences: PathDifference[];
+    differences: UrlPathDifference[];
     /** the latest release in the mesh at the last review */
     release?: string;
     /**
      * by the id of a service with a domain: the last time at which its wanted version was not the serving one
      */
     changedAt: Map<string, Millis>;
-    watches: Map<string, UpdateRequestWatch>;
-    paths: Map<string, PathWatch>;
-    pathReports: PathReport[];
+    watches: Map<string, UpdateTrafficWatch>;
+    paths: Map<string, UrlPathWatch>;
+    pathReports: UrlPathReport[];
     /**
      * by the id of a service with a domain: when its requests last had another reason to fail than a release
      */

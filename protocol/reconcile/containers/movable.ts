@@ -6,20 +6,22 @@ import { REBALANCE_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { hasAnonymousVolumes } from '../../model/services/options/mounts.ts';
 import { isGlobal, isJobModeOrOneOff, type Service } from '../../model/services/read.ts';
-import { inheritedVolumes } from '../../model/volumes/anonymous.ts';
+import { inheritedAnonymousVolumes } from '../../model/volumes/anonymous.ts';
 import { hasVolumes } from '../../model/volumes/of-slot.ts';
 import { replacementOf } from '../../model/volumes/replacement.ts';
 import { isHealthy } from '../../rows/records/claim.ts';
 import { changedProjectPaths } from './project-paths.ts';
 import { hasOlderClaims } from './rollout.ts';
 
-export const isMovable = (state: State, service: Service): boolean => whyUnmovable(state, service) === null;
+export const mayAutoMove = (state: State, service: Service): boolean =>
+  whyNoAutoMove(state, service) === null;
 
-export function whyUnmovable(state: State, service: Service): string | null {
+export function whyNoAutoMove(state: State, service: Service): string | null {
   const { spec, slots } = service;
   if (isGlobal(spec) || isJobModeOrOneOff(service)) return 'it is a job or a global service';
   const hasData = hasVolumes(service) || hasAnonymousVolumes(spec.TaskTemplate);
-  if (hasData || slots.some((slot) => inheritedVolumes(state, slot).length > 0)) return 'it has volumes';
+  if (hasData || slots.some((slot) => inheritedAnonymousVolumes(state, slot).length > 0))
+    return 'it has volumes';
   if (slots.some((slot) => state.groups.has(slot)))
     return 'its tasks run together with those of another service';
   if (spec.UpdateConfig?.Order === 'stop-first' || replacementOf(service).isStopFirst)

@@ -6,7 +6,7 @@
 
 import type { ClaimWork } from '../../auction/claims/work.ts';
 import { ownClaim } from '../../auction/claims/write.ts';
-import { mayStartIn } from '../../auction/slots/rollout-rows.ts';
+import { mayStartGeneration } from '../../auction/slots/rollout-rows.ts';
 import { type IpBlock, ipBlockOf } from '../../base/addresses/range.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
@@ -32,5 +32,5 @@ function isStranded(state: State, work: ClaimWork, block: IpBlock): boolean {
   if (ipBlockOf(body.address) === block) return false;
   const service = state.services.get(slotService(work.slot));
   if (!service || !isOnMeshNetwork(service.spec)) return false;
-  return mayStartIn(state, service, work.slot, work.generation);
+  return mayStartGeneration(state, service, work.slot, work.generation);
 }

@@ -1,14 +1,14 @@
 /** Updates own claims when their containers start, change, end or disappear. */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { failedCheckIn } from '../../auction/claims/unhealthy.ts';
-import { type ClaimWork, setPhase } from '../../auction/claims/work.ts';
+import { failedHealthCheckIn } from '../../auction/claims/unhealthy.ts';
+import { type ClaimWork, setClaimWorkPhase } from '../../auction/claims/work.ts';
 import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
 import { notePullEnded } from '../../auction/images/pull.ts';
 import { isDeployJob } from '../../auction/jobs/former-runs.ts';
-import { containerName } from '../../auction/placement/bid.ts';
+import { newContainerName } from '../../auction/placement/bid.ts';
 import { moveOfferIn } from '../../auction/placement/moves.ts';
-import { mayStartIn } from '../../auction/slots/rollout-rows.ts';
+import { mayStartGeneration } from '../../auction/slots/rollout-rows.ts';
 import { isFrozen, whyFrozen } from '../../auction/standby/fence.ts';
 import type { ObservedContainer, ObservedPort } from '../../base/engine.ts';
 import { digestOf, withoutDigest } from '../../base/formats/image-name.ts';
@@ -20,25 +20,25 @@ import { displayedAddress } from '../../membership/verdict/view.ts';
 import { ingressPortsOf, isOneOff, type Service } from '../../model/services/read.ts';
 import { recordCopiesInUse } from '../../model/volumes/home.ts';
 import { claimedHostname } from '../../network/dns/task-names.ts';
-import { giveUpAddress } from '../../network/overlay/address-owners.ts';
+import { avoidContainerIp } from '../../network/overlay/address-owners.ts';
 import {
   CLAIM_PHASE,
+  CLAIM_WITHOUT_CONTAINER,
   type ClaimPort,
   isHealthy,
   isReleased,
-  NO_CONTAINER_FIELDS,
 } from '../../rows/records/claim.ts';
-import { noteEarlyCheckHarm } from './early-check.ts';
+import { disableEarlyHealthCheck } from './early-check.ts';
 import { handleTaskEnd } from './failed.ts';
 import { endReason } from './failures.ts';
-import { noteHostname } from './hostname.ts';
+import { storeVolumeHostname } from './hostname.ts';
 import { joinedContainers } from './joined.ts';
-import { isHealthyButNotListening, isRollbackNotListening, missingPorts } from './listening.ts';
+import { isHealthyButNotListening, isRollbackNotListening, portsNotYetListening } from './listening.ts';
 import { serviceForTask } from './put-back.ts';
 import { noteAnonymousAtStart } from './record-anonymous.ts';
 import { restartPolicyOf } from './restart-policy.ts';
 import { isStaleExitReport, noteTaskResumed, restartWithoutFailure } from './resume.ts';
-import { detectFailedCheck, mustStopUnhealthy, startLimitMs } from './unhealthy.ts';
+import { detectFailedCheck, mustStopUnhealthy, startupDeadlineMs } from './unhealthy.ts';
 
 export function onPullFailed(state: State, image: string, reason: string): void {
   notePullEnded(state, image, reason);
@@ -69,12 +69,12 @@ export function onStartFailed(state: State, claim: string, reason: string, isBlo
     return restartWithoutFailure(state, found.service, work, found.entry);
   }
   if (isBlocked) {
-    if (work.resumes) work.container = containerName(state, found.service, work.slot);
+    if (work.resumes) work.container = newContainerName(state, found.service, work.slot);
     work.resumes = undefined;
-    setPhase(work, 'waiting', state.now + BLOCKED_MS);
+    setClaimWorkPhase(work, 'waiting', state.now + BLOCKED_MS);
     return updateClaim(state, found.entry, { reason: { kind: 'other-writer', text: reason } });
   }
-  if (work.address && reason.includes('Address already in use')) giveUpAddress(state, work.address);
+  if (work.address && reason.includes('Address already in use')) avoidContainerIp(state, work.address);
   const kind = work.startedAt === 0 ? 'no start' : 'crash';
   handleTaskEnd(state, work, found.entry, { kind: 'start-failed', text: reason }, kind);
 }
@@ -90,7 +90,7 @@ export function onContainerChanged(state: State, container: ObservedContainer): 
   if (!work || !found || work.container !== container.name) return;
   if (container.state === 'created' || isStaleExitReport(work, container)) return;
   if (work.phase === 'starting') noteAnonymousAtStart(state, container);
-  if (container.isHarmedByCheck) noteEarlyCheckHarm(state, work);
+  if (container.isHarmedByCheck) disableEarlyHealthCheck(state, work);
   noteTaskResumed(state, found.service, work, found.entry);
   const entry = ownClaim(state, work) ?? found.entry;
   if (container.state === 'running') onRunning(state, found.service, work, entry, container);
@@ -110,7 +110,7 @@ export function reviewHealthChecks(state: State): void {
     const { body } = found.entry;
     if (
       body.listenedBefore ||
-      failedCheckIn(body) ||
+      failedHealthCheckIn(body) ||
       detectFailedCheck(state, found.service, work, found.entry, seen)
     )
       onContainerChanged(state, seen);
@@ -128,7 +128,7 @@ export function dropEndedOldContainer(state: State, work: ClaimWork): void {
   work.replaces = undefined;
   updateClaim(state, entry, {
     run: CLAIM_PHASE.started,
-    ...NO_CONTAINER_FIELDS,
+    ...CLAIM_WITHOUT_CONTAINER,
     reason: { kind: 'address-lost' },
   });
   const successor = containers.get(work.container);
@@ -149,12 +149,12 @@ function onRunning(
   seen: ObservedContainer,
 ): void {
   if (isFrozen(state, seen)) {
-    setPhase(work, 'up');
+    setClaimWorkPhase(work, 'up');
     const reason = { kind: 'other-writer', text: whyFrozen(state, seen) } as const;
     return updateClaim(state, entry, { run: CLAIM_PHASE.started, ran: true, container: seen.name, reason });
   }
   noteVolumes(state, service, work, seen);
-  const missing = missingPorts(state, service, entry.body, seen);
+  const missing = portsNotYetListening(state, service, entry.body, seen);
   const healthy = !missing && (seen.health === 'healthy' || seen.health === 'none');
   // After a thaw it has the whole time again to become healthy.
   const hasBegun = work.phase !== 'up' || entry.body.reason?.kind === 'other-writer';
@@ -162,7 +162,7 @@ function onRunning(
   if (healthy) Object.assign(work, { replaces: undefined, inherited: undefined });
   if (hasBegun) Object.assign(work, { startedAt: state.now, passedAt: undefined });
   if (seen.health === 'healthy') work.passedAt ??= state.now;
-  if (hasBegun) setPhase(work, 'up');
+  if (hasBegun) setClaimWorkPhase(work, 'up');
   const wasHealthy = !hasBegun && isHealthy(entry.body) && entry.body.container === seen.name;
   if (!healthy) work.dueAt = Number.POSITIVE_INFINITY;
   else if (!wasHealthy) work.dueAt = state.now + state.config.tunables.steadyMs;
@@ -189,7 +189,7 @@ function onRunning(
     listening: seen.listening?.length ? seen.listening.slice(0, MAX_LISTEN_PORTS) : undefined,
     hasNoPorts: seen.listening?.length === 0 || undefined,
     probed: seen.probed,
-    startLimitMs: healthy || failure ? undefined : startLimitMs(state, service, work, entry.body, seen),
+    startLimitMs: healthy || failure ? undefined : startupDeadlineMs(state, service, work, entry.body, seen),
     imageId: seen.image?.id,
     digests: digestOf(entry.body.image) === null ? seen.image?.digests : undefined,
     address: seen.address ?? sharedAddress(state, service, work),
@@ -207,8 +207,8 @@ function onRunning(
  * of the present volumes, which could not be created any more once noted (rule D2).
  */
 function noteVolumes(state: State, service: Service, work: ClaimWork, seen: ObservedContainer): void {
-  noteHostname(state, serviceForTask(state, service, work), work.slot, seen);
-  if (mayStartIn(state, service, work.slot, work.generation))
+  storeVolumeHostname(state, serviceForTask(state, service, work), work.slot, seen);
+  if (mayStartGeneration(state, service, work.slot, work.generation))
     recordCopiesInUse(state, serviceForTask(state, service, work), work.slot);
 }
 

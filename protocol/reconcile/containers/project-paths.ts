@@ -5,17 +5,21 @@
 
 import type { ClaimWork } from '../../auction/claims/work.ts';
 import { isDeployJob } from '../../auction/jobs/former-runs.ts';
-import { isWantedIn, mayStartIn } from '../../auction/slots/rollout-rows.ts';
-import type { DirectMount, PathStatus } from '../../base/engine.ts';
+import { isWantedGeneration, mayStartGeneration } from '../../auction/slots/rollout-rows.ts';
+import type { DirectMount, ProjectPathStatus } from '../../base/engine.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { hostBody, liveHosts } from '../../membership/verdict/view.ts';
 import { fileUses } from '../../model/files/uses.ts';
-import { fileOriginsOf, isMountCurrent, liveMountTasks } from '../../model/objects/files/live-path.ts';
+import {
+  directMountTasks,
+  fileOriginsOf,
+  isDirectMountCurrent,
+} from '../../model/objects/files/live-path.ts';
 import { readFileVersion } from '../../model/objects/files/versions.ts';
 import { storedFileOrigins } from '../../model/services/origins.ts';
 import type { Service } from '../../model/services/read.ts';
-import { type HostBody, MAX_CHANGED_PATHS } from '../../rows/records/host.ts';
+import { type HostBody, MAX_CHANGED_PROJECT_PATHS } from '../../rows/records/host.ts';
 import { replaceContainer } from './work.ts';
 
 /**
@@ -39,7 +43,7 @@ export function watchedProjectPaths(state: State): [path: string, versions: stri
   return [...byPath].map(([path, all]) => [path, [...new Set(all.flatMap(({ versions }) => versions))]]);
 }
 
-export function onProjectPathsChecked({ local, now }: State, looks: readonly PathStatus[]): void {
+export function onProjectPathsChecked({ local, now }: State, looks: readonly ProjectPathStatus[]): void {
   const before = local.paths;
   local.paths = new Map();
   for (const look of looks) {
@@ -57,12 +61,12 @@ export function changedPathsForRecord(state: State): HostBody['changedPaths'] {
   const reports = originsHere(state).flatMap(({ service, path, version, versions }) => {
     const look = state.local.paths.get(path);
     if (!look?.inode || !versions.every((id) => look.differsFrom.includes(id))) return [];
-    const isSeen = liveMountTasks(state, service).every(({ paths }) =>
-      paths.some((live) => isMountCurrent(live, look)),
+    const isSeen = directMountTasks(state, service).every(({ paths }) =>
+      paths.some((live) => isDirectMountCurrent(live, look)),
     );
     return { service: service.id, version, isSeen };
   });
-  return reports.length > 0 ? reports.slice(0, MAX_CHANGED_PATHS) : undefined;
+  return reports.length > 0 ? reports.slice(0, MAX_CHANGED_PROJECT_PATHS) : undefined;
 }
 
 /**
@@ -79,7 +83,8 @@ export const changedProjectPaths = (state: State, service: Service) =>
 /** A deleted file stays mounted with its content, whereas a deleted folder is empty. */
 function isGone({ local, table, now }: State, { startedAt }: ClaimWork, live: DirectMount): boolean {
   const look = local.paths.get(live.path);
-  if (!look || isMountCurrent(live, look) || now - Math.max(look.since, startedAt) < GONE_MS) return false;
+  if (!look || isDirectMountCurrent(live, look) || now - Math.max(look.since, startedAt) < GONE_MS)
+    return false;
   return readFileVersion(table, live.version)?.isFolder ?? false;
 }
 
@@ -94,13 +99,13 @@ export function remountProjectPaths(state: State): void {
     if (!origins || isDeployJob(state, service)) continue;
     const isRolledBack = ({ slot, generation }: ClaimWork, live: DirectMount): boolean =>
       !service.next &&
-      isWantedIn(state, service, slot, generation) &&
+      isWantedGeneration(state, service, slot, generation) &&
       !origins.some(({ version }) => version === live.version);
-    const due = liveMountTasks(state, service).find(
+    const due = directMountTasks(state, service).find(
       ({ work, paths }) =>
         paths.some(
           (live) => live.inode !== null && (isRolledBack(work, live) || isGone(state, work, live)),
-        ) && mayStartIn(state, service, work.slot, work.generation),
+        ) && mayStartGeneration(state, service, work.slot, work.generation),
     );
     if (due && !isStarting(state, service)) replaceContainer(state, service, due.work);
   }

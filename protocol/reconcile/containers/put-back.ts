@@ -5,16 +5,16 @@
  */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { reasonText } from '../../auction/claims/texts.ts';
+import { taskReasonText } from '../../auction/claims/texts.ts';
 import type { ClaimWork } from '../../auction/claims/work.ts';
 import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
 import { isJobOrNeverRestarts } from '../../auction/jobs/former-runs.ts';
 import { releaseClaim } from '../../auction/placement/auction.ts';
-import { containerName } from '../../auction/placement/bid.ts';
+import { newContainerName } from '../../auction/placement/bid.ts';
 import {
-  canRollBackTo,
+  canRollBackStateless,
+  isFallbackGeneration,
   isKeptForRollback,
-  isOfFallback,
   isUpdatePaused,
   mayRollBackSlot,
   serviceAtGeneration,
@@ -28,7 +28,7 @@ import { log, type State } from '../../base/state.ts';
 import { versionOfGeneration } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
 import { updatePolicyOf } from '../../model/services/update-policy.ts';
-import { CLAIM_PHASE, NO_CONTAINER_FIELDS } from '../../rows/records/claim.ts';
+import { CLAIM_PHASE, CLAIM_WITHOUT_CONTAINER } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 
@@ -52,7 +52,7 @@ export function rollBackTask(
   log(
     state,
     'warn',
-    `${work.container} has failed, the old version is starting again: ${reasonText(state, reason)}`,
+    `${work.container} has failed, the old version is starting again: ${taskReasonText(state, reason)}`,
   );
   const lastFailure = { host: state.self, times: 1, reason };
   const failed = { row: entry.row, body: { ...entry.body, lastFailure } };
@@ -61,7 +61,7 @@ export function rollBackTask(
   // Without data any host may run the old version, so the auction places it.
   if (!former) return true;
   updateClaim(state, former, {
-    ...NO_CONTAINER_FIELDS,
+    ...CLAIM_WITHOUT_CONTAINER,
     run: CLAIM_PHASE.started,
     boot: state.facts.boot,
     engineStart: state.local.engine?.startId ?? '',
@@ -72,7 +72,7 @@ export function rollBackTask(
     ...work,
     generation: group,
     phase: 'clearing',
-    container: containerName(state, service, work.slot),
+    container: newContainerName(state, service, work.slot),
     startedAt: 0,
     reasons: null,
   });
@@ -90,7 +90,7 @@ function formerWithoutData(
   reason: FailureReason,
 ): Generation | undefined {
   const { returnsTo } = entry.body;
-  if (returnsTo === undefined || !canRollBackTo(state, service, returnsTo)) return undefined;
+  if (returnsTo === undefined || !canRollBackStateless(state, service, returnsTo)) return undefined;
   if (!mayRollBackSlot(state, entry, returnsTo)) return undefined;
   const runsOnce = isJobOrNeverRestarts(state, service);
   const isTolerated = !isUpdatePaused(service, 1, desiredSlots(state, service).length);
@@ -117,7 +117,7 @@ const formerClaims = (state: State, { slot }: ClaimWork): ClaimEntry[] =>
  * Ends the update of this slot, once the new container has been healthy for a while: the old version does not
  * return.
  */
-export function commitNewVersion(state: State, work: ClaimWork): void {
+export function endTaskRollbackWindow(state: State, work: ClaimWork): void {
   const own = ownClaim(state, work);
   if (own?.body.returnsTo) updateClaim(state, own, { returnsTo: undefined });
   for (const former of formerClaims(state, work))
@@ -126,7 +126,7 @@ export function commitNewVersion(state: State, work: ClaimWork): void {
 
 /** Returns the service in the version that this task runs: after a failed update, the former version. */
 export function serviceForTask(state: State, service: Service, { slot, generation }: ClaimWork): Service {
-  if (isOfFallback(service, generation)) return serviceAtGeneration(state, service, generation);
+  if (isFallbackGeneration(service, generation)) return serviceAtGeneration(state, service, generation);
   const inSlot = serviceInSlot(state, service, slot);
   return inSlot.generation === generation ? inSlot : service;
 }

@@ -3,17 +3,21 @@
  * other hosts, and ends each move (rules C41 to C43, C65).
  */
 
-import { antiAffinityOf } from '../../auction/candidates/anti-affinity.ts';
-import { ownCandidate, taskRequest } from '../../auction/candidates/candidates.ts';
+import { antiAffinityKeysOf } from '../../auction/candidates/anti-affinity.ts';
+import { ownCandidate, singleTaskRequest } from '../../auction/candidates/candidates.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { updateClaim, writeClaim } from '../../auction/claims/write.ts';
 import type { Candidate } from '../../auction/filters/filter.ts';
 import { filterRefusal } from '../../auction/filters/index.ts';
-import { servicesWithoutImage } from '../../auction/images/reports.ts';
+import { servicesWithFailedPull } from '../../auction/images/reports.ts';
 import { releaseClaim } from '../../auction/placement/auction.ts';
-import { candidatesAfterMoves, isMoveTarget, rebalanceGain } from '../../auction/placement/balance.ts';
+import { candidatesAfterMoves, canRebalanceTo, rebalanceGain } from '../../auction/placement/balance.ts';
 import { bidBody, canBid, createClaimWork } from '../../auction/placement/bid.ts';
-import { areMovesPaused, forgetDeclinedMoves, pauseMoves } from '../../auction/placement/move-pauses.ts';
+import {
+  backOffOffers,
+  forgetDeclinedOffers,
+  isOfferBackedOff,
+} from '../../auction/placement/move-pauses.ts';
 import { moveOfferIn, offerSuccessor } from '../../auction/placement/moves.ts';
 import {
   isMeshUnsettled,
@@ -34,12 +38,12 @@ import type { State } from '../../base/state.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { confirmedSiteOf } from '../../membership/verdict/sites.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
-import { hostWithLivePaths } from '../../model/objects/files/live-path.ts';
+import { hostWithDirectMounts } from '../../model/objects/files/live-path.ts';
 import type { Service } from '../../model/services/read.ts';
 import { reserveClaimAddress } from '../../network/overlay/address.ts';
 import { CLAIM_PHASE, isHealthy } from '../../rows/records/claim.ts';
 import type { MoveOffer } from './local.ts';
-import { isBeingPlaced, isMovable, isServiceSteady, mayRebalanceForSpread } from './movable.ts';
+import { isBeingPlaced, isServiceSteady, mayAutoMove, mayRebalanceForSpread } from './movable.ts';
 import { pullAndStart } from './work.ts';
 
 /** Most tasks that one host offers at a time. */
@@ -103,7 +107,7 @@ type Step = 'wait' | 'hand over' | 'take back' | 'give up';
 
 function nextStep(state: State, holder: ClaimEntry, offer: MoveOffer): Step {
   const service = serviceOf(state, holder);
-  if (!service || !isMovable(state, service) || !isRebalanceHost(state, offer.to)) return 'take back';
+  if (!service || !mayAutoMove(state, service) || !isRebalanceHost(state, offer.to)) return 'take back';
   const { holder: present, current } = viewSlot(state, service, holder.row.id);
   if (present !== holder) return 'take back';
   const next = offerSuccessor(state, holder);
@@ -122,14 +126,14 @@ function endOffer(state: State, holder: ClaimEntry, to: HostId, step: Step): voi
   const newcomer = rebalancing.arrivals.newcomers.get(to);
   const service = serviceOf(state, holder);
   if (step === 'hand over') {
-    if (service) forgetDeclinedMoves(state, service, to);
+    if (service) forgetDeclinedOffers(state, service, to);
     releaseClaim(state, holder, { kind: 'moved', to });
     // The host gets tasks for as long as moves succeed.
     if (newcomer) newcomer.from = state.now;
     return;
   }
   updateClaim(state, holder, { reason: undefined });
-  if (service) pauseMoves(state, service, to, step === 'give up' ? 'failed' : 'declined');
+  if (service) backOffOffers(state, service, to, step === 'give up' ? 'failed' : 'declined');
   rebalancing.offerAt = state.now + PAUSE_MS;
 }
 
@@ -147,7 +151,7 @@ function accept(state: State, holder: ClaimEntry): void {
   if (view.holder !== holder || view.nextTerm !== moveOfferIn(holder)?.term) return;
   // If the move fails, this host gives way again, and for that it must reach the holder (rule C10).
   if (
-    !isMovable(state, service) ||
+    !mayAutoMove(state, service) ||
     meetsRequirements(state, service) !== true ||
     !isRivalReached(state, holder)
   )
@@ -156,14 +160,14 @@ function accept(state: State, holder: ClaimEntry): void {
   if (
     rebalanceGain(
       hostsFor(state, service, candidatesAfterMoves(state, accepted)),
-      { ...taskRequest(service, slot), antiAffinity: antiAffinityOf(service) },
+      { ...singleTaskRequest(service, slot), antiAffinity: antiAffinityKeysOf(service) },
       from,
       state.self,
     ) === 0
   )
     return;
   // Tasks that are on their way to other hosts still run here, and their moves may fail (rule C16).
-  if (filterRefusal(ownCandidate(state), taskRequest(service, slot))) return;
+  if (filterRefusal(ownCandidate(state), singleTaskRequest(service, slot))) return;
   const [nomination] = nominate(state, service, [slot]);
   if (!nomination) return;
   const work = { ...createClaimWork(state, service, view, nomination), generation };
@@ -190,7 +194,7 @@ function hostsFor(state: State, service: Service, hosts: Candidate[]): Candidate
   const isOpen = (host: HostId): boolean =>
     isRebalanceHost(state, host) &&
     state.now >= (newcomers.get(host)?.from ?? 0) &&
-    !areMovesPaused(state, service, host);
+    !isOfferBackedOff(state, service, host);
   const hasSite = preferredSite(state, service) !== null;
   return hosts
     .filter(({ site }) => !hasSite || site === confirmedSiteOf(state, state.self))
@@ -211,8 +215,8 @@ function ownMovable(state: State): Movable[] {
   );
   return [...Map.groupBy(healthy, (claim) => serviceOf(state, claim))].flatMap(([service, claims]) => {
     if (!service) return [];
-    const mayBeCrowded = claims.length > 1 || taskRequest(service, '').spreadOver.length > 0;
-    if (!(mayBeCrowded || hasNewcomers) || !isMovable(state, service) || !isServiceSteady(state, service))
+    const mayBeCrowded = claims.length > 1 || singleTaskRequest(service, '').spreadOver.length > 0;
+    if (!(mayBeCrowded || hasNewcomers) || !mayAutoMove(state, service) || !isServiceSteady(state, service))
       return [];
     const evensOut = mayBeCrowded && mayRebalanceForSpread(state, service) && !isBeingPlaced(state, service);
     return { service, evensOut, claims: claims.filter((claim) => isOnlyClaim(state, service, claim)) };
@@ -252,19 +256,19 @@ function movesOf(state: State, { service, claims, evensOut }: Movable, hosts: Ca
   // A crash loop counts as a failed move, or the task would return to that host whenever the loop is
   // forgotten. A missing image needs no pause, since that host reports it until a pull has worked.
   for (const { host, quarantine } of hosts) {
-    const isCrashing = quarantine.has(service.id) && !servicesWithoutImage(state, host).has(service.id);
-    if (isCrashing) pauseMoves(state, service, host, 'failed');
+    const isCrashing = quarantine.has(service.id) && !servicesWithFailedPull(state, host).has(service.id);
+    if (isCrashing) backOffOffers(state, service, host, 'failed');
   }
   const { newcomers } = state.local.rebalancing.arrivals;
   const item = {
-    ...taskRequest(service, claim.row.id),
-    antiAffinity: antiAffinityOf(service),
-    pathsOn: hostWithLivePaths(state, service),
+    ...singleTaskRequest(service, claim.row.id),
+    antiAffinity: antiAffinityKeysOf(service),
+    pathsOn: hostWithDirectMounts(state, service),
   };
   const among = hostsFor(state, service, hosts);
   const measures = rankMeasures(item, among, SPREAD_CRITERIA);
   return among
-    .filter((one) => (evensOut || newcomers.has(one.host)) && isMoveTarget(one, item))
+    .filter((one) => (evensOut || newcomers.has(one.host)) && canRebalanceTo(one, item))
     .sort((a, b) => decidingCriterion(measures, b, a).lead || a.tasks - b.tasks)
     .slice(0, MAX_TARGETS)
     .map(({ host: to }) => {

@@ -7,7 +7,7 @@ import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { ownClaim } from '../../auction/claims/write.ts';
 import { isKeptForRollback } from '../../auction/slots/rollout-rows.ts';
 import { viewSlot } from '../../auction/slots/slots.ts';
-import { taskFields, taskName } from '../../auction/slots/task-name.ts';
+import { taskEventFields, taskName } from '../../auction/slots/task-name.ts';
 import type { AnonymousVolume, ObservedContainer } from '../../base/engine.ts';
 import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
@@ -16,7 +16,7 @@ import { emitEvent } from '../../membership/verdict/mesh-event.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
 import {
-  type AnonymousRecord,
+  type AnonymousVolumeRecord,
   allAnonymousVolumes,
   anonymousVolumesOf,
 } from '../../model/volumes/anonymous.ts';
@@ -68,7 +68,7 @@ export function noteAnonymousAtStart(state: State, container: ObservedContainer)
   const service = state.services.get(slotService(slot));
   // The service may have given the volume a name of its own, with `external`.
   const named = service ? volumeSources(service.spec) : [];
-  const isDropped = (one: AnonymousRecord): boolean =>
+  const isDropped = (one: AnonymousVolumeRecord): boolean =>
     one.slot === slot &&
     !one.isFormer &&
     !named.includes(one.volume) &&
@@ -81,7 +81,7 @@ export function noteAnonymousAtStart(state: State, container: ObservedContainer)
   for (const { path, volume, host } of new Map(left.map((one) => [one.path, one])).values()) {
     const from = hostName(state, host);
     const cause = `its previous files are in volume ${volume} on ${from}`;
-    emitEvent(state, { kind: 'task.emptied', ...taskFields(state, slot), from, detail: path, cause });
+    emitEvent(state, { kind: 'task.emptied', ...taskEventFields(state, slot), from, detail: path, cause });
   }
   recordAnonymousVolumes(state, slot, generation, kept);
 }

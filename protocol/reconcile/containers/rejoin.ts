@@ -4,7 +4,7 @@
  */
 import type { ClaimWork } from '../../auction/claims/work.ts';
 import { ownClaim } from '../../auction/claims/write.ts';
-import { mayStartIn } from '../../auction/slots/rollout-rows.ts';
+import { mayStartGeneration } from '../../auction/slots/rollout-rows.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { containerJoins } from '../../model/services/options/joins.ts';
@@ -26,7 +26,7 @@ function isOutdated(state: State, service: Service, work: ClaimWork): boolean {
   if (work.phase !== 'up' || work.replaces !== undefined) return false;
   if (ownClaim(state, work)?.body.finished !== false) return false;
   // The specification of an older version may be gone, and its successor joins the new container anyway.
-  if (!mayStartIn(state, service, work.slot, work.generation)) return false;
+  if (!mayStartGeneration(state, service, work.slot, work.generation)) return false;
   const seen = state.local.containers.get(work.container);
   const joined = seen?.state === 'running' ? joinedContainers(state, service, work.slot, true) : null;
   return joined !== null && seen?.joined !== joinedContainersLabel(joined);

@@ -1,16 +1,16 @@
 /** Starts the stopped container of a task again, or says that the task has got a new one (rule C70). */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { type ClaimWork, setPhase } from '../../auction/claims/work.ts';
+import { type ClaimWork, setClaimWorkPhase } from '../../auction/claims/work.ts';
 import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
-import { containerName } from '../../auction/placement/bid.ts';
+import { newContainerName } from '../../auction/placement/bid.ts';
 import { stoppedContainerClaim } from '../../auction/slots/stopped-container.ts';
-import { taskFields } from '../../auction/slots/task-name.ts';
+import { taskEventFields } from '../../auction/slots/task-name.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
 import type { State } from '../../base/state.ts';
 import { emitEvent } from '../../membership/verdict/mesh-event.ts';
 import type { Service } from '../../model/services/read.ts';
-import { CLAIM_PHASE, type ClaimBody, hasWon, NO_CONTAINER_FIELDS } from '../../rows/records/claim.ts';
+import { CLAIM_PHASE, CLAIM_WITHOUT_CONTAINER, type ClaimBody, hasWon } from '../../rows/records/claim.ts';
 import { isRetiredVolume } from './record-anonymous.ts';
 
 /** Returns the container that this task is to start again. It may still be stopping. */
@@ -38,11 +38,16 @@ export function restartWithoutFailure(
   entry: ClaimEntry,
   news: Pick<ClaimBody, 'reason' | 'kept'> = {},
 ): void {
-  work.container = containerName(state, service, work.slot);
+  work.container = newContainerName(state, service, work.slot);
   work.address = undefined;
   work.resumes = undefined;
-  setPhase(work, 'waiting', state.now);
-  updateClaim(state, entry, { ...NO_CONTAINER_FIELDS, run: CLAIM_PHASE.started, reason: undefined, ...news });
+  setClaimWorkPhase(work, 'waiting', state.now);
+  updateClaim(state, entry, {
+    ...CLAIM_WITHOUT_CONTAINER,
+    run: CLAIM_PHASE.started,
+    reason: undefined,
+    ...news,
+  });
 }
 
 /** True if the engine only repeats how the container had ended before this start. */
@@ -59,5 +64,9 @@ export function noteTaskResumed(state: State, service: Service, work: ClaimWork,
   state.local.killed.delete(work.container);
   updateClaim(state, entry, { kept: undefined, resumed: { turn: kept.turn, isKept } });
   if (!isKept)
-    emitEvent(state, { kind: 'task.recreated', ...taskFields(state, work.slot), detail: kept.container });
+    emitEvent(state, {
+      kind: 'task.recreated',
+      ...taskEventFields(state, work.slot),
+      detail: kept.container,
+    });
 }

@@ -3,7 +3,7 @@
  * slots may move, and any other host can take over from those rows (rule C9).
  */
 
-import { ableHosts } from '../../auction/candidates/candidates.ts';
+import { eligibleHosts } from '../../auction/candidates/candidates.ts';
 import { claimStatus } from '../../auction/claims/status.ts';
 import {
   hasRolledBackSlot,
@@ -25,27 +25,27 @@ import {
   slotsAwaitingUpdate,
 } from '../../auction/updates/disruption-budget.ts';
 import {
+  lastGoodGeneration,
   obstacleToRollback,
   rollbackNeedsOperator,
-  workingGeneration,
 } from '../../auction/updates/rollback.ts';
 import {
   hasUnrecoveredTask,
   isNewlyHealthy,
-  isUnrecovered,
+  isNewTaskUnrecovered,
+  slotViewsOf,
   type UpdateWatch,
-  viewsOf,
   watchUpdate,
   whyNewTaskFailed,
 } from '../../auction/updates/watch.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import { type State, scheduleEvaluation } from '../../base/state.ts';
-import { shorten } from '../../base/text/shorten.ts';
+import { elideMiddle } from '../../base/text/shorten.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { claimsOfHost, lacksAgentOrEngine } from '../../membership/verdict/endpoints.ts';
-import { responsibleFor } from '../../membership/verdict/responsible.ts';
+import { rendezvousHostFor } from '../../membership/verdict/responsible.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
-import { allowsDowntime } from '../../model/services/downtime.ts';
+import { changeAllowsDowntime } from '../../model/services/downtime.ts';
 import type { Service } from '../../model/services/read.ts';
 import { isStopped } from '../../model/services/read.ts';
 import { type UpdatePolicy, updatePolicyOf } from '../../model/services/update-policy.ts';
@@ -66,7 +66,7 @@ export function stewardOf(state: State, service: string): string {
   const isPreferred = (host: string): boolean => !state.membership.engineGone.has(host);
   const known = state.services.get(service);
   const key = known?.stack && otherClusterMembers(state, known).length > 0 ? known.stack : service;
-  return responsibleFor(key, [state.self, ...liveHosts(state)], { isPreferred }) ?? state.self;
+  return rendezvousHostFor(key, [state.self, ...liveHosts(state)], { isPreferred }) ?? state.self;
 }
 
 /**
@@ -83,7 +83,7 @@ export function driveRollout(state: State, service: Service): void {
   const isSteward = steward === state.self;
   if (isWorker(state.table, steward) && goesBackForWorker(state, service)) return;
   if (!(isSteward || runsOldTask(state, service)) || blockingUpdate(state, service) !== null) return;
-  const views = viewsOf(state, service);
+  const views = slotViewsOf(state, service);
   const watched = { views, policy: updatePolicyOf(service), watch: watchUpdate(state, service, views) };
   if (!isSteward) return;
   const failed = noteFailures(state, service, watched);
@@ -110,7 +110,7 @@ function nextSlots(state: State, service: Service, watched: Watched, failed: Upd
   const busy = new Set(busyViews.map(({ slot }) => slot));
   const isFull = (): boolean => busy.size >= watched.policy.parallelism;
   if (isFull()) return next;
-  const budget = allowsDowntime(state, service) ? null : disruptionBudget(state, service);
+  const budget = changeAllowsDowntime(state, service) ? null : disruptionBudget(state, service);
   let isHeldBack = false;
   for (const slot of pending) {
     if (isFull() || allowed.has(slot)) continue;
@@ -146,10 +146,13 @@ function goesBackForWorker(state: State, service: Service): boolean {
   if (state.identity.role !== 'operator' || !rollsBackOnFailure(state, service)) return false;
   const failed = updateFailures(state, service);
   if (failed.why === null || !rollbackNeedsOperator(state, service)) return false;
-  if (!failed.isOfRequests && !isUpdateGivenUp(service, failed.slots.size, viewsOf(state, service).length))
+  if (
+    !failed.isOfRequests &&
+    !isUpdateGivenUp(service, failed.slots.size, slotViewsOf(state, service).length)
+  )
     return false;
   const operators = liveHosts(state).filter((host) => !isWorker(state.table, host));
-  if (responsibleFor(service.id, operators) !== state.self) return false;
+  if (rendezvousHostFor(service.id, operators) !== state.self) return false;
   goBack(state, service, failed);
   return true;
 }
@@ -203,14 +206,15 @@ function noteFailures(state: State, service: Service, { views, policy, watch }: 
     // The claim of another host may still show a failure that `forgetRecovered` would forget again at once.
     .filter(
       ({ slot }) =>
-        !known.slots.has(slot) && (policy.onFailure !== 'wait' || isUnrecovered(state, service, watch, slot)),
+        !known.slots.has(slot) &&
+        (policy.onFailure !== 'wait' || isNewTaskUnrecovered(state, service, watch, slot)),
     )
     .map((view) => ({ slot: view.slot, why: whyNewTaskFailed(state, service, watch, view) }))
     .filter(({ why }) => why !== null);
   const [first] = news;
   if (!first) return known;
   const slots = [...known.slots, ...news.map(({ slot }) => slot)];
-  const why = known.why ?? shorten(first.why ?? '', MAX_CLAIM_TEXT);
+  const why = known.why ?? elideMiddle(first.why ?? '', MAX_CLAIM_TEXT);
   writeRollout(state, service, { failed: { config: updateConfigStamp(state.table, service), slots, why } });
   return { ...known, slots: new Set(slots), why };
 }
@@ -219,7 +223,7 @@ function noteFailures(state: State, service: Service, { views, policy, watch }: 
 function forgetRecovered(state: State, service: Service, watch: UpdateWatch): void {
   const own = ownUpdate(state, service);
   if (own?.generation !== service.generation || own.failed?.config !== watch.config) return;
-  const slots = own.failed.slots.filter((slot) => isUnrecovered(state, service, watch, slot));
+  const slots = own.failed.slots.filter((slot) => isNewTaskUnrecovered(state, service, watch, slot));
   if (!sameValue(slots, own.failed.slots))
     writeRollout(state, service, { failed: slots.length > 0 ? { ...own.failed, slots } : undefined });
 }
@@ -229,7 +233,7 @@ function forgetRecovered(state: State, service: Service, watch: UpdateWatch): vo
  * (rule C24).
  */
 function goBack(state: State, service: Service, { why, isOfRequests }: UpdateFailures): void {
-  const to = workingGeneration(state, service);
+  const to = lastGoodGeneration(state, service);
   const obstacle = obstacleToRollback(state, service);
   if (obstacle) scheduleEvaluation(state, service.id, obstacle.until);
   if (
@@ -280,7 +284,7 @@ function isOnItsWay(state: State, service: Service, { slot, holder, blocked }: S
   if (blocked) return true;
   // Ignore pauses after failures. Otherwise a version that always fails would replace one task after the
   // other (rule P8).
-  return ableHosts(state, service, slot, 'pause').length > 0;
+  return eligibleHosts(state, service, slot, 'pause').length > 0;
 }
 
 /** Writes that these slots may move to the wanted generation. */

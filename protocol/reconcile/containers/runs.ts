@@ -1,15 +1,15 @@
 /** Records the begin and the end of this host's tasks of scheduled jobs, and stops them at their timeout. */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { reasonText } from '../../auction/claims/texts.ts';
+import { taskReasonText } from '../../auction/claims/texts.ts';
 import type { ClaimWork } from '../../auction/claims/work.ts';
 import { releaseClaim } from '../../auction/placement/auction.ts';
-import { dueTaskIn, specifiedSlots } from '../../auction/slots/slots.ts';
-import { taskFields } from '../../auction/slots/task-name.ts';
+import { dueScheduledTask, specifiedSlots } from '../../auction/slots/slots.ts';
+import { taskEventFields } from '../../auction/slots/task-name.ts';
 import type { FailureReason } from '../../base/reasons/reason.ts';
 import { claimId, type Slot, slotIndex, slotOf, splitClaimId } from '../../base/slot.ts';
 import { type State, scheduleEvaluation } from '../../base/state.ts';
-import { shorten } from '../../base/text/shorten.ts';
+import { elideMiddle } from '../../base/text/shorten.ts';
 import { isoText, type Millis } from '../../base/time.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { emitEvent } from '../../membership/verdict/mesh-event.ts';
@@ -28,7 +28,7 @@ import { writeRow } from '../../rows/records/write.ts';
 export function beginScheduledRun(state: State, service: Service, { slot, container }: ClaimWork): void {
   const begun = ownOpenRun(state, service, slot);
   if (begun) return patchRun(state, service, begun, { container });
-  const due = dueTaskIn(state, service, slot);
+  const due = dueScheduledTask(state, service, slot);
   if (!due) return;
   const now = scheduleNow(state);
   const { at, isManual, tasks } = due;
@@ -56,7 +56,9 @@ export function endScheduledRun(
   const seen = state.local.containers.get(work.container);
   const ended = seen?.state === 'exited' ? seen : undefined;
   const isWell = reason.kind === 'exited' && reason.code === 0 && !ended?.isHalted;
-  const why = ended?.isHalted ? 'was stopped so that its volume could be copied' : reasonText(state, reason);
+  const why = ended?.isHalted
+    ? 'was stopped so that its volume could be copied'
+    : taskReasonText(state, reason);
   if (run) {
     const now = scheduleNow(state);
     // The container may have ended long ago, while the agent was down. Ticks since then are missed, not
@@ -65,7 +67,7 @@ export function endScheduledRun(
     patchRun(state, service, run, {
       result: isWell ? 'succeeded' : 'failed',
       exitCode: ended?.exitCode,
-      why: isWell ? undefined : shorten(why, MAX_RUN_TEXT),
+      why: isWell ? undefined : elideMiddle(why, MAX_RUN_TEXT),
       ...(seen?.state !== 'running' && { endedAt: endedAt >= run.startedAt ? Math.min(endedAt, now) : now }),
     });
   }
@@ -117,7 +119,7 @@ function tellSkipped(state: State, service: Service, tick: Millis): void {
   if (!run) return;
   emitEvent(state, {
     kind: 'job.skipped',
-    ...taskFields(state, slotOf(service.id, run.index)),
+    ...taskEventFields(state, slotOf(service.id, run.index)),
     detail: isoText(tick),
     cause: `its run of ${isoText(run.at)} has not finished`,
   });
@@ -157,7 +159,7 @@ function patchRun(state: State, service: Service, run: RunRecord, patch: Partial
   const runs = ownRuns(state, service).map((one) => (one.container === run.container ? after : one));
   writeRuns(state, service, runs, false);
   if (patch.result === undefined) return;
-  const about = taskFields(state, slotOf(service.id, run.index));
+  const about = taskEventFields(state, slotOf(service.id, run.index));
   emitEvent(state, { kind: 'job.ended', ...about, detail: patch.result, cause: patch.why ?? null });
 }
 

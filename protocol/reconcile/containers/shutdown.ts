@@ -3,14 +3,14 @@
  * standbys get a final sync (rules V24 to V26).
  */
 
-import { ableHosts } from '../../auction/candidates/candidates.ts';
+import { eligibleHosts } from '../../auction/candidates/candidates.ts';
 import type { ClaimWork } from '../../auction/claims/work.ts';
 import { ownClaim } from '../../auction/claims/write.ts';
 import { releaseClaim } from '../../auction/placement/auction.ts';
-import { mayStartIn } from '../../auction/slots/rollout-rows.ts';
+import { mayStartGeneration } from '../../auction/slots/rollout-rows.ts';
 import { viewSlot } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
-import { isMounted, missingFinalSyncs } from '../../auction/standby/final.ts';
+import { isVolumeMountedHere, missingFinalSyncs } from '../../auction/standby/final.ts';
 import {
   dependantsOf,
   globalTaskStopsLast,
@@ -53,7 +53,7 @@ export function writeShutdown(state: State, shutdown: HostShutdown | undefined):
 function canMove(state: State, { service, slot }: RunningTask): boolean {
   if (isGlobal(service.spec)) return false;
   if (viewSlot(state, service, slot).current.length > 0) return true;
-  return ableHosts(state, service, slot).length > 0;
+  return eligibleHosts(state, service, slot).length > 0;
 }
 
 const listed = (names: string[]): string => shortList([...new Set(names)].sort(), 4);
@@ -76,7 +76,7 @@ export function describeShutdownWait(state: State, shutdown: HostShutdown): stri
   const running = tasksRunningHere(state).filter(({ isJob }) => !isJob);
   if (running.length > 0) return `${namesOf(state, running)} to stop`;
   const own = missingFinalSyncs(state, state.self);
-  const busy = own.filter(({ volume }) => isMounted(state, volume)).map(({ volume }) => volume);
+  const busy = own.filter(({ volume }) => isVolumeMountedHere(state, volume)).map(({ volume }) => volume);
   if (busy.length > 0) return `the job that uses ${listed(busy)} to finish`;
   // A primary that shuts down at the same time still needs this host.
   const kept = liveHosts(state)
@@ -126,7 +126,7 @@ function stopInPlace(state: State, service: Service, work: ClaimWork): void {
     releaseClaim(state, claim, { kind: 'drained', isShutdown: true });
     return;
   }
-  if (!mayStartIn(state, service, work.slot, work.generation)) {
+  if (!mayStartGeneration(state, service, work.slot, work.generation)) {
     releaseClaim(state, claim, { kind: 'outdated' });
     return;
   }

@@ -1,9 +1,9 @@
 /** Has the container of a task started, once all gates let it pass. */
 
-import { type ClaimWork, setPhase } from '../../auction/claims/work.ts';
+import { type ClaimWork, setClaimWorkPhase } from '../../auction/claims/work.ts';
 import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
 import { releaseClaim } from '../../auction/placement/auction.ts';
-import { dropQuiesceMarks } from '../../auction/standby/final.ts';
+import { dropFinalMarks } from '../../auction/standby/final.ts';
 import type { Effect } from '../../base/effect.ts';
 import type { ContainerPlan } from '../../base/engine.ts';
 import { invariant } from '../../base/invariants.ts';
@@ -23,13 +23,13 @@ import { beginScheduledRun } from './runs.ts';
 const MAX_STARTS = 16;
 
 /** True if further starts have to wait for another step (rule R21). */
-export function isStartLimitReached(effects: Effect[]): boolean {
+export function isStartBatchFull(effects: Effect[]): boolean {
   let starts = 0;
   return effects.some((one) => one.kind === 'engine' && one.op.op === 'start' && ++starts === MAX_STARTS);
 }
 
 export function startIfGatesPass(state: State, wanted: Service, work: ClaimWork): void {
-  if (isStartLimitReached(state.out.effects)) {
+  if (isStartBatchFull(state.out.effects)) {
     work.dueAt = state.now + 1;
     return;
   }
@@ -65,8 +65,8 @@ function planToResume(state: State, service: Service, work: ClaimWork): Containe
 function start(state: State, service: Service, work: ClaimWork, plan: ContainerPlan): void {
   const claim = ownClaim(state, work);
   invariant(!isBidding(claim?.body), 'a slot is taken before its container starts');
-  setPhase(work, 'starting');
-  dropQuiesceMarks(state, work.slot);
+  setClaimWorkPhase(work, 'starting');
+  dropFinalMarks(state, work.slot);
   beginScheduledRun(state, service, work);
   const attach = claim && overlayAttachmentOf(state, service, claim, plan.isKept && claim.body.kept?.address);
   if (attach?.address && claim?.body.container === null)

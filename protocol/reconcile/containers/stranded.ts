@@ -1,8 +1,8 @@
 /** Finds groups of co-located tasks of which only a part has a host (rule C40). */
 
 import {
-  ableHosts,
   candidatesOf,
+  eligibleHosts,
   hasHostForGroup,
   reservesCapacity,
   taskGroupRequest,
@@ -60,7 +60,7 @@ const followersOf = (state: State, leader: Slot) =>
 const lacksFollower = (state: State, leader: Slot): boolean =>
   followersOf(state, leader).some(
     ({ service, slot, isJob }) =>
-      !isJob && isStranded(state, slot) && ableHosts(state, service, slot, 'pause').length === 0,
+      !isJob && isStranded(state, slot) && eligibleHosts(state, service, slot, 'pause').length === 0,
   );
 
 function hasBetterHost(state: State, service: Service, { row, body }: ClaimEntry): boolean {

@@ -3,16 +3,16 @@
  * wanted and free; else it is stopped.
  */
 
-import { ownCandidateNow, taskRequest } from '../../auction/candidates/candidates.ts';
+import { ownCandidateNow, singleTaskRequest } from '../../auction/candidates/candidates.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import type { ClaimWork } from '../../auction/claims/work.ts';
 import { adoptedWork } from '../../auction/claims/work.ts';
 import { ownClaim, writeClaim } from '../../auction/claims/write.ts';
 import { capacityFilter } from '../../auction/filters/room.ts';
-import { isWantedIn } from '../../auction/slots/rollout-rows.ts';
-import { isDesired, unheardHolders, viewSlot } from '../../auction/slots/slots.ts';
+import { isWantedGeneration } from '../../auction/slots/rollout-rows.ts';
+import { isSlotDesired, unheardHolders, viewSlot } from '../../auction/slots/slots.ts';
 import { isFrozen } from '../../auction/standby/fence.ts';
-import { reasonToStop } from '../../auction/start-order/stopping.ts';
+import { releaseReasonOnStop } from '../../auction/start-order/stopping.ts';
 import type { ClaimId, ObservedContainer } from '../../base/engine.ts';
 import { claimId, slotService, splitClaimId } from '../../base/slot.ts';
 import { requestFromEngine, type State } from '../../base/state.ts';
@@ -22,7 +22,7 @@ import { isServiceOrObjectRow } from '../../model/services/rows.ts';
 import { CLAIM_PHASE, hasWon, isClaimActive } from '../../rows/records/claim.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { isRemovedService } from '../../rows/records/service.ts';
-import { mayRetainContainer, retainedContainers } from './kept.ts';
+import { containersKeptForLogs, mayKeepForLogs } from './kept.ts';
 import { onContainerChanged } from './observe.ts';
 import { stopGraceOf } from './plan.ts';
 import { alwaysRestarts } from './restart-policy.ts';
@@ -32,7 +32,7 @@ import { alwaysRestarts } from './restart-policy.ts';
  * already use their capacity. Containers that wait to be stopped are checked again: their slot or port may
  * have become free since.
  */
-export function adoptUnclaimed(state: State): void {
+export function adoptUnclaimedContainers(state: State): void {
   if (!state.local.hasInventory || !state.local.isReady) return;
   for (const container of state.local.containers.values()) {
     if (isNeeded(state, container) || isOfUnknownService(state, container)) continue;
@@ -43,7 +43,7 @@ export function adoptUnclaimed(state: State): void {
 /** Stops containers that no claim needs. Called after each evaluation, and when the work timer fires. */
 export function sweepContainers(state: State): void {
   if (!state.local.hasInventory || !state.local.isReady) return;
-  const kept = retainedContainers(state);
+  const kept = containersKeptForLogs(state);
   for (const container of state.local.containers.values()) {
     const { name } = container;
     if (isNeeded(state, container) || kept.has(name)) state.local.ending.delete(name);
@@ -55,7 +55,7 @@ export function sweepContainers(state: State): void {
     const { claim, graceMs } = ending;
     const container = state.local.containers.get(name);
     ending.asked = true;
-    const keep = container?.state === 'running' && mayRetainContainer(state, container);
+    const keep = container?.state === 'running' && mayKeepForLogs(state, container);
     ending.keep = keep;
     const kill = container !== undefined && isFrozen(state, container);
     const flags = { ...(keep && { keep }), ...(kill && { kill }) };
@@ -70,7 +70,7 @@ export function sweepContainers(state: State): void {
  */
 export function sweepWhileReadOnly(state: State): void {
   if (!state.local.hasInventory || !state.local.isReady) return;
-  const kept = retainedContainers(state);
+  const kept = containersKeptForLogs(state);
   for (const container of state.local.containers.values()) {
     const { name, claim } = container;
     const isSpent = container.state === 'exited' && !kept.has(name) && !isClaimed(state, container);
@@ -96,7 +96,7 @@ function runsUnwanted(state: State, container: ObservedContainer): boolean {
   if (!service) return isRemovedService(state.table, id);
   if (!isStopped(service) || !alwaysRestarts(service.spec)) return false;
   const entry = ownClaim(state, splitClaimId(container.claim));
-  return !entry || reasonToStop(state, service, entry) !== null;
+  return !entry || releaseReasonOnStop(state, service, entry) !== null;
 }
 
 /**
@@ -157,18 +157,18 @@ function adoptContainer(state: State, container: ObservedContainer): boolean {
   if (!service || container.state !== 'running' || isRemovedHost(state.table, state.self)) return false;
   const held = ownClaim(state, { slot, generation });
   if (held && !isOutdated(state, held, container)) return isYetToMatch(state, held);
-  if (!isWantedIn(state, service, slot, generation)) return false;
+  if (!isWantedGeneration(state, service, slot, generation)) return false;
   // The container of an earlier run must not stand for the run that is due now.
   const run = ownOpenRun(state, service, slot);
   if (service.schedule && (run?.container !== container.name || run.result !== undefined)) return false;
   const view = viewSlot(state, service, slot);
-  if (view.holder || !isDesired(state, service, slot)) return false;
+  if (view.holder || !isSlotDesired(state, service, slot)) return false;
   // Wait: we will soon know whether the hosts that were not heard yet still run the slot.
   if (unheardHolders(state, slot, generation).length > 0) return true;
   // Later tasks may have taken the capacity. Do not count tasks that wait to start again, since they check
   // the capacity once more.
   const here = ownCandidateNow(state, ({ row }) => isWaiting(state, claimId(row.id, row.group)));
-  if (capacityFilter.refuse(here, taskRequest(service, slot)) !== null) return false;
+  if (capacityFilter.refuse(here, singleTaskRequest(service, slot)) !== null) return false;
   writeClaim(state, slot, generation, {
     run: CLAIM_PHASE.started,
     ran: true,

@@ -5,7 +5,11 @@
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { claimStatus } from '../../auction/claims/status.ts';
-import { type FailedCheck, failedCheckIn, hasTurnedUnhealthy } from '../../auction/claims/unhealthy.ts';
+import {
+  type FailedHealthCheck,
+  failedHealthCheckIn,
+  hasTurnedUnhealthy,
+} from '../../auction/claims/unhealthy.ts';
 import type { ClaimWork } from '../../auction/claims/work.ts';
 import { desiredSlots, servingClaim } from '../../auction/slots/slots.ts';
 import { whyKeptIfUnhealthy } from '../../auction/updates/left-running.ts';
@@ -17,7 +21,7 @@ import { lacksAgentOrEngine } from '../../membership/verdict/endpoints.ts';
 import type { Service } from '../../model/services/read.ts';
 import { type ClaimBody, isClaimStarting, isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
-import { missingPorts } from './listening.ts';
+import { portsNotYetListening } from './listening.ts';
 import { checkRoundMs, healthDeadlineMs } from './plan.ts';
 import { mayRestart, restartPolicyOf } from './restart-policy.ts';
 
@@ -31,24 +35,24 @@ export function detectFailedCheck(
   work: ClaimWork,
   { body }: ClaimEntry,
   seen: ObservedContainer,
-): FailedCheck | undefined {
+): FailedHealthCheck | undefined {
   const { name, health, probe: output } = seen;
-  const ports = missingPorts(state, service, body, seen);
+  const ports = portsNotYetListening(state, service, body, seen);
   if (!ports && (health === 'healthy' || health === 'none')) return undefined;
   const isClaimed = body.container === name;
   // After a restart of the agent its own check begins with `starting` again.
-  const known = isClaimed ? failedCheckIn(body) : undefined;
+  const known = isClaimed ? failedHealthCheckIn(body) : undefined;
   const isRefused = seen.isCheckRefused || undefined;
   if (known?.kind === 'never-healthy' && output !== undefined) return { ...known, output, isRefused };
   if (known) return { ...known, output: output ?? known.output };
   if (health === 'unhealthy' && isClaimed && isHealthy(body)) return { kind: 'unhealthy', output };
   const afterMs = Math.round(state.now - work.startedAt);
-  if (afterMs < startLimitMs(state, service, work, body, seen)) return undefined;
+  if (afterMs < startupDeadlineMs(state, service, work, body, seen)) return undefined;
   return { kind: 'never-healthy', afterMs, ports, output, isRefused };
 }
 
 /** Returns how long a container may take to become healthy and to listen. */
-export function startLimitMs(
+export function startupDeadlineMs(
   state: State,
   service: Service,
   work: ClaimWork,
@@ -83,7 +87,7 @@ export function mustStopUnhealthy(
   service: Service,
   work: ClaimWork,
   entry: ClaimEntry,
-  failure: FailedCheck,
+  failure: FailedHealthCheck,
 ): boolean {
   const isOfPorts = failure.kind === 'never-healthy' && failure.ports !== undefined;
   if (service.spec.Labels?.[UNHEALTHY_POLICY_LABEL] === 'restart' && !isOfPorts) return true;
@@ -107,7 +111,7 @@ export function whyUnhealthyStays(
   state: State,
   service: Service,
   { row, body }: ClaimEntry,
-  failure: FailedCheck,
+  failure: FailedHealthCheck,
 ): UnhealthyKeepReason | null {
   const why = whyKeptIfUnhealthy(state, service, row.id);
   if (why !== null) return why;
@@ -129,7 +133,7 @@ function isNextToReplace(state: State, service: Service, own: ClaimEntry): boole
     .flatMap((slot) => entriesOf(state.table, 'claim', slot))
     .filter((claim) => isClaimStarting(claim.body) && claimStatus(state, claim).counts)
     .filter(({ row }) => !lacksAgentOrEngine(state, row.origin));
-  if (unwell.some(({ body }) => !failedCheckIn(body))) return false;
+  if (unwell.some(({ body }) => !failedHealthCheckIn(body))) return false;
   const first = unwell.find(
     (claim) =>
       hasTurnedUnhealthy(claim.body) && !whyUnhealthyStays(state, service, claim, { kind: 'unhealthy' }),

@@ -20,14 +20,14 @@ import { hostAttributes } from '../../model/services/constraints/describe.ts';
 import { ENGINE_LABEL_PREFIX } from '../../model/services/constraints/engine-label.ts';
 import { attributeOf } from '../../model/services/constraints/parse.ts';
 import { autoRollbackOf } from '../../model/services/history.ts';
-import { liveServiceIds, readService, type Service } from '../../model/services/read.ts';
+import { existingServiceIds, readService, type Service } from '../../model/services/read.ts';
 import { currentGeneration } from '../../rows/records/generation.ts';
 import { labelGroup } from '../../rows/records/label.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import { MAX_LABEL_LENGTH } from '../../rows/records/node.ts';
 import { autoRollbackFrom } from '../../rows/records/rollout.ts';
 import { bodyByOrigin, hasEntry } from '../../rows/records/table.ts';
-import { rowSizeFault, withEarlierStamp, writeAtStamp, writeRow } from '../../rows/records/write.ts';
+import { rowSizeFault, withEarlierStamp, writeAtCommandStamp, writeRow } from '../../rows/records/write.ts';
 
 /** A row of the mesh without a value, which says that the workers have been confirmed. */
 const DONE_GROUP = labelGroup(`${CONFIRMED_ATTR_PREFIX}at-upgrade`);
@@ -45,19 +45,19 @@ const isDue = (state: State): boolean =>
   !hasEntry(state.table, 'node', state.identity.mesh, DONE_GROUP);
 
 /** Call this before the host publishes its new record. */
-export const needsWorkerConfirmation = (state: State): boolean =>
+export const mustConfirmOldWorkers = (state: State): boolean =>
   releaseLevelOf(state, state.self) < CONFIRMING_LEVEL;
 
 export function confirmWorkersAtUpgrade(state: State): void {
   if (!isDue(state)) return;
-  const ids = liveServiceIds(state.table);
+  const ids = existingServiceIds(state.table);
   for (const id of ids) keepRollback(state, id);
   const services = ids
     .flatMap((id) => readService(state.table, id) ?? [])
     .filter(({ spec }) => fileUses(spec).some(({ kind }) => kind === 'secret'));
   withEarlierStamp(state, OLDEST, () => {
     for (const host of knownHosts(state)) if (isWorker(state.table, host)) confirmHost(state, host, services);
-    writeAtStamp(state, 'node', state.identity.mesh, DONE_GROUP, { value: undefined });
+    writeAtCommandStamp(state, 'node', state.identity.mesh, DONE_GROUP, { value: undefined });
   });
 }
 
@@ -65,7 +65,7 @@ function confirmHost(state: State, host: HostId, services: readonly Service[]): 
   const confirm = (subject: string, value = ''): void => {
     const group = labelGroup(CONFIRMED_ATTR_PREFIX + subject);
     if (value && value.length <= MAX_LABEL_LENGTH && !rowSizeFault(state.config.tunables, group, { value }))
-      writeAtStamp(state, 'node', host, group, { value });
+      writeAtCommandStamp(state, 'node', host, group, { value });
   };
   const { labels = {}, engineLabels = {} } = hostBody(state, host) ?? {};
   for (const subject of UNIVERSAL_ATTRIBUTES)

@@ -10,7 +10,7 @@ import type { HostId } from '../../base/identity.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { hostState } from '../../membership/verdict/view.ts';
-import { blockOfHost, isOnOverlay } from '../../model/leases.ts';
+import { blockOfHost, isAddressInHostBlock } from '../../model/leases.ts';
 import { hasOtherServingTask } from './gates/make-way.ts';
 
 export type StopContainerOp = Extract<EngineOp, { op: 'stop' }>;
@@ -30,7 +30,7 @@ export function routeWithdrawalFor(state: State, { name, claim }: StopContainerO
   if (commands.readOnly !== null) return null;
   const { address = null } = container;
   const block = blockOfHost(state, self);
-  if (block === undefined || !isOnOverlay(state, self, address)) return null;
+  if (block === undefined || !isAddressInHostBlock(state, self, address)) return null;
   // With no other task the service is down anyway, and its next task may be waiting for this one to end.
   if (!hasOtherServingTask(state, slotService(claim), [name])) return null;
   const canAnswer = (host: HostId): boolean => hostState(state, host) === 'alive';

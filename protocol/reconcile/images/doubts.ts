@@ -9,7 +9,7 @@ import {
   imageStatus,
   mayNeedImage,
   needsImageReports,
-  reportImage,
+  reportImageStatus,
 } from '../../auction/images/reports.ts';
 import { digestOf } from '../../base/formats/image-name.ts';
 import { emit, type State } from '../../base/state.ts';
@@ -48,7 +48,7 @@ export function reviewImageReports(state: State): void {
   const inDoubt = new Map(services.map((service) => [specImage(service.spec), service]));
   for (const { image, status } of imageReportsOf(state, self)) {
     const isOutdated = status === 'failed' ? !mayNeedImage(state, image) : !inDoubt.has(image);
-    if (isOutdated) reportImage(state, image);
+    if (isOutdated) reportImageStatus(state, image);
   }
   for (const image of local.imageChecks.keys()) if (!inDoubt.has(image)) local.imageChecks.delete(image);
   for (const [image, service] of inDoubt) {

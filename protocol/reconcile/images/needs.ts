@@ -3,16 +3,21 @@
  * (rule N22).
  */
 
-import { digestOf, familiarImage } from '../../base/formats/image-name.ts';
-import { BUILT_ID_LABEL } from '../../base/formats/labels.ts';
+import { digestOf, familiarImageName } from '../../base/formats/image-name.ts';
+import { BUILT_IMAGE_ID_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { isEverybodyHeard, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
-import { formerVersions, isHistoryGroup, lastWorking, PREVIOUS_GROUP } from '../../model/services/history.ts';
+import {
+  formerVersions,
+  isHistoryGroup,
+  lastWorkingVersion,
+  PREVIOUS_SETUP_GROUP,
+} from '../../model/services/history.ts';
 import { pinnedTemplate } from '../../model/services/parts.ts';
-import { liveServiceIds } from '../../model/services/read.ts';
+import { existingServiceIds } from '../../model/services/read.ts';
 import { fieldGroupRow, serviceRows } from '../../model/services/rows.ts';
 import { domainSettings } from '../../network/domains/documents.ts';
-import { TASK_GROUP } from '../../rows/records/generation.ts';
+import { TASK_TEMPLATE_GROUP } from '../../rows/records/generation.ts';
 import { isRemovedService } from '../../rows/records/service.ts';
 
 export interface ImageNeed {
@@ -32,28 +37,28 @@ export function imageNeeds(state: State): ImageNeed[] {
     service: null,
     version: 'current',
   };
-  return [proxy, ...liveServiceIds(state.table).flatMap((service) => needsOf(state, service))];
+  return [proxy, ...existingServiceIds(state.table).flatMap((service) => needsOf(state, service))];
 }
 
 /** Reads the rows themselves, since a service that only newer hosts can read needs its images too. */
 function needsOf({ table, services }: State, service: string): ImageNeed[] {
   const needOf = (template: unknown, version: ImageNeed['version']): ImageNeed[] => {
     const { Image: image, Labels } = Object(Object(template).ContainerSpec);
-    const id = Object(Labels)[BUILT_ID_LABEL];
+    const id = Object(Labels)[BUILT_IMAGE_ID_LABEL];
     return typeof image === 'string'
       ? [{ image, builtId: typeof id === 'string' ? id : null, service, version }]
       : [];
   };
-  const written = fieldGroupRow(table, service, TASK_GROUP);
+  const written = fieldGroupRow(table, service, TASK_TEMPLATE_GROUP);
   const groups = new Set(serviceRows(table, service).map(({ row }) => row.group));
   return [
     ...needOf(services.get(service)?.spec.TaskTemplate, 'current'),
     ...needOf(services.get(service)?.next?.spec?.TaskTemplate, 'current'),
     ...needOf(written && pinnedTemplate(table, service, written), 'current'),
-    ...needOf(lastWorking(formerVersions(table, service))?.task, 'previous'),
+    ...needOf(lastWorkingVersion(formerVersions(table, service))?.task, 'previous'),
     ...[...groups].filter(isHistoryGroup).flatMap((group) => {
       const { task } = Object(fieldGroupRow(table, service, group)?.body.value);
-      return needOf(task, group === PREVIOUS_GROUP ? 'previous' : 'older');
+      return needOf(task, group === PREVIOUS_SETUP_GROUP ? 'previous' : 'older');
     }),
   ];
 }
@@ -62,7 +67,7 @@ function needsOf({ table, services }: State, service: string): ImageNeed[] {
 export function createImageNeedFinder(
   needs: readonly ImageNeed[],
 ): (id: string, names: readonly string[]) => ImageNeed[] {
-  const keyOf = (name: string): string => digestOf(name) ?? familiarImage(name);
+  const keyOf = (name: string): string => digestOf(name) ?? familiarImageName(name);
   const byKey = Map.groupBy(needs, ({ image }) => keyOf(image));
   const byBuild = Map.groupBy(needs, ({ builtId }) => builtId);
   // Docker takes the beginning of an id for a name too.
@@ -80,7 +85,7 @@ export function createImageNeedFinder(
  * backup.
  */
 export const isServiceAccountedFor = ({ table }: State, service: string): boolean =>
-  isRemovedService(table, service) || fieldGroupRow(table, service, TASK_GROUP) !== undefined;
+  isRemovedService(table, service) || fieldGroupRow(table, service, TASK_TEMPLATE_GROUP) !== undefined;
 
 /** Says why this host may lack versions that other hosts know; null if its state is complete. */
 export function whyStateMayBeIncomplete(state: State): string | null {

@@ -1,7 +1,7 @@
 /** Decides which images a host removes (rule N22). */
 import type { Tunables } from '../../base/config.ts';
 import type { ImageInfo } from '../../base/contract/images.ts';
-import { familiarImage, imageRepository } from '../../base/formats/image-name.ts';
+import { familiarImageName, imageRepository } from '../../base/formats/image-name.ts';
 import { type DiskSpace, fullestDisk } from '../../base/load.ts';
 import type { Millis } from '../../base/time.ts';
 import type { ImageNeed } from './needs.ts';
@@ -26,7 +26,7 @@ export interface ManagedImage {
 }
 
 /** An image as the engine shows it. */
-export interface StoredImage {
+export interface EngineImage {
   id: string;
   names: string[];
   bytes: number;
@@ -60,10 +60,10 @@ export function withImageNeeds(
 const isOwnName = ({ names }: ManagedImage, name: string): boolean =>
   name.includes('@')
     ? names.some((own) => imageRepository(own) === imageRepository(name))
-    : names.includes(familiarImage(name));
+    : names.includes(familiarImageName(name));
 
 export function imageUseOf(
-  { names, hasContainer }: Pick<StoredImage, 'names' | 'hasContainer'>,
+  { names, hasContainer }: Pick<EngineImage, 'names' | 'hasContainer'>,
   note: ManagedImage | undefined,
   needs: readonly ImageNeed[],
   wall: Millis,
@@ -97,7 +97,7 @@ export interface ImagePruneContext {
 }
 
 export function mayRemoveImage(
-  image: Pick<StoredImage, 'names' | 'hasContainer'>,
+  image: Pick<EngineImage, 'names' | 'hasContainer'>,
   note: ManagedImage,
   needs: readonly ImageNeed[],
   { wall, pressure, isAsked }: ImagePruneContext,

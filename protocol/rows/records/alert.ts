@@ -13,7 +13,7 @@ const parse = object({
   says: oneOf('alive', 'stalled', 'agent-down', 'unreachable'),
   silentMs: integer(),
 });
-export type AlertBody = ReturnType<typeof parse>;
+export type VoteBody = ReturnType<typeof parse>;
 
 /** True if the host that a report is about was removed, or has a newer incarnation. */
 export function isReportedHostGone(entry: RowEntry<{ incarnation: number }>, table: Table): boolean {
@@ -22,7 +22,7 @@ export function isReportedHostGone(entry: RowEntry<{ incarnation: number }>, tab
   return subject !== undefined && subject.incarnation > entry.body.incarnation;
 }
 
-export const alertKind: RecordKind<AlertBody> = {
+export const voteKind: RecordKind<VoteBody> = {
   writer: 'owner',
   retention: 'memory',
   parse,

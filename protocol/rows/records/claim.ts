@@ -4,7 +4,7 @@
  */
 
 import type { PortPlan } from '../../base/engine.ts';
-import { pageProbesShape } from '../../base/formats/probed.ts';
+import { frontPageProbesShape } from '../../base/formats/probed.ts';
 import { failureRecordShape, portListShape, taskReasonShape } from '../../base/reasons/reason.ts';
 import { slotService } from '../../base/slot.ts';
 import { MAX_DATE_MS } from '../../base/time.ts';
@@ -103,7 +103,7 @@ const why = object({
  */
 export const MAX_CLAIM_TERM = 2 ** 40;
 /** Limit of the restart count, which carries over when the task moves to another host. */
-export const MAX_RESTART_ATTEMPTS = 2 ** 40;
+export const MAX_COUNTED_RESTARTS = 2 ** 40;
 /** Longest line of text in a claim. */
 export const MAX_CLAIM_TEXT = 500;
 /** Limit of digests: an image may have a different digest in each registry. */
@@ -173,7 +173,7 @@ const shape = object({
   /** set since 0.6 if the container is known to listen on no such port (rule C58) */
   hasNoPorts: optional(flag),
   /** set since 0.6: the container's answers at the front pages of its service (rule E24) */
-  probed: optional(pageProbesShape),
+  probed: optional(frontPageProbesShape),
   /** the ports of the task that this one replaces, until this one is healthy (rule C57) */
   listenedBefore: optional(portListShape),
   /**
@@ -224,7 +224,7 @@ const shape = object({
   /** Unix ms of the last change by the host's clock: shown to people, never compared */
   since: time,
   /** restarts of this slot and generation that count against the restart policy */
-  attempts: optional(integer(0, MAX_RESTART_ATTEMPTS)),
+  attempts: optional(integer(0, MAX_COUNTED_RESTARTS)),
   /** why the task waits, failed or was released */
   reason: optional(taskReasonShape),
   /** failure of the attempt before this one, on whatever host: shown while the next one is made */
@@ -277,7 +277,7 @@ const parse = (value: unknown, path: string): ClaimBody => {
 export type AuctionRecord = NonNullable<ClaimBody['why']>;
 
 /** Fields of a claim without a container. */
-export const NO_CONTAINER_FIELDS = {
+export const CLAIM_WITHOUT_CONTAINER = {
   container: null,
   containerId: null,
   hostname: undefined,
@@ -298,7 +298,8 @@ export const claimKind: RecordKind<ClaimBody> = {
     entry.row.group < generationFloor(table, slotService(entry.row.id)) ||
     (hasNeverRun(entry.body) &&
       entriesOf(table, 'claim', entry.row.id).some((other) => voids(table, other, entry))),
-  affects: (entry, table) => (highestTermRun(entry.body) >= 0 ? entriesOf(table, 'claim', entry.row.id) : []),
+  affects: (entry, table) =>
+    highestStartedTerm(entry.body) >= 0 ? entriesOf(table, 'claim', entry.row.id) : [],
 };
 
 const hasNeverRun = (body: ClaimBody): boolean => !hasWon(body) && !body.ran;
@@ -307,7 +308,7 @@ const hasNeverRun = (body: ClaimBody): boolean => !hasWon(body) && !body.ran;
  * Returns the highest term in which the claim is known to have run; -1: never. The value never falls,
  * whatever its host writes next.
  */
-export function highestTermRun(body: ClaimBody): number {
+export function highestStartedTerm(body: ClaimBody): number {
   if (!body.ran && !hasWon(body)) return -1;
   return isBidding(body) ? body.term - 1 : body.term;
 }
@@ -319,10 +320,10 @@ export function highestTermRun(body: ClaimBody): number {
  * generation is lost, `ran` voids no older bids, since nobody could fill the slot any more (rule C21).
  */
 const voids = (table: Table, ran: RowEntry<ClaimBody>, row: RowEntry<ClaimBody>): boolean =>
-  highestTermRun(ran.body) >= 0 &&
+  highestStartedTerm(ran.body) >= 0 &&
   rowKey(ran.row) !== rowKey(row.row) &&
   ((ran.row.group > row.row.group && ran.row.group <= currentGeneration(table, slotService(row.row.id))) ||
-    (ran.row.group === row.row.group && highestTermRun(ran.body) >= row.body.term));
+    (ran.row.group === row.row.group && highestStartedTerm(ran.body) >= row.body.term));
 
 /**
  * True if the task's image is known to come from a registry. The containerd image store gives every image its

@@ -9,7 +9,7 @@ import { latestEntry, type Table } from './table.ts';
  */
 export type Generation = string;
 
-export const TASK_GROUP = 'TaskTemplate';
+export const TASK_TEMPLATE_GROUP = 'TaskTemplate';
 /** Ports published on the task's own host are part of the container, unlike the rest of EndpointSpec. */
 export const HOST_PORTS_GROUP = 'HostPorts';
 export const ENDPOINT_GROUP = 'EndpointSpec';
@@ -18,7 +18,7 @@ const NEVER = '0'.repeat(25);
 
 /** Returns the generation according to the rows stored here; '' before the task template has arrived. */
 export function currentGeneration(table: Table, service: string): Generation {
-  const task = latestEntry(table, 'service', service, TASK_GROUP);
+  const task = latestEntry(table, 'service', service, TASK_TEMPLATE_GROUP);
   if (!task) return '';
   const ports = latestEntry(table, 'service', service, HOST_PORTS_GROUP);
   const a = formatStamp(task.row.hlc, task.row.origin);

@@ -41,20 +41,23 @@ const dataDisk = object({
   isOfVolumes: flag,
 });
 
-export const MAX_PATH_REPORTS = 20;
+export const MAX_URL_PATH_REPORTS = 20;
 
 /**
  * Counts of the latest requests whose path begins with `path`, since the given release of the domain's stack.
  */
-export const PATH_REPORT_FIELDS = {
+export const URL_PATH_REPORT_FIELDS = {
   domain: text(253),
   path: text(200),
   release: text(80),
   good: integer(),
   failed: integer(),
 };
-const pathReport = object({ ...PATH_REPORT_FIELDS, before: object({ good: integer(), failed: integer() }) });
-export type PathReport = ReturnType<typeof pathReport>;
+const pathReport = object({
+  ...URL_PATH_REPORT_FIELDS,
+  before: object({ good: integer(), failed: integer() }),
+});
+export type UrlPathReport = ReturnType<typeof pathReport>;
 
 export const MAX_ALARM_BYSTANDERS = 20;
 /** The bystanders of an alarm: the ids of the services whose next release does not end it. */
@@ -71,7 +74,7 @@ const pathDifference = object({
   change: text(200),
   size: integer(),
 });
-export type PathDifference = ReturnType<typeof pathDifference>;
+export type UrlPathDifference = ReturnType<typeof pathDifference>;
 
 export const MAX_REPORTED_LINKS = 20;
 
@@ -80,7 +83,7 @@ const missingLink = object({ host: text(100), isPortOpen: flag, isApart: flag })
 export type MissingPeerLink = ReturnType<typeof missingLink>;
 
 export const MAX_HOST_FAULTS = 5;
-export const MAX_CHANGED_PATHS = 100;
+export const MAX_CHANGED_PROJECT_PATHS = 100;
 export const MAX_HOST_FAULT_LENGTH = 700;
 
 /**
@@ -173,7 +176,7 @@ const parse = object({
    * see the change (rule D6)
    */
   changedPaths: optional(
-    list(object({ service: text(100), version: text(100), isSeen: flag }), MAX_CHANGED_PATHS),
+    list(object({ service: text(100), version: text(100), isSeen: flag }), MAX_CHANGED_PROJECT_PATHS),
   ),
   /** blocks of the hosts to which the overlay network loses large packets (rule V31) */
   narrow: optional(list(integer(), MAX_REPORTED_LINKS)),
@@ -203,9 +206,9 @@ const parse = object({
    */
   excusedDomains: optional(list(text(253), MAX_FAILING_DOMAINS)),
   /** how the releases on trial answer differently at this proxy (rule C59) */
-  differences: optional(list(pathDifference, MAX_PATH_REPORTS)),
+  differences: optional(list(pathDifference, MAX_URL_PATH_REPORTS)),
   /** this proxy's counts of the paths that mostly fail at any proxy while a release is on trial (rule C59) */
-  pathReports: optional(list(pathReport, MAX_PATH_REPORTS)),
+  pathReports: optional(list(pathReport, MAX_URL_PATH_REPORTS)),
   /**
    * volumes that this host should have, and lacks: those of stopped services, and those that it had before it
    * joined again

@@ -1,6 +1,6 @@
 /** The registry of record kinds. To add one, write its file and a line here and in `RecordBodies`. */
 
-import { type AlertBody, alertKind } from './alert.ts';
+import { type VoteBody, voteKind } from './alert.ts';
 import { type ClaimBody, claimKind } from './claim.ts';
 import { type GcConfirmationBody, gcConfirmationKind } from './confirmation.ts';
 import { type CopyBody, copyKind } from './copy.ts';
@@ -9,8 +9,8 @@ import { type HostBody, hostKind } from './host.ts';
 import { type HostnameBody, hostnameKind } from './hostname.ts';
 import type { RecordKind } from './kind.ts';
 import { type LeaseBody, leaseKind } from './lease.ts';
-import { type MemberBody, memberKind } from './member.ts';
-import { type NodeBody, nodeKind } from './node.ts';
+import { type MemberChainBody, memberChainKind } from './member.ts';
+import { type HostSettingBody, hostSettingKind } from './node.ts';
 import { type EndpointProbeBody, endpointProbeKind } from './probe.ts';
 import { type KeyRevocationBody, keyRevocationKind } from './revocation.ts';
 import { type RolloutBody, rolloutKind } from './rollout.ts';
@@ -21,7 +21,7 @@ import { type VolumeBody, volumeKind } from './volume.ts';
 import { type WatermarkBody, watermarkKind } from './watermark.ts';
 
 export interface RecordBodies {
-  alert: AlertBody;
+  alert: VoteBody;
   claim: ClaimBody;
   confirmation: GcConfirmationBody;
   copy: CopyBody;
@@ -29,8 +29,8 @@ export interface RecordBodies {
   host: HostBody;
   hostname: HostnameBody;
   lease: LeaseBody;
-  member: MemberBody;
-  node: NodeBody;
+  member: MemberChainBody;
+  node: HostSettingBody;
   probe: EndpointProbeBody;
   revocation: KeyRevocationBody;
   rollout: RolloutBody;
@@ -43,7 +43,7 @@ export interface RecordBodies {
 export type KindName = keyof RecordBodies;
 
 export const RECORD_KINDS: { [K in KindName]: RecordKind<RecordBodies[K]> } = {
-  alert: alertKind,
+  alert: voteKind,
   claim: claimKind,
   confirmation: gcConfirmationKind,
   copy: copyKind,
@@ -51,8 +51,8 @@ export const RECORD_KINDS: { [K in KindName]: RecordKind<RecordBodies[K]> } = {
   host: hostKind,
   hostname: hostnameKind,
   lease: leaseKind,
-  member: memberKind,
-  node: nodeKind,
+  member: memberChainKind,
+  node: hostSettingKind,
   probe: endpointProbeKind,
   revocation: keyRevocationKind,
   rollout: rolloutKind,

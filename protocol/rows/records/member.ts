@@ -7,9 +7,9 @@ import type { RecordKind } from './kind.ts';
 import { bodyByOrigin, type Table } from './table.ts';
 
 const parse = object({ chain: bytes(1, 32 * 1024) });
-export type MemberBody = ReturnType<typeof parse>;
+export type MemberChainBody = ReturnType<typeof parse>;
 
-export const memberKind: RecordKind<MemberBody> = {
+export const memberChainKind: RecordKind<MemberChainBody> = {
   writer: 'owner',
   retention: 'disk',
   parse,

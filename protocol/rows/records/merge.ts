@@ -57,7 +57,7 @@ export function compareRows(a: Row, b: Row): number {
  * Stores a row that must not be read yet. The row counts in the digest, so that repair does not fetch
  * it again and again (rule R13).
  */
-export function holdBackRow(table: Table, row: Row): boolean {
+export function holdBackFutureRow(table: Table, row: Row): boolean {
   const key = rowKey(row);
   const held = table.aside.get(key);
   if (held && compareRows(row, held) <= 0) return false;

@@ -28,9 +28,9 @@ const parse = object({
   upheld: optional(list(text(40), MAX_UPHELD)),
   addresses: optional(list(text(50), MAX_ADDRESSES)),
 });
-export type NodeBody = Partial<ReturnType<typeof parse>>;
+export type HostSettingBody = Partial<ReturnType<typeof parse>>;
 
-export const nodeKind: RecordKind<NodeBody> = {
+export const hostSettingKind: RecordKind<HostSettingBody> = {
   writer: 'operator',
   retention: 'disk',
   parse,
@@ -50,7 +50,7 @@ function isOverruled(table: Table, { id, origin }: Row): boolean {
   return removals.length > 0 && removals.every(({ body }) => body.upheld?.includes(id) === false);
 }
 
-export function hostRemovalBody(table: Table, host: HostId): NodeBody {
+export function hostRemovalBody(table: Table, host: HostId): HostSettingBody {
   const upheld = entriesOfOrigin(table, host).flatMap(({ row }) => (isHostRemovalRow(row) ? row.id : []));
   return { value: 'removed', ...(upheld.length <= MAX_UPHELD && { upheld }) };
 }

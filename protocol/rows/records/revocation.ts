@@ -7,8 +7,8 @@
 import { bytes, integer, object, optional, text } from '../../base/wire/shape.ts';
 import type { RecordKind } from './kind.ts';
 
-export const REVOCATION_HASH_BYTES = 16;
-export const REVOCATION_HASHES_PER_ROW = 3_000;
+export const KEEP_LIST_HASH_BYTES = 16;
+export const KEEP_LIST_HASHES_PER_ROW = 3_000;
 
 /**
  * id = the removed host; group = `LIST.PIECE`, where LIST is the host that made the list. `pieces`: how many
@@ -18,7 +18,7 @@ export const REVOCATION_HASHES_PER_ROW = 3_000;
  */
 const parse = object({
   pieces: integer(1),
-  kept: bytes(0, REVOCATION_HASH_BYTES * REVOCATION_HASHES_PER_ROW),
+  kept: bytes(0, KEEP_LIST_HASH_BYTES * KEEP_LIST_HASHES_PER_ROW),
   at: optional(object({ address: text(255), port: integer(1, 65_535) })),
   block: optional(integer()),
 });

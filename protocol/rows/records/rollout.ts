@@ -3,7 +3,7 @@
 import { MAX_DATE_MS } from '../../base/time.ts';
 import { flag, integer, list, object, optional, text } from '../../base/wire/shape.ts';
 import { currentGeneration, type Generation } from './generation.ts';
-import { bystandersShape, PATH_REPORT_FIELDS } from './host.ts';
+import { bystandersShape, URL_PATH_REPORT_FIELDS } from './host.ts';
 import type { RecordKind } from './kind.ts';
 import { isWorker } from './member.ts';
 import { type RunRecord, runRecordShape } from './run.ts';
@@ -33,7 +33,7 @@ const parse = object({
   completedAt: optional(integer(0, MAX_DATE_MS)),
   /** a path that worked before this release has mostly failed since; `at`: Unix ms of a recent failure */
   failingPath: optional(
-    object({ ...PATH_REPORT_FIELDS, bystanders: bystandersShape, at: integer(0, MAX_DATE_MS) }),
+    object({ ...URL_PATH_REPORT_FIELDS, bystanders: bystandersShape, at: integer(0, MAX_DATE_MS) }),
   ),
   /**
    * the service has rolled back from the failed version `from` to version `to` (rule C24); `times`: number of

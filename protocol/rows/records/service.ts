@@ -4,7 +4,7 @@
  */
 
 import { flag, integer, object, optional } from '../../base/wire/shape.ts';
-import { HOST_PORTS_GROUP, TASK_GROUP } from './generation.ts';
+import { HOST_PORTS_GROUP, TASK_TEMPLATE_GROUP } from './generation.ts';
 import type { RecordKind } from './kind.ts';
 import { entriesOf, entriesOfService, hasEntry, type Table } from './table.ts';
 import { isTombstoneCollected } from './watermark.ts';
@@ -41,6 +41,6 @@ export const serviceKind: RecordKind<ServiceBody> = {
     const { id, group } = entry.row;
     if (group === REMOVED_GROUP) return [...entriesOf(table, 'service', id), ...entriesOfService(table, id)];
     // The floor of a completed update may rise to this generation now that it is known here.
-    return group === TASK_GROUP || group === HOST_PORTS_GROUP ? entriesOfService(table, id) : [];
+    return group === TASK_TEMPLATE_GROUP || group === HOST_PORTS_GROUP ? entriesOfService(table, id) : [];
   },
 };

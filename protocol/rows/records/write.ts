@@ -3,7 +3,7 @@
 import type { Tunables } from '../../base/config.ts';
 import { invariant } from '../../base/invariants.ts';
 import { log, type State } from '../../base/state.ts';
-import { type Hlc, hlcTick } from '../../base/time.ts';
+import { type Hlc, nextHlc } from '../../base/time.ts';
 import { encode } from '../../base/wire/codec.ts';
 import { markDirtyForRow, markObjectDirty, queuePersist, queueRemove } from './changed.ts';
 import { type KindName, RECORD_KINDS, type RecordBodies } from './index.ts';
@@ -27,8 +27,8 @@ export function writeRow<K extends KindName>(
   if (state.commands.readOnly !== null) return false;
   // Only operators' rows need a new stamp. Rows about the host itself are ordered by (epoch, sequence), so a
   // clock that is wrong for a moment must not raise stamps for them.
-  if (RECORD_KINDS[kind].writer === 'operator') state.meta.hlc = hlcTick(state.meta.hlc, state.wall);
-  writeAtStamp(state, kind, id, group, body);
+  if (RECORD_KINDS[kind].writer === 'operator') state.meta.hlc = nextHlc(state.meta.hlc, state.wall);
+  writeAtCommandStamp(state, kind, id, group, body);
   return true;
 }
 
@@ -36,7 +36,7 @@ export function writeRow<K extends KindName>(
  * Writes a row with the present stamp. All rows of one command share it, which shows that they belong
  * together.
  */
-export function writeAtStamp<K extends KindName>(
+export function writeAtCommandStamp<K extends KindName>(
   state: State,
   kind: K,
   id: string,

@@ -95,7 +95,7 @@ export const wantedVersion = (state: State, { id, next }: Service): number =>
  * Offers a restore to the backup from before a job's present release. If several releases in a row have
  * failed, it is the backup from before the first.
  */
-export function restoreFixes(state: State, service: Service): Fix[] {
+export function preReleaseRestoreFixes(state: State, service: Service): Fix[] {
   const releases = releasesIn(state, service.stack);
   function firstToFail(version: number): BackedUpRelease | undefined {
     const release = findRelease(releases, service, version);

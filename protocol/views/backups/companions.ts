@@ -15,12 +15,12 @@ import { whyNotBackedUp } from './contents.ts';
 import { backupPlans } from './plans.ts';
 
 /** Volumes that share a host anyway, and that have a standby or a backup. */
-export interface ProtectedSet extends VolumeSet {
+export interface ProtectedVolumeSet extends VolumeSet {
   isBackedUp: boolean;
   image: string;
 }
 
-export function protectedSets(state: State, stack: string): ProtectedSet[] {
+export function protectedVolumeSets(state: State, stack: string): ProtectedVolumeSet[] {
   const plan = backupPlans(state).find((one) => one.kind === 'stack' && one.stack === stack);
   const services = [...state.services.values()].filter(
     (one) => one.stack === stack && !isGlobal(one.spec) && !isOneOff(one),
@@ -32,7 +32,7 @@ export function protectedSets(state: State, stack: string): ProtectedSet[] {
       .filter(({ source }) => whyNotBackedUp(service, source) === null),
   );
   const saved = plan ? mounted.filter(({ source }) => !plan.settings.exclude?.includes(source)) : [];
-  const sets = new Map<string, ProtectedSet>();
+  const sets = new Map<string, ProtectedVolumeSet>();
   for (const set of volumeSetsOf(state, mounted.map(({ name }) => name).sort())) {
     const isBackedUp = saved.some(({ name }) => volumesInSet(set).includes(name));
     if ((isBackedUp || set.settings) && stackWritingSet(state, set) === stack)
@@ -50,11 +50,16 @@ export const homeOfSet = (state: State, set: VolumeSet): HostId | undefined =>
  * Returns the other sets with the same image. They are replicas or members of a quorum, which are meant to be
  * apart.
  */
-export const sameImageSets = (own: ProtectedSet, all: readonly ProtectedSet[]): ProtectedSet[] =>
-  all.filter((other) => other !== own && other.image === own.image);
+export const sameImageSets = (
+  own: ProtectedVolumeSet,
+  all: readonly ProtectedVolumeSet[],
+): ProtectedVolumeSet[] => all.filter((other) => other !== own && other.image === own.image);
 
-export function companionSets(own: ProtectedSet, all: readonly ProtectedSet[]): ProtectedSet[] {
-  const isAlike = (other: ProtectedSet): boolean =>
+export function companionSets(
+  own: ProtectedVolumeSet,
+  all: readonly ProtectedVolumeSet[],
+): ProtectedVolumeSet[] {
+  const isAlike = (other: ProtectedVolumeSet): boolean =>
     (own.isBackedUp && other.isBackedUp) ||
     (own.settings !== null && sameValue(own.settings, other.settings));
   return all.filter((other) => other.image !== own.image && isAlike(other));

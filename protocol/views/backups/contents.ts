@@ -4,8 +4,8 @@
  */
 
 import { desiredSlots, onceHealthyClaim } from '../../auction/slots/slots.ts';
-import { standbyOf } from '../../auction/standby/info.ts';
-import { lateAfterMs } from '../../auction/standby/sets.ts';
+import { standbyInfoOf } from '../../auction/standby/info.ts';
+import { standbyLateAfterMs } from '../../auction/standby/sets.ts';
 import type { BackupInfo } from '../../base/contract/backups.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { VolumeInfo } from '../../base/contract/volume-info.ts';
@@ -16,10 +16,10 @@ import { whyBackupsPaused } from '../../model/objects/mesh-backup.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { sharedFoldersOf } from '../../model/services/shared-folders.ts';
-import { dataSince } from '../../model/volumes/home.ts';
+import { dataCreatedAt } from '../../model/volumes/home.ts';
 import { knownVolumeNames } from '../../model/volumes/known.ts';
 import {
-  isOfSource,
+  isVolumeOfSource,
   multiHostSourcesOf,
   volumeDrivers,
   volumeSources,
@@ -67,7 +67,7 @@ export function backupContents(state: State, plan: BackupPlan): Contents {
       if (only !== undefined && source !== only) continue;
       const why = exclude.includes(source) ? 'it is excluded' : whyNotBackedUp(service, source);
       const found = names
-        .filter((name) => isOfSource(source, name))
+        .filter((name) => isVolumeOfSource(source, name))
         .map((name) => volumeInfo(state, name))
         .filter(({ copies, lostOn }) => lostOn !== undefined || copies.some(({ isUsed }) => isUsed));
       if (why !== null || found.length === 0) leftOut.set(source, why ?? NO_DATA_YET_REASON);
@@ -105,11 +105,12 @@ const MAX_EVERY_MS = 120_000;
  */
 function standbyFor(state: State, { settings, members, isOfMesh }: BackupPlan, volume: string) {
   const hasCommands = members.some((one) => (one.settings.before ?? one.settings.after) !== undefined);
-  const standby = hasCommands || repositoryKind(settings.to) === 'folder' ? null : standbyOf(state, volume);
+  const standby =
+    hasCommands || repositoryKind(settings.to) === 'folder' ? null : standbyInfoOf(state, volume);
   const host = standby?.copies.find(({ stage }) => stage === 'current')?.hostId;
   if (!standby?.settings || host === undefined || standby.settings.everyMs > MAX_EVERY_MS) return null;
   if (isOfMesh && !isOperator(state, host)) return null;
-  return { set: standby.volumes.join(), host, waitMs: lateAfterMs(standby.settings.everyMs) };
+  return { set: standby.volumes.join(), host, waitMs: standbyLateAfterMs(standby.settings.everyMs) };
 }
 
 /** Splits a backup into its parts, or returns an error message if no complete backup can be made now. */
@@ -159,6 +160,6 @@ export function backedUpVolumeNames(state: State, plan: BackupPlan): string[] {
   const isOnWorker = ({ hostId }: VolumeInfo): boolean => hostId !== null && isWorker(state.table, hostId);
   if (plan.isOfMesh && volumes.some(isOnWorker)) return [];
   const existed = (name: string): boolean =>
-    (dataSince(state, name) ?? Number.POSITIVE_INFINITY) <= last.at + last.tookMs;
+    (dataCreatedAt(state, name) ?? Number.POSITIVE_INFINITY) <= last.at + last.tookMs;
   return volumes.map(({ name }) => name).filter(existed);
 }

@@ -16,7 +16,7 @@ import {
   meshBackupType,
 } from '../../model/objects/types/mesh-backup.ts';
 import { secretType } from '../../model/objects/types/secret.ts';
-import { createdVolumesType } from '../../model/objects/types/stack-volumes.ts';
+import { stackVolumesAndExpiryType } from '../../model/objects/types/stack-volumes.ts';
 import { backupPlanId, backupSettingsOf } from '../../model/services/backups.ts';
 import { clonedFrom } from '../../model/services/options/clone.ts';
 import { isOneOff, type Service } from '../../model/services/read.ts';
@@ -83,7 +83,7 @@ function plansOfLabels({ services }: State): BackupPlan[] {
 
 /** Names the previews and clones. */
 export function temporaryStacks(state: State): Set<string> {
-  const previews = loadObjects(state, createdVolumesType).flatMap(({ name, value }) =>
+  const previews = loadObjects(state, stackVolumesAndExpiryType).flatMap(({ name, value }) =>
     value?.expiry ? name : [],
   );
   const clones = [...state.services.values()].filter(({ spec }) => clonedFrom(spec) !== undefined);

@@ -12,7 +12,7 @@ import { hlcOfStamp, hlcWall } from '../../base/time.ts';
 import { integer, list, nullable, object, text } from '../../base/wire/shape.ts';
 import { isBeyondClockSkew } from '../../membership/verdict/past.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
-import { newestVersion } from '../../model/objects/files/versions.ts';
+import { newestFileVersion } from '../../model/objects/files/versions.ts';
 import { whyBackupsPaused } from '../../model/objects/mesh-backup.ts';
 import { type DutySubject, MAX_DUTY_ERROR_LENGTH, readDuty } from '../../rows/records/duty.ts';
 import { backupContents, NO_DATA_YET_REASON } from './contents.ts';
@@ -39,21 +39,21 @@ export type RepositoryTestRecord = ReturnType<typeof triedShape>;
  * `worked` lists the hosts on which the repository has ever worked. `tried` has the last test of each backup.
  */
 const shape = object({ worked: hostsShape, tried: list(triedShape) });
-export type RepositoryMemory = ReturnType<typeof shape>;
+export type RepoTestMemory = ReturnType<typeof shape>;
 
-export const REPOSITORY_MEMORY = { type: 'repository', shape };
+export const REPO_TEST_MEMORY = { type: 'repository', shape };
 
-export function repositorySubject({ settings }: BackupPlan): DutySubject {
+export function repoTestSubject({ settings }: BackupPlan): DutySubject {
   const address = normalizeRepository(settings.to);
   return { name: String(hash32(address)), id: address.slice(-300) };
 }
 
-const rememberedOf = (state: State, plan: BackupPlan): RepositoryMemory =>
-  readDuty(state.table, REPOSITORY_MEMORY, repositorySubject(plan))?.memory ?? { worked: [], tried: [] };
+const rememberedOf = (state: State, plan: BackupPlan): RepoTestMemory =>
+  readDuty(state.table, REPO_TEST_MEMORY, repoTestSubject(plan))?.memory ?? { worked: [], tried: [] };
 
 const secretVersions = ({ table }: State, { settings }: BackupPlan): string[] =>
   [settings.password, settings.credentials].flatMap((name) =>
-    name === undefined ? [] : (newestVersion(table, 'secret', name)?.id ?? []),
+    name === undefined ? [] : (newestFileVersion(table, 'secret', name)?.id ?? []),
   );
 
 /**
@@ -123,7 +123,7 @@ export function mayCreateRepository(state: State, plan: BackupPlan, hosts: reado
   if (plan.isOfMesh || memory?.last) return false;
   const { worked } = rememberedOf(state, plan);
   const proven = backupPlans(state).filter(
-    (other) => repositorySubject(other).id === repositorySubject(plan).id && backupMemory(state, other)?.last,
+    (other) => repoTestSubject(other).id === repoTestSubject(plan).id && backupMemory(state, other)?.last,
   );
   if (repositoryKind(plan.settings.to) !== 'folder') return worked.length === 0 && proven.length === 0;
   const known = [...worked, ...proven.flatMap((other) => repositoryTestHosts(state, other) ?? [])];

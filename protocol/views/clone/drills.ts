@@ -2,7 +2,7 @@
 
 import { DRILL_SOURCES, type DrillInfo, type DrillSettings } from '../../base/contract/clones.ts';
 import { tryOr } from '../../base/failures/try-or.ts';
-import { DRILL_LABEL } from '../../base/formats/labels.ts';
+import { DRILL_SETTINGS_LABEL } from '../../base/formats/labels.ts';
 import { hash32 } from '../../base/random.ts';
 import type { State } from '../../base/state.ts';
 import { isoText, type Millis } from '../../base/time.ts';
@@ -39,7 +39,7 @@ export const drillStackName = (mesh: string, stack: string): string =>
   `drill-${(hash32(`${mesh} ${stack}`) >>> 0).toString(16).padStart(8, '0')}`;
 
 function planOf({ stack, spec, updatedAt }: Service): DrillPlan[] {
-  const label = spec.Labels?.[DRILL_LABEL];
+  const label = spec.Labels?.[DRILL_SETTINGS_LABEL];
   if (label === undefined || stack === null) return [];
   return tryOr([], () => [
     { name: stack, id: 'stack', settings: drillSettingsShape(JSON.parse(label), ''), changedAt: updatedAt },

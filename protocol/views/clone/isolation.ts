@@ -8,7 +8,7 @@ import {
   BACKUP_LABEL,
   CREATE_OPTIONS_LABEL,
   DOMAINS_LABEL,
-  DRILL_LABEL,
+  DRILL_SETTINGS_LABEL,
   IPC_LABEL,
   NETWORK_MODE_LABEL,
   PID_MODE_LABEL,
@@ -66,14 +66,14 @@ const FOREIGN_LABELS = {
   [BACKUP_LABEL]: 'backups',
   [STANDBY_LABEL]: 'standby copies',
   [AUTO_UPDATE_LABEL]: 'automatic updates',
-  [DRILL_LABEL]: 'drills',
+  [DRILL_SETTINGS_LABEL]: 'drills',
 };
 
 /**
  * Lists how a service of the clone `stack` would break its isolation, each as the rest of a sentence about
  * it.
  */
-export function isolationBreaches(spec: ServiceSpec, stack: string): string[] {
+export function cloneIsolationBreaches(spec: ServiceSpec, stack: string): string[] {
   const isForeign = (name: string): boolean => !name.startsWith(`${stack}_`);
   const isShared = (mount: SpecMount): boolean =>
     mount.Type === 'bind'

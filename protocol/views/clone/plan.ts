@@ -1,7 +1,7 @@
 /** Plans a clone: its services, the source of each volume, and all refusals that the records allow. */
 
-import { succeededAt } from '../../auction/jobs/once.ts';
-import { affectsVolume } from '../../auction/standby/repeat-jobs.ts';
+import { runOnceSucceededAt } from '../../auction/jobs/once.ts';
+import { jobAffectsVolume } from '../../auction/standby/repeat-jobs.ts';
 import type { CloneOptions } from '../../base/contract/clones.ts';
 import type { Failure } from '../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
@@ -17,7 +17,7 @@ import { clonedFrom } from '../../model/services/options/clone.ts';
 import { containerJoins } from '../../model/services/options/joins.ts';
 import { rawMountsOf } from '../../model/services/options/mesh-socket.ts';
 import { isGlobal, isOneOff, replicasOf, type Service, shortName } from '../../model/services/read.ts';
-import { isOfSource } from '../../model/volumes/of-slot.ts';
+import { isVolumeOfSource } from '../../model/volumes/of-slot.ts';
 import { guestsOf } from '../../network/overlay/guests.ts';
 import { listVolumes } from '../queries/volumes.ts';
 import { whyNotIsolatable } from './isolation.ts';
@@ -64,7 +64,11 @@ function serviceFault(service: Service, { as, services }: Omit<CloneContext, 'st
 }
 
 /** Refuses a clone whose stack, services or networks exist. */
-export function refuseTakenName(state: State, as: string, specs: readonly ServiceSpec[]): Failure | null {
+export function refuseTakenCloneName(
+  state: State,
+  as: string,
+  specs: readonly ServiceSpec[],
+): Failure | null {
   const taken = (what: string, or = ''): Failure =>
     failure('NAME_TAKEN', `${what}: give the clone another name${or}`);
   const all = [...state.services.values()];
@@ -106,7 +110,7 @@ function refuseVolumes(state: State, stores: readonly CloneStorage[]): Failure |
   const names = listVolumes(state)
     .filter(
       ({ name, copies, services }) =>
-        copies.length + services.length > 0 && stores.some(({ as }) => isOfSource(as, name)),
+        copies.length + services.length > 0 && stores.some(({ as }) => isVolumeOfSource(as, name)),
     )
     .map(({ name }) => name);
   if (names.length === 0) return null;
@@ -138,9 +142,9 @@ function successesIn(state: State, { as, services, stores }: CloneContext, copie
   const volumes = stores.flatMap((store) => store.volumes.map(({ name }) => name));
   const successes: ClonePlan['succeededAt'] = {};
   for (const job of services) {
-    const endedAt = succeededAt(state, job);
+    const endedAt = runOnceSucceededAt(state, job);
     if (endedAt === undefined) continue;
-    const own = volumes.filter((volume) => affectsVolume(state, job, volume));
+    const own = volumes.filter((volume) => jobAffectsVolume(state, job, volume));
     const isCopied = copies.some(({ volume }) => own.length === 0 || own.includes(volume));
     if (isCopied) successes[nameInClone(as, job)] = endedAt;
   }
@@ -197,7 +201,7 @@ export function planClone(
   );
   return (
     (isDrillStack(as) ? refuseIdle(stores, data.copies) : null) ??
-    refuseTakenName(state, as, specs) ??
+    refuseTakenCloneName(state, as, specs) ??
     refuseVolumes(state, stores) ?? {
       specs,
       copies: data.copies,

@@ -5,7 +5,7 @@
 
 import { emptyCandidate } from '../../auction/candidates/candidates.ts';
 import { canRunGroup } from '../../auction/filters/feasible.ts';
-import { standbyOf } from '../../auction/standby/info.ts';
+import { standbyInfoOf } from '../../auction/standby/info.ts';
 import type { CloneDataSource } from '../../base/contract/clones.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
@@ -82,7 +82,7 @@ function savedPlaces(state: State, stores: readonly CloneStorage[], preferred: C
   const used = new Set(stores.flatMap(({ volumes }) => volumes.map(({ name }) => name)));
   return (volume: string): Place | string => {
     // The volumes of tasks that live together must come from one source, or they would be on different hosts.
-    const standby = standbyOf(state, volume);
+    const standby = standbyInfoOf(state, volume);
     const group = standby?.volumes.includes(volume)
       ? standby.volumes.filter((name) => used.has(name))
       : [volume];

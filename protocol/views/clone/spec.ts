@@ -7,8 +7,8 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { dependsOnText } from '../../base/formats/depends-on.ts';
 import { cleanPath } from '../../base/formats/folder.ts';
 import {
-  BUILT_ID_LABEL,
-  CLONE_LABEL,
+  BUILT_IMAGE_ID_LABEL,
+  CLONE_OF_LABEL,
   CREATE_OPTIONS_LABEL,
   DEPENDS_ON_LABEL,
   INTERNAL_NETWORK_OPTION,
@@ -39,7 +39,13 @@ export interface CloneContext {
 }
 
 const OF_SERVICES = [IMAGE_LABEL, PULL_POLICY_LABEL, RUN_POLICY_LABEL];
-const OF_CONTAINERS = [NETWORK_MODE_LABEL, IPC_LABEL, SHM_SIZE_LABEL, CREATE_OPTIONS_LABEL, BUILT_ID_LABEL];
+const OF_CONTAINERS = [
+  NETWORK_MODE_LABEL,
+  IPC_LABEL,
+  SHM_SIZE_LABEL,
+  CREATE_OPTIONS_LABEL,
+  BUILT_IMAGE_ID_LABEL,
+];
 
 const picked = (labels: Record<string, string> = {}, keys: readonly string[]): Record<string, string> =>
   Object.fromEntries(Object.entries(labels).filter(([key]) => keys.includes(key)));
@@ -130,7 +136,7 @@ export function cloneSpec(cloning: CloneContext, service: Service): ServiceSpec 
           ...picked(container.Labels, OF_CONTAINERS),
           ...httpCheckLabels(service.spec),
           ...(joins.length > 0 && { [JOINED_SERVICES_LABEL]: joins.join(' ') }),
-          [CLONE_LABEL]: cloning.stack,
+          [CLONE_OF_LABEL]: cloning.stack,
         },
         ...(Mounts.length > 0 && { Mounts }),
       },

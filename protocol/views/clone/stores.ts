@@ -10,7 +10,7 @@ import { slotIndex } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isGlobal, replicasOf, type Service, shortName } from '../../model/services/read.ts';
 import { sharedFoldersOf } from '../../model/services/shared-folders.ts';
-import { inheritedVolumes, isScratchPath } from '../../model/volumes/anonymous.ts';
+import { inheritedAnonymousVolumes, isScratchPath } from '../../model/volumes/anonymous.ts';
 import {
   decideSharing,
   multiHostSourcesOf,
@@ -84,7 +84,7 @@ function namedStore(state: State, source: string, as: string, users: Service[]):
 
 function anonymousStores(state: State, service: Service, nameOf: (source: string) => string): CloneStorage[] {
   const all = slotsWhenStarted(state, service)
-    .flatMap((slot) => inheritedVolumes(state, slot))
+    .flatMap((slot) => inheritedAnonymousVolumes(state, slot))
     .filter(({ path }) => !isScratchPath(path));
   return [...Map.groupBy(all, ({ path }) => path)].map(([path, found]) => {
     const as = nameOf(`${shortName(service)}${path}`);

@@ -11,19 +11,19 @@ import { type EventDraft, emitEvent } from '../../membership/verdict/mesh-event.
 import { hostName } from '../../membership/verdict/view.ts';
 import { readFileContent } from '../../model/objects/files/content.ts';
 import { fileDetailsOf } from '../../model/objects/files/details.ts';
-import { newestVersion, readFileVersion } from '../../model/objects/files/versions.ts';
+import { newestFileVersion, readFileVersion } from '../../model/objects/files/versions.ts';
 import { objectHeader } from '../../model/objects/headers.ts';
 import { objectsNamed, openObject } from '../../model/objects/store.ts';
 import { accessRuleType } from '../../model/objects/types/access.ts';
 import { networkType } from '../../model/objects/types/network.ts';
 import { isHistoryGroup } from '../../model/services/history.ts';
-import { ORIGINS_GROUP } from '../../model/services/origins.ts';
+import { FILE_ORIGINS_GROUP } from '../../model/services/origins.ts';
 import { PLATFORMS_GROUP } from '../../model/services/platforms.ts';
 import { SERVICE_GROUPS } from '../../model/services/read.ts';
 import {
   fieldGroupRow,
   fieldGroupRowBy,
-  isRepeatedRow,
+  isNoOpRow,
   isServiceOrObjectRow,
 } from '../../model/services/rows.ts';
 import { RUN_NOW_GROUP } from '../../model/services/schedule.ts';
@@ -58,7 +58,8 @@ function lossOf(state: State, row: Row): EventDraft | undefined {
     isHistoryGroup(group)
   )
     return undefined;
-  if (group === RUN_NOW_GROUP || group === ORIGINS_GROUP || isRepeatedRow(state.table, row)) return undefined;
+  if (group === RUN_NOW_GROUP || group === FILE_ORIGINS_GROUP || isNoOpRow(state.table, row))
+    return undefined;
   if (group === FILE_GROUPS.about || group === FILE_GROUPS.details) return fileLoss(state, row);
   if (group === NETWORK_GROUP) return networkLoss(state, row);
   if (group === OBJECT_GROUP) return ruleLoss(state, row);
@@ -85,7 +86,7 @@ function fileLoss(state: State, row: Row): EventDraft | undefined {
   const version = readFileVersion(table, row.id);
   if (version?.kind !== 'config' && version?.kind !== 'secret') return undefined;
   const { kind, name } = version;
-  const newest = newestVersion(table, kind, name)?.id ?? row.id;
+  const newest = newestFileVersion(table, kind, name)?.id ?? row.id;
   const isContent = row.group === FILE_GROUPS.about;
   const isLost =
     newest === row.id

@@ -3,27 +3,27 @@
  * rows, so each reports them with the same id and stamp.
  */
 
-import { ROLE_LABEL } from '../../base/formats/labels.ts';
+import { NODE_ROLE_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { formatStamp, type Hlc, hlcFromWall, hlcWall } from '../../base/time.ts';
-import { demotionAdvice } from '../../membership/verdict/demoted.ts';
+import { revokeDemotedAdvice } from '../../membership/verdict/demoted.ts';
 import { emitEvent } from '../../membership/verdict/mesh-event.ts';
 import { objectHeader } from '../../model/objects/headers.ts';
 import { openObject } from '../../model/objects/store.ts';
-import { type InviteRecord, inviteListType, removedInviteType } from '../../model/objects/types/invite.ts';
-import { autoReleaseOf } from '../../model/services/auto-release.ts';
+import { type InviteRecord, inviteListType, revokedInviteType } from '../../model/objects/types/invite.ts';
+import { lastAutoUpdateOf } from '../../model/services/auto-release.ts';
 import { describeContainerChanges, specKeyInWords } from '../../model/services/changes.ts';
-import { isHistoryGroup, PREVIOUS_GROUP, readSetup } from '../../model/services/history.ts';
-import { KEPT_DEFAULTS_GROUP } from '../../model/services/kept-defaults.ts';
+import { isHistoryGroup, PREVIOUS_SETUP_GROUP, readSetup } from '../../model/services/history.ts';
+import { LEGACY_DEFAULTS_GROUP } from '../../model/services/kept-defaults.ts';
 import { callerOfRelease, NEXT_RELEASE_GROUP } from '../../model/services/next-release.ts';
-import { ORIGINS_GROUP } from '../../model/services/origins.ts';
+import { FILE_ORIGINS_GROUP } from '../../model/services/origins.ts';
 import { PLATFORMS_GROUP } from '../../model/services/platforms.ts';
 import { readService, SERVICE_GROUPS, STOPPED_GROUP, storedServiceName } from '../../model/services/read.ts';
-import { fieldGroupRowBy, isRepeatedRow, isServiceOrObjectRow } from '../../model/services/rows.ts';
+import { fieldGroupRowBy, isNoOpRow, isServiceOrObjectRow } from '../../model/services/rows.ts';
 import { RUN_NOW_GROUP } from '../../model/services/schedule.ts';
 import { RENEW_ANONYMOUS_GROUP } from '../../model/volumes/anonymous.ts';
-import { SHARERS_GROUP } from '../../model/volumes/sharers.ts';
+import { VOLUME_SHARERS_GROUP } from '../../model/volumes/sharers.ts';
 import { FORMER_WRITERS_GROUP } from '../../model/volumes/writers.ts';
 import { isLabelGroup, labelGroup } from '../../rows/records/label.ts';
 import { certificateChain, isWorker } from '../../rows/records/member.ts';
@@ -47,10 +47,10 @@ const UNTOLD = new Set([
   SERVICE_GROUPS.downtime,
   RENEW_ANONYMOUS_GROUP,
   FORMER_WRITERS_GROUP,
-  SHARERS_GROUP,
-  KEPT_DEFAULTS_GROUP,
+  VOLUME_SHARERS_GROUP,
+  LEGACY_DEFAULTS_GROUP,
   NEXT_RELEASE_GROUP,
-  ORIGINS_GROUP,
+  FILE_ORIGINS_GROUP,
   PLATFORMS_GROUP,
 ]);
 
@@ -59,7 +59,7 @@ export function recordRowEvents(state: State, rows: Row[]): void {
   if (!rows.some(isTold)) return;
   tellServices(
     state,
-    rows.filter((row) => isServiceOrObjectRow(row) && !isRepeatedRow(state.table, row)),
+    rows.filter((row) => isServiceOrObjectRow(row) && !isNoOpRow(state.table, row)),
   );
   for (const row of rows) {
     if (row.kind === 'node') tellNode(state, row);
@@ -107,7 +107,7 @@ function tellChange(state: State, id: string, { id: serviceId, hlc, by, groups }
   const detail = changed.map(fieldGroupText).sort().join(', ');
   const words = new Set(changed.map((group) => changeText(state, serviceId, group, by, hlc)));
   const change = [...words].sort().join(', ');
-  const auto = autoReleaseOf(state.table, serviceId);
+  const auto = lastAutoUpdateOf(state.table, serviceId);
   const origin =
     auto?.stamp === hlc
       ? { cause: 'an automatic update', shared: { id, stamp: hlcFromWall(auto.at) } }
@@ -119,7 +119,7 @@ function tellChange(state: State, id: string, { id: serviceId, hlc, by, groups }
 function changeText({ table }: State, id: string, group: string, by: HostId, hlc: Hlc): string {
   if (isLabelGroup(group)) return fieldGroupText(group);
   if (group !== SERVICE_GROUPS.task) return GROUP_WORDS[group] ?? specKeyInWords(group);
-  const previous = fieldGroupRowBy(table, id, PREVIOUS_GROUP, by);
+  const previous = fieldGroupRowBy(table, id, PREVIOUS_SETUP_GROUP, by);
   // Every change also writes the former version, except a forced restart of all tasks, which makes no
   // version.
   if (previous?.row.hlc !== hlc) return 'all tasks replaced';
@@ -157,7 +157,7 @@ function tellNode(state: State, { id, hlc, origin, group }: Row): void {
   const value = entryOf(state.table, 'node', id, group, origin)?.body.value;
   // The label may arrive before the host's certificate, which says whether it is an operator.
   if (
-    group === labelGroup(ROLE_LABEL) &&
+    group === labelGroup(NODE_ROLE_LABEL) &&
     value === 'worker' &&
     certificateChain(state.table, id) &&
     !isWorker(state.table, id)
@@ -167,7 +167,7 @@ function tellNode(state: State, { id, hlc, origin, group }: Row): void {
       host: id,
       by: origin,
       shared,
-      cause: demotionAdvice(state, id),
+      cause: revokeDemotedAdvice(state, id),
     });
   if (group !== 'availability') return;
   const kind = value === 'drain' ? 'host.drained' : value === 'pause' ? 'host.paused' : 'host.activated';
@@ -197,7 +197,7 @@ function recordInviteEvents(state: State, row: Row): void {
   const header = objectHeader(state.table, row.id);
   if (header?.row !== row) return;
   const about = { host: null, by: row.origin, shared: { id: `invite/${row.id}/${row.hlc}`, stamp: row.hlc } };
-  if (header.type === removedInviteType.type)
+  if (header.type === revokedInviteType.type)
     emitEvent(state, { kind: 'invite.removed', detail: header.name, ...about });
   // A host writes its list only to add an invite.
   const made = header.type === inviteListType.type && openObject(state, inviteListType, header)?.at(-1);

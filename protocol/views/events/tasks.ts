@@ -5,9 +5,9 @@
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { claimStatus, isClaimLost, isDnsLastResort } from '../../auction/claims/status.ts';
 import { claimText } from '../../auction/claims/texts.ts';
-import { failedCheckIn } from '../../auction/claims/unhealthy.ts';
+import { failedHealthCheckIn } from '../../auction/claims/unhealthy.ts';
 import { moveOfferIn } from '../../auction/placement/moves.ts';
-import { taskFields } from '../../auction/slots/task-name.ts';
+import { taskEventFields } from '../../auction/slots/task-name.ts';
 import type { TaskReason } from '../../base/reasons/reason.ts';
 import { claimId, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
@@ -15,12 +15,18 @@ import { type EventDraft, emitEvent } from '../../membership/verdict/mesh-event.
 import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import { hostName, hostState, isDrained } from '../../membership/verdict/view.ts';
 import { hasVolumes } from '../../model/volumes/of-slot.ts';
-import { type ClaimBody, hasWon, highestTermRun, isHealthy, isReleased } from '../../rows/records/claim.ts';
+import {
+  type ClaimBody,
+  hasWon,
+  highestStartedTerm,
+  isHealthy,
+  isReleased,
+} from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 
 export function recordClaimEvents(state: State, before: ClaimBody | undefined, entry: ClaimEntry): void {
   const { body } = entry;
-  const about = taskFields(state, entry.row.id);
+  const about = taskEventFields(state, entry.row.id);
   const ran = before !== undefined && hasWon(before);
   // Only the record of a finished job has moved to this host.
   if (body.ranOn !== undefined) return;
@@ -46,7 +52,7 @@ export function recordClaimEvents(state: State, before: ClaimBody | undefined, e
   if (isBegun) emitEvent(state, { kind: 'task.started', ...about, cause });
   if (isHealthy(body) && (isBegun || !isHealthy(before) || before.finished))
     emitEvent(state, { kind: 'task.healthy', ...about });
-  if (failedCheckIn(body) && !(before && failedCheckIn(before)))
+  if (failedHealthCheckIn(body) && !(before && failedHealthCheckIn(before)))
     emitEvent(state, { kind: 'task.unhealthy', ...about, cause: claimText(state, body) });
 }
 
@@ -119,9 +125,9 @@ function lastHolder(
 ): ClaimEntry | undefined {
   const [last] = others
     .filter(({ row, body }) => row.group === own.row.group && !isGivenUpAs(body, NEVER_HELD))
-    .sort((a, b) => highestTermRun(b.body) - highestTermRun(a.body));
+    .sort((a, b) => highestStartedTerm(b.body) - highestStartedTerm(a.body));
   if (!last || isGivenUpAs(last.body, ENDED)) return undefined;
-  return before && highestTermRun(before) > highestTermRun(last.body) ? undefined : last;
+  return before && highestStartedTerm(before) > highestStartedTerm(last.body) ? undefined : last;
 }
 
 const isGivenUpAs = ({ run, reason }: ClaimBody, kinds: Set<TaskReason['kind']>): boolean =>

@@ -6,12 +6,12 @@ import { PROBLEM_KINDS } from '../../base/formats/problem-kinds.ts';
 import type { State } from '../../base/state.ts';
 import { hostState, presentHosts } from '../../membership/verdict/view.ts';
 import { routesOf } from '../../model/services/routes.ts';
-import { volumeUsers } from '../../model/volumes/of-slot.ts';
+import { servicesUsingVolume } from '../../model/volumes/of-slot.ts';
 import { backupPlans } from '../backups/plans.ts';
 import { listAddressHealth } from '../problems/address-health.ts';
 import { listProblems } from '../problems/index.ts';
 import { type ServiceReport, serviceReport, unopenedPorts } from '../queries/services.ts';
-import { releaseDifferences } from '../release/differences.ts';
+import { responseChangeFindings } from '../release/differences.ts';
 import { releaseOutcomeOf } from '../release/outcome.ts';
 import { listRisks } from '../risks/index.ts';
 
@@ -28,7 +28,7 @@ export function overallStatus(state: State, stack?: string): StatusInfo {
   const hosts = presentHosts(state);
   const stopped = reports.flatMap(({ info }) => (info.stopped ? info.name : [])).sort();
   const differences = reports.flatMap(({ service, info }) =>
-    info.trialEndsAt ? releaseDifferences(state, service) : [],
+    info.trialEndsAt ? responseChangeFindings(state, service) : [],
   );
   const kept = reports.flatMap(({ info }) => (info.kept ? { service: info.name, parts: info.kept } : []));
   const sum = (key: 'running' | 'desired'): number => reports.reduce((all, { info }) => all + info[key], 0);
@@ -83,7 +83,7 @@ function concerning(state: State, stack: string, reports: ServiceReport[]): (pro
       case 'backup':
         return backupPlans(state).some((plan) => plan.name === name && plan.stack === stack);
       case 'volume':
-        return volumeUsers(state, name).some((service) => service.stack === stack);
+        return servicesUsingVolume(state, name).some((service) => service.stack === stack);
       case 'stack':
       case 'drill':
         return name === stack;

@@ -4,10 +4,10 @@ import { isAnyJob } from '../../auction/jobs/former-runs.ts';
 import { isStateful } from '../../auction/slots/rollout-rows.ts';
 import type { SlotView } from '../../auction/slots/slots.ts';
 import { exitsOnPurpose, stackMates, withDependencies } from '../../auction/start-order/dependency-down.ts';
-import { viewsOf } from '../../auction/updates/watch.ts';
+import { slotViewsOf } from '../../auction/updates/watch.ts';
 import type { Problem } from '../../base/contract/problems.ts';
 import type { PortConfig } from '../../base/contract/spec.ts';
-import type { AddressHealth } from '../../base/contract/status.ts';
+import type { DomainOrPortHealth } from '../../base/contract/status.ts';
 import { problemSubjectId } from '../../base/formats/problem-kinds.ts';
 import { routeKey } from '../../base/formats/route.ts';
 import { MAX_LISTEN_PORTS } from '../../base/reasons/reason.ts';
@@ -19,15 +19,20 @@ import { isOneOff, type Service } from '../../model/services/read.ts';
 import { certificateOf } from '../../network/domains/documents.ts';
 import { entrancesDownFault } from '../../network/domains/entrances.ts';
 import { type Domain, domainsOf, type ServiceRoute } from '../../network/domains/routes.ts';
-import { isSwitchedOff, servedPorts, servedReleases, servingClaims } from '../../network/domains/served.ts';
-import { domainVisitFault } from '../../network/domains/visits.ts';
+import {
+  isStoppedOrScaledToZero,
+  servedPorts,
+  servedReleases,
+  servingClaims,
+} from '../../network/domains/served.ts';
+import { domainUnreachableFault } from '../../network/domains/visits.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
-import { closedPorts } from '../queries/closed-ports.ts';
-import { domainRejectionMessage, probeResults } from '../queries/probed.ts';
+import { unlistenedRoutePorts } from '../queries/closed-ports.ts';
+import { domainRejectionMessage, frontPageProbeResults } from '../queries/probed.ts';
 import { unopenedPorts } from '../queries/services.ts';
 import { domainAlarms } from './requests-fail.ts';
 
-type Verdict = Pick<AddressHealth, 'health' | 'reason'>;
+type Verdict = Pick<DomainOrPortHealth, 'health' | 'reason'>;
 
 const SERVING: Verdict = { health: 'serving', reason: null };
 const STOPPED: Verdict = { health: 'stopped', reason: null };
@@ -40,12 +45,12 @@ const runsAlways = (state: State, service: Service): boolean =>
 
 /** Returns null if the service has a healthy task, or needs none. */
 function whyMissing(state: State, service: Service): string | null {
-  if (isSwitchedOff(service)) return `${service.name} is stopped`;
+  if (isStoppedOrScaledToZero(service)) return `${service.name} is stopped`;
   const serving = servingClaims(state, service).filter(({ body }) => !body.finished);
   if (serving.some(({ row }) => hostState(state, row.origin) === 'alive')) return null;
   if (serving.length > 0) return `${service.name} runs only on hosts that are not responding`;
   const lacksTask = (view: SlotView): boolean => !exitsOnPurpose(view) || Boolean(view.holder?.body.exitCode);
-  return viewsOf(state, service).some(lacksTask) ? `${service.name} has no healthy task` : null;
+  return slotViewsOf(state, service).some(lacksTask) ? `${service.name} has no healthy task` : null;
 }
 
 /**
@@ -57,7 +62,7 @@ function neededServices(state: State, service: Service): Service[] {
   const declared = withDependencies(service, stack);
   function mayBeNeeded(one: Service): boolean {
     if (declared.has(one)) return true;
-    if (isSwitchedOff(one)) return isStateful(state, one) && one.dependsOn.length === 0;
+    if (isStoppedOrScaledToZero(one)) return isStateful(state, one) && one.dependsOn.length === 0;
     return !withDependencies(one, stack).has(service);
   }
   return stack.filter((one) => runsAlways(state, one) && mayBeNeeded(one));
@@ -65,10 +70,12 @@ function neededServices(state: State, service: Service): Service[] {
 
 /** Returns the verdict for those addresses of a service at which a task accepts connections. */
 function judgeService(state: State, service: Service): Verdict {
-  if (isSwitchedOff(service)) return STOPPED;
+  if (isStoppedOrScaledToZero(service)) return STOPPED;
   const [missing] = neededServices(state, service).flatMap((one) => whyMissing(state, one) ?? []);
   if (missing) return atRisk(missing);
-  const hasErrorPage = probeResults(state, service).some(({ answer }) => answer.flaw === 'server-error');
+  const hasErrorPage = frontPageProbeResults(state, service).some(
+    ({ answer }) => answer.flaw === 'server-error',
+  );
   return hasErrorPage ? atRisk(`the front page of ${service.name} answers with an error`) : SERVING;
 }
 
@@ -99,7 +106,9 @@ function judgeRoute(state: State, domain: Domain, route: ServiceRoute, ofService
   if (ofService === STOPPED) return STOPPED;
   const { name, isPlain, service, isServed } = route;
   const listening = tasksInService(state, service).filter(({ isNotListening }) => !isNotListening);
-  const closed = closedPorts(state, service).filter((one) => routeKey(one.route) === routeKey(route));
+  const closed = unlistenedRoutePorts(state, service).filter(
+    (one) => routeKey(one.route) === routeKey(route),
+  );
   if (!isServed || listening.length <= closed.length) return unreached(service);
   const proxies = liveHosts(state).filter((host) => hasProxy(state, host));
   if (proxies.length === 0 || entrancesDownFault(state)) return down('no live host takes visitors');
@@ -107,7 +116,7 @@ function judgeRoute(state: State, domain: Domain, route: ServiceRoute, ofService
   const hasExcusedFailures = proxies.some((host) => hostBody(state, host)?.excusedDomains?.includes(name));
   if (domainAlarms(state, domain).length > 0 || (ofService.reason && hasExcusedFailures))
     return failing(`most requests get an error${ofService.reason ? `, and ${ofService.reason}` : ''}`);
-  if (domainRejectionMessage(state, domain) ?? domainVisitFault(state, name))
+  if (domainRejectionMessage(state, domain) ?? domainUnreachableFault(state, name))
     return failing('a test request has failed');
   if (ofService.reason) return ofService;
 
@@ -119,7 +128,10 @@ function judgeRoute(state: State, domain: Domain, route: ServiceRoute, ofService
 /**
  * Lists the domains, and then the ports. Redirects, the console and ports that Docker chooses are left out.
  */
-export function listAddressHealth(state: State, services = [...state.services.values()]): AddressHealth[] {
+export function listAddressHealth(
+  state: State,
+  services = [...state.services.values()],
+): DomainOrPortHealth[] {
   const wanted = new Set(services);
   const verdicts = new Map<Service, Verdict>();
   // A service may publish a range of hundreds of ports.
@@ -133,7 +145,7 @@ export function listAddressHealth(state: State, services = [...state.services.va
     domain.routes
       .filter(({ redirect, service }) => redirect === null && wanted.has(service))
       .toReversed()
-      .map((route): AddressHealth => {
+      .map((route): DomainOrPortHealth => {
         const verdict = judgeRoute(state, domain, route, judgeOnce(route.service));
         return { type: 'domain', name: domain.name + route.path, ...ownedBy(route.service), ...verdict };
       }),
@@ -142,7 +154,7 @@ export function listAddressHealth(state: State, services = [...state.services.va
   const ports = servers.flatMap((service) =>
     servedPorts(servedReleases(state, service))
       .filter(({ PublishedPort }) => PublishedPort)
-      .map((port): AddressHealth => {
+      .map((port): DomainOrPortHealth => {
         const verdict = judgePort(state, service, port, judgeOnce(service));
         return { type: 'port', name: portKey(port), ...ownedBy(service), ...verdict };
       }),
@@ -152,7 +164,7 @@ export function listAddressHealth(state: State, services = [...state.services.va
 }
 
 /** Gives each problem of a service the domains and ports of its stack. */
-export function withStackAddresses(state: State, problems: Problem[]): Problem[] {
+export function withStackDomainsAndPorts(state: State, problems: Problem[]): Problem[] {
   const stacks = problems.map((problem) => {
     const service = problem.subject.type === 'service' && state.services.get(problemSubjectId(problem));
     return service ? stackMates(state, service) : [];

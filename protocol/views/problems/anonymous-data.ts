@@ -2,11 +2,11 @@
 
 import { volumesWantingStandby } from '../../auction/standby/sets.ts';
 import type { State } from '../../base/state.ts';
-import { manualFix } from '../../base/words/fixes.ts';
+import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
 import { hostArgForCopy } from '../../model/volumes/advice.ts';
-import { hasFiles, inheritedVolumes, isAnonymousGivenUp } from '../../model/volumes/anonymous.ts';
+import { hasFiles, inheritedAnonymousVolumes, isAnonymousGivenUp } from '../../model/volumes/anonymous.ts';
 import { volumeSources } from '../../model/volumes/of-slot.ts';
 import { isLostHost } from '../../model/volumes/standbys.ts';
 import { backupContents } from '../backups/contents.ts';
@@ -15,13 +15,13 @@ import type { ServiceReport } from '../queries/services.ts';
 import { type ProblemCheck, shoalCommand } from './finding.ts';
 
 const anonymousIn = (state: State, { slots }: Service) =>
-  state.table.unnamedBySlot.size === 0 ? [] : slots.flatMap((slot) => inheritedVolumes(state, slot));
+  state.table.unnamedBySlot.size === 0 ? [] : slots.flatMap((slot) => inheritedAnonymousVolumes(state, slot));
 
 /**
  * A task has started with an empty anonymous volume, since its data is on a lost host. The problem lasts
  * until that host is back, or an operator gives its volume up.
  */
-export const beganEmptyProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
+export const anonymousVolumeLostProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
   const all = anonymousIn(state, service);
   const lost = all.find(
     (one) =>
@@ -45,7 +45,7 @@ export const beganEmptyProblem: ProblemCheck<ServiceReport> = (state, { service 
     cause: `its files are in an anonymous volume on ${hostName(state, lost.host)}, which is lost`,
     done: 'shoal keeps that volume. With a named volume, the task would wait for its data instead',
     fixes: [
-      manualFix(`bring ${hostName(state, lost.host)} back`),
+      fixWithoutCommand(`bring ${hostName(state, lost.host)} back`),
       { command: forget, does: 'gives that volume up', loses: `the earlier files of ${lost.path}` },
     ],
     command: shoalCommand('volume', 'ls'),
@@ -63,7 +63,7 @@ function savedVolume(state: State, service: Service): string | undefined {
   );
 }
 
-export const anonymousDataProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
+export const unsavedAnonymousDataProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
   const found = anonymousIn(state, service).find((one) => hasFiles(one) && !isLostHost(state, one.host));
   const saved = found && savedVolume(state, service);
   if (!found || saved === undefined) return null;

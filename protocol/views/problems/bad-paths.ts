@@ -6,7 +6,7 @@
 import type { HostId, SocketAddress } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
-import { manualFix } from '../../base/words/fixes.ts';
+import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import { publicIpOf, reachabilityBetween } from '../../membership/verdict/reachability.ts';
 import { hostAddressOf, hostBody, hostName, hostState, liveHosts } from '../../membership/verdict/view.ts';
 import { blockOfHost } from '../../model/leases.ts';
@@ -27,7 +27,7 @@ export function noHeartbeatsCheck(state: State): ProblemCheck<HostId> {
       text: `${hostName(state, host)} is not responding to ${reporterNames(state, reports)}`,
       cause: 'other hosts still reach it, so a firewall or a broken route probably blocks that path',
       done: 'its tasks keep running, and other hosts pass changes on',
-      fixes: [manualFix('repair the network between the hosts')],
+      fixes: [fixWithoutCommand('repair the network between the hosts')],
       command: shoalCommand('doctor', '--network'),
     };
   };

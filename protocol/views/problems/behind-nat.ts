@@ -1,12 +1,12 @@
 /** A host is behind NAT, and its site does not make up for that (rules V35, T14). */
 
-import { SITE_LABEL } from '../../base/formats/labels.ts';
+import { HOST_SITE_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import { shortList } from '../../base/text/few-of.ts';
 import { shellQuote } from '../../base/text/shell-word.ts';
-import { manualFix } from '../../base/words/fixes.ts';
+import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import {
-  hostsOutOfReach,
+  hostsCutOffByNat,
   ONE_NAT_SITE_MESSAGE,
   suggestedNatSite,
   unreachableHostAdvice,
@@ -15,7 +15,7 @@ import { siteOf } from '../../membership/verdict/sites.ts';
 import { hostArgument, hostBody, hostName, hostState, sortedNames } from '../../membership/verdict/view.ts';
 import { type ProblemCheck, shoalCommand } from './finding.ts';
 
-export const noCallBackProblem: ProblemCheck<HostId> = (state, host) => {
+export const noInboundConnectProblem: ProblemCheck<HostId> = (state, host) => {
   if (!hostBody(state, host)?.noCallBack || hostState(state, host) !== 'alive') return null;
   return {
     kind: 'behind-nat',
@@ -23,7 +23,7 @@ export const noCallBackProblem: ProblemCheck<HostId> = (state, host) => {
     text: `other hosts cannot connect to ${hostName(state, host)}`,
     cause: null,
     done: null,
-    fixes: [manualFix(unreachableHostAdvice(state, host))],
+    fixes: [fixWithoutCommand(unreachableHostAdvice(state, host))],
     command: shoalCommand('doctor', '--network'),
   };
 };
@@ -33,7 +33,7 @@ export const noCallBackProblem: ProblemCheck<HostId> = (state, host) => {
  * same site.
  */
 export const secondNatSiteProblem: ProblemCheck<HostId> = (state, host) => {
-  const others = hostsOutOfReach(state, host);
+  const others = hostsCutOffByNat(state, host);
   if (others.length === 0) return null;
   const site = suggestedNatSite(state);
   if (site === shellQuote(siteOf(state, host))) return null;
@@ -45,7 +45,7 @@ export const secondNatSiteProblem: ProblemCheck<HostId> = (state, host) => {
     done: null,
     fixes: [
       {
-        command: `shoal host label ${hostArgument(state, host)} ${SITE_LABEL}=${site}`,
+        command: `shoal host label ${hostArgument(state, host)} ${HOST_SITE_LABEL}=${site}`,
         does: 'puts them at one site, which is right if they are on one network',
         loses: null,
       },

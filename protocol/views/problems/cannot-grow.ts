@@ -10,7 +10,7 @@ import type { ServiceReport } from '../queries/services.ts';
 import { type ProblemCheck, shoalCommand } from './finding.ts';
 import { MESH_SUBJECT } from './targets.ts';
 
-export const MAX_UNMET_DEMANDS = 50;
+export const MAX_UNMET_SCALE_UPS = 50;
 export const MAX_UNMET_TEXT_LENGTH = 400;
 
 /** `service`: its id; `why`: what the hosts lack, or null if the service is at its `max` */
@@ -20,26 +20,26 @@ const unmet = object({
   max: integer(),
   why: nullable(text(MAX_UNMET_TEXT_LENGTH)),
 });
-export type UnmetDemand = ReturnType<typeof unmet>;
+export type UnmetScaleUp = ReturnType<typeof unmet>;
 
-export const AUTOSCALE_MEMORY: DutyMemorySpec<UnmetDemand[]> = {
+export const AUTOSCALE_MEMORY: DutyMemorySpec<UnmetScaleUp[]> = {
   type: 'autoscale',
-  shape: list(unmet, MAX_UNMET_DEMANDS),
+  shape: list(unmet, MAX_UNMET_SCALE_UPS),
 };
 
 /** An entry applies only while the service has the count and the maximum that it was recorded for. */
-export const findUnmetDemand = (
-  all: readonly UnmetDemand[],
+export const findUnmetScaleUp = (
+  all: readonly UnmetScaleUp[],
   { id, autoscale }: Service,
-): UnmetDemand | undefined =>
+): UnmetScaleUp | undefined =>
   all.find(
     ({ service, count, max }) => service === id && count === autoscale?.count && max === autoscale.max,
   );
 
-export const cannotGrowProblem: ProblemCheck<ServiceReport> = ({ table }, { service }) => {
+export const cannotScaleUpProblem: ProblemCheck<ServiceReport> = ({ table }, { service }) => {
   const found =
     service.autoscale &&
-    findUnmetDemand(readDuty(table, AUTOSCALE_MEMORY, MESH_SUBJECT)?.memory ?? [], service);
+    findUnmetScaleUp(readDuty(table, AUTOSCALE_MEMORY, MESH_SUBJECT)?.memory ?? [], service);
   if (!found) return null;
   const replicas = found.count === 1 ? 'its replica is' : `its ${found.count} replicas are`;
   return {

@@ -4,7 +4,7 @@
  */
 
 import { pinningDatabase } from '../../auction/candidates/anonymous-home.ts';
-import { slotWaitsFor } from '../../auction/slots/dependencies.ts';
+import { awaitedDependencyOfSlot } from '../../auction/slots/dependencies.ts';
 import { servingClaim } from '../../auction/slots/slots.ts';
 import { unmetDependency } from '../../auction/start-order/awaited.ts';
 import type { Problem } from '../../base/contract/problems.ts';
@@ -89,7 +89,7 @@ function causesForService(look: Look, problem: Problem, report: ServiceReport): 
   if (causalRoleOf(problem) !== 'effect')
     return [...update, ...dependenciesDown(look, report), ...ofTopics(look, service.id, 'tasks')];
   if (problem.kind === 'waits-for-data') return lostHosts(look, report);
-  const awaited = slotsDown(look, report).map((slot) => slotWaitsFor(look.state, service, slot));
+  const awaited = slotsDown(look, report).map((slot) => awaitedDependencyOfSlot(look.state, service, slot));
   const hasStarted = report.tasks.some(({ containerId, restarts }) => containerId || restarts);
   return [
     ...awaited.flatMap((one) => ofAwaited(look, one)),

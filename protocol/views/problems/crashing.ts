@@ -2,8 +2,8 @@
 
 import type { ServiceReport } from '../queries/services.ts';
 import { repeatedCrashes } from '../trial/crashes.ts';
-import { versionText } from '../trial/info.ts';
-import { alertEndText, type ProblemCheck, severityOf, shoalCommand } from './finding.ts';
+import { serviceVersionText } from '../trial/info.ts';
+import { type ProblemCheck, problemEndText, severityOf, shoalCommand } from './finding.ts';
 import { failingReleaseFixes } from './rollback-offer.ts';
 
 /** One rule finds both kinds. They differ only in how long the last container had run. */
@@ -12,8 +12,8 @@ const ofKind =
   (state, { service, info }) => {
     const crashes = repeatedCrashes(state, service);
     if (!crashes || crashes.isSlow !== (kind === 'slow-crashes')) return null;
-    const subject = crashes.isOfRelease ? `${versionText(state, service)} of ${info.name}` : info.name;
-    const retries = `shoal starts its tasks again each time; ${alertEndText(crashes.until)}`;
+    const subject = crashes.isOfRelease ? `${serviceVersionText(state, service)} of ${info.name}` : info.name;
+    const retries = `shoal starts its tasks again each time; ${problemEndText(crashes.until)}`;
     return {
       kind,
       severity: crashes.isSlow ? 'warning' : severityOf(info),

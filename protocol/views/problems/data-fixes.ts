@@ -5,12 +5,12 @@
 
 import { pinningDatabase } from '../../auction/candidates/anonymous-home.ts';
 import type { Fix } from '../../base/contract/problems.ts';
-import type { RecoveryOption } from '../../base/contract/volume-info.ts';
+import type { VolumeRecoveryOption } from '../../base/contract/volume-info.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
-import { fixText, manualFix } from '../../base/words/fixes.ts';
+import { fixText, fixWithoutCommand } from '../../base/words/fixes.ts';
 import { formatUtc, isRecoveryOffered } from '../../base/words/volume-info.ts';
 import { expectedShutdown } from '../../membership/verdict/shutdown.ts';
 import { hostArgument, hostName, isDrained, liveHosts } from '../../membership/verdict/view.ts';
@@ -30,10 +30,10 @@ import { lostHostName } from '../../model/volumes/lost.ts';
 import { hasLostHome, recoveriesOf } from '../../model/volumes/recoveries.ts';
 import {
   bestStandby,
-  isFailoverDue,
   isLostHost,
   lostWritesText,
   standbysOf,
+  willAutoFailOver,
 } from '../../model/volumes/standbys.ts';
 import { type NonEmptyFixes, shoalCommand } from './finding.ts';
 
@@ -53,11 +53,11 @@ export function bringHostBackFix(state: State, host: HostId, name = hostName(sta
     givenUp.length === 0
       ? 'and lose nothing'
       : `but its latest writes to ${shortList(givenUp, 3)} stay given up`;
-  return manualFix(`bring ${name} back or wait for it, ${effect}`);
+  return fixWithoutCommand(`bring ${name} back or wait for it, ${effect}`);
 }
 
 /** One command may bring back several volumes, so the oldest of them says what it loses. */
-function lossOf(state: State, volume: string, { kind, host, command }: RecoveryOption): string | null {
+function lossOf(state: State, volume: string, { kind, host, command }: VolumeRecoveryOption): string | null {
   const volumes = knownVolumeNames(state).filter((one) => one === volume || hasLostHome(state, one));
   const covered = volumes.flatMap((name) =>
     recoveriesOf(state, name).flatMap((one) => (one.command === command ? { ...one, name } : [])),
@@ -73,7 +73,7 @@ function lossOf(state: State, volume: string, { kind, host, command }: RecoveryO
   return lostWritesText(state, volume, lostMs) + later;
 }
 
-function recoveryFix(state: State, volume: string, recovery: RecoveryOption): Fix {
+function recoveryFix(state: State, volume: string, recovery: VolumeRecoveryOption): Fix {
   const { kind, until, isRejected, command, request } = recovery;
   const host = hostName(state, recovery.host ?? '');
   const does = {
@@ -100,7 +100,7 @@ function standbyNotes(state: State, volume: string): string[] {
   const best = bestStandby(state, volume);
   if (!best) return [];
   const { host, waits, fault } = best;
-  if (isFailoverDue(best))
+  if (willAutoFailOver(best))
     return [`shoal will fail over to ${hostName(state, host)} by itself, but ${waits}`];
   const auto = waits === null ? [] : [`the automatic failover is waiting, since ${waits}`];
   return fault && fault !== waits
@@ -118,7 +118,9 @@ function emptyFix(state: State, volume: string, lost?: HostId): Fix {
 function ownBackupFix(state: State, volume: string): Fix {
   const each = isOnEachHost(state, volume) ? ' on each host that had data' : '';
   const help = shoalCommand('help', 'volume', 'restore');
-  return manualFix(`if you have your own backup of ${volume}, restore it${each}: \`${help}\` explains how`);
+  return fixWithoutCommand(
+    `if you have your own backup of ${volume}, restore it${each}: \`${help}\` explains how`,
+  );
 }
 
 /**
@@ -128,7 +130,7 @@ function homeFix(state: State, volume: string, home: HostId): Fix | null {
   if (isHostGone(state, home)) return rejoinedHostFix(state, volume, home);
   if (!liveHosts(state).includes(home)) return bringHostBackFix(state, home);
   if (!isDrained(state, home))
-    return manualFix(`bring the files of ${volume} back on ${hostName(state, home)}`);
+    return fixWithoutCommand(`bring the files of ${volume} back on ${hostName(state, home)}`);
   return {
     command: `shoal host activate ${hostArgument(state, home)}`,
     does: `lets ${hostName(state, home)} run tasks again`,
@@ -147,11 +149,11 @@ function uselessText(state: State, home: HostId): string {
 }
 
 /** For a database in an anonymous volume, which has no other copy. */
-export function anonymousAdvice(state: State, volume: string, home: HostId): Advice {
+export function anonymousDatabaseAdvice(state: State, volume: string, home: HostId): Advice {
   const back = homeFix(state, volume, home);
   const empty = isLostHost(state, home) && !back?.command ? [emptyFix(state, volume, home)] : [];
   if (back) return { fixes: [back, ...empty], notes: [] };
-  const again = manualFix(`let ${hostName(state, home)} join again with its disk`);
+  const again = fixWithoutCommand(`let ${hostName(state, home)} join again with its disk`);
   return { fixes: [again, ...empty], notes: [uselessText(state, home)] };
 }
 
@@ -180,7 +182,7 @@ export function recoveryAdvice(state: State, volume: string): Advice {
   // While the host or another copy may return, give no ready-to-paste command that discards the data.
   const isFinal = !back && dated.length === 0;
   if (offered.length === 0 && !back?.command)
-    others.push(isFinal ? empty : manualFix(`if the data is gone for good, ${fixText(empty)}`));
+    others.push(isFinal ? empty : fixWithoutCommand(`if the data is gone for good, ${fixText(empty)}`));
   if (back) return { fixes: [back, first, ...others], notes };
   return { fixes: [first, ...others], notes: [uselessText(state, home), ...notes] };
 }

@@ -2,15 +2,15 @@
  * Finds the deploys that a rollback of a stack takes back, and what they have changed together (rule C51).
  */
 
-import { viewsOf } from '../../auction/updates/watch.ts';
+import { slotViewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
 import { loadObject } from '../../model/objects/store.ts';
 import { type StoredDeploy, stackDeploysType } from '../../model/objects/types/stack-deploys.ts';
 import { serviceVersions } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
-import { deploysOfLastFile, repairSeries } from '../queries/last-tries.ts';
+import { deploysOfLastComposeFile, deploysSinceFailure } from '../queries/last-tries.ts';
 import { serviceTasks } from '../queries/tasks.ts';
-import { updateInfo } from '../queries/update.ts';
+import { updateProgressInfo } from '../queries/update.ts';
 import { updateOutcome } from '../queries/update-outcome.ts';
 import { repeatedCrashes } from '../trial/crashes.ts';
 import { isTaskHindered } from './late.ts';
@@ -33,7 +33,7 @@ export function askedVersionNumber(state: State, { id, next, back }: Service): n
 function hasFailed(state: State, service: Service): boolean {
   if (service.back) return true;
   if (updateOutcome(state, service).hasData) return false;
-  const { update } = updateInfo(state, service, viewsOf(state, service));
+  const { update } = updateProgressInfo(state, service, slotViewsOf(state, service));
   if (update === 'paused' || repeatedCrashes(state, service)?.isOfRelease) return true;
   return (
     update !== null &&
@@ -56,8 +56,8 @@ export function failedServiceIds(state: State, deploys: readonly StoredDeploy[])
  * Returns the tries of the last file. If that has failed as a repair of failed deploys, these come before it.
  */
 export function deploysToUndo(state: State, stack: string): StoredDeploy[] {
-  const tries = deploysOfLastFile(state, stack);
-  const series = repairSeries(loadObject(state, stackDeploysType, stack) ?? []);
+  const tries = deploysOfLastComposeFile(state, stack);
+  const series = deploysSinceFailure(loadObject(state, stackDeploysType, stack) ?? []);
   if (series.length === tries.length) return tries;
   // A second rollback covers the same deploys as the first, and so changes nothing.
   const isWhole = series[0]?.undone !== undefined || failedServiceIds(state, series).length > 0;

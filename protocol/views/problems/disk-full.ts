@@ -5,20 +5,20 @@ import { isBindPath } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
-import { manualFix } from '../../base/words/fixes.ts';
-import { saveFirstAdvice } from '../../base/words/volume-info.ts';
+import { fixWithoutCommand } from '../../base/words/fixes.ts';
+import { saveBeforeDeleteAdvice } from '../../base/words/volume-info.ts';
 import { fullDiskOf } from '../../membership/verdict/full-disk.ts';
 import { hostBody, hostName, hostState } from '../../membership/verdict/view.ts';
 import { volumesHomedAt } from '../../model/volumes/advice.ts';
 import { setAsideVolumes } from '../../model/volumes/aside.ts';
-import { volumeUsers } from '../../model/volumes/of-slot.ts';
+import { servicesUsingVolume } from '../../model/volumes/of-slot.ts';
 import { type ProblemCheck, shoalCommand } from './finding.ts';
 
-const MORE_SPACE = manualFix('delete files on that disk, or make it larger');
+const MORE_SPACE = fixWithoutCommand('delete files on that disk, or make it larger');
 
 /** Names the volumes that services use on a host. Null: there are none. */
 export function describeHostData(state: State, host: HostId): string | null {
-  const used = volumesHomedAt(state, host).filter((volume) => volumeUsers(state, volume).length > 0);
+  const used = volumesHomedAt(state, host).filter((volume) => servicesUsingVolume(state, volume).length > 0);
   return used.length > 0 ? `${hostName(state, host)} has the data of ${shortList(used.sort(), 4)}` : null;
 }
 
@@ -28,7 +28,11 @@ function asideFixes(state: State, host: HostId): Fix[] {
     .filter((one) => one.host === host && !one.isGone && !isBindPath(one.name))
     .sort((a, b) => a.at - b.at);
   if (!oldest) return [];
-  return [manualFix(`its oldest set-aside volume ${saveFirstAdvice(oldest.name, hostName(state, host))}`)];
+  return [
+    fixWithoutCommand(
+      `its oldest set-aside volume ${saveBeforeDeleteAdvice(oldest.name, hostName(state, host))}`,
+    ),
+  ];
 }
 
 export const diskFullProblem: ProblemCheck<HostId> = (state, host) => {
@@ -54,7 +58,7 @@ export const dataDiskFullProblem: ProblemCheck<HostId> = (state, host) => {
   const [first] = disks;
   if (!first || hostState(state, host) === 'failed') return null;
   const name = hostName(state, host);
-  const grow = manualFix(
+  const grow = fixWithoutCommand(
     `grow the file that holds the volumes with \`${shoalCommand('host', 'volumes', name)} SIZE\``,
   );
   const causes = [

@@ -4,14 +4,14 @@ import type { State } from '../../base/state.ts';
 import { isStopped, type Service } from '../../model/services/read.ts';
 import { entrancesDownFault } from '../../network/domains/entrances.ts';
 import type { Domain } from '../../network/domains/routes.ts';
-import { domainVisitFault, hostsTimingOutFor } from '../../network/domains/visits.ts';
+import { domainUnreachableFault, hostsTimingOutFor } from '../../network/domains/visits.ts';
 import { duplicateRouteFaults, routeFaults } from '../queries/domains.ts';
 import { domainRejectionMessage } from '../queries/probed.ts';
 import { serviceReport } from '../queries/services.ts';
 import { type ProblemCheck, shoalCommand } from './finding.ts';
 import { isTaskLate, missingTasks } from './late.ts';
 
-export const domainRoutesProblem: ProblemCheck<Domain> = (state, domain) => {
+export const routeWithoutTaskProblem: ProblemCheck<Domain> = (state, domain) => {
   const dark = domain.routes.flatMap((route) => {
     const faults = routeFaults(state, route);
     return faults.length === 0 || isStopped(route.service) || isServiceStarting(state, route.service)
@@ -36,7 +36,7 @@ export const domainRoutesProblem: ProblemCheck<Domain> = (state, domain) => {
 export const domainUnreachableProblem: ProblemCheck<Domain> = (state, domain) => {
   const { name } = domain;
   // `proxyOverloadProblem` names all domains of such a host at once.
-  const ofVisit = hostsTimingOutFor(state, name).length > 0 ? null : domainVisitFault(state, name);
+  const ofVisit = hostsTimingOutFor(state, name).length > 0 ? null : domainUnreachableFault(state, name);
   const cause = entrancesDownFault(state) ?? domainRejectionMessage(state, domain) ?? ofVisit;
   if (cause === null) return null;
   return {

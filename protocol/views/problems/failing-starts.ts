@@ -6,7 +6,7 @@
 import { crashLoopIn } from '../../auction/candidates/quarantine.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { lastFailureText } from '../../auction/claims/texts.ts';
-import { wantedClaims } from '../../auction/slots/rollout-rows.ts';
+import { wantedVersionClaims } from '../../auction/slots/rollout-rows.ts';
 import type { FailureRecord } from '../../base/reasons/reason.ts';
 import type { Slot } from '../../base/slot.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
@@ -17,7 +17,7 @@ import { entriesOf } from '../../rows/records/table.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { claimAgeMs } from '../queries/update.ts';
 import { recoveryAdvice } from './data-fixes.ts';
-import { alertEndText, type ProblemCheck, severityOf, shoalCommand } from './finding.ts';
+import { type ProblemCheck, problemEndText, severityOf, shoalCommand } from './finding.ts';
 import { failingReleaseFixes } from './rollback-offer.ts';
 
 export const isStartFailure = ({ reason }: FailureRecord): boolean =>
@@ -26,7 +26,7 @@ export const isStartFailure = ({ reason }: FailureRecord): boolean =>
 export const failingStartsProblem: ProblemCheck<ServiceReport> = (state, { service, info, slots }) => {
   const isLive = ({ row }: ClaimEntry): boolean => liveHosts(state).includes(row.origin);
   const runsFor = (slot: Slot, ms: number): boolean =>
-    wantedClaims(state, service, slot).some(
+    wantedVersionClaims(state, service, slot).some(
       (claim) => isLive(claim) && isHealthy(claim.body) && claimAgeMs(state, claim) >= ms,
     );
   const [latest] = [...slots]
@@ -43,7 +43,7 @@ export const failingStartsProblem: ProblemCheck<ServiceReport> = (state, { servi
   const { lastExit } = latest.body;
   const end =
     lastExit && !hasNotStarted
-      ? `; ${alertEndText(lastExit.at + state.config.tunables.quarantineWindowMs)}`
+      ? `; ${problemEndText(lastExit.at + state.config.tunables.quarantineWindowMs)}`
       : '';
   const cause = lastFailureText(state, loop);
   const missing = missingVolumeIn(cause);

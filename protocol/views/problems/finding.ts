@@ -6,7 +6,7 @@ import type { KindWithFixes } from '../../base/formats/cures.ts';
 import type { State } from '../../base/state.ts';
 import { shellQuote } from '../../base/text/shell-word.ts';
 import { isoText, MAX_DATE_MS, type Millis } from '../../base/time.ts';
-import { manualFix } from '../../base/words/fixes.ts';
+import { fixWithoutCommand } from '../../base/words/fixes.ts';
 
 export type NonEmptyFixes = [Fix, ...Fix[]] | [...Fix[], Fix];
 
@@ -16,7 +16,7 @@ type Finding = Omit<Problem, 'key' | 'subject' | 'kind' | 'fixes'> &
     | { kind: Exclude<ProblemKind, KindWithFixes>; fixes?: never }
   );
 
-export const DEPLOY_AGAIN_FIX = manualFix('correct the program or its settings, and deploy again');
+export const DEPLOY_AGAIN_FIX = fixWithoutCommand('correct the program or its settings, and deploy again');
 
 /** Returns null if the subject does not have this kind of problem. */
 export type ProblemCheck<Subject> = (state: State, subject: Subject) => Finding | null;
@@ -33,5 +33,5 @@ export const taskStateText = ({ name, state, message }: TaskInfo): string =>
   message === null ? `${name} is ${state}` : `${name}: ${message}`;
 
 /** Names the end of a problem that outlasts its last failure. */
-export const alertEndText = (at: Millis): string =>
+export const problemEndText = (at: Millis): string =>
   `without another failure, this alert clears by ${isoText(Math.min(at + 59_999, MAX_DATE_MS)).slice(11, 16)} UTC`;

@@ -1,6 +1,6 @@
 /** A task with `failover: fenced` does not run, since its host has no lease (rule F8). */
 
-import { hasLease } from '../../auction/standby/lease.ts';
+import { hasVolumeLease } from '../../auction/standby/lease.ts';
 import { volumesWantingStandby } from '../../auction/standby/sets.ts';
 import { failoverArgOfService } from '../../model/volumes/failover-name.ts';
 import type { ServiceReport } from '../queries/services.ts';
@@ -8,7 +8,8 @@ import { type ProblemCheck, severityOf, shoalCommand, taskStateText } from './fi
 
 export const fencedTaskProblem: ProblemCheck<ServiceReport> = (state, { service, info, tasks }) => {
   const task = tasks.find(({ hostId, state: is }) => hostId === state.self && is === 'pending');
-  if (!task || volumesWantingStandby(state, service).every((volume) => hasLease(state, volume))) return null;
+  if (!task || volumesWantingStandby(state, service).every((volume) => hasVolumeLease(state, volume)))
+    return null;
   return {
     kind: 'frozen',
     severity: severityOf(info),

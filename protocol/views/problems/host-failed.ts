@@ -1,12 +1,12 @@
 /** The observers of a host agree that it has failed. */
 
-import { isDesired, servingClaim, viewSlot } from '../../auction/slots/slots.ts';
+import { isSlotDesired, servingClaim, viewSlot } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
-import { manualFix } from '../../base/words/fixes.ts';
+import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { shutdownOf } from '../../membership/verdict/shutdown.ts';
 import { hostArgument, hostName, hostState, isDrained } from '../../membership/verdict/view.ts';
@@ -26,7 +26,7 @@ export const hostFailedProblem: ProblemCheck<HostId> = (state, host) => {
     done: failedOver(state, host),
     fixes: [
       bringHostBackFix(state, host),
-      manualFix(
+      fixWithoutCommand(
         `if it is gone for good, remove it with \`${shoalCommand('host', 'rm', hostArgument(state, host))}\``,
       ),
     ],
@@ -45,7 +45,7 @@ function slotsOf(state: State, host: HostId): { slot: Slot; service: Service }[]
   const held = claimsOfHost(state, host).filter(({ body }) => isClaimActive(body));
   return [...new Set(held.map(({ row }) => row.id))].flatMap((slot) => {
     const service = state.services.get(slotService(slot));
-    return service && isDesired(state, service, slot) ? { slot, service } : [];
+    return service && isSlotDesired(state, service, slot) ? { slot, service } : [];
   });
 }
 

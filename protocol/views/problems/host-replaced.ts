@@ -8,17 +8,17 @@ import { isPublicIpv4 } from '../../base/formats/public-address.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
-import { manualFix } from '../../base/words/fixes.ts';
+import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import { hostBody, hostName, hostState, liveHosts, membershipView } from '../../membership/verdict/view.ts';
 import { volumesHomedAt } from '../../model/volumes/advice.ts';
-import { volumeUsers } from '../../model/volumes/of-slot.ts';
+import { servicesUsingVolume } from '../../model/volumes/of-slot.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import { bringHostBackFix } from './data-fixes.ts';
 import { type ProblemCheck, shoalCommand } from './finding.ts';
 import { hostFailedProblem } from './host-failed.ts';
 import { hostSilentProblem } from './host-silent.ts';
 
-export const hostReplacedProblem: ProblemCheck<HostId> = (state, host) => {
+export const hostMaybeReplacedProblem: ProblemCheck<HostId> = (state, host) => {
   if (['alive', 'suspect', 'unknown'].includes(hostState(state, host))) return null;
   const found = replacementOf(state, host);
   if (!found) return null;
@@ -73,11 +73,13 @@ export function hostRemovalAdvice(state: State, hosts: readonly HostId[]): strin
 }
 
 function oldDiskFixes(state: State, host: HostId, next: HostId): Fix[] {
-  const volumes = volumesHomedAt(state, host).filter((volume) => volumeUsers(state, volume).length > 0);
+  const volumes = volumesHomedAt(state, host).filter(
+    (volume) => servicesUsingVolume(state, volume).length > 0,
+  );
   if (volumes.length === 0) return [];
   const commands = volumes.map((volume) => `\`${shoalCommand('volume', 'use', volume, next)}\``);
   return [
-    manualFix(
+    fixWithoutCommand(
       `remove it, and if the live host has the old disk, continue with its data: ${shortList(commands, 5)}`,
     ),
   ];

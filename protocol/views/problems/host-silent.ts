@@ -2,7 +2,7 @@
 
 import type { HostState } from '../../base/contract/hosts.ts';
 import type { HostId } from '../../base/identity.ts';
-import { manualFix } from '../../base/words/fixes.ts';
+import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import { hostName, hostState } from '../../membership/verdict/view.ts';
 import { describeHostData } from './disk-full.ts';
 import { type ProblemCheck, shoalCommand } from './finding.ts';
@@ -30,7 +30,7 @@ export const hostSilentProblem: ProblemCheck<HostId> = (state, host) => {
     text: `${name} is not responding`,
     cause: data ? `${cause}; ${data}` : cause,
     done,
-    fixes: [manualFix(`check that ${name} is on and connected, and that its agent runs`)],
+    fixes: [fixWithoutCommand(`check that ${name} is on and connected, and that its agent runs`)],
     command: shoalCommand('inspect', name),
   };
 };

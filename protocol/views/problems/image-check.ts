@@ -8,7 +8,7 @@ import { type ProblemCheck, shoalCommand } from './finding.ts';
 /** The pauses between this many attempts add up to four minutes. */
 const TRIES = 8;
 
-export const imageCheckProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
+export const autoUpdateStuckProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
   if (!asksForAutoUpdates(service)) return null;
   const set = autoUpdateSets(state).find(
     ({ members }) => members.find(asksForAutoUpdates)?.id === service.id,

@@ -11,7 +11,7 @@ import { problemSubjectId } from '../../base/formats/problem-kinds.ts';
 import { compareByKey } from '../../base/formats/state.ts';
 import type { State } from '../../base/state.ts';
 import { isDrillStack } from '../../base/words/clones.ts';
-import { manualFix } from '../../base/words/fixes.ts';
+import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import { hostName, presentHosts } from '../../membership/verdict/view.ts';
 import { mutesOf } from '../../model/objects/mutes.ts';
 import { loadObjects } from '../../model/objects/store.ts';
@@ -25,17 +25,17 @@ import { backupPlans } from '../backups/plans.ts';
 import { scheduledDrills } from '../clone/drills.ts';
 import { type ServiceReport, serviceReport } from '../queries/services.ts';
 import { consoleAccessRuleProblem, domainAccessRuleProblem, serviceAccessRuleProblem } from './access.ts';
-import { withStackAddresses } from './address-health.ts';
-import { anonymousDataProblem, beganEmptyProblem } from './anonymous-data.ts';
+import { withStackDomainsAndPorts } from './address-health.ts';
+import { anonymousVolumeLostProblem, unsavedAnonymousDataProblem } from './anonymous-data.ts';
 import { backupProblem } from './backups.ts';
 import { largePacketLossCheck, noHeartbeatsCheck, noLinkCheck } from './bad-paths.ts';
-import { noCallBackProblem, secondNatSiteProblem } from './behind-nat.ts';
-import { cannotGrowProblem } from './cannot-grow.ts';
+import { noInboundConnectProblem, secondNatSiteProblem } from './behind-nat.ts';
+import { cannotScaleUpProblem } from './cannot-grow.ts';
 import { withCauses } from './causes.ts';
 import { certificateProblem } from './certificate.ts';
 import { crashingProblem, slowCrashesProblem } from './crashing.ts';
 import { dataDiskFullProblem, diskFullProblem } from './disk-full.ts';
-import { domainRoutesProblem, domainUnreachableProblem } from './domain-fault.ts';
+import { domainUnreachableProblem, routeWithoutTaskProblem } from './domain-fault.ts';
 import { drillFailedProblem } from './drill-failed.ts';
 import { engineDownProblem } from './engine-down.ts';
 import { failedOverProblem } from './failed-over.ts';
@@ -44,10 +44,10 @@ import type { ProblemCheck } from './finding.ts';
 import { fencedTaskProblem } from './frozen.ts';
 import { hostFailedProblem } from './host-failed.ts';
 import { hostFaultProblem } from './host-fault.ts';
-import { hostReplacedProblem } from './host-replaced.ts';
+import { hostMaybeReplacedProblem } from './host-replaced.ts';
 import { hostSilentProblem } from './host-silent.ts';
 import { hostTooOldProblem } from './host-too-old.ts';
-import { imageCheckProblem } from './image-check.ts';
+import { autoUpdateStuckProblem } from './image-check.ts';
 import { jobFailedProblem } from './job-failed.ts';
 import { lostJobWorkProblem, withJobRerunFixes } from './job-undone.ts';
 import { longSyncPauseProblem } from './long-pause.ts';
@@ -58,7 +58,7 @@ import { notListeningProblem } from './not-listening.ts';
 import { oomKillProblem } from './out-of-memory.ts';
 import { outdatedMountsProblem } from './outdated-files.ts';
 import { overlayFaultCheck } from './overlay-fault.ts';
-import { failingPathProblem } from './path-fails.ts';
+import { failingUrlPathProblem } from './path-fails.ts';
 import { proxyFaultProblem, proxyOverloadProblem } from './proxy-fault.ts';
 import { publicDnsProblem } from './public-dns.ts';
 import { hostRebootingProblem, rebootMutes } from './rebooting.ts';
@@ -66,8 +66,8 @@ import { failingRequestsProblem } from './requests-fail.ts';
 import { removalDisputeProblem } from './revocation.ts';
 import { rolledBackProblem } from './rolled-back.ts';
 import { jobRunFailedProblem, jobRunStuckProblem } from './run-failed.ts';
-import { serverErrorProblem } from './server-error.ts';
-import { serviceConflictProblem } from './service-fault.ts';
+import { frontPageErrorProblem } from './server-error.ts';
+import { portOrNameClashProblem } from './service-fault.ts';
 import { stackExpiresProblem } from './stack-expires.ts';
 import { standbyLateProblem } from './standby-late.ts';
 import { stoppedDataGoneProblem } from './stopped-data.ts';
@@ -93,7 +93,7 @@ const OF_HOSTS = {
   agent: [removalDisputeProblem, hostFaultProblem],
   version: [hostTooOldProblem],
   proxy: [proxyOverloadProblem, proxyFaultProblem],
-  site: [noCallBackProblem, secondNatSiteProblem],
+  site: [noInboundConnectProblem, secondNatSiteProblem],
 };
 const OF_SERVICES = {
   access: [serviceAccessRuleProblem],
@@ -112,28 +112,28 @@ const OF_SERVICES = {
   listening: [notListeningProblem],
   files: [outdatedMountsProblem],
   crashes: [slowCrashesProblem],
-  paths: [failingPathProblem, serverErrorProblem],
+  paths: [failingUrlPathProblem, frontPageErrorProblem],
   memory: [oomKillProblem],
   update: [rolledBackProblem, updateStoppedProblem],
-  service: [serviceConflictProblem],
+  service: [portOrNameClashProblem],
   standby: [standbyLateProblem, longSyncPauseProblem],
-  emptied: [beganEmptyProblem],
-  unsaved: [anonymousDataProblem],
-  images: [imageCheckProblem],
+  emptied: [anonymousVolumeLostProblem],
+  unsaved: [unsavedAnonymousDataProblem],
+  images: [autoUpdateStuckProblem],
   encryption: [unencryptedServiceProblem],
   expiry: [stackExpiresProblem],
-  growth: [cannotGrowProblem],
+  growth: [cannotScaleUpProblem],
 };
 const OF_STOPPED = {
   tasks: [stoppedDataGoneProblem],
   standby: [standbyLateProblem],
-  emptied: [beganEmptyProblem],
-  unsaved: [anonymousDataProblem],
+  emptied: [anonymousVolumeLostProblem],
+  unsaved: [unsavedAnonymousDataProblem],
   expiry: [stackExpiresProblem],
 };
 const OF_DOMAINS = {
   certificate: [certificateProblem],
-  routes: [domainRoutesProblem, failingRequestsProblem],
+  routes: [routeWithoutTaskProblem, failingRequestsProblem],
   console: [consoleAccessRuleProblem],
   rule: [domainAccessRuleProblem],
   outside: [domainUnreachableProblem],
@@ -156,7 +156,7 @@ function findIn<T>(
     for (const check of checks) {
       const found = check(state, about);
       if (!found) continue;
-      const fixes = found.fixes ?? [manualFix(MANUAL_FIXES[found.kind])];
+      const fixes = found.fixes ?? [fixWithoutCommand(MANUAL_FIXES[found.kind])];
       return { key: `${topic}:${id}`, subject, ...found, fixes };
     }
     return [];
@@ -164,7 +164,7 @@ function findIn<T>(
 }
 
 export const serviceProblems = (state: State, report: ServiceReport): Problem[] =>
-  withStackAddresses(
+  withStackDomainsAndPorts(
     state,
     findIn(state, OF_SERVICES, report, report.info.id, { type: 'service', name: report.info.name }),
   );
@@ -205,7 +205,7 @@ export function listProblems(
     ...OF_HOSTS,
     host: [
       hostRebootingProblem,
-      hostReplacedProblem,
+      hostMaybeReplacedProblem,
       hostFailedProblem,
       noHeartbeatsCheck(state),
       hostSilentProblem,
@@ -246,5 +246,8 @@ export function listProblems(
       find(OF_TARGETS, one, one.id, { type: 'target', name: one.name }),
     ),
   ];
-  return withStackAddresses(state, withCauses(state, problems.filter(isWanted).sort(compareByKey), reports));
+  return withStackDomainsAndPorts(
+    state,
+    withCauses(state, problems.filter(isWanted).sort(compareByKey), reports),
+  );
 }

@@ -1,9 +1,9 @@
 /** A task has ended with an error, and its restart policy allows no further try. */
 
 import { isJobOrNeverRestarts } from '../../auction/jobs/former-runs.ts';
-import { manualFix } from '../../base/words/fixes.ts';
+import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import { rollbackFix } from '../../base/words/rollback.ts';
-import { restoreFixes } from '../backups/before-release.ts';
+import { preReleaseRestoreFixes } from '../backups/before-release.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import {
   DEPLOY_AGAIN_FIX,
@@ -27,10 +27,10 @@ export const jobFailedProblem: ProblemCheck<ServiceReport> = (state, report) => 
   // For a job, offer only the rollback of its stack. Its own rollback would run an old migration on the
   // present data.
   const rollback = !runsOnce || offer?.type === 'stack' ? offer : undefined;
-  const again = manualFix(
+  const again = fixWithoutCommand(
     `if the cause lies elsewhere, remove it and run \`${shoalCommand('update', '--force', info.name)}\``,
   );
-  const restores = runsOnce ? restoreFixes(state, service) : [];
+  const restores = runsOnce ? preReleaseRestoreFixes(state, service) : [];
   const others: NonEmptyFixes = [DEPLOY_AGAIN_FIX, again, ...restores];
   return {
     kind: runsOnce ? 'job-failed' : 'crashing',

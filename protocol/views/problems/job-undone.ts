@@ -5,7 +5,7 @@ import { stackMates } from '../../auction/start-order/dependency-down.ts';
 import type { Fix, Problem } from '../../base/contract/problems.ts';
 import { causalRoleOf } from '../../base/formats/problem-kinds.ts';
 import type { State } from '../../base/state.ts';
-import { manualFix } from '../../base/words/fixes.ts';
+import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import type { Service } from '../../model/services/read.ts';
 import { type LostJobWork, outstandingLostWork, recordedLostWork } from '../../model/volumes/lost-work.ts';
 import type { ServiceReport } from '../queries/services.ts';
@@ -43,7 +43,7 @@ export const lostJobWorkProblem: ProblemCheck<ServiceReport> = (state, { service
     text: `the data may lack the work of the job ${service.name}`,
     cause: `older or empty data has replaced that of ${volumes.sort().join(', ')} since the job ran`,
     done: 'shoal does not repeat the job, in case it damaged the data',
-    fixes: [runAgainFix(service), manualFix('deploy a version that fits the data')],
+    fixes: [runAgainFix(service), fixWithoutCommand('deploy a version that fits the data')],
     command: shoalCommand('logs', service.name),
   };
 };

@@ -3,8 +3,8 @@
 import { claimStatus } from '../../auction/claims/status.ts';
 import { unfinishedFormerRun } from '../../auction/jobs/former-runs.ts';
 import { hasConcurrencyLimit } from '../../auction/jobs/turns.ts';
-import { slotWaitsFor } from '../../auction/slots/dependencies.ts';
-import { isWantedIn } from '../../auction/slots/rollout-rows.ts';
+import { awaitedDependencyOfSlot } from '../../auction/slots/dependencies.ts';
+import { isWantedGeneration } from '../../auction/slots/rollout-rows.ts';
 import type { TaskInfo } from '../../base/contract/services.ts';
 import { slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
@@ -32,12 +32,12 @@ export function isTaskHindered(state: State, service: Service, task: TaskInfo): 
   const slot = slotOf(service.id, task.slot);
   const hasSuffered = entriesOf(state.table, 'claim', slot).some(
     (claim) =>
-      (claim.body.lastFailure && isWantedIn(state, service, slot, claim.row.group)) ||
+      (claim.body.lastFailure && isWantedGeneration(state, service, slot, claim.row.group)) ||
       (hasWon(claim.body) && !claimStatus(state, claim).counts),
   );
   if (hasSuffered || task.state === 'failed') return true;
   const isRefused = task.state === 'pending' && task.message !== null;
-  return isRefused && !isQueued(state, service, task) && !slotWaitsFor(state, service, slot);
+  return isRefused && !isQueued(state, service, task) && !awaitedDependencyOfSlot(state, service, slot);
 }
 
 export function isTaskLate(state: State, service: Service, task: TaskInfo): boolean {

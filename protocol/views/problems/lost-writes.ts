@@ -1,6 +1,6 @@
 /** A host that was only cut off has written to a copy after an operator had given that copy up (rule D5). */
 
-import { manualFix } from '../../base/words/fixes.ts';
+import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import { formatUtc } from '../../base/words/volume-info.ts';
 import { hostArgument, hostName } from '../../membership/verdict/view.ts';
 import type { AbandonedWrites } from '../../model/volumes/abandoned.ts';
@@ -18,7 +18,7 @@ export const lostWritesProblem: ProblemCheck<AbandonedWrites> = (
       : shoalCommand('volume', 'revert', keptIn);
   const save = shoalCommand('volume', 'backup', keptIn, '--host', word);
   const fixes: NonEmptyFixes = [
-    manualFix(`save the copy of ${name} with \`${save} > FILE\``),
+    fixWithoutCommand(`save the copy of ${name} with \`${save} > FILE\``),
     {
       command: shoalCommand('volume', 'accept', volume),
       does: 'accepts the loss',

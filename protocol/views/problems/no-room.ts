@@ -8,7 +8,7 @@ import { list, nullable, object, text } from '../../base/wire/shape.ts';
 import { type DutyMemorySpec, readDuty } from '../../rows/records/duty.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type ProblemCheck, shoalCommand } from './finding.ts';
-import { meshIfAlerting } from './targets.ts';
+import { meshSubjectIfAlerting } from './targets.ts';
 
 export const MAX_SHORTAGES = 50;
 export const MAX_SHORTAGE_TEXT_LENGTH = 200;
@@ -16,17 +16,17 @@ export const MAX_SHORTAGE_TEXT_LENGTH = 200;
 const words = text(MAX_SHORTAGE_TEXT_LENGTH);
 /** `service`: its id; `host`: the name of the host whose loss would leave the task without room */
 const shortage = object({ service: text(80), task: words, host: words, why: nullable(words) });
-export type RoomShortage = ReturnType<typeof shortage>;
+export type SpareCapacityShortage = ReturnType<typeof shortage>;
 
-export const SHORTAGE_MEMORY: DutyMemorySpec<RoomShortage[]> = {
+export const SPARE_CAPACITY_MEMORY: DutyMemorySpec<SpareCapacityShortage[]> = {
   type: 'room',
   shape: list(shortage, MAX_SHORTAGES),
 };
 
 /** Reads the shortages once, and returns the check for all services. */
 export function noSpareCapacityCheck(state: State): ProblemCheck<ServiceReport> {
-  const all = meshIfAlerting(state).flatMap(
-    (mesh) => readDuty(state.table, SHORTAGE_MEMORY, mesh)?.memory ?? [],
+  const all = meshSubjectIfAlerting(state).flatMap(
+    (mesh) => readDuty(state.table, SPARE_CAPACITY_MEMORY, mesh)?.memory ?? [],
   );
   return (_, { service }) => {
     const found = all.find((one) => one.service === service.id);

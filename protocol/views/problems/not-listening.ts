@@ -3,7 +3,7 @@
  * dead (rule C32).
  */
 
-import { closedPorts } from '../queries/closed-ports.ts';
+import { unlistenedRoutePorts } from '../queries/closed-ports.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type ProblemCheck, shoalCommand } from './finding.ts';
 import { failingReleaseFixes } from './rollback-offer.ts';
@@ -13,7 +13,9 @@ export const notListeningProblem: ProblemCheck<ServiceReport> = (state, { servic
     ? null
     : {
         kind: 'not-listening',
-        severity: closedPorts(state, service).some(({ isLasting }) => isLasting) ? 'critical' : 'warning',
+        severity: unlistenedRoutePorts(state, service).some(({ isLasting }) => isLasting)
+          ? 'critical'
+          : 'warning',
         text: `${info.name} is running, but does not answer`,
         cause: info.notListening,
         done: null,

@@ -4,18 +4,18 @@
  */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { wantedClaims } from '../../auction/slots/rollout-rows.ts';
+import { wantedVersionClaims } from '../../auction/slots/rollout-rows.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
 import type { State } from '../../base/state.ts';
 import { formatBytes } from '../../base/text/bytes.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { alertEndText, type ProblemCheck, shoalCommand } from './finding.ts';
+import { type ProblemCheck, problemEndText, shoalCommand } from './finding.ts';
 
 const HOUR_MS = 3_600_000;
 
 const claimsOf = (state: State, { service, slots }: ServiceReport): ClaimEntry[] =>
-  [...slots].flatMap((slot) => wantedClaims(state, service, slot));
+  [...slots].flatMap((slot) => wantedVersionClaims(state, service, slot));
 
 const isRecent = ({ wall }: State, at = 0): boolean => Math.abs(wall - at) < HOUR_MS;
 
@@ -32,7 +32,7 @@ export const oomKillProblem: ProblemCheck<ServiceReport> = (state, report) => {
     cause: limit
       ? `${taskName(state, claim.row.id)} has reached its limit of ${formatBytes(limit)}`
       : `${hostName(state, claim.row.origin)} has run out of memory`,
-    done: `shoal restarts nothing, since the container is still running; ${alertEndText(claim.body.oomAt! + HOUR_MS)}`,
+    done: `shoal restarts nothing, since the container is still running; ${problemEndText(claim.body.oomAt! + HOUR_MS)}`,
     command: shoalCommand('top', '--since', '1h'),
   };
 };

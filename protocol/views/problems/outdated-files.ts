@@ -3,7 +3,7 @@
 import { runningClaims } from '../../auction/slots/slots.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
-import { manualFix } from '../../base/words/fixes.ts';
+import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import { hostName, isOnlyMember } from '../../membership/verdict/view.ts';
 import { fileUses } from '../../model/files/uses.ts';
 import type { Service } from '../../model/services/read.ts';
@@ -15,7 +15,7 @@ import { type ProblemCheck, shoalCommand } from './finding.ts';
  * Returns `PATH on HOST` for each changed project path that tasks do not see. `areMounted` chooses between
  * the paths that the last deploy mounted and those that it copied.
  */
-export function outdatedPaths(state: State, service: Service, areMounted: boolean): string[] {
+export function unseenProjectChanges(state: State, service: Service, areMounted: boolean): string[] {
   const changed = changedProjectPaths(state, service).filter(({ isMounted }) => isMounted === areMounted);
   const unseen = changed.filter(({ host, version, isSeen }) => {
     if (!isSeen) return true;
@@ -29,7 +29,7 @@ export function outdatedPaths(state: State, service: Service, areMounted: boolea
 }
 
 export const outdatedMountsProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
-  const paths = outdatedPaths(state, service, true);
+  const paths = unseenProjectChanges(state, service, true);
   if (paths.length === 0) return null;
   const up = shoalCommand('compose', '-p', service.stack ?? '', 'up', '-d');
   return {
@@ -38,7 +38,7 @@ export const outdatedMountsProblem: ProblemCheck<ServiceReport> = (state, { serv
     text: `${service.name} does not see the changes to ${shortList(paths)}`,
     cause: 'a task has the copy of a deploy, or a file that was replaced since',
     done: null,
-    fixes: [manualFix(`run \`${up}\` in the project's folder`)],
+    fixes: [fixWithoutCommand(`run \`${up}\` in the project's folder`)],
     command: shoalCommand('ps', service.name),
   };
 };

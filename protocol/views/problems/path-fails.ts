@@ -3,19 +3,19 @@
 import { rollbackFix } from '../../base/words/rollback.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { failingPathOf, requestPathText } from '../trial/failing-path.ts';
-import { versionText } from '../trial/info.ts';
-import { alertEndText, DEPLOY_AGAIN_FIX, type ProblemCheck, shoalCommand } from './finding.ts';
+import { serviceVersionText } from '../trial/info.ts';
+import { DEPLOY_AGAIN_FIX, type ProblemCheck, problemEndText, shoalCommand } from './finding.ts';
 import { rollbackOffer } from './rollback-offer.ts';
 
-export const failingPathProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
+export const failingUrlPathProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
   const path = failingPathOf(state, service);
   if (!path) return null;
-  const end = alertEndText(path.at + state.config.tunables.trialMs);
+  const end = problemEndText(path.at + state.config.tunables.trialMs);
   const offer = rollbackOffer(state, service);
   return {
     kind: 'path-fails',
     severity: 'critical',
-    text: `${requestPathText(path)} has been failing since ${versionText(state, service)} of ${service.name} was deployed`,
+    text: `${requestPathText(path)} has been failing since ${serviceVersionText(state, service)} of ${service.name} was deployed`,
     cause: `${path.failed} of its last ${path.failed + path.good} requests hung or returned an error (status 400 or 5xx), and it worked before`,
     done: offer ? `shoal does not roll back by itself; ${end}` : end,
     fixes: offer ? [rollbackFix(offer), DEPLOY_AGAIN_FIX] : [DEPLOY_AGAIN_FIX],

@@ -4,7 +4,7 @@ import { shortList } from '../../base/text/few-of.ts';
 import { sortedNames } from '../../membership/verdict/view.ts';
 import {
   dnsFitnessByAddress,
-  inStateMs,
+  msInHostState,
   proxyHosts,
   publicAddressesOf,
 } from '../../network/domains/zones/hosts.ts';
@@ -25,7 +25,8 @@ export const publicDnsProblem: ProblemCheck<PublicZone> = (state, zone) => {
     .flatMap(({ address }) => (fitness.get(address) === 'lost' ? address : []));
   const dead = proxyHosts(state).filter(
     (host) =>
-      inStateMs(state, host) >= DEAD_MS && publicAddressesOf(state, host).some((one) => stale.includes(one)),
+      msInHostState(state, host) >= DEAD_MS &&
+      publicAddressesOf(state, host).some((one) => stale.includes(one)),
   );
   const common = { kind: 'public-dns', command: shoalCommand('domain', 'zone', 'ls') } as const;
   if (dead.length > 0)

@@ -28,7 +28,7 @@ import { isCopySuperseded, volumeHome } from '../../model/volumes/home.ts';
 import { latestHomeRow } from '../../model/volumes/home-row.ts';
 import { standbyPlan, standbysOf } from '../../model/volumes/standbys.ts';
 import { domainsOf } from '../../network/domains/routes.ts';
-import { inStateMs } from '../../network/domains/zones/hosts.ts';
+import { msInHostState } from '../../network/domains/zones/hosts.ts';
 import { isClaimActive } from '../../rows/records/claim.ts';
 import { dataHostsOfTask } from './data-fixes.ts';
 import { type ProblemCheck, shoalCommand } from './finding.ts';
@@ -114,7 +114,7 @@ function endOfExcuse(state: State, host: HostId): Millis | undefined {
   }
   // A host without systemd cannot announce the reboot for which it was drained.
   if (!isDrained(state, host) || hostState(state, host) === 'alive') return undefined;
-  return secondIn(state, REBOOT_ALLOWANCE_MS - inStateMs(state, host));
+  return secondIn(state, REBOOT_ALLOWANCE_MS - msInHostState(state, host));
 }
 
 /**

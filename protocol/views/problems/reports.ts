@@ -6,10 +6,10 @@
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
-import { shorten } from '../../base/text/shorten.ts';
+import { elideMiddle } from '../../base/text/shorten.ts';
 import type { Millis } from '../../base/time.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { disputeTexts } from '../../gossip/removed.ts';
+import { removalDisputeTexts } from '../../gossip/removed.ts';
 import { observesHost } from '../../membership/verdict/accuse.ts';
 import { duplicateKeyWarning } from '../../membership/verdict/duplicate-key.ts';
 import { hasProxy } from '../../membership/verdict/proxies.ts';
@@ -37,7 +37,7 @@ export function publishLocalFaults(state: State): void {
   const unreached = unreachedHosts(state);
   const reports = {
     faults: linesToRecord(twin === null ? [] : [twin]),
-    disputes: linesToRecord(disputeTexts(state, hostName(state, state.self))),
+    disputes: linesToRecord(removalDisputeTexts(state, hostName(state, state.self))),
     unreached: unreached.length > 0 ? unreached : undefined,
     changedPaths: changedPathsForRecord(state),
   };
@@ -48,7 +48,7 @@ export function publishLocalFaults(state: State): void {
 
 const linesToRecord = (lines: string[]): string[] | undefined =>
   lines.length > 0
-    ? lines.slice(0, MAX_HOST_FAULTS).map((line) => shorten(line, MAX_HOST_FAULT_LENGTH))
+    ? lines.slice(0, MAX_HOST_FAULTS).map((line) => elideMiddle(line, MAX_HOST_FAULT_LENGTH))
     : undefined;
 
 function unreachedHosts(state: State): UnreachedHost[] {
@@ -63,7 +63,7 @@ function unreachedHosts(state: State): UnreachedHost[] {
   const lost = lasting(state, lostSince, lostNow ?? []);
   return [...new Set([...silent, ...lost])].slice(0, MAX_REPORTED_LINKS).map((host) => {
     const names = hasProxy(state, state.self) ? domainsViaUnreachedSite(state, host) : [];
-    const domains = names.length > 0 ? shorten(shortList(names), MAX_HOST_FAULT_LENGTH) : undefined;
+    const domains = names.length > 0 ? elideMiddle(shortList(names), MAX_HOST_FAULT_LENGTH) : undefined;
     return { host, isSilent: silent.includes(host), domains };
   });
 }

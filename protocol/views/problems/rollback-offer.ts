@@ -5,7 +5,7 @@
 
 import { isDeployJob } from '../../auction/jobs/former-runs.ts';
 import { hasRolledBackSlot } from '../../auction/slots/rollout-rows.ts';
-import { viewsOf } from '../../auction/updates/watch.ts';
+import { slotViewsOf } from '../../auction/updates/watch.ts';
 import type { Fix, RollbackOffer } from '../../base/contract/problems.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
@@ -16,7 +16,7 @@ import { type StoredDeploy, stackDeploysType } from '../../model/objects/types/s
 import { hasDeferredRemovals } from '../../model/services/deferred.ts';
 import {
   isSameSetup,
-  lastWorking,
+  lastWorkingVersion,
   type ServiceVersion,
   serviceVersions,
 } from '../../model/services/history.ts';
@@ -24,7 +24,7 @@ import { skipFailedVersions } from '../../model/services/last-working.ts';
 import type { Service } from '../../model/services/read.ts';
 import { isJobOrHasEnded } from '../queries/runs-once.ts';
 import { isVersionRolledBack, stackServices } from '../queries/stacks.ts';
-import { updateInfo } from '../queries/update.ts';
+import { updateProgressInfo } from '../queries/update.ts';
 import { hasFailedUpdate } from '../queries/update-outcome.ts';
 import { repeatedCrashes } from '../trial/crashes.ts';
 import {
@@ -58,7 +58,7 @@ export function rollbackOffer(state: State, service: Service): RollbackOffer | n
     return good.number === previous?.number
       ? { type: 'service', name }
       : { type: 'service', name, to: good.number };
-  const isPaused = updateInfo(state, service, viewsOf(state, service)).update === 'paused';
+  const isPaused = updateProgressInfo(state, service, slotViewsOf(state, service)).update === 'paused';
   return isPaused && !back && (previous || next?.spec) ? { type: 'service', name } : null;
 }
 
@@ -79,7 +79,7 @@ function lastSound(state: State, service: Service): ServiceVersion | undefined {
     !isVersionRolledBack(state, service, one.number);
   const candidates = former.filter((one) => one.hasData || isSound(one));
   const withoutCrash = candidates.filter((one) => one.hasData || !one.crashedOnTrial);
-  const good = lastWorking(withoutCrash) ?? lastWorking(candidates);
+  const good = lastWorkingVersion(withoutCrash) ?? lastWorkingVersion(candidates);
   return good?.isUnproven ? undefined : good;
 }
 

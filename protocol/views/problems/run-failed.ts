@@ -6,7 +6,7 @@
 import { specifiedSlots } from '../../auction/slots/slots.ts';
 import { slotIndex } from '../../base/slot.ts';
 import { isoText } from '../../base/time.ts';
-import { manualFix } from '../../base/words/fixes.ts';
+import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import { dueJobTasks } from '../../model/schedules/due.ts';
 import { type ScheduledRun, scheduledRuns } from '../../model/schedules/runs.ts';
 import { scheduleNow } from '../../model/schedules/ticks.ts';
@@ -23,7 +23,7 @@ const SLOW = `it has been due for more than ${SLOW_START_MS / 60_000} minutes`;
 const ABOUT = {
   kind: 'job-failed' as const,
   severity: 'warning' as const,
-  fixes: [manualFix('remove the cause, and wait for the next run')] satisfies NonEmptyFixes,
+  fixes: [fixWithoutCommand('remove the cause, and wait for the next run')] satisfies NonEmptyFixes,
 };
 
 export const jobRunStuckProblem: ProblemCheck<ServiceReport> = (state, { service }) => {

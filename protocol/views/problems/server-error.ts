@@ -7,11 +7,11 @@ import { WATCH_REQUESTS_HINT } from '../../base/formats/check.ts';
 import type { State } from '../../base/state.ts';
 import { isStopped, latestReleaseId, type Service } from '../../model/services/read.ts';
 import { domainsOf } from '../../network/domains/routes.ts';
-import { checkSettingText, passesHealthCheck } from '../queries/check-advice.ts';
+import { httpCheckSettingText, passesHealthCheck } from '../queries/check-advice.ts';
 import { describePageError } from '../queries/front-pages.ts';
-import { probeResults } from '../queries/probed.ts';
+import { frontPageProbeResults } from '../queries/probed.ts';
 import { type ServiceReport, serviceReport } from '../queries/services.ts';
-import { latestRelease } from '../trial/failing-path.ts';
+import { latestStackReleaseId } from '../trial/failing-path.ts';
 import { type ProblemCheck, shoalCommand } from './finding.ts';
 import { failingRequestsProblem } from './requests-fail.ts';
 import { failingReleaseFixes } from './rollback-offer.ts';
@@ -33,19 +33,21 @@ const startFix = ({ name }: Service): Fix => ({
   request: { route: 'POST /start', params: {}, body: { names: [name] } },
 });
 
-export const serverErrorProblem: ProblemCheck<ServiceReport> = (state, { service, info }) => {
-  const failed = probeResults(state, service).find(({ answer }) => answer.flaw === 'server-error');
+export const frontPageErrorProblem: ProblemCheck<ServiceReport> = (state, { service, info }) => {
+  const failed = frontPageProbeResults(state, service).find(({ answer }) => answer.flaw === 'server-error');
   if (!failed) return null;
   const stack = stackMates(state, service).filter((one) => !isDeployJob(state, one));
   // Skip it while a service of the stack is down or the domain fails: that has its own problem, and one
   // outage should not raise two alerts.
   if (stack.some((one) => isDown(state, one)) || hasFailingDomain(state, service)) return null;
   const isOfOwnRelease =
-    failed.before && passesHealthCheck(failed.before) && latestReleaseId(service) === latestRelease(stack);
+    failed.before &&
+    passesHealthCheck(failed.before) &&
+    latestReleaseId(service) === latestStackReleaseId(stack);
   const check =
     isOfOwnRelease &&
-    `once the page works again, \`${checkSettingText(service, failed.page)}\` stops such releases`;
-  const latest = stack.find((one) => latestReleaseId(one) === latestRelease(stack)) ?? service;
+    `once the page works again, \`${httpCheckSettingText(service, failed.page)}\` stops such releases`;
+  const latest = stack.find((one) => latestReleaseId(one) === latestStackReleaseId(stack)) ?? service;
   return {
     kind: 'server-error',
     severity: 'critical',

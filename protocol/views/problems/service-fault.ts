@@ -2,7 +2,7 @@
 import { portConflictMessage, type ServiceReport } from '../queries/services.ts';
 import { type ProblemCheck, shoalCommand } from './finding.ts';
 
-export const serviceConflictProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
+export const portOrNameClashProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
   const { name, ownName, conflict } = service;
   const port = portConflictMessage(state, service);
   if (port === null && conflict === null) return null;

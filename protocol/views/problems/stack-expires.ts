@@ -3,7 +3,7 @@
  * than a day has none.
  */
 import { loadObject } from '../../model/objects/store.ts';
-import { createdVolumesType } from '../../model/objects/types/stack-volumes.ts';
+import { stackVolumesAndExpiryType } from '../../model/objects/types/stack-volumes.ts';
 import { scheduleNow } from '../../model/schedules/ticks.ts';
 import { utcMinuteText } from '../queries/domains.ts';
 import type { ServiceReport } from '../queries/services.ts';
@@ -13,7 +13,7 @@ import { type ProblemCheck, shoalCommand } from './finding.ts';
 export const EXPIRY_NOTICE_MS = 86_400_000;
 
 export const stackExpiresProblem: ProblemCheck<ServiceReport> = (state, { service: { stack, id } }) => {
-  const expiry = stack === null ? null : loadObject(state, createdVolumesType, stack)?.expiry;
+  const expiry = stack === null ? null : loadObject(state, stackVolumesAndExpiryType, stack)?.expiry;
   if (
     stack === null ||
     !expiry ||

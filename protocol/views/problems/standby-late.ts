@@ -3,14 +3,14 @@
  * would cost more than its settings say.
  */
 
-import { standbyOf } from '../../auction/standby/info.ts';
+import { standbyInfoOf } from '../../auction/standby/info.ts';
 import { volumesWantingStandby } from '../../auction/standby/sets.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type ProblemCheck, shoalCommand } from './finding.ts';
 
 export const standbyLateProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
   for (const volume of volumesWantingStandby(state, service)) {
-    const info = standbyOf(state, volume);
+    const info = standbyInfoOf(state, volume);
     const fault = info?.copies.find(({ stage, fault }) => stage === 'current' && fault)?.fault;
     if (fault && !info?.isLate)
       return {

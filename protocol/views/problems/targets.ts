@@ -17,7 +17,7 @@ const TRIES = 6;
  * Returns the mesh as a duty's subject, but only if it has an alert target. Without one, nobody would get the
  * result.
  */
-export const meshIfAlerting = (state: State): DutySubject[] =>
+export const meshSubjectIfAlerting = (state: State): DutySubject[] =>
   loadObjects(state, alertTargetType).length > 0 ? [MESH_SUBJECT] : [];
 
 export const alertTargetProblem: ProblemCheck<DutySubject> = ({ table }, subject) => {

@@ -3,7 +3,7 @@
 import type { TaskInfo } from '../../base/contract/services.ts';
 import { slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { manualFix } from '../../base/words/fixes.ts';
+import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { volumeToFailOver } from '../../model/volumes/standbys.ts';
 import type { ServiceReport } from '../queries/services.ts';
@@ -24,7 +24,7 @@ import { isTaskLate, missingTasks } from './late.ts';
  */
 function missingFixes(state: State, service: Service, { hostId, slot }: TaskInfo): NonEmptyFixes {
   const copied = hostId === null ? volumeToFailOver(state, slotOf(service.id, slot)) : undefined;
-  const cure = manualFix('remove the cause, or wait if it will pass');
+  const cure = fixWithoutCommand('remove the cause, or wait if it will pass');
   return [cure, ...(copied === undefined ? [] : failoverFixes(state, copied))];
 }
 
@@ -38,7 +38,7 @@ export const tasksMissingProblem: ProblemCheck<ServiceReport> = (state, report) 
       text: `${info.name} is not running on any host`,
       cause: 'no active host meets its constraints',
       done: null,
-      fixes: [manualFix('change its constraints, or the labels of a host')],
+      fixes: [fixWithoutCommand('change its constraints, or the labels of a host')],
       command: shoalCommand('inspect', info.name),
     };
   const late = missingTasks(report).filter((task) => isTaskLate(state, service, task));

@@ -1,6 +1,6 @@
 /** A task fails its health check, and its container runs on (rules C53, C54). */
 
-import { failedCheckIn } from '../../auction/claims/unhealthy.ts';
+import { failedHealthCheckIn } from '../../auction/claims/unhealthy.ts';
 import type { TaskInfo } from '../../base/contract/services.ts';
 import { slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
@@ -50,7 +50,7 @@ export const unhealthyTaskProblem: ProblemCheck<ServiceReport> = (state, report)
 
 function whyLeftRunning(state: State, service: Service, task: TaskInfo): string | null {
   const [kept] = entriesOf(state.table, 'claim', slotOf(service.id, task.slot)).flatMap((claim) => {
-    const failure = claim.row.origin === task.hostId ? failedCheckIn(claim.body) : undefined;
+    const failure = claim.row.origin === task.hostId ? failedHealthCheckIn(claim.body) : undefined;
     return (failure && whyUnhealthyStays(state, service, claim, failure)) ?? [];
   });
   if (kept) return `shoal leaves ${task.name} running, since ${WHY_KEPT[kept]}`;

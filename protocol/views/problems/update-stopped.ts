@@ -5,7 +5,7 @@ import type { RollbackOffer } from '../../base/contract/problems.ts';
 import type { State } from '../../base/state.ts';
 import { blockedUpdateFixes, blockedUpdateMessage } from '../../base/words/held-back.ts';
 import { rollbackFix } from '../../base/words/rollback.ts';
-import { restoreFixes } from '../backups/before-release.ts';
+import { preReleaseRestoreFixes } from '../backups/before-release.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import {
   DEPLOY_AGAIN_FIX,
@@ -26,7 +26,7 @@ function adviceOf(state: State, { service, info }: ServiceReport) {
   const isJob = isDeployJob(state, service);
   const stopped = `shoal replaces no more tasks, and ${info.name} ${runningCountText(info)}${describeMixedReleases(state, service)}`;
   const done = isJob ? 'shoal updates no service that waits for this job' : stopped;
-  const restores = isJob ? restoreFixes(state, service) : [];
+  const restores = isJob ? preReleaseRestoreFixes(state, service) : [];
   if (!rollback) return { done, fixes: [DEPLOY_AGAIN_FIX, ...restores] satisfies NonEmptyFixes };
   const back = rollbackFix(rollback);
   // Unlike the job's own rollback, that of its stack runs no old migration on the present data.

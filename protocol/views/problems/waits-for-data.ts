@@ -7,16 +7,16 @@ import { type Slot, slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isDrained, liveHosts } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
-import { volumeBestFailedOver } from '../../model/volumes/advice.ts';
+import { volumeWorthFailingOver } from '../../model/volumes/advice.ts';
 import { failoverArgOfVolume } from '../../model/volumes/failover-name.ts';
 import { whyTwoWriters } from '../../model/volumes/handover.ts';
 import { homesOnOtherHosts, volumeHome } from '../../model/volumes/home.ts';
 import { lostVolumesOf } from '../../model/volumes/lost.ts';
 import { slotVolumes } from '../../model/volumes/of-slot.ts';
 import { firstVolumeToRecover } from '../../model/volumes/recoveries.ts';
-import { bestStandby, isFailoverDue, volumeToFailOver } from '../../model/volumes/standbys.ts';
+import { bestStandby, volumeToFailOver, willAutoFailOver } from '../../model/volumes/standbys.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { anonymousAdvice, bringHostBackFix, dataHostsOfTask, recoveryAdvice } from './data-fixes.ts';
+import { anonymousDatabaseAdvice, bringHostBackFix, dataHostsOfTask, recoveryAdvice } from './data-fixes.ts';
 import { type NonEmptyFixes, type ProblemCheck, severityOf, shoalCommand, taskStateText } from './finding.ts';
 import { missingTasks } from './late.ts';
 
@@ -37,7 +37,7 @@ export const waitsForDataProblem: ProblemCheck<ServiceReport> = (state, report) 
   if (!first) return null;
   const slot = slotOf(service.id, first.slot);
   const isAway = homesOnOtherHosts(state, service, slot, '').some((home) => !liveHosts(state).includes(home));
-  const copied = isAway ? volumeBestFailedOver(state, slot) : undefined;
+  const copied = isAway ? volumeWorthFailingOver(state, slot) : undefined;
   const { fixes, notes } = adviceFor(state, service, slot);
   const done = 'shoal does not start it on another host, where its volume would be empty';
   return {
@@ -63,7 +63,7 @@ function adviceFor(state: State, service: Service, slot: Slot) {
     volumeToFailOver(state, slot) ??
     slotVolumes(state, service, slot).find(({ name }) => isUnusable(state, volumeHome(state, name)))?.name;
   if (volume !== undefined) return recoveryAdvice(state, volume);
-  if (database) return anonymousAdvice(state, database.volume, database.host);
+  if (database) return anonymousDatabaseAdvice(state, database.volume, database.host);
   const home = dataHostsOfTask(state, service, slot).find((one) => isUnusable(state, one)) ?? '';
   return { fixes: [bringHostBackFix(state, home)] satisfies NonEmptyFixes, notes: [] };
 }
@@ -76,6 +76,6 @@ function adviceOnStandby(state: State, volume: string): Partial<Pick<Problem, 'f
   const failover: Problem['failover'] = { stack, actions: ['start'] };
   if (whyTwoWriters(state, [volume], standby.host) !== null)
     return { failover, command: shoalCommand('host', 'ls') };
-  if (isFailoverDue(standby)) return { failover };
+  if (willAutoFailOver(standby)) return { failover };
   return { failover, command: shoalCommand('failover', stack) };
 }

@@ -3,7 +3,7 @@
  * has now.
  */
 
-import { viewsOf } from '../../auction/updates/watch.ts';
+import { slotViewsOf } from '../../auction/updates/watch.ts';
 import type { AutoUpdateInfo } from '../../base/contract/auto-update.ts';
 import { formatInterval } from '../../base/formats/auto-update.ts';
 import type { State } from '../../base/state.ts';
@@ -11,9 +11,9 @@ import { isoText, MAX_DATE_MS } from '../../base/time.ts';
 import { type LastImageCheck, readImageCheck } from '../../model/autoupdate/checks.ts';
 import { restartingDependants } from '../../model/autoupdate/followers.ts';
 import { hasImageDigest, whyDigestRefused } from '../../model/autoupdate/refused.ts';
-import { type AutoUpdateSet, autoUpdateSets, updateSetFault } from '../../model/autoupdate/sets.ts';
+import { type AutoUpdateSet, autoUpdateSetFault, autoUpdateSets } from '../../model/autoupdate/sets.ts';
 import type { Service } from '../../model/services/read.ts';
-import { updateInfo } from './update.ts';
+import { updateProgressInfo } from './update.ts';
 
 interface Standing extends Pick<AutoUpdateInfo, 'state' | 'message'> {
   /** the members that are to get the digest now */
@@ -21,7 +21,7 @@ interface Standing extends Pick<AutoUpdateInfo, 'state' | 'message'> {
 }
 
 export function autoUpdateStatus(state: State, set: AutoUpdateSet, last: LastImageCheck | null): Standing {
-  const fault = updateSetFault(set);
+  const fault = autoUpdateSetFault(set);
   if (fault) return { state: 'blocked', message: fault };
   if (!last) return { state: 'unchecked', message: null };
   const refusals = set.members.flatMap((one) => whyDigestRefused(state, one, last.digest, last) ?? []);
@@ -51,7 +51,7 @@ const minuteText = (ms: number): string => `${isoText(ms).slice(0, -8).replace('
 /** Describes the first update that is under way, or has paused. */
 function updateAmong(state: State, services: readonly Service[]): string | null {
   for (const service of services) {
-    const { update, progress } = updateInfo(state, service, viewsOf(state, service));
+    const { update, progress } = updateProgressInfo(state, service, slotViewsOf(state, service));
     if (update !== null) return `${service.name}: ${progress ?? update}`;
   }
   return null;

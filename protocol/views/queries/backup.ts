@@ -1,6 +1,6 @@
 /** Lists the desired state as objects that commands can create again: the main part of a backup. */
 
-import { succeededAt } from '../../auction/jobs/once.ts';
+import { runOnceSucceededAt } from '../../auction/jobs/once.ts';
 import type { HostInBackup, NetworkInput, ServiceInBackup, VolumeInBackup } from '../../base/contract/api.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
@@ -39,7 +39,7 @@ export function servicesForBackup(state: State): ServiceInBackup[] {
       const anonymous = [
         ...new Set(inUse.flatMap(({ slot, path }) => (slotService(slot) === id ? path : []))),
       ];
-      const endedAt = succeededAt(state, service);
+      const endedAt = runOnceSucceededAt(state, service);
       return {
         name,
         spec,

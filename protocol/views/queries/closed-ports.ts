@@ -22,7 +22,7 @@ import { isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
 import { hasCustomRuntime } from '../../model/services/options/runtime.ts';
 import { portsOf, type Service } from '../../model/services/read.ts';
 import { routesOf } from '../../model/services/routes.ts';
-import { commandDomains } from '../../network/domains/routes.ts';
+import { domainsAddedByCommand } from '../../network/domains/routes.ts';
 import { type ProbedTask, probedTasks } from './probed.ts';
 
 /** A program that listens nowhere yet may only be slow. */
@@ -36,7 +36,7 @@ interface ClosedPort {
   text: string;
 }
 
-export function closedPorts(state: State, service: Service, views?: SlotView[]): ClosedPort[] {
+export function unlistenedRoutePorts(state: State, service: Service, views?: SlotView[]): ClosedPort[] {
   const routes = routesOf(service.spec).filter(({ redirect }) => redirect === null);
   if (routes.length === 0) return [];
   return probedTasks(state, service, views).flatMap((task) => {
@@ -108,7 +108,7 @@ function advice(service: Service, route: DomainRoute, listening: number[] = []):
   const port = listening.find(usuallyServesHttp) ?? listening.find(mayServeHttp);
   if (port === undefined) return ': check the port, and that the program listens on 0.0.0.0';
   const corrected = routeText({ ...route, port });
-  const fix = commandDomains(service).includes(routeKey(route))
+  const fix = domainsAddedByCommand(service).includes(routeKey(route))
     ? `run \`shoal domain add ${service.name} ${shellQuote(corrected)}\``
     : `write \`${DOMAINS_LABEL}: ${corrected}\``;
   return `, only on ${shortList(listening.map(String), 5)}: ${fix}, or raise start_period if it opens the port later`;

@@ -3,7 +3,7 @@
 import type { CertificateInfo } from '../../base/contract/domains.ts';
 import type { KnownDomain } from '../../base/contract/state.ts';
 import { accessRuleText, formatAccessRule } from '../../base/formats/access.ts';
-import { isWildcard, routeKey } from '../../base/formats/route.ts';
+import { isWildcardDomain, routeKey } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
 import { shellQuote } from '../../base/text/shell-word.ts';
 import { isoText, MAX_DATE_MS, type Millis } from '../../base/time.ts';
@@ -24,10 +24,10 @@ import {
   usesAcme,
 } from '../../network/domains/orders.ts';
 import { type Domain, domainsOf, type ServiceRoute } from '../../network/domains/routes.ts';
-import { domainVisitFault } from '../../network/domains/visits.ts';
+import { domainUnreachableFault } from '../../network/domains/visits.ts';
 import { publicZoneOf } from '../../network/domains/zones/zone.ts';
 import { backendOf } from '../../network/overlay/backends.ts';
-import { closedPorts } from './closed-ports.ts';
+import { unlistenedRoutePorts } from './closed-ports.ts';
 import { domainRejectionMessage } from './probed.ts';
 import { serviceInfo } from './services.ts';
 import { domainRecordsInfo } from './zones.ts';
@@ -87,7 +87,7 @@ function describe(state: State, domain: Domain): KnownDomain {
   const { records, faults, notes } = domainRecordsInfo(state, name);
   const isRefused = order !== null && (order.fault?.isRefusal || order.limitedUntil > state.wall);
   const ofVisit =
-    entrancesDownFault(state) ?? domainRejectionMessage(state, domain) ?? domainVisitFault(state, name);
+    entrancesDownFault(state) ?? domainRejectionMessage(state, domain) ?? domainUnreachableFault(state, name);
   const isExpected = orderer !== undefined && !isRefused;
   return {
     name,
@@ -124,7 +124,7 @@ export const duplicateRouteFaults = ({ name, lost }: Domain): string[] =>
   );
 
 const closedPortFault = (state: State, route: ServiceRoute): string | undefined =>
-  closedPorts(state, route.service).find((one) => routeKey(one.route) === routeKey(route))?.text;
+  unlistenedRoutePorts(state, route.service).find((one) => routeKey(one.route) === routeKey(route))?.text;
 
 const tasksOf = (state: State, { service, port, redirect }: ServiceRoute): number =>
   redirect === null ? (backendOf(state, service.id, port)?.to.length ?? 0) : 0;
@@ -145,7 +145,7 @@ function certificateFaults(state: State, name: string, certificate: TlsCertifica
   const { wall } = state;
   const command = `\`shoal domain cert '${name}' CHAIN KEY\``;
   if (!certificate)
-    return isWildcard(name) && !publicZoneOf(state, name)
+    return isWildcardDomain(name) && !publicZoneOf(state, name)
       ? [
           `a wildcard needs a certificate of your own: run ${command}, or let shoal order one with \`shoal domain zone add\``,
         ]

@@ -7,7 +7,7 @@ import { exposedAlertTargets, objectsExposedToRemoved } from '../../model/object
 import { allFileVersions } from '../../model/objects/files/versions.ts';
 import { publicZoneType } from '../../model/objects/types/dns-zone.ts';
 import { meshBackupKeyType } from '../../model/objects/types/mesh-backup.ts';
-import { readDocument } from '../../network/domains/documents.ts';
+import { readAcmeDocument } from '../../network/domains/documents.ts';
 import { isBackupPassword, removedReadersOf } from './files.ts';
 
 const removed = (hosts: string[]): string =>
@@ -47,7 +47,7 @@ function adviceFor(state: State, kind: FileKind, name: string): string {
   if (kind === 'login')
     return `the login for ${name}: change its password or token, and run \`shoal login ${word}\``;
   const remedy =
-    readDocument(state, 'certificate', name)?.authority === null
+    readAcmeDocument(state, 'certificate', name)?.authority === null
       ? `store one with a new key using \`shoal domain cert ${word} CHAIN KEY\``
       : 'shoal orders a new one as long as a service has the domain, see `shoal domain ls`';
   return `the key of the certificate of ${name}: ${remedy}`;

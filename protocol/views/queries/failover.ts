@@ -6,7 +6,7 @@ import { isGlobal, isOneOff, isStopped, type Service } from '../../model/service
 import { allVolumeFailovers, type FailoverWithAside } from '../../model/volumes/aside.ts';
 import { failoverArgOfService } from '../../model/volumes/failover-name.ts';
 import { oldestFailoverDataAt, stackOfFailover } from '../../model/volumes/failovers.ts';
-import { homesOnOtherHosts, lastFailover } from '../../model/volumes/home.ts';
+import { homesOnOtherHosts, lastFailoverStamp } from '../../model/volumes/home.ts';
 import { latestHomeRow } from '../../model/volumes/home-row.ts';
 import { mustInstallStandby } from '../../model/volumes/volume-failover.ts';
 import { jobsAfterDataLoss } from './lost-jobs.ts';
@@ -44,7 +44,7 @@ function lateTasks(state: State, service: Service): string[] {
 
 export function failoverProgress(state: State, stack: string): FailoverProgress {
   const failovers = allVolumeFailovers(state).filter(
-    (one) => stackOfFailover(state, one) === stack && one.stamp === lastFailover(state, one.volume),
+    (one) => stackOfFailover(state, one) === stack && one.stamp === lastFailoverStamp(state, one.volume),
   );
   const jobs =
     failovers.length > 0 ? describeFailoverJobs(state, failovers) : { running: [], failures: [], notes: [] };

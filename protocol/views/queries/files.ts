@@ -1,6 +1,6 @@
 /** Describes configs, secrets and logins for operators, never with their content. */
 
-import { mayHaveOldFiles } from '../../auction/jobs/job-files.ts';
+import { mayHaveOldConfigs } from '../../auction/jobs/job-files.ts';
 import type { FileKind, StoredFile } from '../../base/contract/files.ts';
 import type { State } from '../../base/state.ts';
 import { hlcOfStamp, hlcWall, isoText, MAX_DATE_MS } from '../../base/time.ts';
@@ -10,7 +10,7 @@ import {
   allFileVersions,
   declaringStack,
   type FileVersion,
-  newestVersion,
+  newestFileVersion,
 } from '../../model/objects/files/versions.ts';
 import { backupSecretsOf, backupSettingsOf } from '../../model/services/backups.ts';
 import { removedHosts } from '../../rows/records/merge.ts';
@@ -54,9 +54,9 @@ export const isBackupPassword = ({ services }: State, name: string): boolean =>
 export function removedReadersOf(state: State, kind: FileKind, name: string): string[] {
   if (removedHosts(state.table).size === 0) return [];
   const used = [...state.services.values()]
-    .flatMap((service) => (mayHaveOldFiles(state, service) ? [] : fileUses(service.spec)))
+    .flatMap((service) => (mayHaveOldConfigs(state, service) ? [] : fileUses(service.spec)))
     .filter((use) => use.kind === kind && use.name === name);
-  const ids = new Set([newestVersion(state.table, kind, name) ?? [], used].flat().map(({ id }) => id));
+  const ids = new Set([newestFileVersion(state.table, kind, name) ?? [], used].flat().map(({ id }) => id));
   return removedReaderNames(state, [...ids]);
 }
 

@@ -4,9 +4,9 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { WATCH_REQUESTS_HINT } from '../../base/formats/check.ts';
 import {
   describePageFlaw,
-  MAX_PROBED_PAGES,
-  MAX_URL_LENGTH,
-  type PageResponse,
+  type FrontPageResponse,
+  MAX_FRONT_PAGE_URL_LENGTH,
+  MAX_FRONT_PAGES,
 } from '../../base/formats/probed.ts';
 import { usuallyServesHttp } from '../../base/formats/web-port.ts';
 import type { State } from '../../base/state.ts';
@@ -19,7 +19,7 @@ import { areRequestsWatched } from '../trial/failing-path.ts';
 
 const MAX_TASKS = 3;
 
-export interface RequestTarget {
+export interface VisitorRequest {
   /** as a visitor types it */
   url: string;
   /** as the container gets it */
@@ -31,23 +31,23 @@ export interface RequestTarget {
   routes?: { name: string; path: string }[];
 }
 
-export interface PageTarget extends RequestTarget {
+export interface FrontPageRequest extends VisitorRequest {
   port: number;
 }
 
-export interface ServedPageTarget extends PageTarget {
+export interface ServedFrontPage extends FrontPageRequest {
   service: string;
   /** `address:port` of some tasks that serve it now */
   serving: string[];
 }
 
-export const directRequestTarget = (name: string, path = '/'): RequestTarget => ({
+export const unproxiedRequest = (name: string, path = '/'): VisitorRequest => ({
   url: `http://${name}${path}`,
   name,
   path,
 });
 
-export const domainPages = (spec: ServiceSpec): PageTarget[] =>
+export const domainFrontPages = (spec: ServiceSpec): FrontPageRequest[] =>
   visitableRoutes(spec).map((one) => {
     const { name, port, path } = one;
     const options = proxyOptionsOf(spec, one);
@@ -56,36 +56,36 @@ export const domainPages = (spec: ServiceSpec): PageTarget[] =>
     return { url: `${routeOrigin(one)}${path}/`, path: stripped ? '/' : `${path}/`, name, port, route };
   });
 
-const portPages = (spec: ServiceSpec): PageTarget[] =>
+const portPages = (spec: ServiceSpec): FrontPageRequest[] =>
   portsOf(spec)
     .filter(({ Protocol, TargetPort }) => Protocol !== 'udp' && usuallyServesHttp(TargetPort))
-    .map(({ TargetPort: port }) => ({ ...directRequestTarget(`localhost:${port}`), port }));
+    .map(({ TargetPort: port }) => ({ ...unproxiedRequest(`localhost:${port}`), port }));
 
 /** A service without a domain has its front pages at its published ports. */
-export function frontPagesOf(service: Service): PageTarget[] {
+export function frontPagesOf(service: Service): FrontPageRequest[] {
   if (!areRequestsWatched(service)) return [];
-  const pages = domainPages(service.spec).filter(({ url }) => url.length <= MAX_URL_LENGTH);
-  return (pages.length > 0 ? pages : portPages(service.spec)).slice(0, MAX_PROBED_PAGES);
+  const pages = domainFrontPages(service.spec).filter(({ url }) => url.length <= MAX_FRONT_PAGE_URL_LENGTH);
+  return (pages.length > 0 ? pages : portPages(service.spec)).slice(0, MAX_FRONT_PAGES);
 }
 
-export function withAllRoutes(state: State, pages: PageTarget[]): PageTarget[] {
+export function withMeshRoutes(state: State, pages: FrontPageRequest[]): FrontPageRequest[] {
   if (pages.length === 0) return [];
   const routes = [...state.services.values()].flatMap(({ spec }) => declaredRoutes(spec));
   return pages.map((page) => ({ ...page, routes }));
 }
 
-export function servedPageTargets(state: State, service: Service): ServedPageTarget[] {
+export function servedFrontPages(state: State, service: Service): ServedFrontPage[] {
   const zone = state.zone.services.get(service.id);
   if (!zone) return [];
-  return withAllRoutes(state, frontPagesOf(service)).flatMap((page) => {
+  return withMeshRoutes(state, frontPagesOf(service)).flatMap((page) => {
     const backend = serviceBackends(state, service, zone, [page.port]).find(({ port }) => port === page.port);
     const serving = backend?.to.slice(0, MAX_TASKS) ?? [];
     return serving.length > 0 ? { ...page, service: service.name, serving } : [];
   });
 }
 
-export const servedDomainPages = (state: State, service: Service): ServedPageTarget[] =>
-  servedPageTargets(state, service).filter(({ route }) => route);
+export const servedDomainPages = (state: State, service: Service): ServedFrontPage[] =>
+  servedFrontPages(state, service).filter(({ route }) => route);
 
 /** Lists each domain of the stack or service of this name. */
 export function findDomainPages(state: State, wanted: string) {
@@ -105,17 +105,20 @@ export function findDomainPages(state: State, wanted: string) {
 /** Lists the front pages of the stack or service of this name. */
 export function findServedPages(state: State, wanted: string) {
   const services = findServiceOrStack(state, wanted);
-  return isFailure(services) ? services : services.flatMap((service) => servedPageTargets(state, service));
+  return isFailure(services) ? services : services.flatMap((service) => servedFrontPages(state, service));
 }
 
-export const describePageError = (service: string, { path, port }: PageTarget, status: number): string =>
-  `${service} answers GET ${path} on its port ${port} with status ${status}`;
+export const describePageError = (
+  service: string,
+  { path, port }: FrontPageRequest,
+  status: number,
+): string => `${service} answers GET ${path} on its port ${port} with status ${status}`;
 
 /** Returns null unless the application turns the visitors of this page away. */
-export function rejectionText(
+export function visitorRejectionText(
   service: string,
-  { url, name }: PageTarget,
-  answer: PageResponse,
+  { url, name }: FrontPageRequest,
+  answer: FrontPageResponse,
 ): string | null {
   if (answer.flaw !== 'loop' && answer.flaw !== 'rejected') return null;
   const fix =

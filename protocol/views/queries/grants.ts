@@ -2,7 +2,7 @@
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { Grant } from '../../base/contract/users.ts';
-import { accessLabelOf, accessRuleText } from '../../base/formats/access.ts';
+import { accessRuleText, domainAccessLabelOf } from '../../base/formats/access.ts';
 import { AUTO_PORT, grantSubject, uniqueGrants } from '../../base/formats/grants.ts';
 import { PORT_ADDRESSES_LABEL } from '../../base/formats/labels.ts';
 import { type DomainRoute, routeText } from '../../base/formats/route.ts';
@@ -39,7 +39,7 @@ export function portGrants(spec: ServiceSpec): Grant[] {
 
 export function domainGrant(spec: ServiceSpec, route: DomainRoute): Grant {
   const name = routeText({ ...route, port: null, redirect: null });
-  return { kind: 'domain', name, access: accessRuleText(spec) ?? accessLabelOf(spec) };
+  return { kind: 'domain', name, access: accessRuleText(spec) ?? domainAccessLabelOf(spec) };
 }
 
 export const exclusiveGrants = (spec: ServiceSpec): Grant[] => [
@@ -71,7 +71,7 @@ function subjectsOf(service: Service): Set<string> {
 }
 
 /** Lists the services of all stacks that use what a grant is about. */
-export function grantUsers({ services }: State, grant: Grant): Service[] {
+export function servicesUsingGrant({ services }: State, grant: Grant): Service[] {
   const subject = grantSubject(grant);
   return [...services.values()].filter((one) => subjectsOf(one).has(subject));
 }

@@ -6,11 +6,11 @@ import type { AnswerFreshness, HostInfo } from '../../base/contract/api.ts';
 import type { ReservedResources } from '../../base/contract/hosts.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { disputeTexts } from '../../gossip/removed.ts';
+import { removalDisputeTexts } from '../../gossip/removed.ts';
 import { clockOffset } from '../../membership/verdict/clocks.ts';
 import { conditionOf } from '../../membership/verdict/condition.ts';
 import { confirmedAttributes, unconfirmedLabels } from '../../membership/verdict/confirmed.ts';
-import { demotionText, isDemotedOperator } from '../../membership/verdict/demoted.ts';
+import { demotedKeyWarning, isDemotedOperator } from '../../membership/verdict/demoted.ts';
 import { duplicateKeyWarning } from '../../membership/verdict/duplicate-key.ts';
 import { claimsOfHost, isEngineGone } from '../../membership/verdict/endpoints.ts';
 import { releaseLevelOf } from '../../membership/verdict/level.ts';
@@ -65,7 +65,7 @@ export function hostInfo(state: State, host: HostId): HostInfo {
       confirmed: confirmedAttributes(state, host),
       unconfirmed: unconfirmedLabels(state, host),
     }),
-    ...(isDemotedOperator(state, host) && { demotion: demotionText(state, host) }),
+    ...(isDemotedOperator(state, host) && { demotion: demotedKeyWarning(state, host) }),
     engine: engineText(state, host),
     ...(body ? versionOf(body) : { version: '' }),
     level: releaseLevelOf(state, host),
@@ -138,7 +138,7 @@ export function agentFaults(state: State): string[] {
   const problems: string[] = [];
   const twin = duplicateKeyWarning(state);
   if (twin) problems.push(twin);
-  problems.push(...disputeTexts(state));
+  problems.push(...removalDisputeTexts(state));
   if (state.commands.readOnly) problems.push(`store: ${state.commands.readOnly}; this host is read-only`);
   return problems;
 }

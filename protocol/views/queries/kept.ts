@@ -11,7 +11,7 @@ import type { State } from '../../base/state.ts';
 import { aliasesOf, networksOf } from '../../model/services/attachments.ts';
 import { activeAliasesOf, activeNetworksOf } from '../../model/services/deferred.ts';
 import { specImage } from '../../model/services/image.ts';
-import { wantedAddressSpec } from '../../model/services/owners.ts';
+import { specWithWantedAddresses } from '../../model/services/owners.ts';
 import { portKey, publishedAddresses } from '../../model/services/published.ts';
 import { ingressPortsOf, type Service } from '../../model/services/read.ts';
 import { specOfTask } from '../../model/services/releases.ts';
@@ -26,7 +26,10 @@ import {
 function keptParts(state: State, service: Service): DeferredRemoval[] {
   const { name, stack, earlier, deferred, failedSpec, next } = service;
   if (!earlier?.length && !deferred && !failedSpec && !next?.spec) return [];
-  const file = { stack, spec: next?.spec && !deferred?.pruned ? next.spec : wantedAddressSpec(service) };
+  const file = {
+    stack,
+    spec: next?.spec && !deferred?.pruned ? next.spec : specWithWantedAddresses(service),
+  };
   const releases = servedReleases(state, service);
   const Ports = servedPorts(releases);
   const addresses = publishedAddresses(file.spec);

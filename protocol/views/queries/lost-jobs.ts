@@ -3,14 +3,14 @@
  * (rule J10).
  */
 
-import { claimText, failureText } from '../../auction/claims/texts.ts';
+import { claimText, taskFailureText } from '../../auction/claims/texts.ts';
 import { jobsMissingFromData, type VolumeRewind } from '../../auction/standby/older-data.ts';
-import { affectsVolume, currentJobRuns, isJobRerunDue } from '../../auction/standby/repeat-jobs.ts';
+import { currentJobRuns, isJobRerunDue, jobAffectsVolume } from '../../auction/standby/repeat-jobs.ts';
 import { hasEndedBadly } from '../../auction/start-order/awaited.ts';
 import type { State } from '../../base/state.ts';
 import { type Hlc, hlcWall, type Millis } from '../../base/time.ts';
 import { isOneOff, type Service } from '../../model/services/read.ts';
-import { volumeUsers } from '../../model/volumes/of-slot.ts';
+import { servicesUsingVolume } from '../../model/volumes/of-slot.ts';
 import { claimEndedAt, mayLackJobWork, rerunOrderOf } from '../../model/volumes/repeat.ts';
 
 interface Loss {
@@ -61,12 +61,14 @@ export const lostJobWorkWarnings = (state: State, data: readonly VolumeRewind[])
 
 /** Many files leave `depends_on` out, so any job of the stack may have worked on its volumes. */
 function servicesNear(state: State, volumes: readonly string[]): Service[] {
-  const stacks = volumes.flatMap((volume) => volumeUsers(state, volume)).flatMap(({ stack }) => stack ?? []);
+  const stacks = volumes
+    .flatMap((volume) => servicesUsingVolume(state, volume))
+    .flatMap(({ stack }) => stack ?? []);
   return [...state.services.values()]
     .filter((one) => !one.schedule && !isOneOff(one))
     .filter(
       (one) =>
-        stacks.includes(one.stack ?? '') || volumes.some((volume) => affectsVolume(state, one, volume)),
+        stacks.includes(one.stack ?? '') || volumes.some((volume) => jobAffectsVolume(state, one, volume)),
     )
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
@@ -92,5 +94,5 @@ function whyFailed(state: State, job: Service): string | null {
   if (!isJobRerunDue(state, job)) return null;
   const stamp = rerunOrderOf(state, job)?.stamp;
   const failure = runs.find(({ repeats, lastFailure }) => repeats === stamp && lastFailure)?.lastFailure;
-  return failure ? failureText(state, failure) : null;
+  return failure ? taskFailureText(state, failure) : null;
 }

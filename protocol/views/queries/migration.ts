@@ -4,12 +4,12 @@ import { desiredSlots } from '../../auction/slots/slots.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
 import { digestOf } from '../../base/formats/image-name.ts';
-import { BUILT_ID_LABEL } from '../../base/formats/labels.ts';
+import { BUILT_IMAGE_ID_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { hlcOfStamp } from '../../base/time.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { fileUses } from '../../model/files/uses.ts';
-import { formerVersions, lastWorking, withSetup } from '../../model/services/history.ts';
+import { formerVersions, lastWorkingVersion, withSetup } from '../../model/services/history.ts';
 import { checkedMountsOf } from '../../model/services/options/mounts.ts';
 import { type Service, serviceIdOf } from '../../model/services/read.ts';
 import { entriesOf } from '../../rows/records/table.ts';
@@ -18,8 +18,8 @@ function codeOf(spec: ServiceSpec) {
   const { Image, Labels } = spec.TaskTemplate.ContainerSpec;
   const files = fileUses(spec).flatMap(({ kind, id }) => (kind === 'config' ? id : []));
   return {
-    image: Labels?.[BUILT_ID_LABEL] ?? Image,
-    isPinned: Boolean(Labels?.[BUILT_ID_LABEL] ?? digestOf(Image)),
+    image: Labels?.[BUILT_IMAGE_ID_LABEL] ?? Image,
+    isPinned: Boolean(Labels?.[BUILT_IMAGE_ID_LABEL] ?? digestOf(Image)),
     files,
   };
 }
@@ -33,7 +33,7 @@ function hasSameCode(
 ): boolean {
   if (checkedMountsOf(service.spec.TaskTemplate).some(({ Type }) => Type === 'bind')) return false;
   const code = codeOf(service.spec);
-  const working = lastWorking(formerVersions(state.table, service.id));
+  const working = lastWorkingVersion(formerVersions(state.table, service.id));
   if (!working || !sameValue(codeOf(withSetup(service.spec, working)), code)) return false;
   if (code.isPinned) return true;
   const ids = desiredSlots(state, service)
@@ -57,7 +57,7 @@ function hasMigrated(state: State, service: Service): boolean {
   });
 }
 
-export const mayAwaitMigration = (
+export const mayFailUntilMigrated = (
   state: State,
   service: Service,
   container: ObservedContainer,

@@ -10,7 +10,7 @@ import type { HostId } from '../../base/identity.ts';
 import { slotIndex, slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isoText } from '../../base/time.ts';
-import { killedMessage, stopGraceWarning } from '../../base/words/old-tasks.ts';
+import { killedMessage, pendingKillWarning } from '../../base/words/old-tasks.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import { specOfTask } from '../../model/services/releases.ts';
 import { versionNumbers } from '../../model/services/version-list.ts';
@@ -65,7 +65,7 @@ export function stoppingTask(
     exitCode: null,
     isFormer: generation !== service.generation,
     version: versionNumbers(state, service.id).get(generation) ?? null,
-    message: isKilled ? `killed: ${killedMessage(graceMs)}` : stopGraceWarning(graceMs),
+    message: isKilled ? `killed: ${killedMessage(graceMs)}` : pendingKillWarning(graceMs),
     stop: { graceMs, forMs, isKilled },
   };
 }

@@ -3,14 +3,14 @@
 import { pinningDatabase } from '../../auction/candidates/anonymous-home.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { isClaimLost } from '../../auction/claims/status.ts';
-import { lastFailureText, reasonText } from '../../auction/claims/texts.ts';
+import { lastFailureText, taskReasonText } from '../../auction/claims/texts.ts';
 import { unmetConstraintMessage } from '../../auction/filters/expression.ts';
 import { unmetRequirementMessage } from '../../auction/filters/requirements.ts';
 import { hasConcurrencyLimit } from '../../auction/jobs/turns.ts';
-import { lastFailure } from '../../auction/placement/bid.ts';
+import { lastSlotFailure } from '../../auction/placement/bid.ts';
 import { type Nomination, nominate } from '../../auction/placement/nominate.ts';
-import { slotWaitsFor } from '../../auction/slots/dependencies.ts';
-import { wantedClaims } from '../../auction/slots/rollout-rows.ts';
+import { awaitedDependencyOfSlot } from '../../auction/slots/dependencies.ts';
+import { wantedVersionClaims } from '../../auction/slots/rollout-rows.ts';
 import { desiredSlots, type SlotView } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
 import type { TaskInfo } from '../../base/contract/api.ts';
@@ -85,7 +85,7 @@ export function openSlotTaskInfo(
     address: null,
     exitCode: null,
     reserved: reservationsOf(service.spec.TaskTemplate),
-    restarts: Math.max(0, ...wantedClaims(state, service, slot).map(({ body }) => body.attempts ?? 0)),
+    restarts: Math.max(0, ...wantedVersionClaims(state, service, slot).map(({ body }) => body.attempts ?? 0)),
     ...whyOpen(state, service, view, forecast),
   };
 }
@@ -101,11 +101,11 @@ function whyOpen(
 ): Pick<TaskInfo, 'message' | 'obstacle'> {
   const lost = whyDataLost(state, service, slot);
   if (lost) return { message: lost };
-  const awaited = slotWaitsFor(state, service, slot);
-  if (awaited) return { message: reasonText(state, awaited) };
+  const awaited = awaitedDependencyOfSlot(state, service, slot);
+  if (awaited) return { message: taskReasonText(state, awaited) };
   if (hasConcurrencyLimit(service) && !state.openSlots.has(slot))
     return { message: `waiting for its turn: at most ${concurrencyOf(service.spec)} run at a time` };
-  const failed = lastFailure(state, service, slot);
+  const failed = lastSlotFailure(state, service, slot);
   const failure = failed && lastFailureText(state, failed);
   // A forecast reads all tasks of the mesh, so a large deploy must not get one for each service (rule R21).
   const isUnderWay = state.auction.queue.has(slot) || Boolean(state.openSlots.get(slot)?.expected);

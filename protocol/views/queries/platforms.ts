@@ -1,7 +1,7 @@
 import { runningClaims } from '../../auction/slots/slots.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { digestOf } from '../../base/formats/image-name.ts';
-import { platformOf, runsAnyPlatform } from '../../base/formats/platform.ts';
+import { platformOf, runsOneOfPlatforms } from '../../base/formats/platform.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
@@ -67,7 +67,7 @@ export function discoveredPlatforms(
   const isListedAnew = !sameValue(listed, held ? listedPlatforms(held.spec) : []);
   const platforms = isListedAnew && listed.length > 0 ? listed : (found ?? carried(state, wanted, listed));
   if (platforms === undefined || platforms.length === 0) return platforms;
-  const proven = provenHosts(state, wanted).filter((host) => !runsAnyPlatform(platforms, host));
+  const proven = provenHosts(state, wanted).filter((host) => !runsOneOfPlatforms(platforms, host));
   const all = [...new Set([...platforms, ...proven.map(platformOf)])];
   return all.length <= MAX_PLATFORMS && all.every((one) => PLATFORM.test(one)) ? all : [];
 }
@@ -88,7 +88,7 @@ const provenHosts = (state: State, wanted: ImageChange): HostAttributes[] =>
     .map(({ row }) => hostAttributes(state, row.origin));
 
 /** The hosts that meet the service's own constraints, also those that are away. */
-export function matchingHosts(state: State, { TaskTemplate }: ServiceSpec): HostAttributes[] {
+export function hostsMeetingConstraints(state: State, { TaskTemplate }: ServiceSpec): HostAttributes[] {
   const constraints = (TaskTemplate.Placement?.Constraints ?? []).map(parseConstraint);
   return presentHosts(state)
     .filter((host) => hostBody(state, host)?.engineKind !== 'none')
@@ -99,8 +99,8 @@ export function matchingHosts(state: State, { TaskTemplate }: ServiceSpec): Host
 /** Returns the service's `platform` if its hosts could only emulate that. */
 export function emulatedPlatformOf(state: State, spec: ServiceSpec): string | undefined {
   const { platform } = containerOptions(spec);
-  const hosts = platform === undefined ? [] : matchingHosts(state, spec);
-  return hosts.length > 0 && !hosts.some((host) => runsAnyPlatform([platform ?? ''], host))
+  const hosts = platform === undefined ? [] : hostsMeetingConstraints(state, spec);
+  return hosts.length > 0 && !hosts.some((host) => runsOneOfPlatforms([platform ?? ''], host))
     ? platform
     : undefined;
 }

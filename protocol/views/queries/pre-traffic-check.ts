@@ -4,10 +4,10 @@
  */
 
 import { ownClaim } from '../../auction/claims/write.ts';
-import { isOfFallback, updateFailures } from '../../auction/slots/rollout-rows.ts';
+import { isFallbackGeneration, updateFailures } from '../../auction/slots/rollout-rows.ts';
 import { desiredSlots } from '../../auction/slots/slots.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
-import { isPageWorking } from '../../base/formats/probed.ts';
+import { isFrontPageWorking } from '../../base/formats/probed.ts';
 import { slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { type Millis, nanosToMs } from '../../base/time.ts';
@@ -16,14 +16,14 @@ import { portsThatMustKeepWorking } from '../../reconcile/containers/listening.t
 import { entriesOf } from '../../rows/records/table.ts';
 import { areRequestsWatched } from '../trial/failing-path.ts';
 import { containerCheckPlan } from './checks.ts';
-import { frontPagesOf, type ServedPageTarget, servedPageTargets, withAllRoutes } from './front-pages.ts';
-import { mayAwaitMigration } from './migration.ts';
-import { type SignInTarget, signInTargets } from './visits.ts';
+import { frontPagesOf, type ServedFrontPage, servedFrontPages, withMeshRoutes } from './front-pages.ts';
+import { mayFailUntilMigrated } from './migration.ts';
+import { type AuthServiceTest, authServiceTests } from './visits.ts';
 
 export interface PreTrafficCheck {
   address: string | null;
-  pages: ServedPageTarget[];
-  signIns: SignInTarget[];
+  pages: ServedFrontPage[];
+  signIns: AuthServiceTest[];
   /** how long its pages may answer with status 500; absent: for ever, since a migration may be due */
   warmUpMs?: Millis | undefined;
   /** how long its pages may leave requests unanswered */
@@ -40,11 +40,11 @@ export interface PreTrafficCheck {
 const MIN_WARM_UP_MS = 30_000;
 
 /** A published port may be unused or speak another protocol, and must then delay no update. */
-const hasWorked = (state: State, service: Service, page: ServedPageTarget): boolean =>
+const hasWorked = (state: State, service: Service, page: ServedFrontPage): boolean =>
   desiredSlots(state, service)
     .flatMap((slot) => entriesOf(state.table, 'claim', slot))
     .some(({ body }) =>
-      body.probed?.pages.some(({ url, answer }) => url === page.url && isPageWorking(answer)),
+      body.probed?.pages.some(({ url, answer }) => url === page.url && isFrontPageWorking(answer)),
     );
 
 /** A claim records a failed pre-traffic check as a failed health check. */
@@ -56,8 +56,8 @@ const hasFailedCheck = (state: State, service: Service): boolean =>
         row.group === service.generation && body.lastFailure?.reason.kind === 'never-healthy',
     );
 
-const unservedPages = (state: State, service: Service, ports: number[]): ServedPageTarget[] =>
-  withAllRoutes(state, frontPagesOf(service))
+const unservedPages = (state: State, service: Service, ports: number[]): ServedFrontPage[] =>
+  withMeshRoutes(state, frontPagesOf(service))
     .filter(({ route, port }) => route || ports.includes(port))
     .map((page) => ({ ...page, service: service.name, serving: [] }));
 
@@ -67,18 +67,18 @@ export function preTrafficCheckOf(state: State, container: ObservedContainer): P
   const checked = containerCheckPlan(state, container);
   if (!service || !checked?.mustListen || !areRequestsWatched(service)) return null;
   const claim = splitClaimId(container.claim);
-  if (isOfFallback(service, claim.generation)) return null;
+  if (isFallbackGeneration(service, claim.generation)) return null;
   const wasRejected = hasFailedCheck(state, service);
-  const isExcused = mayAwaitMigration(state, service, container, wasRejected);
+  const isExcused = mayFailUntilMigrated(state, service, container, wasRejected);
   const isRetry = wasRejected && !isExcused;
-  const served = servedPageTargets(state, service).filter(
+  const served = servedFrontPages(state, service).filter(
     (page) => page.route || hasWorked(state, service, page),
   );
   const ports = ownClaim(state, claim)?.body.listenedBefore ?? [];
   const pages = isRetry && served.length === 0 ? unservedPages(state, service, ports) : served;
   const check = container.healthcheck ?? service.spec.TaskTemplate.ContainerSpec.Healthcheck;
   const warmUpMs = isExcused ? undefined : Math.max(MIN_WARM_UP_MS, nanosToMs(check?.StartPeriod));
-  const signIns = signInTargets(state).filter(({ ask }) => ask.mustRefuse && ask.service === service.name);
+  const signIns = authServiceTests(state).filter(({ ask }) => ask.mustRefuse && ask.service === service.name);
   if (pages.length + signIns.length === 0) return null;
   const silentMs = state.config.tunables.startDeadlineMs + nanosToMs(check?.StartPeriod);
   const workingPorts = portsThatMustKeepWorking(state, service, claim.slot, ports);

@@ -3,9 +3,9 @@
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { ownClaim } from '../../auction/claims/write.ts';
 import { stackMates } from '../../auction/start-order/dependency-down.ts';
-import { viewsOf } from '../../auction/updates/watch.ts';
+import { slotViewsOf } from '../../auction/updates/watch.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
-import { NO_PAGE_PROBES, type PageProbes } from '../../base/formats/probed.ts';
+import { type FrontPageProbes, NO_FRONT_PAGE_PROBES } from '../../base/formats/probed.ts';
 import { hash32 } from '../../base/random.ts';
 import { slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
@@ -15,27 +15,27 @@ import type { Service } from '../../model/services/read.ts';
 import type { Domain } from '../../network/domains/routes.ts';
 import { type ClaimBody, isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
-import { latestRelease } from '../trial/failing-path.ts';
-import { frontPagesOf, type PageTarget, rejectionText, withAllRoutes } from './front-pages.ts';
+import { latestStackReleaseId } from '../trial/failing-path.ts';
+import { type FrontPageRequest, frontPagesOf, visitorRejectionText, withMeshRoutes } from './front-pages.ts';
 
-export interface ProbePlan extends Pick<PageProbes, 'key' | 'release'> {
+export interface FrontPageProbePlan extends Pick<FrontPageProbes, 'key' | 'release'> {
   address: string;
   isRollback: boolean;
-  pages(): PageTarget[];
+  pages(): FrontPageRequest[];
 }
 
 export interface ProbedTask {
   claim: ClaimEntry;
   /** its host has yet to probe it in the present state of the stack */
   isAwaited: boolean;
-  results: (PageProbes['pages'][number] & { page: PageTarget })[];
+  results: (FrontPageProbes['pages'][number] & { page: FrontPageRequest })[];
 }
 
 const serves = ({ run, finished }: ClaimBody): boolean => isHealthy({ run }) && !finished;
 
 /** True if the service has no serving task, and one is starting that has not failed so far. */
 function isOnlyStarting(state: State, service: Service): boolean {
-  const claims = viewsOf(state, service).flatMap(({ holder, older }) => [holder ?? [], older].flat());
+  const claims = slotViewsOf(state, service).flatMap(({ holder, older }) => [holder ?? [], older].flat());
   const isFresh = ({ body }: ClaimEntry) => body.reason?.kind === 'not-healthy-yet' && !body.lastFailure;
   return claims.some(isFresh) && !claims.some(({ body }) => serves(body));
 }
@@ -51,7 +51,7 @@ function stageOf(state: State, service: Service): string | null {
   const stages = mates
     .filter(({ schedule }) => !schedule)
     .map((mate) => {
-      const views = viewsOf(state, mate);
+      const views = slotViewsOf(state, mate);
       const serving = views.flatMap(({ holder }) => (holder && serves(holder.body) ? holder.body : []));
       const hasOlder = views.some(({ older }) => older.length > 0);
       return [
@@ -61,11 +61,15 @@ function stageOf(state: State, service: Service): string | null {
         serving.some(({ listening }) => listening),
       ].join();
     });
-  return [latestRelease(mates), ...stages.sort()].join();
+  return [latestStackReleaseId(mates), ...stages.sort()].join();
 }
 
 /** A result counts for as long as this number stays the same. All hosts compute the same number. */
-function probeKey(stage: string, pages: PageTarget[], { listening, isNotListening }: ClaimBody): number {
+function probeKey(
+  stage: string,
+  pages: FrontPageRequest[],
+  { listening, isNotListening }: ClaimBody,
+): number {
   const open = pages.map(({ port }) => listening?.includes(port));
   return hash32(JSON.stringify([stage, pages, open, isNotListening])) >>> 0;
 }
@@ -83,13 +87,15 @@ export function recordedProbeResults(state: State, container: ObservedContainer)
   const claims = entriesOf(state.table, 'claim', splitClaimId(container.claim).slot);
   const results = claims.flatMap(({ body }) => body.probed ?? []);
   const inherited = results.sort((a, b) => (a.release < b.release ? -1 : 1)).at(-1);
-  return { probed: claimOf(state, container)?.probed ?? NO_PAGE_PROBES, inherited };
+  return { probed: claimOf(state, container)?.probed ?? NO_FRONT_PAGE_PROBES, inherited };
 }
 
 /**
  * The returned function gives null for a container with nothing to probe. It looks at each stack only once.
  */
-export function probePlanner(state: State): (container: ObservedContainer) => ProbePlan | null {
+export function frontPageProbePlanner(
+  state: State,
+): (container: ObservedContainer) => FrontPageProbePlan | null {
   const stages = new Map<string, string | null>();
   return (container) => {
     const service = state.services.get(slotService(container.claim));
@@ -104,9 +110,9 @@ export function probePlanner(state: State): (container: ObservedContainer) => Pr
     return {
       address,
       key: probeKey(stage, pages, body),
-      release: latestRelease(stackMates(state, service)),
+      release: latestStackReleaseId(stackMates(state, service)),
       isRollback: isRollback(state.table, service),
-      pages: () => withAllRoutes(state, pages),
+      pages: () => withMeshRoutes(state, pages),
     };
   };
 }
@@ -115,7 +121,11 @@ const addressOf = ({ spec }: Service, { address }: ClaimBody): string | null =>
   isOnHostNetwork(spec) ? '127.0.0.1' : address;
 
 /** Lists the serving tasks of the wanted version. */
-export function probedTasks(state: State, service: Service, views = viewsOf(state, service)): ProbedTask[] {
+export function probedTasks(
+  state: State,
+  service: Service,
+  views = slotViewsOf(state, service),
+): ProbedTask[] {
   const claims = views.flatMap(({ holder }) => (holder && serves(holder.body) ? holder : []));
   const pages = claims.some(({ body }) => body.probed) ? frontPagesOf(service) : [];
   const stage = pages.length > 0 ? stageOf(state, service) : null;
@@ -129,15 +139,15 @@ export function probedTasks(state: State, service: Service, views = viewsOf(stat
   });
 }
 
-export const probeResults = (state: State, service: Service): ProbedTask['results'] =>
+export const frontPageProbeResults = (state: State, service: Service): ProbedTask['results'] =>
   frontPagesOf(service).length > 0 ? probedTasks(state, service).flatMap(({ results }) => results) : [];
 
 /** Says why an application turns the visitors of a domain away. */
 export function domainRejectionMessage(state: State, { name, routes }: Domain): string | null {
   const texts = [...new Set(routes.map(({ service }) => service))].flatMap((service) =>
-    probeResults(state, service)
+    frontPageProbeResults(state, service)
       .filter(({ page }) => page.name === name)
-      .flatMap(({ page, answer }) => rejectionText(service.name, page, answer) ?? []),
+      .flatMap(({ page, answer }) => visitorRejectionText(service.name, page, answer) ?? []),
   );
   return texts[0] ?? null;
 }

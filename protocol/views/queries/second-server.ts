@@ -1,7 +1,7 @@
 /** Tells whether a one-off command would be a second server on the files of a running service (rule D16). */
 
 import { hasLiveTasks } from '../../auction/slots/task-hosts.ts';
-import type { RunOverrides } from '../../base/contract/run.ts';
+import type { OneOffOverrides } from '../../base/contract/run.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { cleanPath } from '../../base/formats/folder.ts';
 import { imageRepository } from '../../base/formats/image-name.ts';
@@ -29,7 +29,10 @@ const hasSameProgram = (oneOff: ServiceSpec, { ownName, spec }: Service): boolea
   imageRepository(specImage(oneOff)) === imageRepository(specImage(spec));
 
 /** Lists the running databases whose files the command would write with the same program. */
-export function databasesAtRisk(state: State, oneOff: ServiceSpec): { server: Service; volume: string }[] {
+export function databasesSharedWithOneOff(
+  state: State,
+  oneOff: ServiceSpec,
+): { server: Service; volume: string }[] {
   if (allowsOtherWriters(oneOff)) return [];
   const own = databaseVolumesOf(oneOff);
   return [...state.services.values()].flatMap((server) => {
@@ -57,7 +60,7 @@ export function startsDatabase(oneOff: ServiceSpec, server: ServiceSpec, ofImage
 export function secondWriterWarning(
   state: State,
   oneOff: ServiceSpec,
-  settings: RunOverrides,
+  settings: OneOffOverrides,
 ): string | null {
   if (settings.command?.length || settings.entrypoint || allowsOtherWriters(oneOff)) return null;
   const service = serviceNamed(state, oneOff.Labels?.[ONE_OFF_LABEL] ?? '');

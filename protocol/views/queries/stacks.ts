@@ -1,12 +1,12 @@
 /** A stack as the API shows it: its services, its deploys and its compose file. */
 
-import type { StackConfig, StackDeployInfo, StackDetail } from '../../base/contract/stacks.ts';
+import type { StackComposeFile, StackDeployInfo, StackDetail } from '../../base/contract/stacks.ts';
 import type { State } from '../../base/state.ts';
 import { type Hlc, hlcWall, isoText } from '../../base/time.ts';
 import { loadObject } from '../../model/objects/store.ts';
 import { type StoredDeploy, stackDeploysType } from '../../model/objects/types/stack-deploys.ts';
-import { stackFileType } from '../../model/objects/types/stack-file.ts';
-import { describeKeptDefaults } from '../../model/services/kept-defaults.ts';
+import { composeFileType } from '../../model/objects/types/stack-file.ts';
+import { describeLegacyDefaults } from '../../model/services/kept-defaults.ts';
 import { NEXT_RELEASE_GROUP } from '../../model/services/next-release.ts';
 import { isOneOff, SERVICE_GROUPS, type Service, STOPPED_GROUP } from '../../model/services/read.ts';
 import { routesOf } from '../../model/services/routes.ts';
@@ -60,10 +60,10 @@ const isChangedSince = ({ table }: State, { id, back, auto }: Service, stamp: Hl
       hlc > stamp && group !== STOPPED_GROUP && (isLabelGroup(group) || SPECIFYING.includes(group)),
   );
 
-export function stackComposeFile(state: State, stack: string): StackConfig {
-  const held = loadObject(state, stackFileType, stack);
+export function stackComposeFile(state: State, stack: string): StackComposeFile {
+  const held = loadObject(state, composeFileType, stack);
   const members = stackServices(state, stack);
-  const texts = members.flatMap((one) => describeKeptDefaults(one.name, one.kept));
+  const texts = members.flatMap((one) => describeLegacyDefaults(one.name, one.kept));
   const kept = texts.length > 0 ? texts : undefined;
   if (!held) return { text: null, at: null, changed: [], kept };
   const differs = (one: Service) =>

@@ -76,7 +76,7 @@ function queryOf(state: State, image: string, uses: readonly ImageTagUse[]): Tag
     uses.map((use) => (keepsSameTag(use) ? digestOf(specImage(use.held!.spec)) : null)),
   );
   const [known] = digests.size === 1 ? digests : [];
-  const needs = uses.map((use) => (use.isFollowed ? 'always' : digestRequirement(state, use)));
+  const needs = uses.map((use) => (use.isFollowed ? 'always' : whenDigestRequired(state, use)));
   const need = needs.includes('always') ? 'always' : needs.find((one) => one !== undefined);
   return { image, ...(known && { known }), ...(need && { need }) };
 }
@@ -132,7 +132,7 @@ function useOf(
 export const keepsSameTag = ({ held, image }: ImageTagUse): boolean =>
   held !== undefined && isImageOfTag(specImage(held.spec), image);
 
-export function digestRequirement(state: State, { held, image, policy }: ImageTagUse): TagQuery['need'] {
+export function whenDigestRequired(state: State, { held, image, policy }: ImageTagUse): TagQuery['need'] {
   if (!held || hasBuiltImage(held.spec)) return undefined;
   const [former, next] = [imageRepository(specImage(held.spec)), imageRepository(image)];
   if (imageRegistry(former) !== imageRegistry(next)) return undefined;

@@ -3,28 +3,28 @@
 import { isDeployJob } from '../../auction/jobs/former-runs.ts';
 import { mayHaveStarted } from '../../auction/slots/fallback.ts';
 import {
+  generationRolledBackTo,
   hasRolledBackSlot,
   isStateful,
   isUpdatePaused,
-  rolledBackGeneration,
   updateFailures,
 } from '../../auction/slots/rollout-rows.ts';
 import { slotsWhenStarted } from '../../auction/slots/slots.ts';
-import { viewsOf } from '../../auction/updates/watch.ts';
+import { slotViewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
-import { shorten } from '../../base/text/shorten.ts';
+import { elideMiddle } from '../../base/text/shorten.ts';
 import type { VersionOutcome } from '../../model/services/history.ts';
 import { isStopped, type Service } from '../../model/services/read.ts';
 import { writesData } from '../../model/volumes/of-slot.ts';
 import { type ClaimBody, isHealthy, MAX_CLAIM_TEXT } from '../../rows/records/claim.ts';
 import { entriesOfService } from '../../rows/records/table.ts';
-import { updateInfo } from './update.ts';
+import { updateProgressInfo } from './update.ts';
 
 export function updateOutcome(state: State, service: Service): VersionOutcome {
   if (!service.fallback || isDeployJob(state, service)) return { isUnproven: false };
-  const views = viewsOf(state, service);
+  const views = slotViewsOf(state, service);
   // A release that still waits says nothing about this version.
-  const { update, progress } = updateInfo(state, { ...service, next: undefined }, views);
+  const { update, progress } = updateProgressInfo(state, { ...service, next: undefined }, views);
   // An update also stays open if some replica fits on no host.
   const hasTakenOver =
     views.some(({ holder }) => isHealthy(holder?.body)) && views.every(({ older }) => older.length === 0);
@@ -35,11 +35,11 @@ export function updateOutcome(state: State, service: Service): VersionOutcome {
     .filter(({ row }) => row.kind === 'claim' && row.group === service.generation)
     .some(
       ({ row, body }) =>
-        mayHaveStarted(body as ClaimBody) && rolledBackGeneration(state, service, row.id) === null,
+        mayHaveStarted(body as ClaimBody) && generationRolledBackTo(state, service, row.id) === null,
     );
   return {
     isUnproven: true,
-    updateFailure: hasFailed ? shorten(why, MAX_CLAIM_TEXT) : undefined,
+    updateFailure: hasFailed ? elideMiddle(why, MAX_CLAIM_TEXT) : undefined,
     hasData: (writesData(service) || isStateful(state, service)) && hasStarted,
   };
 }

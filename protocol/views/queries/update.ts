@@ -1,7 +1,7 @@
 /** Says what the update of a service does now, and why, from the rows that all hosts hold. */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { claimText, reasonText } from '../../auction/claims/texts.ts';
+import { claimText, taskReasonText } from '../../auction/claims/texts.ts';
 import { updateAwaitsPorts } from '../../auction/claims/unhealthy.ts';
 import { isForcedUpdate, unfinishedFormerRun } from '../../auction/jobs/former-runs.ts';
 import { waitsForReason } from '../../auction/slots/dependencies.ts';
@@ -20,9 +20,9 @@ import { taskName } from '../../auction/slots/task-name.ts';
 import { unmetDependency } from '../../auction/start-order/awaited.ts';
 import { budgetBlockers, type Disruption } from '../../auction/updates/disruption-budget.ts';
 import { firstKeptUnhealthy } from '../../auction/updates/left-running.ts';
-import { obstacleToRollback, workingGeneration } from '../../auction/updates/rollback.ts';
+import { lastGoodGeneration, obstacleToRollback } from '../../auction/updates/rollback.ts';
 import type { ServiceInfo } from '../../base/contract/api.ts';
-import type { BlockingTask } from '../../base/contract/services.ts';
+import type { UpdateBlockingTask } from '../../base/contract/services.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
@@ -41,7 +41,7 @@ import { isRolloutComplete } from '../../rows/records/rollout.ts';
 type Update = Required<Pick<ServiceInfo, 'update' | 'progress' | 'wentBack' | 'isWatched'>> &
   Pick<ServiceInfo, 'heldBackBy'>;
 
-export function updateInfo(state: State, service: Service, views: readonly SlotView[]): Update {
+export function updateProgressInfo(state: State, service: Service, views: readonly SlotView[]): Update {
   const about = { wentBack: service.back !== undefined, isWatched: false };
   if (isStopped(service)) return { ...about, update: null, progress: null };
   if (service.next?.spec) return { ...nextInfo(state, service.next), wentBack: false, isWatched: false };
@@ -56,7 +56,7 @@ export function updateInfo(state: State, service: Service, views: readonly SlotV
   if (
     failures.isOfRequests &&
     !obstacleToRollback(state, service) &&
-    workingGeneration(state, service) !== null
+    lastGoodGeneration(state, service) !== null
   )
     return { ...about, update: 'updating', progress: `rolling back: ${failures.why}` };
   if (failures.isOfRequests || isUpdateGivenUp(service, failures.slots.size, views.length))
@@ -86,7 +86,7 @@ export function updateInfo(state: State, service: Service, views: readonly SlotV
   };
 }
 
-export const awaitedTaskInfo = (state: State, { slot, cause }: Disruption): BlockingTask => ({
+export const awaitedTaskInfo = (state: State, { slot, cause }: Disruption): UpdateBlockingTask => ({
   name: taskName(state, slot),
   serviceId: slotService(slot),
   isDown: cause === 'down',
@@ -98,7 +98,7 @@ function nextInfo(state: State, next: NextRelease): Pick<Update, 'update' | 'pro
   if (unmet?.hasFailed)
     return { update: 'paused', progress: `keeps its current version, since ${unmet.service} has failed` };
   const awaited = unmet
-    ? reasonText(state, waitsForReason(unmet))
+    ? taskReasonText(state, waitsForReason(unmet))
     : 'waiting for an operator host to start it';
   return { update: 'updating', progress: `the new version is ${awaited}` };
 }
@@ -116,7 +116,7 @@ function whoServes(state: State, service: Service, views: readonly SlotView[]): 
 function whyPaused(state: State, service: Service, why: string | null): string {
   const failed = why ?? 'a new task failed';
   if (updatePolicyOf(service).onFailure !== 'rollback') return `the update has stopped: ${failed}`;
-  if (workingGeneration(state, service) === null)
+  if (lastGoodGeneration(state, service) === null)
     return `the update has stopped, since no previous version is kept: ${failed}`;
   const obstacle = obstacleToRollback(state, service);
   return obstacle ? `not rolling back yet, since ${obstacle.why}: ${failed}` : `rolling back: ${failed}`;
@@ -156,7 +156,7 @@ function stepOf(
   state: State,
   service: Service,
   views: readonly SlotView[],
-): { text: string; isWatched: boolean; heldBackBy?: BlockingTask[] } {
+): { text: string; isWatched: boolean; heldBackBy?: UpdateBlockingTask[] } {
   const run = unfinishedFormerRun(state, service);
   if (run) return { text: formerRunText(state, service, run), isWatched: false };
   // Waiting for its own new task is the ordinary course of an update.

@@ -12,7 +12,7 @@ import { specDifferences } from '../../model/services/differences.ts';
 import { serviceVersions, withSetup } from '../../model/services/history.ts';
 import { rollbackTarget } from '../../model/services/last-working.ts';
 import type { Service } from '../../model/services/read.ts';
-import { withSettings } from '../../model/services/release-settings.ts';
+import { withReleaseSettings } from '../../model/services/release-settings.ts';
 import { updatePolicyOf } from '../../model/services/update-policy.ts';
 import { historyOf } from '../../model/services/version-list.ts';
 import { anonymousVolumesOf, asksAndCanStartFirst } from '../../model/volumes/anonymous.ts';
@@ -41,7 +41,9 @@ export function detailedHistory(state: State, service: Service, right: Right): S
   return serviceHistory(state, service).map((info) => {
     const at = versions.findIndex(({ number }) => number === info.number);
     const [before, made] = [versions[at - 1], versions[at]!];
-    const spec = info.current ? service.spec : withSettings(withSetup(service.spec, made), made.settings);
+    const spec = info.current
+      ? service.spec
+      : withReleaseSettings(withSetup(service.spec, made), made.settings);
     // `RollbackConfig` applies when a service returns to the equivalent of a former generation.
     const then = { ...service, spec, alike: info.current ? [] : [service.generation] };
     const details = {

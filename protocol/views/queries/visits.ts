@@ -21,7 +21,7 @@ const MAX_TRIED = 3;
 /** These names belong to nobody's mesh (RFC 2606). */
 const OF_EXAMPLES = /(^|\.)example\.(com|net|org)$/;
 
-export interface SignInTarget {
+export interface AuthServiceTest {
   ask: AuthService;
   /** `address:port` of some of its tasks */
   endpoints: string[];
@@ -37,7 +37,7 @@ export interface DomainToVisit {
 }
 
 /** The mesh and the addresses that the visiting host needs in order to interpret an answer. */
-export interface VisitorVantage {
+export interface TestVisitVantage {
   mesh: string;
   /** its own public addresses, as far as it knows them */
   own: string[];
@@ -57,12 +57,12 @@ function placesBehind({ name, service }: RuleBinding): { name: string; path: str
     }));
 }
 
-export function signInTarget(
+export function authServiceTest(
   state: State,
   ask: AuthService,
   rule: string,
   more: string[] = [],
-): SignInTarget {
+): AuthServiceTest {
   const service = serviceNamed(state, ask.service);
   const zone = service && state.zone.services.get(service.id);
   const backends = service && zone ? serviceBackends(state, service, zone, [ask.port]) : [];
@@ -81,13 +81,13 @@ export function signInTarget(
   };
 }
 
-export const signInTargets = (state: State): SignInTarget[] =>
+export const authServiceTests = (state: State): AuthServiceTest[] =>
   loadObjects(state, accessRuleType).flatMap(({ name, value }) =>
-    value?.ask ? signInTarget(state, value.ask, name) : [],
+    value?.ask ? authServiceTest(state, value.ask, name) : [],
   );
 
 /** A look-up before shoal has written the records of a name would make resolvers remember "no such name". */
-export const domainVisitTargets = (state: State): DomainToVisit[] =>
+export const domainsToTestVisit = (state: State): DomainToVisit[] =>
   domainsOf(state)
     .filter(
       ({ name }) => !OF_EXAMPLES.test(name) && domainRecordsInfo(state, name).records?.pointsTo.length !== 0,
@@ -103,13 +103,16 @@ const addressesOf = (state: State, host: HostId): string[] => [
  * An address that did not answer in time. `wasReached`: it has led to this mesh before, as a router or load
  * balancer does.
  */
-export interface AddressTimeout {
+export interface TestVisitTimeout {
   address: string;
   wasReached: boolean;
 }
 
 /** Returns the hosts that should have answered, or undefined if an address may lead somewhere else. */
-export function hostsBehindTimeouts(state: State, timeouts: readonly AddressTimeout[]): HostId[] | undefined {
+export function hostsBehindTimeouts(
+  state: State,
+  timeouts: readonly TestVisitTimeout[],
+): HostId[] | undefined {
   const proxies = presentHosts(state).filter((host) => isPublicEntrance(state, host));
   const behind = timeouts.map(({ address, wasReached }) => {
     const owners = proxies.filter((host) => addressesOf(state, host).includes(address));
@@ -119,7 +122,7 @@ export function hostsBehindTimeouts(state: State, timeouts: readonly AddressTime
   return [...new Set(behind.flat())].sort().slice(0, MAX_TIMED_OUT_HOSTS);
 }
 
-export function visitorVantage(state: State): VisitorVantage {
+export function testVisitVantage(state: State): TestVisitVantage {
   const others = presentHosts(state).filter((host) => host !== state.self);
   return {
     mesh: state.identity.mesh,

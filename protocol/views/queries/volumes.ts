@@ -1,6 +1,6 @@
 /** Describes volumes for operators: where their data is, and which services use it. */
 
-import { standbyOf } from '../../auction/standby/info.ts';
+import { standbyInfoOf } from '../../auction/standby/info.ts';
 import type { VolumeInfo } from '../../base/contract/api.ts';
 import type { StandbyInfo } from '../../base/contract/standby.ts';
 import { isBindPath } from '../../base/formats/folder.ts';
@@ -10,29 +10,33 @@ import { isoText } from '../../base/time.ts';
 import { hostName, hostState } from '../../membership/verdict/view.ts';
 import { colocatedSlots } from '../../model/services/groups.ts';
 import { isGlobal } from '../../model/services/read.ts';
-import { anonymousBlockingDrain, anonymousDatabases } from '../../model/volumes/anonymous.ts';
+import { anonymousBlockingDrain, anonymousDatabaseVolumes } from '../../model/volumes/anonymous.ts';
 import { awaitsSetAside, type SetAsideVolume, setAsideVolumeNamed } from '../../model/volumes/aside.ts';
 import {
   copiesOf,
   copyLeftBehindAt,
   homeChosenAt,
   homeWithData,
-  mayHaveOwnWrites,
+  mayCopyHaveDiverged,
   volumeHome,
 } from '../../model/volumes/home.ts';
 import { isOnEachHost, knownVolumeNames } from '../../model/volumes/known.ts';
 import { lostHostName } from '../../model/volumes/lost.ts';
 import {
   anonymousUseOf,
-  isOfSource,
   isRemoteVolume,
+  isVolumeOfSource,
   isVolumeUsedBy,
+  servicesUsingVolume,
   volumeDrivers,
   volumeSources,
-  volumeUsers,
 } from '../../model/volumes/of-slot.ts';
 import { hasLostHome, recoveriesOf } from '../../model/volumes/recoveries.ts';
-import { dataPointOf, partialRevertWarnings, setAsideWith } from '../../model/volumes/way-back.ts';
+import {
+  partialRevertWarnings,
+  setAsideOriginAndTime,
+  volumesSetAsideWith,
+} from '../../model/volumes/way-back.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { lostJobWorkWarnings } from './lost-jobs.ts';
 
@@ -43,10 +47,10 @@ export const listVolumes = (state: State): VolumeInfo[] =>
     .filter(({ host, copies, lostOn }) => host !== null || copies.length > 0 || lostOn !== undefined);
 
 export function volumeInfo(state: State, name: string): VolumeInfo {
-  const users = volumeUsers(state, name);
+  const users = servicesUsingVolume(state, name);
   // A release that waits needs its volumes too, so `volume prune` must leave them (rule C27).
   const awaiting = [...state.services.values()].filter(
-    ({ next }) => next?.spec && volumeSources(next.spec).some((source) => isOfSource(source, name)),
+    ({ next }) => next?.spec && volumeSources(next.spec).some((source) => isVolumeOfSource(source, name)),
   );
   const isEverywhere = isOnEachHost(state, name);
   const former = lostHostName(state, name);
@@ -57,14 +61,14 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
   if (found !== null && !copies.some(({ host }) => host === found))
     copies.push({ host: found, since: homeChosenAt(state, name) });
   const use = anonymousUseOf(state, name);
-  const isAwaited = use && anonymousDatabases(state, use.slot).some(({ volume }) => volume === name);
+  const isAwaited = use && anonymousDatabaseVolumes(state, use.slot).some(({ volume }) => volume === name);
   const losesFiles =
     use?.isFormer === false &&
     use.holds !== 'nothing' &&
     !users.some(({ spec }) => isGlobal(spec)) &&
     colocatedSlots(state, use.slot).every((slot) => anonymousBlockingDrain(state, slot).length === 0);
   const aside = setAsideVolumeNamed(state, name);
-  const standby = standbyOf(state, name);
+  const standby = standbyInfoOf(state, name);
   return {
     name,
     host: home === null ? null : hostName(state, home),
@@ -98,7 +102,7 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
         home !== null &&
         host !== home && { unusedSince: isoText(Math.max(since, copyLeftBehindAt(state, name, host))) }),
       ...(awaitsSetAside(state, name, host) && { hasLostWrites: true as const }),
-      ...(home !== null && mayHaveOwnWrites(state, name, host) && { mayHaveOwnWrites: true as const }),
+      ...(home !== null && mayCopyHaveDiverged(state, name, host) && { mayHaveOwnWrites: true as const }),
       bytes: null,
     })),
     ...(standby && { standby: describeStandby(standby) }),
@@ -130,7 +134,7 @@ const describeStandby = ({
 export function volumesOrphanedBy(state: State, services: readonly { id: string }[]): string[] {
   const removed = new Set(services.map(({ id }) => id));
   return knownVolumeNames(state).filter((name) => {
-    const users = volumeUsers(state, name);
+    const users = servicesUsingVolume(state, name);
     const hasData =
       copiesOf(state, name).length > 0 ||
       (homeWithData(state, name) !== null && lostHostName(state, name) === null);
@@ -146,16 +150,16 @@ export const undeletableVolumes = (state: State, volumes: readonly string[]): st
   volumes.filter(
     (name) =>
       isBindPath(name) ||
-      volumeUsers(state, name).some(({ spec }) =>
+      servicesUsingVolume(state, name).some(({ spec }) =>
         volumeDrivers(spec).some(
-          ([source, made]) => isOfSource(source, name) && made?.options['device'] !== undefined,
+          ([source, made]) => isVolumeOfSource(source, name) && made?.options['device'] !== undefined,
         ),
       ),
   );
 
 function revertOf(state: State, aside: SetAsideVolume): NonNullable<VolumeInfo['revert']> {
-  const all = setAsideWith(state, aside);
-  const data = all.map(dataPointOf);
+  const all = volumesSetAsideWith(state, aside);
+  const data = all.map(setAsideOriginAndTime);
   const warnings = [...partialRevertWarnings(state, all), ...lostJobWorkWarnings(state, data)];
   return { volumes: data.map(({ volume }) => volume).sort(), warnings };
 }

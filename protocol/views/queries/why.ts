@@ -5,7 +5,7 @@
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { lastFailureText } from '../../auction/claims/texts.ts';
-import { lastFailure } from '../../auction/placement/bid.ts';
+import { lastSlotFailure } from '../../auction/placement/bid.ts';
 import type { Nomination } from '../../auction/placement/nominate.ts';
 import { BID_POINTS_PER_RANK, RANK_CRITERIA } from '../../auction/placement/rank.ts';
 import { preferredSite } from '../../auction/placement/stack-site.ts';
@@ -65,7 +65,7 @@ function whySlot(
   const holder = task?.host ?? chosen;
   const decidedBy = winner && reasons && decisionOf(state, winner, reasons);
   const isUpdated = task?.isFormer && !service.next?.spec;
-  const failure = isUpdated ? lastFailure(state, service, slot) : undefined;
+  const failure = isUpdated ? lastSlotFailure(state, service, slot) : undefined;
   return {
     task: taskName(state, slot),
     holder,

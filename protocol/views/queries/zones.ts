@@ -1,15 +1,15 @@
 /** Describes the zones: where each name points, and why a host is left out. */
 
 import type { DomainInfo } from '../../base/contract/domains.ts';
-import type { DnsRecordStatus, ZoneInfo } from '../../base/contract/zones.ts';
+import type { DnsRecordStatus, DnsZoneInfo } from '../../base/contract/zones.ts';
 import { PUBLIC_ADDRESS_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { isoText } from '../../base/time.ts';
-import { foreignRecordsNote } from '../../base/words/zones.ts';
+import { foreignDnsRecordsNote } from '../../base/words/zones.ts';
 import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import { hostArgument, hostName } from '../../membership/verdict/view.ts';
-import { mayPublishAddress } from '../../network/domains/access/console.ts';
+import { mayDnsPointAt } from '../../network/domains/access/console.ts';
 import { cloudflareDepthNotes } from '../../network/domains/zones/deep-names.ts';
 import {
   type DnsFitness,
@@ -57,7 +57,7 @@ function whyOut(state: State, memory: PublicZoneMemory, host: HostId): string | 
     : 'it must first be alive for 30 s';
 }
 
-const hostsOf = (state: State, memory: PublicZoneMemory): ZoneInfo['hosts'] =>
+const hostsOf = (state: State, memory: PublicZoneMemory): DnsZoneInfo['hosts'] =>
   proxyHosts(state)
     .map((host) => ({
       name: hostName(state, host),
@@ -70,7 +70,7 @@ const hostsOf = (state: State, memory: PublicZoneMemory): ZoneInfo['hosts'] =>
 function pointingOf(mesh: State, memory: PublicZoneMemory, name: string): DnsRecordStatus {
   const { state = 'unchecked', others = [] } = memory.names.find((one) => one.name === name) ?? {};
   const inDns = memory.addresses.flatMap(({ address, outSince }) =>
-    outSince === null && mayPublishAddress(mesh, name, address) ? address : [],
+    outSince === null && mayDnsPointAt(mesh, name, address) ? address : [],
   );
   const own = state === 'own' || state === 'wildcard' ? inDns.sort() : [];
   return { state: state === 'wildcard' && own.length === 0 ? 'empty' : state, pointsTo: [...own, ...others] };
@@ -106,7 +106,7 @@ const believedNotes = ({ addresses }: PublicZoneMemory): string[] =>
       ]
     : [];
 
-export const listZones = (state: State): ZoneInfo[] =>
+export const listPublicZones = (state: State): DnsZoneInfo[] =>
   publicZones(state).map((zone) => {
     const memory = publicZoneMemory(state, zone);
     const names = memory
@@ -122,7 +122,7 @@ export const listZones = (state: State): ZoneInfo[] =>
       by: by ? hostName(state, by) : null,
       faults: zoneFaults(state, zone, memory),
       notes: [
-        ...names.filter((one) => one.state === 'foreign').map(({ name }) => foreignRecordsNote(name)),
+        ...names.filter((one) => one.state === 'foreign').map(({ name }) => foreignDnsRecordsNote(name)),
         ...(memory ? believedNotes(memory) : []),
       ],
     };
@@ -141,7 +141,7 @@ export function domainRecordsInfo(
   const leftOut = hostsOf(state, memory).flatMap((host) =>
     host.whyOut ? `the DNS records do not point to ${host.name}: ${host.whyOut}` : [],
   );
-  if (records.state === 'foreign') return { records, faults, notes: [foreignRecordsNote(name)] };
+  if (records.state === 'foreign') return { records, faults, notes: [foreignDnsRecordsNote(name)] };
   return {
     records,
     faults,

@@ -6,14 +6,14 @@ import type { State } from '../../base/state.ts';
 import { hostBody, liveHosts } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
 import { ALL_PATHS_KEY } from '../../network/domains/answers.ts';
-import type { PathDifference } from '../../rows/records/host.ts';
+import type { UrlPathDifference } from '../../rows/records/host.ts';
 import { cleanExitWarnings } from '../trial/crashes.ts';
-import { latestRelease, requestPathText } from '../trial/failing-path.ts';
+import { latestStackReleaseId, requestPathText } from '../trial/failing-path.ts';
 import { frontPageDifferences } from './front-page.ts';
 
 const MAX_DIFFERENCES = 3;
 
-const covers = (outer: PathDifference, inner: PathDifference): boolean =>
+const covers = (outer: UrlPathDifference, inner: UrlPathDifference): boolean =>
   outer.kind === inner.kind &&
   outer.domain === inner.domain &&
   (outer.path === ALL_PATHS_KEY || `${inner.path}/`.startsWith(`${outer.path}/`));
@@ -22,9 +22,9 @@ const covers = (outer: PathDifference, inner: PathDifference): boolean =>
  * Picks the largest differences. A request counts for each prefix of its path, so the longest prefix that
  * shows the whole difference stands for the others.
  */
-export function topPathDifferences(differences: readonly PathDifference[]): PathDifference[] {
+export function topUrlPathDifferences(differences: readonly UrlPathDifference[]): UrlPathDifference[] {
   const sorted = differences.toSorted((a, b) => b.size - a.size || b.path.length - a.path.length);
-  const largest: PathDifference[] = [];
+  const largest: UrlPathDifference[] = [];
   for (const one of sorted)
     if (!largest.some((other) => covers(one, other) || covers(other, one))) {
       largest.push(one);
@@ -33,19 +33,21 @@ export function topPathDifferences(differences: readonly PathDifference[]): Path
   return largest;
 }
 
-export function releaseDifferences(state: State, service: Service): Finding[] {
+export function responseChangeFindings(state: State, service: Service): Finding[] {
   const reported = liveHosts(state)
     .toSorted()
     .flatMap((host) => hostBody(state, host)?.differences ?? [])
-    .filter((one) => one.service === service.id && one.release === latestRelease(stackMates(state, service)));
+    .filter(
+      (one) => one.service === service.id && one.release === latestStackReleaseId(stackMates(state, service)),
+    );
   const ofProbes = frontPageDifferences(state, service).map((text) => ({
     kind: 'changed-answers' as const,
     text,
   }));
   // The probe says more about a page, such as where it redirects to.
-  const isTold = (one: PathDifference): boolean =>
+  const isTold = (one: UrlPathDifference): boolean =>
     ofProbes.some(({ kind, text }) => kind === one.kind && text.startsWith(`${requestPathText(one)} `));
-  const ofProxies = topPathDifferences(reported.filter((one) => !isTold(one))).map((one) => ({
+  const ofProxies = topUrlPathDifferences(reported.filter((one) => !isTold(one))).map((one) => ({
     kind: one.kind,
     text: `${requestPathText(one)} ${one.change}`,
   }));

@@ -4,17 +4,17 @@
  */
 
 import { taskName } from '../../auction/slots/task-name.ts';
-import { isSameResponse, NO_HTTP_STATUS, type PageResponse } from '../../base/formats/probed.ts';
+import { type FrontPageResponse, isSamePageResponse, NO_HTTP_STATUS } from '../../base/formats/probed.ts';
 import type { State } from '../../base/state.ts';
 import { isEngineGone } from '../../membership/verdict/endpoints.ts';
 import { hostState } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
 import { deniesAccess } from '../../network/domains/answers.ts';
 import type { Domain } from '../../network/domains/routes.ts';
-import { domainRoutesProblem, domainUnreachableProblem } from '../problems/domain-fault.ts';
+import { domainUnreachableProblem, routeWithoutTaskProblem } from '../problems/domain-fault.ts';
 import { failingRequestsProblem } from '../problems/requests-fail.ts';
-import { closedPorts } from '../queries/closed-ports.ts';
-import { probedTasks, probeResults } from '../queries/probed.ts';
+import { unlistenedRoutePorts } from '../queries/closed-ports.ts';
+import { frontPageProbeResults, probedTasks } from '../queries/probed.ts';
 
 function unprobedTask(state: State, service: Service): string | undefined {
   const row = probedTasks(state, service)
@@ -28,17 +28,19 @@ function unprobedTask(state: State, service: Service): string | undefined {
 export function whyAwaitingProbe(state: State, service: Service): string | null {
   const task = unprobedTask(state, service);
   if (task) return `requesting the front page of ${task}`;
-  return closedPorts(state, service).find((one) => one.listensElsewhere && !one.isLasting)?.text ?? null;
+  return (
+    unlistenedRoutePorts(state, service).find((one) => one.listensElsewhere && !one.isLasting)?.text ?? null
+  );
 }
 
-function answerText({ status, to }: PageResponse, answers: string, redirects: string): string {
+function answerText({ status, to }: FrontPageResponse, answers: string, redirects: string): string {
   const result = status === NO_HTTP_STATUS ? `${answers} nothing` : `${answers} ${status}`;
   if (to === undefined) return result;
   return `${redirects} to ${to}${status >= 200 && status < 400 ? '' : `, which ${result}`}`;
 }
 
 /** A page that denied access and now answers may have lost its protection. */
-const hasRecovered = (before: PageResponse, { status }: PageResponse): boolean =>
+const hasRecovered = (before: FrontPageResponse, { status }: FrontPageResponse): boolean =>
   before.status >= 400 && !deniesAccess(before.status) && status >= 200 && status < 300;
 
 /**
@@ -46,18 +48,18 @@ const hasRecovered = (before: PageResponse, { status }: PageResponse): boolean =
  * are reported as problems.
  */
 export function frontPageDifferences(state: State, service: Service): string[] {
-  const ofPages = probeResults(state, service).flatMap(({ page, answer, before }) => {
+  const ofPages = frontPageProbeResults(state, service).flatMap(({ page, answer, before }) => {
     if (answer.flaw) return [];
     const asked = page.route ? `GET ${page.name}${page.route.path}/` : `GET / at port ${page.port}`;
     const now = answerText(answer, 'answers', 'redirects');
     if (before)
-      return isSameResponse(before, answer) || hasRecovered(before, answer)
+      return isSamePageResponse(before, answer) || hasRecovered(before, answer)
         ? []
         : `${asked} ${answerText(before, 'answered', 'redirected')}, and now ${now}`;
     if (!page.route || answer.status !== 400) return [];
     return `${asked} ${now}: if that is not intended, add ${page.name} to the host names that ${service.name} allows`;
   });
-  const silent = closedPorts(state, service).find((one) => !one.listensElsewhere && !one.isLasting);
+  const silent = unlistenedRoutePorts(state, service).find((one) => !one.listensElsewhere && !one.isLasting);
   return [...new Set(ofPages), ...(silent ? [silent.text] : [])];
 }
 
@@ -65,9 +67,9 @@ export function frontPageDifferences(state: State, service: Service): string[] {
 export function domainReadiness(state: State, domain: Domain): 'ready' | 'waiting' | 'failed' {
   const services = [...new Set(domain.routes.map(({ service }) => service))];
   const closed = services
-    .flatMap((one) => closedPorts(state, one))
+    .flatMap((one) => unlistenedRoutePorts(state, one))
     .filter(({ route }) => route.name === domain.name);
-  const checks = [domainRoutesProblem, domainUnreachableProblem, failingRequestsProblem];
+  const checks = [routeWithoutTaskProblem, domainUnreachableProblem, failingRequestsProblem];
   const hasProblem = checks.some((check) => check(state, domain)?.severity === 'critical');
   if (hasProblem || closed.some(({ isLasting }) => isLasting)) return 'failed';
   return closed.length > 0 || services.some((one) => unprobedTask(state, one)) ? 'waiting' : 'ready';

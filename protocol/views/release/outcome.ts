@@ -13,14 +13,14 @@ import { type Domain, domainsOf } from '../../network/domains/routes.ts';
 import { domainProblems, serviceProblems } from '../problems/index.ts';
 import { domainAlarms } from '../problems/requests-fail.ts';
 import { rollbackOffer } from '../problems/rollback-offer.ts';
-import { closedPorts, unusedPortsWarning } from '../queries/closed-ports.ts';
+import { unlistenedRoutePorts, unusedPortsWarning } from '../queries/closed-ports.ts';
 import { routeFaults } from '../queries/domains.ts';
 import { servingOldRelease } from '../queries/kept.ts';
 import { domainRejectionMessage } from '../queries/probed.ts';
 import { type ServiceReport, serviceReport } from '../queries/services.ts';
 import { firstStartCrashWarnings, repeatedCrashes } from '../trial/crashes.ts';
 import { areRequestsWatched } from '../trial/failing-path.ts';
-import { releaseDifferences } from './differences.ts';
+import { responseChangeFindings } from './differences.ts';
 import { whyAwaitingProbe } from './front-page.ts';
 
 /** Some kinds have a milder form, which may still heal or is not the version's fault. */
@@ -64,7 +64,7 @@ function weightForDomain(state: State, service: Service, domain: Domain, { key, 
 
 function withPorts(state: State, service: Service, problem: Problem): Problem & { ports?: number[] } {
   if (problem.kind !== 'not-listening') return problem;
-  const closed = closedPorts(state, service).filter(({ isLasting }) => isLasting);
+  const closed = unlistenedRoutePorts(state, service).filter(({ isLasting }) => isLasting);
   return { ...problem, ports: [...new Set(closed.flatMap(({ route }) => route.port ?? []))] };
 }
 
@@ -90,7 +90,7 @@ export function releaseOutcomeOf(state: State, report: ServiceReport): ReleaseOu
   const problems = weighedProblems(state, report, domains);
   const has = (weight: ReleaseImpact): boolean => problems.some((one) => one.weight === weight);
   const awaited = whyAwaitingProbe(state, service);
-  const differences = info.trialEndsAt || info.update ? releaseDifferences(state, service) : [];
+  const differences = info.trialEndsAt || info.update ? responseChangeFindings(state, service) : [];
   const findings = [...firstStartCrashWarnings(state, service), ...differences];
   const text = unusedPortsWarning(state, service);
   if (text)

@@ -3,7 +3,7 @@
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { servingClaim } from '../../auction/slots/slots.ts';
 import { exitsOnPurpose, isHostJustLost } from '../../auction/start-order/dependency-down.ts';
-import { viewsOf } from '../../auction/updates/watch.ts';
+import { slotViewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
 import { isRollback } from '../../model/services/history.ts';
 import { isJobModeOrOneOff, type Service } from '../../model/services/read.ts';
@@ -19,9 +19,9 @@ export const mayBeStarting = (state: State, claim: ClaimEntry): boolean =>
  * True while requests may fail for another reason than the release: a host is lost, or a task of the stack is
  * down or is being rolled back.
  */
-export function isStackDisturbed(state: State, service: Service, stack: readonly Service[]): boolean {
+export function hasUnrelatedStackTrouble(state: State, service: Service, stack: readonly Service[]): boolean {
   const isDown = (one: Service): boolean => {
-    const views = viewsOf(state, one);
+    const views = slotViewsOf(state, one);
     const goesBack =
       one !== service && isRollback(state.table, one) && views.some(({ older }) => older.length > 0);
     // A release that makes its service grow must stay watched meanwhile (rule U23).

@@ -16,7 +16,7 @@ import {
 import { areLatestFailing, isDomainFailing } from '../../network/domains/requests.ts';
 import type { DomainWatch } from '../../reconcile/containers/local.ts';
 import { MAX_FAILING_DOMAINS } from '../../rows/records/host.ts';
-import { isAlarmCurrent, latestRelease } from '../trial/failing-path.ts';
+import { isAlarmCurrent, latestStackReleaseId } from '../trial/failing-path.ts';
 import type { RoutedStack } from './routed-stack.ts';
 
 /** For each domain, the counts of this many seconds with requests are kept. */
@@ -47,7 +47,7 @@ export function reviewDomainAlarms(state: State, applicationsOf: (domain: string
     const applications = applicationsOf(domain);
     const services = applications.flatMap(({ stack }) => stack);
     const alarm = requests.failing.find((one) => one.domain === domain);
-    const release = latestRelease(services);
+    const release = latestStackReleaseId(services);
     const isReplaced = alarm ? !isAlarmCurrent(alarm, services) : release !== (watch.release ?? release);
     watch.release = release;
     const reviewed = Math.max(0, watch.counts.length - watch.fresh);

@@ -6,7 +6,7 @@
 import { isStateful, updateConfigStamp, updateFailures } from '../../auction/slots/rollout-rows.ts';
 import { servingClaim } from '../../auction/slots/slots.ts';
 import { stackMates } from '../../auction/start-order/dependency-down.ts';
-import { viewsOf } from '../../auction/updates/watch.ts';
+import { slotViewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
 import { isRollback } from '../../model/services/history.ts';
 import { isJobModeOrOneOff, type Service } from '../../model/services/read.ts';
@@ -24,11 +24,11 @@ import {
   failsMoreThanBaseline,
   type TrialCounts,
 } from '../../network/domains/requests.ts';
-import type { UpdateRequestWatch } from '../../reconcile/containers/local.ts';
+import type { UpdateTrafficWatch } from '../../reconcile/containers/local.ts';
 import { hasOlderClaims, writeRollout } from '../../reconcile/containers/rollout.ts';
-import { updateInfo } from '../queries/update.ts';
-import { areRequestsWatched, latestRelease } from '../trial/failing-path.ts';
-import { isStackDisturbed, mayBeStarting } from './disturbed.ts';
+import { updateProgressInfo } from '../queries/update.ts';
+import { areRequestsWatched, latestStackReleaseId } from '../trial/failing-path.ts';
+import { hasUnrelatedStackTrouble, mayBeStarting } from './disturbed.ts';
 import { countDomainRequests, reviewDomainAlarms } from './domain-alarm.ts';
 import { countPathRequests } from './path-counts.ts';
 import { reviewFailingPaths } from './path-trial.ts';
@@ -50,7 +50,7 @@ export function onRequestCounts(state: State, counts: StatusCountTable): void {
 export function reviewProxyRequests(state: State): void {
   const { requests } = state.local;
   if (requests.paths.size === 0) return;
-  const release = latestRelease([...state.services.values()]);
+  const release = latestStackReleaseId([...state.services.values()]);
   if (release === requests.release && state.now < requests.reviewAt) return;
   requests.release = release;
   requests.reviewAt = state.now + REVIEW_MS;
@@ -85,17 +85,17 @@ const isJudged = (state: State, service: Service): boolean =>
   updatePolicyOf(service).onFailure !== 'continue' &&
   !isRollback(state.table, service) &&
   !updateFailures(state, service).isOfRequests &&
-  updateInfo(state, service, viewsOf(state, service)).update === 'updating';
+  updateProgressInfo(state, service, slotViewsOf(state, service)).update === 'updating';
 
 function watchUpdate(
   state: State,
   service: Service,
-  watch: UpdateRequestWatch,
+  watch: UpdateTrafficWatch,
   counts: StatusCountTable,
 ): void {
   const stack = stackMates(state, service);
-  if (isStackDisturbed(state, service, stack)) watch.countsFrom = state.now + SETTLE_MS;
-  const serving = viewsOf(state, service).flatMap(({ slot }) => servingClaim(state, slot) ?? []);
+  if (hasUnrelatedStackTrouble(state, service, stack)) watch.countsFrom = state.now + SETTLE_MS;
+  const serving = slotViewsOf(state, service).flatMap(({ slot }) => servingClaim(state, slot) ?? []);
   const fresh = serving.filter(({ row }) => row.group === service.generation);
   if (fresh.length === 0) return;
   const mayStart = fresh.some((claim) => mayBeStarting(state, claim));

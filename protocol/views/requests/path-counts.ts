@@ -6,7 +6,7 @@
 import type { State } from '../../base/state.ts';
 import {
   ALL_PATHS_KEY,
-  emptyResponseCounts,
+  emptyStatusCounts,
   failedResponses,
   goodResponses,
   type StatusCounts,
@@ -22,13 +22,13 @@ import {
   type ResponseDifference,
 } from '../../network/domains/compare.ts';
 import {
-  isWorking,
-  MAX_TRACKED_PATHS,
+  isUrlPathWorking,
+  MAX_TRACKED_URL_PATHS,
   MIN_RECENT_REQUESTS,
-  type PathCount,
   sumPathCounts,
+  type UrlPathCount,
 } from '../../network/domains/paths.ts';
-import type { PathWatch } from '../../reconcile/containers/local.ts';
+import type { UrlPathWatch } from '../../reconcile/containers/local.ts';
 import type { RoutedStack } from './routed-stack.ts';
 
 /** A path is judged by its requests of this time, or by its last nine if those are more. */
@@ -43,32 +43,36 @@ const MAX_ANSWERS = 2_000;
 /** This many answers show how often a path fails. */
 export const MIN_PATH_SAMPLE = 100;
 
-const newWatch = (domain: string, path: string): PathWatch => ({
+const newWatch = (domain: string, path: string): UrlPathWatch => ({
   domain,
   path,
   release: '',
   recent: [],
   before: sumPathCounts([]),
-  usual: emptyResponseCounts(),
-  mixed: emptyResponseCounts(),
-  own: emptyResponseCounts(),
-  earlier: emptyResponseCounts(),
+  usual: emptyStatusCounts(),
+  mixed: emptyStatusCounts(),
+  own: emptyStatusCounts(),
+  earlier: emptyStatusCounts(),
 });
 
-export const pathCountOf = (answers: StatusCounts): PathCount => ({
+export const urlPathCountOf = (answers: StatusCounts): UrlPathCount => ({
   good: goodResponses(answers),
   failed: failedResponses(answers),
 });
 
-export const pathKey = ({ domain, path }: { domain: string; path: string }): string => `${domain} ${path}`;
+export const urlPathKey = ({ domain, path }: { domain: string; path: string }): string => `${domain} ${path}`;
 
 export function countPathRequests(state: State, counts: StatusCountTable): void {
   const { paths } = state.local.requests;
   for (const [domain, ofDomain] of Object.entries(counts))
     for (const [path, count] of Object.entries(ofDomain)) {
-      const key = pathKey({ domain, path });
+      const key = urlPathKey({ domain, path });
       // The many paths at which scanners find nothing must not crowd out those that work.
-      if (!paths.has(key) && count.refused === totalResponses(count) && paths.size >= MAX_TRACKED_PATHS / 2)
+      if (
+        !paths.has(key) &&
+        count.refused === totalResponses(count) &&
+        paths.size >= MAX_TRACKED_URL_PATHS / 2
+      )
         continue;
       const watch = paths.get(key) ?? newWatch(domain, path);
       watch.fresh = watch.fresh ? sumStatusCounts([watch.fresh, count]) : count;
@@ -77,7 +81,7 @@ export function countPathRequests(state: State, counts: StatusCountTable): void 
       paths.set(key, watch);
     }
   for (const key of paths.keys()) {
-    if (paths.size <= MAX_TRACKED_PATHS) break;
+    if (paths.size <= MAX_TRACKED_URL_PATHS) break;
     paths.delete(key);
   }
 }
@@ -91,15 +95,15 @@ function filledUp(own: StatusCounts, earlier: StatusCounts): StatusCounts {
   ]);
 }
 
-function beginRelease(watch: PathWatch, release: string): void {
-  const own = sumStatusCounts([watch.own, watch.fresh ?? emptyResponseCounts()]);
-  const { good, failed } = pathCountOf(own);
+function beginRelease(watch: UrlPathWatch, release: string): void {
+  const own = sumStatusCounts([watch.own, watch.fresh ?? emptyStatusCounts()]);
+  const { good, failed } = urlPathCountOf(own);
   const hasWorked = !watch.isBlamed && failed <= good;
   if (hasWorked)
     watch.usual = totalResponses(own) >= MIN_RECENT_REQUESTS ? own : sumStatusCounts([watch.usual, own]);
   if (hasWorked) watch.earlier = filledUp(own, watch.earlier);
-  watch.own = emptyResponseCounts();
-  watch.mixed = emptyResponseCounts();
+  watch.own = emptyStatusCounts();
+  watch.mixed = emptyStatusCounts();
   watch.fresh = undefined;
   watch.release = release;
   watch.before = watch.baseline ?? sumPathCounts([]);
@@ -107,13 +111,13 @@ function beginRelease(watch: PathWatch, release: string): void {
   watch.isBlamed = false;
 }
 
-export function pathDifference({
+export function urlPathDifference({
   path,
   usual,
   earlier,
   mixed,
   own,
-}: PathWatch): ResponseDifference | undefined {
+}: UrlPathWatch): ResponseDifference | undefined {
   // A few answers without a failure prove little, so those of earlier releases add to the proof.
   const failures =
     compareFailureRates(usual, own) ??
@@ -127,7 +131,7 @@ export function pathDifference({
 }
 
 /** Takes in the requests since the last review. */
-export function updatePathWatch(state: State, watch: PathWatch, application: RoutedStack): void {
+export function updatePathWatch(state: State, watch: UrlPathWatch, application: RoutedStack): void {
   watch.release ||= application.release;
   if (watch.release !== application.release) beginRelease(watch, application.release);
   const answers = watch.fresh;
@@ -135,24 +139,24 @@ export function updatePathWatch(state: State, watch: PathWatch, application: Rou
   if (answers && !application.isChanging)
     watch.own = sumStatusCounts([watch.own, answers], totalResponses(watch.own) > MAX_ANSWERS ? 0.5 : 1);
   else if (answers && application.hasBegun) watch.mixed = sumStatusCounts([watch.mixed, answers]);
-  const fresh = answers && pathCountOf(application.excuse(answers));
+  const fresh = answers && urlPathCountOf(application.excuse(answers));
   if (application.isDisturbed) {
     watch.recent = watch.recent.filter(({ at }) => state.now - at > NOTICE_MS);
-    if (fresh && isWorking(fresh)) watch.baseline ??= fresh;
+    if (fresh && isUrlPathWorking(fresh)) watch.baseline ??= fresh;
     return;
   }
   if (!fresh || requestsIn(fresh) === 0) return;
   watch.recent.push({ ...fresh, at: state.now });
   while (isOldestSpare(state, watch.recent)) watch.recent.shift();
   // The errors of a bad release must not excuse the next one.
-  const isOnTrial = application.suspect !== undefined && (isWorking(watch.before) || watch.isBlamed);
+  const isOnTrial = application.suspect !== undefined && (isUrlPathWorking(watch.before) || watch.isBlamed);
   const sum = sumPathCounts(watch.recent);
   if (!isOnTrial || sum.failed === 0) watch.baseline = sum;
 }
 
-const requestsIn = ({ good, failed }: PathCount): number => good + failed;
+const requestsIn = ({ good, failed }: UrlPathCount): number => good + failed;
 
-const isOldestSpare = (state: State, [oldest, ...rest]: PathWatch['recent']): boolean =>
+const isOldestSpare = (state: State, [oldest, ...rest]: UrlPathWatch['recent']): boolean =>
   oldest !== undefined &&
   state.now - oldest.at > RECENT_MS &&
   requestsIn(sumPathCounts(rest)) >= MIN_RECENT_REQUESTS;

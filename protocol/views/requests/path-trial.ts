@@ -17,18 +17,24 @@ import {
   totalResponses,
 } from '../../network/domains/answers.ts';
 import {
-  isPathFailing,
-  isWorking,
+  isUrlPathFailing,
+  isUrlPathWorking,
   MIN_PATH_FAILURES,
-  type PathCount,
   sumPathCounts,
+  type UrlPathCount,
 } from '../../network/domains/paths.ts';
-import type { PathWatch } from '../../reconcile/containers/local.ts';
+import type { UrlPathWatch } from '../../reconcile/containers/local.ts';
 import { writeRollout } from '../../reconcile/containers/rollout.ts';
-import { MAX_PATH_REPORTS, type PathDifference, type PathReport } from '../../rows/records/host.ts';
-import { topPathDifferences } from '../release/differences.ts';
+import { MAX_URL_PATH_REPORTS, type UrlPathDifference, type UrlPathReport } from '../../rows/records/host.ts';
+import { topUrlPathDifferences } from '../release/differences.ts';
 import { failingPathOf, recentlyFailedPaths } from '../trial/failing-path.ts';
-import { MIN_PATH_SAMPLE, pathCountOf, pathDifference, pathKey, updatePathWatch } from './path-counts.ts';
+import {
+  MIN_PATH_SAMPLE,
+  updatePathWatch,
+  urlPathCountOf,
+  urlPathDifference,
+  urlPathKey,
+} from './path-counts.ts';
 import type { RoutedStack, RoutedStackLookup } from './routed-stack.ts';
 
 const REPORT_MS = 30_000;
@@ -43,54 +49,58 @@ export function reviewFailingPaths(state: State, applicationOf: RoutedStackLooku
   const ofOthers = liveHosts(state)
     .filter((host) => host !== state.self)
     .flatMap((host) => hostBody(state, host)?.pathReports ?? []);
-  const reports: PathReport[] = [];
-  const differences: PathDifference[] = [];
+  const reports: UrlPathReport[] = [];
+  const differences: UrlPathDifference[] = [];
   for (const [key, watch] of requests.paths) {
     const application = applicationOf(watch);
     if (!application) continue;
     updatePathWatch(state, watch, application);
     const { domain, path, release, before } = watch;
     const service = application.changed?.id;
-    const found = service && pathDifference(watch);
+    const found = service && urlPathDifference(watch);
     if (found) differences.push({ ...found, service, release, domain, path, size: Math.round(found.size) });
     if (!application.suspect || path === ALL_PATHS_KEY) continue;
     endIfMended(state, watch, application.suspect);
     const { good, failed } = sumPathCounts(watch.recent);
     const own = { domain, path, release, before, good, failed };
-    const all = [own, ...ofOthers.filter((one) => one.release === release && pathKey(one) === key)];
+    const all = [own, ...ofOthers.filter((one) => one.release === release && urlPathKey(one) === key)];
     if (all.some((one) => one.failed > one.good)) reports.push(own);
     judgePath(state, watch, application, all);
   }
   const byService = [...Map.groupBy(differences, ({ service }) => service).values()];
-  publish(state, reports, byService.flatMap(topPathDifferences).slice(0, MAX_PATH_REPORTS));
+  publish(state, reports, byService.flatMap(topUrlPathDifferences).slice(0, MAX_URL_PATH_REPORTS));
 }
 
 /**
  * Ends the finding if the path has worked since a later release. That release was the fix, although its
  * service had seemed unrelated.
  */
-function endIfMended(state: State, watch: PathWatch, suspect: Service): void {
-  if (!isWorking(pathCountOf(watch.own))) return;
+function endIfMended(state: State, watch: UrlPathWatch, suspect: Service): void {
+  if (!isUrlPathWorking(urlPathCountOf(watch.own))) return;
   const known = failingPathOf(state, suspect);
-  if (!known || known.release >= watch.release || pathKey(known) !== pathKey(watch)) return;
+  if (!known || known.release >= watch.release || urlPathKey(known) !== urlPathKey(watch)) return;
   writeRollout(state, suspect, { failingPath: { ...known, at: known.at + 1, bystanders: undefined } });
 }
 
 /** The part of a report whose change other proxies must hear of at once. */
-const gistOf = (report: PathReport): string =>
+const gistOf = (report: UrlPathReport): string =>
   [
-    pathKey(report),
+    urlPathKey(report),
     report.release,
     Math.min(MIN_PATH_FAILURES, report.failed),
     report.failed > report.good,
   ].join();
 
-const gistsOf = (reports: PathReport[], differences: PathDifference[]): string[] =>
+const gistsOf = (reports: UrlPathReport[], differences: UrlPathDifference[]): string[] =>
   [...reports.map(gistOf), ...differences.map((one) => `${one.service} ${one.release} ${one.kind}`)].sort();
 
 /** Where requests have always failed now and then, most of a few may fail by chance. */
-function mayBeChance({ paths }: State['local']['requests'], watch: PathWatch, recent: PathCount): boolean {
-  const whole = paths.get(pathKey({ domain: watch.domain, path: ALL_PATHS_KEY })) ?? watch;
+function mayBeChance(
+  { paths }: State['local']['requests'],
+  watch: UrlPathWatch,
+  recent: UrlPathCount,
+): boolean {
+  const whole = paths.get(urlPathKey({ domain: watch.domain, path: ALL_PATHS_KEY })) ?? watch;
   // A rarely used path has too few answers to show how often it fails, so those of its domain stand in.
   const { usual } = totalResponses(watch.usual) < MIN_PATH_SAMPLE ? whole : watch;
   const share = failedProportion(usual);
@@ -102,10 +112,12 @@ function mayBeChance({ paths }: State['local']['requests'], watch: PathWatch, re
   );
 }
 
-function publish(state: State, reports: PathReport[], differences: PathDifference[]): void {
+function publish(state: State, reports: UrlPathReport[], differences: UrlPathDifference[]): void {
   // The paths that scanners try have never worked, and must not crowd out the others.
-  reports.sort((a, b) => Number(isWorking(b.before)) - Number(isWorking(a.before)) || b.failed - a.failed);
-  const published = reports.slice(0, MAX_PATH_REPORTS);
+  reports.sort(
+    (a, b) => Number(isUrlPathWorking(b.before)) - Number(isUrlPathWorking(a.before)) || b.failed - a.failed,
+  );
+  const published = reports.slice(0, MAX_URL_PATH_REPORTS);
   const { requests } = state.local;
   const isAlike = sameValue(
     gistsOf(published, differences),
@@ -121,12 +133,12 @@ function publish(state: State, reports: PathReport[], differences: PathDifferenc
 
 function judgePath(
   state: State,
-  watch: PathWatch,
+  watch: UrlPathWatch,
   { suspect, bystanders }: RoutedStack,
-  reports: readonly PathReport[],
+  reports: readonly UrlPathReport[],
 ): void {
   const sum = sumPathCounts(reports);
-  if (!suspect || !isPathFailing(sum) || mayBeChance(state.local.requests, watch, sum)) {
+  if (!suspect || !isUrlPathFailing(sum) || mayBeChance(state.local.requests, watch, sum)) {
     watch.failingSince = undefined;
     return;
   }
@@ -134,8 +146,8 @@ function judgePath(
   const lastFailure = watch.recent.findLast(({ failed }) => failed > 0);
   if (!lastFailure || state.now - watch.failingSince < CONFIRM_MS) return;
   // An agent that has restarted knows only from the earlier finding that the path once worked.
-  const wasBlamed = recentlyFailedPaths(state, suspect).some((one) => pathKey(one) === pathKey(watch));
-  if (!wasBlamed && !isWorking(sumPathCounts(reports.map(({ before }) => before)))) return;
+  const wasBlamed = recentlyFailedPaths(state, suspect).some((one) => urlPathKey(one) === urlPathKey(watch));
+  if (!wasBlamed && !isUrlPathWorking(sumPathCounts(reports.map(({ before }) => before)))) return;
   watch.isBlamed = true;
   watch.baseline = watch.before;
   const { trialMs } = state.config.tunables;

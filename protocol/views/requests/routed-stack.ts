@@ -8,20 +8,20 @@ import {
   stackMates,
   withDependencies,
 } from '../../auction/start-order/dependency-down.ts';
-import { viewsOf } from '../../auction/updates/watch.ts';
+import { slotViewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
 import { previousSetup } from '../../model/services/history.ts';
 import { isJobModeOrOneOff, isStopped, latestReleaseId, type Service } from '../../model/services/read.ts';
 import type { StatusCounts } from '../../network/domains/answers.ts';
-import { withoutIds } from '../../network/domains/paths.ts';
+import { maskUrlPathIds } from '../../network/domains/paths.ts';
 import { domainsOf } from '../../network/domains/routes.ts';
 import { MAX_ALARM_BYSTANDERS } from '../../rows/records/host.ts';
 import { isServiceStarting } from '../problems/domain-fault.ts';
-import { closedPorts } from '../queries/closed-ports.ts';
-import { claimAgeMs, updateInfo } from '../queries/update.ts';
-import { areRequestsWatched, latestRelease, recentlyFailedPaths } from '../trial/failing-path.ts';
+import { unlistenedRoutePorts } from '../queries/closed-ports.ts';
+import { claimAgeMs, updateProgressInfo } from '../queries/update.ts';
+import { areRequestsWatched, latestStackReleaseId, recentlyFailedPaths } from '../trial/failing-path.ts';
 import { trialEndOf } from '../trial/period.ts';
-import { isStackDisturbed, mayBeStarting, restartsOnAnyExit } from './disturbed.ts';
+import { hasUnrelatedStackTrouble, mayBeStarting, restartsOnAnyExit } from './disturbed.ts';
 
 export interface RoutedStack {
   stack: Service[];
@@ -64,7 +64,7 @@ export function surveyRoutedStacks(state: State): RoutedStackLookup {
   return {
     ofPath({ domain, path }) {
       const folder = `${path.slice(path.indexOf('/'))}/`;
-      const route = domains.get(domain)?.find((one) => folder.startsWith(`${withoutIds(one.path)}/`));
+      const route = domains.get(domain)?.find((one) => folder.startsWith(`${maskUrlPathIds(one.path)}/`));
       return route && applications.get(route.service);
     },
     ofDomain: (domain) =>
@@ -80,12 +80,12 @@ const servingOf = (state: State, { slots }: Service) =>
  * starts.
  */
 function isChanging(state: State, service: Service, isNeeded: boolean): boolean {
-  const views = viewsOf(state, service);
+  const views = slotViewsOf(state, service);
   const serving = servingOf(state, service);
   if (restartsOnAnyExit(service) && !views.every(exitsOnPurpose) && serving.length === 0)
     return !isStopped(service) && (isNeeded || isServiceStarting(state, service));
   const hasOldTasks = service.next?.spec || serving.some(({ row }) => row.group !== service.generation);
-  return Boolean(hasOldTasks) && updateInfo(state, service, views).update === 'updating';
+  return Boolean(hasOldTasks) && updateProgressInfo(state, service, views).update === 'updating';
 }
 
 function excuseOf(state: State, services: readonly Service[]): RoutedStack['excuse'] {
@@ -102,11 +102,13 @@ function applicationOf(state: State, entry: Service): RoutedStack {
   const stack = stackMates(state, entry);
   const behind = withDependencies(entry, stack);
   // The update has a watch of its own, and the old tasks may be the ones that fail.
-  const isUpdating = stack.some((one) => updateInfo(state, one, viewsOf(state, one)).update !== null);
+  const isUpdating = stack.some(
+    (one) => updateProgressInfo(state, one, slotViewsOf(state, one)).update !== null,
+  );
   const lacksService = isStopped(entry) || [...behind].some((one) => isDependencyDown(state, one));
-  if (isUpdating || lacksService || isStackDisturbed(state, entry, stack))
+  if (isUpdating || lacksService || hasUnrelatedStackTrouble(state, entry, stack))
     disturbedAt.set(entry.id, state.now);
-  const release = latestRelease(stack);
+  const release = latestStackReleaseId(stack);
   const changed = stack.filter((one) => latestReleaseId(one) === release);
   const isNeeded = (one: Service): boolean => behind.has(one) || isStateful(state, one);
   const mayMend = (one: Service): boolean =>
@@ -116,7 +118,7 @@ function applicationOf(state: State, entry: Service): RoutedStack {
   if (isStopped(entry) || involved.some((one) => isChanging(state, one, isNeeded(one))))
     changedAt.set(entry.id, state.now);
   // A wrong port is a problem of its own. Its fix makes no version, so an alarm would outlast it.
-  if (closedPorts(state, entry).some(({ listensElsewhere }) => listensElsewhere))
+  if (unlistenedRoutePorts(state, entry).some(({ listensElsewhere }) => listensElsewhere))
     changedAt.set(entry.id, state.now + HELD_MS);
   const ifWatched = (one: Service | undefined) =>
     one && areRequestsWatched(one) && areRequestsWatched(entry) ? one : undefined;
@@ -145,7 +147,7 @@ function suspectOf(state: State, stack: readonly Service[], behind: Set<Service>
   const rankOf = (one: Service): string => {
     const isUpdated = previousSetup(state.table, one.id) !== null;
     const runsOn =
-      !isJobModeOrOneOff(one) && !viewsOf(state, one).some(({ holder }) => holder?.body.finished);
+      !isJobModeOrOneOff(one) && !slotViewsOf(state, one).some(({ holder }) => holder?.body.finished);
     const signs = [isUpdated, runsOn, !isStateful(state, one), behind.has(one)];
     return `${signs.map(Number).join('')} ${latestReleaseId(one)}`;
   };

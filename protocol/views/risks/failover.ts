@@ -1,6 +1,6 @@
 /** Finds the volumes whose failover cannot happen, or allows two writers (rules F7, F8). */
 
-import { standbyOf } from '../../auction/standby/info.ts';
+import { standbyInfoOf } from '../../auction/standby/info.ts';
 import { type VolumeSet, volumeSetsOf, volumesWantingStandby } from '../../auction/standby/sets.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
@@ -58,7 +58,7 @@ function majorityAdvice(state: State): string {
   return `${repair}; if ${down.length > 1 ? 'they are' : 'it is'} gone for good, ${addition}${hostRemovalAdvice(state, down)}`;
 }
 
-export const noFailoverRisk = {
+export const autoFailoverOffRisk = {
   subjects: (state: State, services: readonly Service[]): string[] =>
     automaticSets(state, services)
       .flatMap(({ volumes }) => volumes)
@@ -83,13 +83,13 @@ export function volumesInFirstSync(state: State, services: readonly Service[]): 
   return services
     .flatMap((service) => volumesWantingStandby(state, service))
     .filter((volume) => {
-      const { isLate = false, copies = [] } = standbyOf(state, volume) ?? {};
+      const { isLate = false, copies = [] } = standbyInfoOf(state, volume) ?? {};
       return !isLate && copies.length > 0 && copies.every(({ stage }) => stage === 'first');
     });
 }
 
 /** Call this before the hosts leave or are removed. */
-export function endedFailoverNotes(state: State, leaving: readonly HostId[]): string[] {
+export function failoverLostOnLeaveNotes(state: State, leaving: readonly HostId[]): string[] {
   const hosts = presentHosts(state);
   const staying = hosts.filter((host) => !leaving.includes(host));
   if (hosts.length < MIN_HOSTS || staying.length >= MIN_HOSTS) return [];

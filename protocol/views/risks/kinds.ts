@@ -5,7 +5,7 @@
 import { misplacedTasks } from '../../auction/placement/misplaced.ts';
 import { desiredSlots, runningClaims } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
-import { ACCESS_LABEL, DOMAINS_LABEL } from '../../base/formats/labels.ts';
+import { DOMAIN_ACCESS_LABEL, DOMAINS_LABEL } from '../../base/formats/labels.ts';
 import { isPublicIpv4 } from '../../base/formats/public-address.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
@@ -15,28 +15,28 @@ import { loadObjects } from '../../model/objects/store.ts';
 import { alertTargetType } from '../../model/objects/types/target.ts';
 import type { Service } from '../../model/services/read.ts';
 import { routedPorts, routesOf } from '../../model/services/routes.ts';
-import { hasFiles, inheritedVolumes } from '../../model/volumes/anonymous.ts';
+import { hasFiles, inheritedAnonymousVolumes } from '../../model/volumes/anonymous.ts';
 import { unlistedDataPaths } from '../../model/volumes/folders.ts';
 import {
-  isOfSource,
-  isShared,
+  isSharedByAllTasks,
+  isVolumeOfSource,
+  servicesUsingVolume,
   volumeSources,
-  volumeUsers,
   writesVolumes,
 } from '../../model/volumes/of-slot.ts';
 import { oldProxyFault, PROXY_UPDATE_COMMAND } from '../../network/domains/old-proxy.ts';
-import { isEncrypted } from '../../network/overlay/encrypted.ts';
+import { isMeshEncryptionOn } from '../../network/overlay/encrypted.ts';
 import { backedUpVolumeNames, backupContents } from '../backups/contents.ts';
 import { backupPlans } from '../backups/plans.ts';
-import { outdatedPaths } from '../problems/outdated-files.ts';
+import { unseenProjectChanges } from '../problems/outdated-files.ts';
 import { healthCheckAdvice } from '../queries/check-advice.ts';
 import { listVolumes } from '../queries/volumes.ts';
-import { noFailoverRisk, unfencedVolumes, volumesInFirstSync } from './failover.ts';
+import { autoFailoverOffRisk, unfencedVolumes, volumesInFirstSync } from './failover.ts';
 import { sshKeyExpiryRisk } from './key-expires.ts';
 import { unintendedPublicPaths } from './open-paths.ts';
 import { scatteredDataRisk } from './scattered-data.ts';
-import { singleImageRisk } from './single-image.ts';
-import { splitStackRisk } from './split-stack.ts';
+import { imageOnOneHostRisk } from './single-image.ts';
+import { stackAcrossSitesRisk } from './split-stack.ts';
 import { busyHostRisk, lowMemoryRisk, slowHostRisk } from './strained.ts';
 import { unevenSpreadRisk } from './uneven.ts';
 
@@ -56,8 +56,8 @@ const withDomains = (services: readonly Service[]): Service[] =>
  */
 const keepsData = (state: State, service: Service): boolean =>
   writesVolumes(service) ||
-  volumeSources(service.spec).some((source) => !isShared(state, source)) ||
-  service.slots.some((slot) => inheritedVolumes(state, slot).some(hasFiles));
+  volumeSources(service.spec).some((source) => !isSharedByAllTasks(state, source)) ||
+  service.slots.some((slot) => inheritedAnonymousVolumes(state, slot).some(hasFiles));
 
 export const RISKS: Record<string, Kind> = {
   'no-alerts': {
@@ -72,7 +72,8 @@ export const RISKS: Record<string, Kind> = {
       const excluded = backupPlans(state).flatMap(({ settings }) => settings.exclude ?? []);
       const isWritten = (name: string) => (service: Service) =>
         services.includes(service) &&
-        (writesVolumes(service) || !volumeSources(service.spec).some((source) => isOfSource(source, name)));
+        (writesVolumes(service) ||
+          !volumeSources(service.spec).some((source) => isVolumeOfSource(source, name)));
       return listVolumes(state)
         .filter(
           ({ name, usedBy, unnamed }) =>
@@ -80,8 +81,8 @@ export const RISKS: Record<string, Kind> = {
         )
         .filter(
           ({ name }) =>
-            volumeUsers(state, name).some(isWritten(name)) &&
-            !excluded.some((source) => isOfSource(source, name)),
+            servicesUsingVolume(state, name).some(isWritten(name)) &&
+            !excluded.some((source) => isVolumeOfSource(source, name)),
         )
         .map(({ name, unnamed }) => unnamed?.task ?? name);
     },
@@ -110,13 +111,15 @@ export const RISKS: Record<string, Kind> = {
     text: (domains) => `a single task serves ${domains}`,
     fix: 'deploy: {replicas: 2}',
   },
-  'single-image': singleImageRisk,
+  'single-image': imageOnOneHostRisk,
   'outdated-copy': {
     subjects: (state, services) =>
-      services.filter((service) => outdatedPaths(state, service, false).length > 0).map(({ name }) => name),
+      services
+        .filter((service) => unseenProjectChanges(state, service, false).length > 0)
+        .map(({ name }) => name),
     text(listed, state, names) {
       const services = [...state.services.values()].filter(({ name }) => names.includes(name));
-      const paths = new Set(services.flatMap((service) => outdatedPaths(state, service, false)));
+      const paths = new Set(services.flatMap((service) => unseenProjectChanges(state, service, false)));
       return `the tasks of ${listed} have an outdated copy of ${shortList([...paths].sort())}`;
     },
     fix: 'deploy again, or write an absolute path if the files change between deploys',
@@ -129,11 +132,11 @@ export const RISKS: Record<string, Kind> = {
     subjects: unintendedPublicPaths,
     text: (paths) => `anyone can visit ${paths}, although other parts of the site are private`,
     fix: ([path = '']) =>
-      `if that is intended, list the address in ${DOMAINS_LABEL} and write ${ACCESS_LABEL}: public; otherwise protect a path with ${ACCESS_LABEL}: RULE, only /PATH, or the whole domain with shoal access set RULE --domain '${path.split('/')[0]}'`,
+      `if that is intended, list the address in ${DOMAINS_LABEL} and write ${DOMAIN_ACCESS_LABEL}: public; otherwise protect a path with ${DOMAIN_ACCESS_LABEL}: RULE, only /PATH, or the whole domain with shoal access set RULE --domain '${path.split('/')[0]}'`,
   },
   'scattered-data': scatteredDataRisk,
-  'split-stack': splitStackRisk,
-  'no-failover': noFailoverRisk,
+  'split-stack': stackAcrossSitesRisk,
+  'no-failover': autoFailoverOffRisk,
   'first-sync': {
     subjects: volumesInFirstSync,
     text: (volumes) => `there is no complete standby copy of ${volumes} yet, so you cannot fail over`,
@@ -171,7 +174,7 @@ export const RISKS: Record<string, Kind> = {
     subjects(state) {
       const hosts = presentHosts(state);
       return ofMesh(
-        !isEncrypted(state) &&
+        !isMeshEncryptionOn(state) &&
           hosts.length > 1 &&
           hosts.some((host) => isPublicIpv4(displayedAddress(state, host)?.address ?? '')),
       );

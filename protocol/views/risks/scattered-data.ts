@@ -1,6 +1,6 @@
 /** The protected volumes of a stack are on several hosts, and a move would bring them together (rule D33). */
 
-import { whyCannotRunAll } from '../../auction/placement/volume-users.ts';
+import { whyCannotRunVolumeTasks } from '../../auction/placement/volume-users.ts';
 import type { AdvisedMove } from '../../auction/standby/together.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
@@ -9,21 +9,25 @@ import type { Service } from '../../model/services/read.ts';
 import {
   companionSets,
   homeOfSet,
-  type ProtectedSet,
-  protectedSets,
+  type ProtectedVolumeSet,
+  protectedVolumeSets,
   sameImageSets,
 } from '../backups/companions.ts';
 
 export function colocationMoves(state: State, services: readonly Service[]): AdvisedMove[] {
   const stacks = new Set(services.flatMap(({ stack }) => stack ?? []));
   return [...stacks].flatMap((stack) => {
-    const sets = protectedSets(state, stack);
+    const sets = protectedVolumeSets(state, stack);
     return sets.flatMap((set) => moveOf(state, set, sets) ?? []);
   });
 }
 
 /** Returns a move that would work. Of two sets, only one is advised to move to the other. */
-function moveOf(state: State, own: ProtectedSet, sets: readonly ProtectedSet[]): AdvisedMove | undefined {
+function moveOf(
+  state: State,
+  own: ProtectedVolumeSet,
+  sets: readonly ProtectedVolumeSet[],
+): AdvisedMove | undefined {
   const from = homeOfSet(state, own);
   const [volume] = own.volumes;
   if (from === undefined || volume === undefined) return undefined;
@@ -44,11 +48,11 @@ function moveOf(state: State, own: ProtectedSet, sets: readonly ProtectedSet[]):
 }
 
 /** Returns sets of other hosts whose tasks this host could run all at once. */
-function thoseThatFit(state: State, sets: readonly ProtectedSet[], host: HostId): ProtectedSet[] {
-  const fitting: ProtectedSet[] = [];
+function thoseThatFit(state: State, sets: readonly ProtectedVolumeSet[], host: HostId): ProtectedVolumeSet[] {
+  const fitting: ProtectedVolumeSet[] = [];
   for (const set of sets.filter((one) => homeOfSet(state, one) !== host)) {
     const users = [...fitting, set].flatMap((one) => one.users);
-    if (whyCannotRunAll(state, host, users) === null) fitting.push(set);
+    if (whyCannotRunVolumeTasks(state, host, users) === null) fitting.push(set);
   }
   return fitting;
 }

@@ -23,7 +23,7 @@ function hasSingleImage(state: State, service: Service): boolean {
   return copies === 1 || (copies === 0 && running.length > 0);
 }
 
-export const singleImageRisk = {
+export const imageOnOneHostRisk = {
   subjects: (state: State, services: readonly Service[]): string[] =>
     services.filter((service) => hasSingleImage(state, service)).map(({ name }) => name),
   text: (services: string): string =>

@@ -5,13 +5,13 @@
 
 import {
   configuredSite,
-  hostsAt,
+  hostsAtSite,
   preferredSite,
   stackVolumeSites,
   type VolumeSite,
 } from '../../auction/placement/stack-site.ts';
 import { eligibleHostsAtSite, strayReplicas } from '../../auction/placement/strays.ts';
-import { tasksMovingWith, whyCannotRunAll } from '../../auction/placement/volume-users.ts';
+import { tasksMovingWith, whyCannotRunVolumeTasks } from '../../auction/placement/volume-users.ts';
 import { isBindPath } from '../../base/formats/folder.ts';
 import { STACK_SITE_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
@@ -34,11 +34,11 @@ export function moveCommandsToSite(state: State, volumes: readonly VolumeSite[],
     for (const name of together) moved.add(name);
     if (!together.includes(volume)) continue;
     const folders = together.filter(isBindPath);
-    const to = hostsAt(state, site).find(
+    const to = hostsAtSite(state, site).find(
       (one) =>
         live.includes(one) &&
         !refuseUnmovable(state, folders, [host, one]) &&
-        !whyCannotRunAll(state, one, users, folders),
+        !whyCannotRunVolumeTasks(state, one, users, folders),
     );
     if (to) commands.push(`shoal volume move ${shellQuote(volume)} --to ${hostArgument(state, to)}`);
   }
@@ -46,7 +46,7 @@ export function moveCommandsToSite(state: State, volumes: readonly VolumeSite[],
 }
 
 const isUp = (state: State, site: string): boolean =>
-  hostsAt(state, site).some((host) => liveHosts(state).includes(host));
+  hostsAtSite(state, site).some((host) => liveHosts(state).includes(host));
 
 /** Returns the volumes that are not at the site where the stack belongs, once they could go there. */
 function dataApart(state: State, service: Service): { away: VolumeSite[]; site: string } {
@@ -93,7 +93,7 @@ function fix(stacks: string[], state: State): string {
   return stray ? `shoal why ${stray.name}` : 'shoal volume ls';
 }
 
-export const splitStackRisk = {
+export const stackAcrossSitesRisk = {
   subjects,
   text: (stacks: string): string =>
     `data or tasks of ${stacks} are away from the stack's site, and do not return by themselves`,

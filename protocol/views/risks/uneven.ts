@@ -1,21 +1,31 @@
 /** Finds the services whose replicas could be spread better, and says why they are not (rule C65). */
 
-import { candidatesOf, placementRequest, taskRequest } from '../../auction/candidates/candidates.ts';
+import { candidatesOf, placementRequest, singleTaskRequest } from '../../auction/candidates/candidates.ts';
 import { replicasOn, spreadZoneOf } from '../../auction/candidates/spread.ts';
 import type { Candidate, TaskRequest } from '../../auction/filters/filter.ts';
 import { filterRefusal } from '../../auction/filters/index.ts';
-import { whyNotMoveTarget } from '../../auction/placement/balance.ts';
+import { whyNoRebalanceTo } from '../../auction/placement/balance.ts';
 import { isRebalanceHost } from '../../auction/placement/newcomers.ts';
-import { bestOf, decidingCriterion, rankMeasures, SPREAD_CRITERIA } from '../../auction/placement/rank.ts';
+import {
+  bestCandidate,
+  decidingCriterion,
+  rankMeasures,
+  SPREAD_CRITERIA,
+} from '../../auction/placement/rank.ts';
 import { preferredSite } from '../../auction/placement/stack-site.ts';
 import type { State } from '../../base/state.ts';
 import { shellQuote } from '../../base/text/shell-word.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import { colocationLeader } from '../../model/services/groups.ts';
 import { hasJobMode, type Service } from '../../model/services/read.ts';
-import { inheritedVolumes } from '../../model/volumes/anonymous.ts';
-import { foldersReadBy, isShared, slotVolumes, volumeSources } from '../../model/volumes/of-slot.ts';
-import { isBeingPlaced, mayRebalanceForSpread, whyUnmovable } from '../../reconcile/containers/movable.ts';
+import { inheritedAnonymousVolumes } from '../../model/volumes/anonymous.ts';
+import {
+  foldersReadBy,
+  isSharedByAllTasks,
+  slotVolumes,
+  volumeSources,
+} from '../../model/volumes/of-slot.ts';
+import { isBeingPlaced, mayRebalanceForSpread, whyNoAutoMove } from '../../reconcile/containers/movable.ts';
 
 /** A move that would spread a service better. */
 interface Move {
@@ -32,7 +42,7 @@ const OBSTACLES = ['added-replica', 'data', 'disk', 'pause', 'ports', 'room'];
 const isMeantToSpread = (state: State, service: Service): boolean =>
   service.slots.length > 1 &&
   !hasJobMode(service.spec) &&
-  !volumeSources(service.spec).some((source) => isShared(state, source)) &&
+  !volumeSources(service.spec).some((source) => isSharedByAllTasks(state, source)) &&
   foldersReadBy(state, service).length === 0 &&
   service.slots.every((slot) => colocationLeader(state, slot) === slot);
 
@@ -41,7 +51,7 @@ function missingMove(state: State, service: Service, all: readonly Candidate[]):
   const hosts = all
     .filter((host) => site === null || host.site === site)
     .sort((a, b) => replicasOn(b, service.id) - replicasOn(a, service.id));
-  const { spreadOver } = taskRequest(service, '');
+  const { spreadOver } = singleTaskRequest(service, '');
   // The fullest host of each zone stands for the others.
   for (const [from] of Map.groupBy(hosts, (host) => spreadZoneOf(host, spreadOver)).values()) {
     const slot = service.slots.findLast((one) => from?.replicas.get(service.id)?.has(one));
@@ -52,7 +62,7 @@ function missingMove(state: State, service: Service, all: readonly Candidate[]):
       .filter((host) => decidingCriterion(measures, host, from).lead > 0)
       .filter((host) => filterRefusal(host, item, ...OBSTACLES) === null);
     const able = better.filter((host) => obstacleOn(host, item) === null);
-    const to = bestOf(able.length > 0 ? able : better, item, hosts);
+    const to = bestCandidate(able.length > 0 ? able : better, item, hosts);
     if (to) return { service, item, from, to };
   }
   return undefined;
@@ -60,7 +70,7 @@ function missingMove(state: State, service: Service, all: readonly Candidate[]):
 
 /** Returns why the host could not take the task even with its data. */
 const obstacleOn = (host: Candidate, item: TaskRequest): string | null =>
-  whyNotMoveTarget({ ...host, dataElsewhere: () => null }, item);
+  whyNoRebalanceTo({ ...host, dataElsewhere: () => null }, item);
 
 function missingMoves(state: State, services: readonly Service[]): Move[] {
   const spreading = services.filter((one) => isMeantToSpread(state, one) && !isBeingPlaced(state, one));
@@ -80,9 +90,9 @@ function adviceFor(state: State, { service, item, from, to }: Move): { reason: s
   const [volume] = slotVolumes(state, service, item.slot);
   const withData = 'its replicas stay with their data';
   if (volume) return { reason: withData, fix: `shoal volume move ${shellQuote(volume.name)} --to ${target}` };
-  if (inheritedVolumes(state, item.slot).length > 0)
+  if (inheritedAnonymousVolumes(state, item.slot).length > 0)
     return { reason: withData, fix: 'name its volumes, and then use `shoal volume move`' };
-  const unmovable = whyUnmovable(state, service);
+  const unmovable = whyNoAutoMove(state, service);
   if (unmovable !== null) return { reason: unmovable, fix };
   if (!mayRebalanceForSpread(state, service))
     return { reason: 'its replicas were placed before the upgrade', fix };

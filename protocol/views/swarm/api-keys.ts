@@ -2,7 +2,7 @@
  * The keys of request bodies in Docker's API 1.50. Docker ignores all other keys, and clients rely on that:
  * dockerode sends the `version` of an update in the body too.
  */
-import { isObject } from '../../model/services/parts.ts';
+import { isPlainObject } from '../../model/services/parts.ts';
 
 /**
  * Keys in lower case, each with its usual spelling and the keys of its value. Null: the value is taken whole.
@@ -75,7 +75,7 @@ export const SERVICE_BODY_KEYS = keys('Name Labels', {
 
 export const NODE_BODY_KEYS = keys('Name Labels Role Availability');
 
-export const FILE_BODY_KEYS = {
+export const CONFIG_SECRET_BODY_KEYS = {
   config: keys('Name Labels Data Templating'),
   secret: keys('Name Labels Data Templating Driver'),
 };
@@ -91,12 +91,12 @@ export const SWARM_BODY_KEYS = keys('Name Labels', {
 
 const ENTERING = 'ListenAddr AdvertiseAddr DataPathAddr Availability';
 
-export const INIT_BODY_KEYS = keys(
+export const SWARM_INIT_BODY_KEYS = keys(
   `${ENTERING} DataPathPort ForceNewCluster AutoLockManagers DefaultAddrPool SubnetSize`,
   { Spec: SWARM_BODY_KEYS },
 );
 
-export const JOIN_BODY_KEYS = keys(`${ENTERING} RemoteAddrs JoinToken`);
+export const SWARM_JOIN_BODY_KEYS = keys(`${ENTERING} RemoteAddrs JoinToken`);
 
 export const NETWORK_BODY_KEYS = keys(
   `Name CheckDuplicate Driver Scope EnableIPv4 EnableIPv6 Internal Attachable Ingress ConfigOnly ConfigFrom Options
@@ -114,7 +114,7 @@ export function dropUnknownKeys(
   if (known === null) return value;
   if (Array.isArray(value))
     return value.map((item, at) => dropUnknownKeys(item, known, ignored, `${path}[${at}]`));
-  if (!isObject(value)) return value;
+  if (!isPlainObject(value)) return value;
   const entries = Object.entries(value).flatMap(([given, inner]) => {
     const [key, below = null] = known.get(given.toLowerCase()) ?? [];
     const at = path ? `${path}.${given}` : given;

@@ -27,13 +27,14 @@ const IDLE = {
 type Part = keyof typeof IDLE;
 const PARTS = Object.keys(IDLE) as Part[];
 
-export interface ClusterSpec extends Partial<Record<Part, Record<string, number | undefined> | undefined>> {
+export interface SwarmClusterSpec
+  extends Partial<Record<Part, Record<string, number | undefined> | undefined>> {
   Name?: string | undefined;
   Labels?: Labels | undefined;
 }
 
 interface SwarmCluster extends SwarmObject {
-  Spec: ClusterSpec;
+  Spec: SwarmClusterSpec;
   TLSInfo: object;
   RootRotationInProgress: boolean;
   DefaultAddrPool: string[] | null;
@@ -75,7 +76,7 @@ export function swarmCluster(state: State): SwarmCluster {
 const numbersIn = (part: Part) =>
   Object.entries(IDLE[part]).map(([key, usual]) => ({ key, usual, label: `${LABEL_PREFIX}${part}.${key}` }));
 
-function specOf(labels: Labels): ClusterSpec {
+function specOf(labels: Labels): SwarmClusterSpec {
   const numbers = (part: Part): Record<string, number> =>
     Object.fromEntries(
       numbersIn(part).map(({ key, usual, label }) => {
@@ -92,7 +93,7 @@ function specOf(labels: Labels): ClusterSpec {
 }
 
 /** The labels that stand for a specification. Defaults need none. */
-export function clusterSpecToLabels(spec: ClusterSpec): Labels {
+export function clusterSpecToLabels(spec: SwarmClusterSpec): Labels {
   const { Name = DEFAULT_NAME, Labels } = spec;
   const numbers = PARTS.flatMap((part) =>
     numbersIn(part).flatMap(({ key, usual, label }) => {

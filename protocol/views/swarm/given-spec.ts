@@ -1,11 +1,11 @@
 /** Turns a specification of a Docker client into the stored form. `shown-spec.ts` goes the other way. */
-import { jobKeepsOldFiles } from '../../auction/jobs/job-files.ts';
+import { jobKeepsOldConfigs } from '../../auction/jobs/job-files.ts';
 import type { Failure } from '../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';
 import {
   AUTOSCALE_LABEL,
-  DEFAULT_PORT_LABEL,
+  DEFAULT_ROUTE_PORT_LABEL,
   DONE_ON_EXIT_LABEL,
   ENCRYPTED_NETWORKS_LABEL,
   EXTERNAL_VOLUMES_LABEL,
@@ -19,13 +19,17 @@ import type { State } from '../../base/state.ts';
 import { integer, list, object, optional, readIfValid, text } from '../../base/wire/shape.ts';
 import { fileUses, withFileVersions } from '../../model/files/uses.ts';
 import { fileDetailsOf } from '../../model/objects/files/details.ts';
-import { newestVersion } from '../../model/objects/files/versions.ts';
+import { newestFileVersion } from '../../model/objects/files/versions.ts';
 import { isVipMode } from '../../model/services/addresses.ts';
 import { attachmentsOf } from '../../model/services/attachments.ts';
 import { checkSpec } from '../../model/services/check.ts';
-import { chosenPortsOf, withoutChosenPorts, withPorts } from '../../model/services/chosen-ports.ts';
+import {
+  autoAssignedPortsOf,
+  withoutAutoAssignedPorts,
+  withPorts,
+} from '../../model/services/chosen-ports.ts';
 import { isFailure, serviceNamed } from '../../model/services/find.ts';
-import { asksRestartAlways, hasJobMode, isObject, portsOf } from '../../model/services/parts.ts';
+import { asksRestartAlways, hasJobMode, isPlainObject, portsOf } from '../../model/services/parts.ts';
 import { canonicalText } from './go-json.ts';
 import { BUILT_IN_NETWORKS, findSwarmNetwork } from './networks.ts';
 import { keepNewerFields } from './newer-keys.ts';
@@ -39,7 +43,7 @@ import {
 } from './shown-spec.ts';
 
 /** `body`: untrusted, after `fromGoJson`. */
-export function parseClientSpec(state: State, body: Record<string, unknown>): ServiceSpec | Failure {
+export function parseDockerClientSpec(state: State, body: Record<string, unknown>): ServiceSpec | Failure {
   const task = Object(body['TaskTemplate']);
   if (!task.ContainerSpec?.Image)
     return failure('BAD_SPEC', 'ContainerSpec: image reference must be provided');
@@ -69,7 +73,7 @@ export function parseClientSpec(state: State, body: Record<string, unknown>): Se
 
 /** A mount without a type is a folder of the host. `Consistency` means nothing on Linux. */
 function plainMount(mount: unknown): unknown {
-  if (!isObject(mount)) return mount;
+  if (!isPlainObject(mount)) return mount;
   const { Consistency: _consistency, ...rest } = mount;
   return { Type: 'bind', ...rest };
 }
@@ -120,7 +124,10 @@ function withNetworkNames(state: State, { Networks: beside, ...spec }: ServiceSp
 const PARTS: Record<string, (state: State, spec: ServiceSpec) => unknown> = {
   TaskTemplate: (state, spec) => templateWithDefaults(state, swarmTaskTemplate(state, spec.TaskTemplate)),
   Networks: swarmAttachments,
-  EndpointSpec: (_, spec) => ({ ...swarmEndpointSpec(withoutChosenPorts(spec)), isVip: isVipMode(spec) }),
+  EndpointSpec: (_, spec) => ({
+    ...swarmEndpointSpec(withoutAutoAssignedPorts(spec)),
+    isVip: isVipMode(spec),
+  }),
   UpdateConfig: (_, { UpdateConfig }) => UpdateConfig && swarmUpdateConfig(UpdateConfig),
   RollbackConfig: (_, { RollbackConfig }) => RollbackConfig && swarmUpdateConfig(RollbackConfig),
 };
@@ -130,7 +137,7 @@ const PARTS: Record<string, (state: State, spec: ServiceSpec) => unknown> = {
  * all containers, and overwrite what another host has changed meanwhile. `api`: minor version that the client
  * speaks.
  */
-export function mergeClientSpec(
+export function mergeDockerClientSpec(
   state: State,
   held: ServiceSpec,
   given: ServiceSpec,
@@ -152,7 +159,7 @@ export function mergeClientSpec(
     ([key, form]) => canonicalText(form(state, spec), key) === canonicalText(form(state, held), key),
   );
   const kept = Object.fromEntries(same.map(([key]) => [key, held[key]]));
-  const chosen = 'EndpointSpec' in kept ? chosenPortsOf(held) : [];
+  const chosen = 'EndpointSpec' in kept ? autoAssignedPortsOf(held) : [];
   const merged = { ...spec, ...kept, ...(echoesCount(state, given) && held.Mode && { Mode: held.Mode }) };
   const edited = isOfFile(given) ? withStackFiles(state, merged) : merged;
   return chosen.length > 0 ? withPorts(edited, portsOf(held), chosen) : edited;
@@ -178,9 +185,9 @@ const isOfFile = ({ Labels, TaskTemplate }: ServiceSpec): boolean =>
  */
 function withStackFiles(state: State, spec: ServiceSpec): ServiceSpec {
   const held = serviceNamed(state, spec.Name);
-  if (!held || hasJobMode(spec) || !jobKeepsOldFiles(state, held)) return spec;
+  if (!held || hasJobMode(spec) || !jobKeepsOldConfigs(state, held)) return spec;
   return withFileVersions(spec, ({ kind, name, id }) => {
-    const newest = newestVersion(state.table, kind, name);
+    const newest = newestFileVersion(state.table, kind, name);
     return newest && fileDetailsOf(state.table, newest.id).labels[STACK_LABEL] === held.stack
       ? newest.id
       : id;
@@ -193,7 +200,7 @@ function withStackFiles(state: State, spec: ServiceSpec): ServiceSpec {
  */
 const UNSAID = [
   EXTERNAL_VOLUMES_LABEL,
-  DEFAULT_PORT_LABEL,
+  DEFAULT_ROUTE_PORT_LABEL,
   LISTEN_PORTS_LABEL,
   SELINUX_LABEL,
   ENCRYPTED_NETWORKS_LABEL,

@@ -2,7 +2,7 @@
  * Reads JSON as Docker does, which is written in Go: keys may have any case, and null or an empty text counts
  * as absent.
  */
-import { isObject } from '../../model/services/parts.ts';
+import { isPlainObject } from '../../model/services/parts.ts';
 
 /** Keys whose values are maps of the user's own texts. */
 const MAPS = new Set(['Labels', 'Options', 'Sysctls', 'DriverOpts']);
@@ -29,14 +29,14 @@ const spelled = (key: string): string =>
 export function fromGoJson(value: unknown, level = 0): unknown {
   if (level > MAX_LEVELS) return '...';
   if (Array.isArray(value)) return value.map((item) => fromGoJson(item, level + 1));
-  if (!isObject(value)) return value;
+  if (!isPlainObject(value)) return value;
   const entries = Object.entries(value).filter(([, inner]) => inner !== null && inner !== '');
   return Object.fromEntries(
     entries.map(([given, inner]) => {
       const key = spelled(given);
       return [
         key,
-        MAPS.has(key) && isObject(inner) ? textsOf(inner, level + 1) : fromGoJson(inner, level + 1),
+        MAPS.has(key) && isPlainObject(inner) ? textsOf(inner, level + 1) : fromGoJson(inner, level + 1),
       ];
     }),
   );
@@ -59,7 +59,8 @@ export function canonicalText(value: unknown, key = ''): string {
     const items = value.map((item) => `[${canonicalText(item)}]`);
     return (UNORDERED.has(key) ? items.sort() : items).join('');
   }
-  if (!isObject(value)) return value || (POINTERS.has(key) && value != null) ? JSON.stringify(value) : '';
+  if (!isPlainObject(value))
+    return value || (POINTERS.has(key) && value != null) ? JSON.stringify(value) : '';
   const parts = Object.entries(value).map(([name, inner]) => {
     const meaning = MAPS.has(key) ? JSON.stringify(inner) : canonicalText(inner, name);
     return meaning && `${JSON.stringify(name)}{${meaning}}`;

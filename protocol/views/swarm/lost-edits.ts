@@ -9,7 +9,7 @@ import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { readFileContent } from '../../model/objects/files/content.ts';
 import { fileDetailsOf } from '../../model/objects/files/details.ts';
-import { newestVersion } from '../../model/objects/files/versions.ts';
+import { newestFileVersion } from '../../model/objects/files/versions.ts';
 import { loadObject } from '../../model/objects/store.ts';
 import { networkType } from '../../model/objects/types/network.ts';
 
@@ -17,7 +17,7 @@ export function isFileOverwritten(
   state: State,
   { kind, name, labels, bytes }: Extract<Command, { command: 'editFile' }>,
 ): boolean {
-  const id = newestVersion(state.table, kind, name)?.id;
+  const id = newestFileVersion(state.table, kind, name)?.id;
   if (id === undefined || !sameValue(fileDetailsOf(state.table, id).labels, labels)) return true;
   return bytes !== null && !sameValue(readFileContent(state, id)?.bytes, bytes);
 }

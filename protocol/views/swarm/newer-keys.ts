@@ -3,7 +3,7 @@
  * back, so `docker service scale` of 20.10 would take `no-new-privileges` away.
  */
 import type { ContainerTemplate } from '../../base/contract/spec.ts';
-import { isObject } from '../../model/services/parts.ts';
+import { isPlainObject } from '../../model/services/parts.ts';
 
 /** Keys of ContainerSpec, with the minor version of the API that brought them. */
 const SINCE: Record<string, number> = {
@@ -41,7 +41,7 @@ function carried(given: unknown, held: unknown, path: string[]): unknown {
         path,
       ),
     );
-  if (!isObject(given) || !isObject(held)) return given;
+  if (!isPlainObject(given) || !isPlainObject(held)) return given;
   const inner = carried(given[key], held[key], rest);
   return inner === undefined ? given : { ...given, [key]: inner };
 }

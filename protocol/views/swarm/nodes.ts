@@ -1,10 +1,10 @@
 /** Hosts as nodes of a swarm. */
 import type { HostState } from '../../base/contract/api.ts';
-import { NODE_NAME_LABEL, ROLE_LABEL } from '../../base/formats/labels.ts';
+import { NODE_NAME_LABEL, NODE_ROLE_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';
-import { demotionText, isDemotedOperator } from '../../membership/verdict/demoted.ts';
+import { demotedKeyWarning, isDemotedOperator } from '../../membership/verdict/demoted.ts';
 import { isEngineGone } from '../../membership/verdict/endpoints.ts';
 import {
   availabilityOf,
@@ -56,7 +56,7 @@ const STATES: Record<HostState, string> = {
 };
 
 export const swarmRoleOf = (state: State, host: HostId): NodeSpec['Role'] =>
-  isWorker(state.table, host) || labelsOf(state, host)[ROLE_LABEL] === 'worker' ? 'worker' : 'manager';
+  isWorker(state.table, host) || labelsOf(state, host)[NODE_ROLE_LABEL] === 'worker' ? 'worker' : 'manager';
 
 const writtenAt = ({ table }: State, host: HostId): Millis[] =>
   entriesOf(table, 'node', host).map(({ row }) => hlcWall(row.hlc));
@@ -84,7 +84,7 @@ export function swarmNodes(state: State): SwarmNode[] {
 }
 
 function nodeOf(state: State, host: HostId, Leader: boolean): SwarmNode {
-  const { [ROLE_LABEL]: _role, [NODE_NAME_LABEL]: Name, ...Labels } = labelsOf(state, host);
+  const { [NODE_ROLE_LABEL]: _role, [NODE_NAME_LABEL]: Name, ...Labels } = labelsOf(state, host);
   const { address = '', port = 0 } = displayedAddress(state, host) ?? {};
   const chain = certificateChain(state.table, host);
   const joinedAt = (chain && decodeChain(chain)[0]?.notBefore) ?? 0;
@@ -92,7 +92,7 @@ function nodeOf(state: State, host: HostId, Leader: boolean): SwarmNode {
   const Role = swarmRoleOf(state, host);
   const fault = verdict === 'alive' ? isEngineGone(state, host) && 'its engine does not answer' : verdict;
   // Docker's clients show nothing of the answer to a demotion, but `docker node inspect` shows this message.
-  const Message = fault || (isDemotedOperator(state, host) && demotionText(state, host, 'the node'));
+  const Message = fault || (isDemotedOperator(state, host) && demotedKeyWarning(state, host, 'the node'));
   const Reachability = STATES[verdict] === 'ready' ? 'reachable' : 'unreachable';
   const Addr = `${address.includes(':') ? `[${address}]` : address}:${port}`;
   return {

@@ -62,7 +62,7 @@ export function findSwarmObject<T>(
 /** These refusals have Swarm's words, since clients and scripts look for them. */
 export const swarmNotFoundFailure = (kind: string, name: string): Failure =>
   failure('NOT_FOUND', `${kind} ${name} not found`);
-export const STALE_VERSION_FAILURE = failure(
+export const OUT_OF_SEQUENCE_FAILURE = failure(
   'STALE_VERSION',
   'rpc error: code = Unknown desc = update out of sequence',
 );

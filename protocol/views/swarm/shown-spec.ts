@@ -4,12 +4,16 @@
  */
 
 import type { ServiceMode, ServiceSpec, TaskTemplate, UpdateConfig } from '../../base/contract/spec.ts';
-import { INTERNAL_NETWORK_OPTION, MESH_SOCKET_LABEL, NETWORK_MODE_LABEL } from '../../base/formats/labels.ts';
+import {
+  INTERNAL_NETWORK_OPTION,
+  MESH_DOCKER_SOCKET_LABEL,
+  NETWORK_MODE_LABEL,
+} from '../../base/formats/labels.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
 import { DEFAULT_FILE_MODE, fileUses } from '../../model/files/uses.ts';
 import { attachmentsOf, networksOf } from '../../model/services/attachments.ts';
-import { withoutChosenPorts } from '../../model/services/chosen-ports.ts';
+import { withoutAutoAssignedPorts } from '../../model/services/chosen-ports.ts';
 import { isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
 import { concurrencyOf, hasJobMode, isGlobal, portsOf, replicasOf } from '../../model/services/read.ts';
 import { BUILT_IN_NETWORKS } from './networks.ts';
@@ -17,7 +21,7 @@ import { swarmIdFromName } from './objects.ts';
 
 /** Older clients look for networks beside the task template, newer ones in it. */
 export function swarmSpec(state: State, stored: ServiceSpec): ServiceSpec {
-  const spec = withoutChosenPorts(stored);
+  const spec = withoutAutoAssignedPorts(stored);
   const attachments = swarmAttachments(state, spec);
   const Networks = attachments.length > 0 ? attachments : undefined;
   const task = swarmTaskTemplate(state, spec.TaskTemplate);
@@ -46,7 +50,7 @@ export function swarmTaskTemplate(state: State, task: TaskTemplate): TaskTemplat
     return shown.length > 0 ? [[`${Kind}s`, shown]] : [];
   });
   // Each deploy writes this label again, and Terraform would keep trying to remove it.
-  const { [MESH_SOCKET_LABEL]: socket, ...Labels } = task.ContainerSpec.Labels ?? {};
+  const { [MESH_DOCKER_SOCKET_LABEL]: socket, ...Labels } = task.ContainerSpec.Labels ?? {};
   const ContainerSpec = {
     Isolation: 'default',
     ...task.ContainerSpec,

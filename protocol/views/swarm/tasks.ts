@@ -1,7 +1,7 @@
 /** Claims and open slots as tasks of a swarm. */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { isWantedIn } from '../../auction/slots/rollout-rows.ts';
+import { isWantedGeneration } from '../../auction/slots/rollout-rows.ts';
 import { desiredSlots } from '../../auction/slots/slots.ts';
 import type { TaskInfo, TaskState } from '../../base/contract/api.ts';
 import type { PortConfig, TaskTemplate } from '../../base/contract/spec.ts';
@@ -9,7 +9,7 @@ import { type Slot, slotIndex, slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { indexInTaskId, taskId, taskIdOfContainer } from '../../base/task-id.ts';
 import { knownHosts } from '../../membership/verdict/view.ts';
-import { blockLeasesOf, isOnOverlay } from '../../model/leases.ts';
+import { blockLeasesOf, isAddressInHostBlock } from '../../model/leases.ts';
 import { hasJobMode, isGlobal, type Service } from '../../model/services/read.ts';
 import { specOfTask } from '../../model/services/releases.ts';
 import { volumeSources } from '../../model/volumes/of-slot.ts';
@@ -79,7 +79,7 @@ export function swarmTasks(state: State, service: Service): ListedSwarmTask[] {
       const isOver = info.state === 'lost' || isReleased(claim?.body);
       if (isOver && !desired.has(slot) && !isGlobal(service.spec) && !service.schedule) return [];
       const generation = claim?.row.group ?? service.generation;
-      const isUpToDate = !claim || isWantedIn(state, service, slot, generation);
+      const isUpToDate = !claim || isWantedGeneration(state, service, slot, generation);
       const spec = specOfTask(state.table, service, generation);
       const at = claim?.body.since ?? service.updatedAt;
       const goal = hasJobMode(service.spec) ? 'complete' : claim?.body.finished ? 'shutdown' : 'running';
@@ -157,7 +157,7 @@ function attachmentsOf(
   { row, body }: ClaimEntry,
   networks: object[],
 ): NonNullable<SwarmTask['NetworksAttachments']> {
-  const Addresses = isOnOverlay(state, row.origin, body.address)
+  const Addresses = isAddressInHostBlock(state, row.origin, body.address)
     ? [`${body.address}/${blockLeasesOf(state).range?.bits}`]
     : [];
   return networks.map((Network) => ({ Network, Addresses }));

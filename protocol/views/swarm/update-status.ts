@@ -4,11 +4,11 @@
  */
 
 import { lastFailureText } from '../../auction/claims/texts.ts';
-import { rollsBackOnFailure, wantedClaims } from '../../auction/slots/rollout-rows.ts';
+import { rollsBackOnFailure, wantedVersionClaims } from '../../auction/slots/rollout-rows.ts';
 import type { SlotView } from '../../auction/slots/slots.ts';
 import { firstKeptUnhealthy } from '../../auction/updates/left-running.ts';
-import { workingGeneration } from '../../auction/updates/rollback.ts';
-import { awaitsUpdateTurn, viewsOf } from '../../auction/updates/watch.ts';
+import { lastGoodGeneration } from '../../auction/updates/rollback.ts';
+import { awaitsUpdateTurn, slotViewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
 import { hlcOfStamp, type Millis } from '../../base/time.ts';
 import { problemLine } from '../../base/wait/scope.ts';
@@ -20,7 +20,7 @@ import { monitorTimesOf, updatePolicyOf } from '../../model/services/update-poli
 import { isHealthy } from '../../rows/records/claim.ts';
 import { isRolloutComplete } from '../../rows/records/rollout.ts';
 import { serviceReport } from '../queries/services.ts';
-import { claimAgeMs, updateInfo } from '../queries/update.ts';
+import { claimAgeMs, updateProgressInfo } from '../queries/update.ts';
 import { releaseOutcomeOf } from '../release/outcome.ts';
 import { swarmDateText } from './objects.ts';
 
@@ -48,7 +48,7 @@ export function swarmUpdateStatus(
 ): SwarmUpdateStatus | undefined {
   if (hasJobMode(service.spec)) return undefined;
   const { stamp, isRollback, hasFailed } = lastServiceEdit(state.table, service);
-  const { update, progress } = updateInfo(state, service, views);
+  const { update, progress } = updateProgressInfo(state, service, views);
   const begun = hlcOfStamp(service.generation);
   const isOfLastEdit = isRollback || (begun >= stamp && begun > hlcOfStamp(service.id));
   if (update === null && !isOfLastEdit) return undefined;
@@ -90,10 +90,10 @@ export function mustDelayDockerVerify(state: State, service: Service): boolean {
   const verifyMs = updatePolicyOf(service).monitorMs || VERIFY_MS;
   const earlyMs = monitorTimesOf(service, state.config.tunables).firstMs - verifyMs;
   if (earlyMs <= 0 || hasJobMode(service.spec)) return false;
-  const views = viewsOf(state, service);
+  const views = slotViewsOf(state, service);
   const isYoung = ({ holder }: SlotView): boolean =>
     holder?.row.group === service.generation && claimAgeMs(state, holder) < earlyMs;
-  return views.every(isYoung) && updateInfo(state, service, views).update === 'updating';
+  return views.every(isYoung) && updateProgressInfo(state, service, views).update === 'updating';
 }
 
 /**
@@ -108,7 +108,7 @@ function whyPaused(
 ): string | null {
   const { onFailure } = updatePolicyOf(service);
   // The service is about to roll back automatically, and clients should wait for that.
-  const mayRollBack = rollsBackOnFailure(state, service) && workingGeneration(state, service) !== null;
+  const mayRollBack = rollsBackOnFailure(state, service) && lastGoodGeneration(state, service) !== null;
   if (mayRollBack && !firstKeptUnhealthy(state, service, views)) return null;
   // Docker's clients cannot tell whether the problem of a domain is older than their command.
   const { problems } = releaseOutcomeOf(state, serviceReport(state, service));
@@ -119,7 +119,9 @@ function whyPaused(
   const [failed] = views
     .filter(({ holder }) => !isHealthy(holder?.body))
     .filter(({ slot }) => isStopped || !awaitsUpdateTurn(state, service, slot))
-    .flatMap(({ slot }) => wantedClaims(state, service, slot).flatMap(({ body }) => body.lastFailure ?? []));
+    .flatMap(({ slot }) =>
+      wantedVersionClaims(state, service, slot).flatMap(({ body }) => body.lastFailure ?? []),
+    );
   if (failed) return `a new task has failed: ${lastFailureText(state, failed)}`;
   return isStopped ? 'a new task has failed' : null;
 }

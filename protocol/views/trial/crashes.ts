@@ -3,7 +3,7 @@
  * C60).
  */
 
-import { wantedClaims } from '../../auction/slots/rollout-rows.ts';
+import { wantedVersionClaims } from '../../auction/slots/rollout-rows.ts';
 import { desiredSlots } from '../../auction/slots/slots.ts';
 import type { Finding } from '../../base/contract/findings.ts';
 import type { State } from '../../base/state.ts';
@@ -36,7 +36,7 @@ const timesOf = (exit: Exit): Millis[] => exit.crashes ?? exit.lateCrashes;
 
 const lastExits = (state: State, service: Service): Exit[] =>
   desiredSlots(state, service)
-    .map((slot) => wantedClaims(state, service, slot))
+    .map((slot) => wantedVersionClaims(state, service, slot))
     .filter((claims) => !claims.some(({ body }) => body.finished))
     .flatMap((claims) => claims.flatMap(({ body }) => body.lastExit ?? []));
 
@@ -117,7 +117,7 @@ export function cleanExitWarnings(state: State, service: Service): Pick<Finding,
   const { name, spec } = service;
   if (spec.TaskTemplate.RestartPolicy?.Delay || trialEndOf(state, service) === undefined) return [];
   const counts = desiredSlots(state, service)
-    .flatMap((slot) => wantedClaims(state, service, slot))
+    .flatMap((slot) => wantedVersionClaims(state, service, slot))
     .map(({ body }) => (body.finished ? 0 : (body.lastExit?.cleanEnds ?? 0)));
   if (counts.every((count) => count < 2)) return [];
   const text = `${name} keeps exiting with code 0, and is restarted each time: if that is not intended, see \`shoal logs --previous ${name}\``;

@@ -13,7 +13,7 @@ export const areRequestsWatched = ({ spec }: Service): boolean =>
   spec.Labels?.[WATCH_REQUESTS_LABEL] !== 'false';
 
 /** Names the latest release of any of these services. Later ones sort after it. */
-export const latestRelease = (stack: readonly Service[]): string =>
+export const latestStackReleaseId = (stack: readonly Service[]): string =>
   stack.map(latestReleaseId).sort().at(-1) ?? '';
 
 /**
@@ -30,7 +30,7 @@ export const recentlyFailedPaths = (state: State, service: Service): FailingRequ
  * requests do not seem to need, do not count.
  */
 export const isAlarmCurrent = (alarm: FailingDomainAlarm, stack: readonly Service[]): boolean =>
-  alarm.release >= latestRelease(stack.filter(({ id }) => !alarm.bystanders?.includes(id)));
+  alarm.release >= latestStackReleaseId(stack.filter(({ id }) => !alarm.bystanders?.includes(id)));
 
 export function failingPathOf(state: State, service: Service): FailingRequestPath | undefined {
   const [latest] = recentlyFailedPaths(state, service);

@@ -12,7 +12,7 @@ import { trialEndOf } from './period.ts';
 type TrialInfo = Pick<ServiceInfo, 'trialEndsAt' | 'releaseFault' | 'keepsCrashing'>;
 
 /** `version 7`, as `shoal history` numbers it */
-export const versionText = (state: State, { id }: Service): string =>
+export const serviceVersionText = (state: State, { id }: Service): string =>
   `version ${serviceVersions(state, id).at(-1)?.number ?? 1}`;
 
 export function trialInfo(state: State, service: Service): TrialInfo {
@@ -28,9 +28,11 @@ export function trialInfo(state: State, service: Service): TrialInfo {
 }
 
 function faultOf(state: State, service: Service, crashes: RepeatedCrashes | undefined): string | undefined {
-  if (crashes?.isOfRelease) return `${versionText(state, service)} keeps crashing: ${crashes.last.text}`;
+  if (crashes?.isOfRelease)
+    return `${serviceVersionText(state, service)} keeps crashing: ${crashes.last.text}`;
   const path = failingPathOf(state, service);
   return (
-    path && `${requestPathText(path)} has been failing since ${versionText(state, service)} was deployed`
+    path &&
+    `${requestPathText(path)} has been failing since ${serviceVersionText(state, service)} was deployed`
   );
 }

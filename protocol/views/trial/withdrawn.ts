@@ -1,7 +1,7 @@
 /** The rollback of a stack ends the failure of a version, even where it replaces no container (rule C59). */
 
 import { isDeployJob } from '../../auction/jobs/former-runs.ts';
-import { wantedClaims } from '../../auction/slots/rollout-rows.ts';
+import { wantedVersionClaims } from '../../auction/slots/rollout-rows.ts';
 import { hasEndedBadly } from '../../auction/start-order/awaited.ts';
 import type { State } from '../../base/state.ts';
 import { loadObject } from '../../model/objects/store.ts';
@@ -33,4 +33,4 @@ export function isJobFailureUndone(state: State, job: Service): boolean {
 }
 
 const hasFailedRun = (state: State, job: Service): boolean =>
-  job.slots.some((slot) => wantedClaims(state, job, slot).some(({ body }) => hasEndedBadly(body)));
+  job.slots.some((slot) => wantedVersionClaims(state, job, slot).some(({ body }) => hasEndedBadly(body)));

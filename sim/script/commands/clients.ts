@@ -1,6 +1,6 @@
 /** Commands of outside observers: API clients that have read something, DNS clients, and readers of disks. */
 
-import type { ServiceChange } from '../../../protocol/base/contract/spec.ts';
+import type { ServiceSpecPatch } from '../../../protocol/base/contract/spec.ts';
 import { explainDns } from '../../../protocol/network/dns/explain.ts';
 import { applyDelta, createMeshZone, type MeshZone } from '../../../protocol/network/dns/zone.ts';
 import { running } from '../../engine/engine.ts';
@@ -26,7 +26,7 @@ export const clientCommands: Record<string, Handler> = {
     if (version === undefined) throw new Error(`nobody has read ${name} yet`);
     const image = options.get('image');
     const replicas = options.get('replicas');
-    const change: ServiceChange = {
+    const change: ServiceSpecPatch = {
       version,
       ...(image !== undefined && { image }),
       ...(replicas !== undefined && { replicas: Number(replicas) }),

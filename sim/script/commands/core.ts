@@ -3,7 +3,7 @@
  */
 
 import type { Effect } from '../../../protocol/base/effect.ts';
-import type { ProbeOutcome } from '../../../protocol/base/input.ts';
+import type { TcpProbeOutcome } from '../../../protocol/base/input.ts';
 import { publishCertAndHost } from '../../../protocol/membership/verdict/self.ts';
 import {
   addCore,
@@ -21,7 +21,7 @@ import {
 import { type Args, millis, word } from '../parse.ts';
 import { generationName, type Handler, type Session, slotName } from '../session.ts';
 
-const OUTCOMES: ProbeOutcome[] = ['open', 'refused', 'timeout', 'unreachable'];
+const OUTCOMES: TcpProbeOutcome[] = ['open', 'refused', 'timeout', 'unreachable'];
 
 export const coreCommands: Record<string, Handler> = {
   /**

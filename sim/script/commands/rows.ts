@@ -2,7 +2,7 @@
 
 import { hlcFromWall } from '../../../protocol/base/time.ts';
 import { encode } from '../../../protocol/base/wire/codec.ts';
-import { CLAIM_PHASE, NO_CONTAINER_FIELDS } from '../../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE, CLAIM_WITHOUT_CONTAINER } from '../../../protocol/rows/records/claim.ts';
 import type { RecordBodies } from '../../../protocol/rows/records/index.ts';
 import { type Row, rowKey } from '../../../protocol/rows/records/row.ts';
 import { signRow } from '../../../protocol/rows/records/sign.ts';
@@ -139,7 +139,7 @@ function claimDraft(session: Session, author: Core, args: Args, subject: string)
     memoryBytes: 0,
     nanoCpus: 0,
     image: 'web:1',
-    ...NO_CONTAINER_FIELDS,
+    ...CLAIM_WITHOUT_CONTAINER,
     ports: published > 0 ? [{ protocol: 'tcp', target: 80, published }] : [],
     since: 0,
     attempts: undefined,

@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventsFolder, readEvent } from '../../../agent/loop/events.ts';
+import { eventsFolder, parseMeshEvent } from '../../../agent/loop/events.ts';
 import { type Client, createClient } from '../../../cli/connection/client/client.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { CLAIM_PHASE } from '../../../protocol/rows/records/claim.ts';
@@ -49,7 +49,7 @@ function lineReader<T>(parse: (line: string) => T): (file: string) => T[] {
 const SHOAL_EVENTS = { changed: 'invite.made', failed: 'host.failed' };
 const socketOf = ({ dir }: Host): string => join(dir, 'shoal.sock');
 const dataOf = ({ dir }: Host): string => join(dir, 'data');
-const eventsIn = lineReader((line) => readEvent(JSON.parse(line)));
+const eventsIn = lineReader((line) => parseMeshEvent(JSON.parse(line)));
 
 export const api = (host: Host): Client => createClient(socketOf(host));
 

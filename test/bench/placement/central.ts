@@ -1,6 +1,6 @@
 /** Places a list from one spot that knows everything at once: by best-fit, or by the score of the auction. */
-import { emptyCandidate, taskRequest } from '../../../protocol/auction/candidates/candidates.ts';
-import { binPackingOf, scoreOf } from '../../../protocol/auction/placement/score.ts';
+import { emptyCandidate, singleTaskRequest } from '../../../protocol/auction/candidates/candidates.ts';
+import { binPackingOf, candidateScore } from '../../../protocol/auction/placement/score.ts';
 import { createMesh, deploy, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { createLedger, type Ledger } from './ledger.ts';
 import { happeningsOf, type Size, type Task } from './list.ts';
@@ -60,10 +60,10 @@ export function bestScore(hosts: readonly Size[], tasks: readonly Task[]): Ledge
       candidate.tasks = counts[at]!;
     }
     const item = {
-      ...taskRequest(service, service.slots[0]!),
+      ...singleTaskRequest(service, service.slots[0]!),
       ...reservationsOf(task),
       packing: binPackingOf(candidates),
     };
-    return (host) => scoreOf(candidates[host]!, item);
+    return (host) => candidateScore(candidates[host]!, item);
   });
 }

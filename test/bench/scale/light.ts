@@ -5,7 +5,7 @@
  */
 
 import { nominate } from '../../../protocol/auction/placement/nominate.ts';
-import { DEFAULT_TUNABLES, defaultConfig } from '../../../protocol/base/config.ts';
+import { DEFAULT_TUNABLES, defaultCoreConfig } from '../../../protocol/base/config.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { randomFraction } from '../../../protocol/base/random.ts';
 import { type Slot, slotOf } from '../../../protocol/base/slot.ts';
@@ -36,7 +36,7 @@ export function createLight(size: number): Fleet {
   const { id, name, address } = winnerOfFirstSlot(standIns);
   standIns.byId.delete(id);
   const wire = createLightWire(() => light);
-  const core = createHost(world, wire, { name, address, config: defaultConfig() });
+  const core = createHost(world, wire, { name, address, config: defaultCoreConfig() });
   core.disk.rows = new Map(standIns.shared.table.rows);
   const light: Light = {
     world,

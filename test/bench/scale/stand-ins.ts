@@ -1,8 +1,8 @@
 /**
  * Hosts without a core. They have real keys and write real rows, but all share one state, and decide nothing.
  */
-import { createAgent } from '../../../protocol/agent.ts';
-import { defaultConfig } from '../../../protocol/base/config.ts';
+import { createCoreState } from '../../../protocol/agent.ts';
+import { defaultCoreConfig } from '../../../protocol/base/config.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { encode } from '../../../protocol/base/wire/codec.ts';
@@ -48,7 +48,7 @@ export function createStandIns(size: number): StandIns {
   ]);
   const meta = { epoch: 1, seq: 0, hlc: 0 };
   const restored = { identity, facts, rows, meta, seed: 1, alive: hosts.map(({ id }) => id) };
-  const shared = Object.assign(createAgent(defaultConfig(), restored, crypto), { wall });
+  const shared = Object.assign(createCoreState(defaultCoreConfig(), restored, crypto), { wall });
   return { byId: new Map(hosts.map((host) => [host.id, host])), shared };
 }
 

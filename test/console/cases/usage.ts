@@ -6,7 +6,7 @@ import { constants } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { scratchBytes, writeUsageTick } from '../../../agent/features/history/file.ts';
+import { createUsageBuffer, writeUsageTick } from '../../../agent/features/history/file.ts';
 import { USAGE_TICK_MS } from '../../../agent/features/history/point.ts';
 import { summaryOf } from '../../../cli/base/words/history.ts';
 import { createClient } from '../../../cli/connection/client/client.ts';
@@ -20,7 +20,7 @@ const TEN_DAYS_AGO = Math.floor(Date.now() / USAGE_TICK_MS) - 10 * 5_760;
 async function writePast({ dir }: Host, series: string, cpuMille: number): Promise<void> {
   const file = await open(join(dir, 'data', 'usage.bin'), constants.O_RDWR | constants.O_CREAT);
   const sample = { figures: [cpuMille, 2 ** 20, null, null], restarts: 2 };
-  await writeUsageTick(file, scratchBytes(), TEN_DAYS_AGO, new Map([[series, sample]])).finally(() =>
+  await writeUsageTick(file, createUsageBuffer(), TEN_DAYS_AGO, new Map([[series, sample]])).finally(() =>
     file.close(),
   );
 }

@@ -6,10 +6,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import koffi from 'koffi';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
-import { readIndex } from '../../../agent/data/mirror/blocks/index-file.ts';
+import { readMirrorIndex } from '../../../agent/data/mirror/blocks/index-file.ts';
 import { setXattr } from '../../../agent/data/mirror/blocks/linux.ts';
 import { scanFolder } from '../../../agent/data/mirror/blocks/scan.ts';
-import { BLOCK_BYTES, newChecksumKey, STRIPE_BYTES } from '../../../agent/data/mirror/blocks/sums.ts';
+import { MIRROR_BLOCK_BYTES, newChecksumKey, STRIPE_BYTES } from '../../../agent/data/mirror/blocks/sums.ts';
 import {
   BLANK_ENTRY,
   type IndexChange,
@@ -77,18 +77,18 @@ describe('a change that size and mtime do not show (rule M1)', () => {
   it('is found if the program puts mtime back, and costs one block', async () => {
     const { pair, file } = await copied(3 * STRIPE_BYTES);
     keepingTime(Buffer.from(file), () => fs.writeFileSync(file, 'new', { flag: 'r+' }));
-    expect(await pair.copyAnew()).toBeLessThan(BLOCK_BYTES + 2_000);
+    expect(await pair.copyAnew()).toBeLessThan(MIRROR_BLOCK_BYTES + 2_000);
     expect(described(pair.copy)).toEqual(described(pair.source));
     await pair.close();
   });
 
   it('is found if it goes through a memory map to a page that is dirty already', async () => {
     const libc = koffi.load(null);
-    const { pair, file } = await copied(BLOCK_BYTES);
+    const { pair, file } = await copied(MIRROR_BLOCK_BYTES);
     const fd = fs.openSync(file, 'r+');
     const map = libc.func('uintptr_t mmap(uintptr_t, size_t, int, int, int, long)')(
       0,
-      BLOCK_BYTES,
+      MIRROR_BLOCK_BYTES,
       3,
       1,
       fd,
@@ -105,7 +105,7 @@ describe('a change that size and mtime do not show (rule M1)', () => {
     await sender.end(1);
     await pair.catchUp();
     expect(fs.readFileSync(join(pair.copy, 'rows'))[0]).toBe(2);
-    libc.func('int munmap(uintptr_t, size_t)')(map, BLOCK_BYTES);
+    libc.func('int munmap(uintptr_t, size_t)')(map, MIRROR_BLOCK_BYTES);
     fs.closeSync(fd);
     await pair.close();
   });
@@ -120,7 +120,7 @@ it('passes over unchanged files, and still finds each change beside them', async
   await sender.send(true);
   await sender.end(1);
   await pair.catchUp();
-  const index = readIndex(pair.home, pair.numbers.at(-1)!);
+  const index = readMirrorIndex(pair.home, pair.numbers.at(-1)!);
   expect([...scanFolder(pair.source, () => undefined, undefined, index).keys()]).toEqual(['', '/a']);
   for (const change of [
     'true',

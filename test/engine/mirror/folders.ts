@@ -5,13 +5,13 @@ import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import {
   getXattr,
-  makeNode,
+  makeSpecialFile,
   removeXattr,
   setTimes,
   setXattr,
   xattrNames,
 } from '../../../agent/data/mirror/blocks/linux.ts';
-import { BLOCK_BYTES, STRIPE_BYTES } from '../../../agent/data/mirror/blocks/sums.ts';
+import { MIRROR_BLOCK_BYTES, STRIPE_BYTES } from '../../../agent/data/mirror/blocks/sums.ts';
 
 /** Returns an integer below its argument. */
 export type Dice = (below: number) => number;
@@ -70,11 +70,11 @@ const IS_ROOT = process.getuid?.() === 0;
 
 /** Offsets and sizes lie near the borders of blocks and stripes. */
 const offsetBy = (dice: Dice): number =>
-  Math.max(0, dice(3) * STRIPE_BYTES + dice(3) * BLOCK_BYTES + [-1, 0, 1, 5_000][dice(4)]!);
+  Math.max(0, dice(3) * STRIPE_BYTES + dice(3) * MIRROR_BLOCK_BYTES + [-1, 0, 1, 5_000][dice(4)]!);
 
 function writeSome(dice: Dice, place: Buffer): void {
   const fd = fs.openSync(place, 'r+');
-  const length = [1, 8_192, BLOCK_BYTES, BLOCK_BYTES + 1, STRIPE_BYTES + 7][dice(5)]!;
+  const length = [1, 8_192, MIRROR_BLOCK_BYTES, MIRROR_BLOCK_BYTES + 1, STRIPE_BYTES + 7][dice(5)]!;
   fs.writeSync(fd, dice(5) === 0 ? Buffer.alloc(length) : bytesBy(dice, length), 0, length, offsetBy(dice));
   fs.closeSync(fd);
 }
@@ -107,7 +107,7 @@ export function change(dice: Dice, folder: string, outside: string): void {
     () => fs.writeFileSync(fresh(), bytesBy(dice, dice(100))),
     () => fs.writeFileSync(fresh(), bytesBy(dice, offsetBy(dice))),
     () => fs.symlinkSync(dice(3) === 0 ? 'a' : outside, fresh()),
-    () => makeNode(fresh(), fs.constants.S_IFIFO | 0o640, 0n),
+    () => makeSpecialFile(fresh(), fs.constants.S_IFIFO | 0o640, 0n),
     () => isApart && !fs.lstatSync(any.place).isDirectory() && fs.linkSync(any.place, fresh()),
     () => isApart && fs.renameSync(any.place, fresh()),
     () => any.path !== '' && remove(any.path),

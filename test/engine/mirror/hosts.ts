@@ -1,6 +1,6 @@
 /** The part of an agent that mirrors need, around a real engine. */
 import { join } from 'node:path';
-import { withArrivals } from '../../../agent/data/volumes/arrivals.ts';
+import { withVolumeArrivals } from '../../../agent/data/volumes/arrivals.ts';
 import type { Engine } from '../../../agent/drivers/engine/engine.ts';
 import type { CallStream } from '../../../agent/drivers/mesh/mesh.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
@@ -24,7 +24,7 @@ export function hostAround(engine: Engine, dir: string, self: HostId, serve?: Se
     return near;
   }
   return {
-    engine: withArrivals(engine, join(dir, `arrivals-${self}.json`), async () => undefined),
+    engine: withVolumeArrivals(engine, join(dir, `arrivals-${self}.json`), async () => undefined),
     loop: { read: <T>(look: (state: State) => T): T => look(state) },
     mesh: { call },
   };

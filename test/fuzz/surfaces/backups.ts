@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { ApiError } from '../../../agent/base/api-error.ts';
 import { backupText, readForRestore } from '../../../cli/actions/backup/file.ts';
 import { CommandError } from '../../../cli/base/failure.ts';
-import type { Backup } from '../../../protocol/base/contract/backup.ts';
+import type { StateBackup } from '../../../protocol/base/contract/backup.ts';
 import type { Random } from '../../../protocol/base/random.ts';
 import { chance } from '../../../sim/faults/draws.ts';
 import { pick } from '../../../sim/run/event.ts';
@@ -17,7 +17,7 @@ import { restore, routesOf } from '../routes.ts';
 import { makeFolder, refused, type Surface } from '../surface.ts';
 
 const LISTS = ['services', 'hosts', 'volumes', 'files', 'networks', 'objects'] as const;
-const stored = (release: string): Backup =>
+const stored = (release: string): StateBackup =>
   JSON.parse(readFileSync(join(import.meta.dirname, '../../cli/stored', release, 'backup.json'), 'utf8'))
     .backup;
 const { data: today } = await routesOf(openHost()).routes.call('GET /backup', { query: { keys: 'true' } });
@@ -38,7 +38,7 @@ function make(random: Random): Uint8Array {
   const { head, key, item } = pick(random, SAMPLES);
   const backup = { ...head, [key]: [mutate(random, item, DONORS)] };
   const bytes = Buffer.from(
-    backupText((chance(random, 0.1) ? mutate(random, backup, DONORS) : backup) as Backup),
+    backupText((chance(random, 0.1) ? mutate(random, backup, DONORS) : backup) as StateBackup),
   );
   return chance(random, 0.05) ? mutateBytes(random, bytes) : bytes;
 }

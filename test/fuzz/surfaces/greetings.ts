@@ -10,7 +10,7 @@ import {
   handshakeAsListener,
 } from '../../../agent/drivers/mesh/handshake.ts';
 import type { AdmissionPolicy } from '../../../agent/drivers/mesh/welcome.ts';
-import { openAdmitter } from '../../../agent/features/joining/let-in.ts';
+import { openAdmissionPolicy } from '../../../agent/features/joining/let-in.ts';
 import type { Random } from '../../../protocol/base/random.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { encode } from '../../../protocol/base/wire/codec.ts';
@@ -84,7 +84,7 @@ export const surface: Surface = {
   open() {
     const folder = makeFolder();
     const host = openHost();
-    const admitter = openAdmitter(folder, host.id, host.agent!.loop, () => undefined);
+    const admitter = openAdmissionPolicy(folder, host.id, host.agent!.loop, () => undefined);
     const faults: unknown[] = [];
     const greeting = {
       ownHost: host.id,

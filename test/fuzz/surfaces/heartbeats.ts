@@ -1,9 +1,9 @@
 /** Heartbeats, most of them with a member's valid tag, through the heartbeat machine and the core's steps. */
 import {
+  encodeHeartbeat,
+  HEARTBEAT_TAG_BYTES,
   hostIdHash,
   hostIdPrefix,
-  MAC_BYTES,
-  sealPacket,
 } from '../../../protocol/membership/heartbeat/packet.ts';
 import { chance } from '../../../sim/faults/draws.ts';
 import { wall } from '../../../sim/machine/clocks.ts';
@@ -27,7 +27,7 @@ export const surface: Surface = {
   round: 1_000,
   make(random, index) {
     const { id, mac } = pick(random, SENDERS);
-    const valid = sealPacket(
+    const valid = encodeHeartbeat(
       {
         ...{ type: pick(random, ['beat', 'feeler', 'answer'] as const), sender: hostIdPrefix(id) },
         ...{ epoch: 0, starts: 1, counter: index + 1, incarnation: 1, digest: [1, 2] },
@@ -42,7 +42,7 @@ export const surface: Surface = {
       mac,
     )!;
     if (chance(random, 0.1)) return mutateBytes(random, valid);
-    const body = mutateBytes(random, valid.subarray(0, -MAC_BYTES));
+    const body = mutateBytes(random, valid.subarray(0, -HEARTBEAT_TAG_BYTES));
     // After one high counter, all later datagrams of that sender would be dropped as replays.
     if (body.length >= ORDER.to && chance(random, 0.998))
       body.set(valid.subarray(ORDER.from, ORDER.to), ORDER.from);

@@ -7,7 +7,7 @@ import { firewallRules } from '../../../agent/drivers/network/firewall.ts';
 import { translationRules } from '../../../agent/drivers/network/translations.ts';
 import { ipBlockOf } from '../../../protocol/base/addresses/range.ts';
 import { CLONE_MAC_PREFIX } from '../../../protocol/network/overlay/address.ts';
-import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
+import type { OverlayPlan } from '../../../protocol/network/overlay/plan.ts';
 import type { VipTranslation } from '../../../protocol/network/overlay/translations.ts';
 import { available } from '../setup.ts';
 import {
@@ -60,7 +60,7 @@ describe.skipIf(!available().ok).each(existsSync(BRIDGED) ? [0, 1] : [0])(
       own: Place,
       other: Place,
       translation: VipTranslation,
-      over: Partial<NetworkPlan>,
+      over: Partial<OverlayPlan>,
     ) {
       const residents = [
         ...[CLIENT, NEAR, FAR].map((address) => ({
@@ -70,7 +70,7 @@ describe.skipIf(!available().ok).each(existsSync(BRIDGED) ? [0, 1] : [0])(
         })),
         { address: OUTSIDER, circles: [1] },
       ].filter(({ address }) => ipBlockOf(address) === own.block);
-      const plan: NetworkPlan = {
+      const plan: OverlayPlan = {
         ...{ range: '10.208.0.0/12', leased: [A.block, B.block], block: own.block, mac: own.mac, residents },
         peers: [{ ...other, port: 7946, path: 'vxlan', mtu: 1_500 }],
         circles: [[CLIENT, NEAR, FAR], [OUTSIDER]].map((members) => ({ members, targets: [] })),
@@ -83,7 +83,7 @@ describe.skipIf(!available().ok).each(existsSync(BRIDGED) ? [0, 1] : [0])(
         firewallRules(plan, [], BRIDGE_MAC) + fastPathRules(plan, wiring) + translationRules([translation]),
       );
     }
-    const lead = (translation: VipTranslation, over: Partial<NetworkPlan> = {}) =>
+    const lead = (translation: VipTranslation, over: Partial<OverlayPlan> = {}) =>
       load(a!, A, B, translation, over);
 
     it("a replica's address leads to its task, which sees the client's own address", async () => {

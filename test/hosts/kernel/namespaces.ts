@@ -2,7 +2,7 @@
 // a second, and end with their processes.
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import { addressIn, type IpBlock } from '../../../protocol/base/addresses/range.ts';
+import { addressInBlock, type IpBlock } from '../../../protocol/base/addresses/range.ts';
 import { run } from '../run.ts';
 
 export interface Request {
@@ -69,11 +69,11 @@ address add ${own.address}/24 dev eth0
 link set eth0 up
 route add default via ${other.address}
 link add shoal0 address ${BRIDGE_MAC} mtu 1450 up type bridge
-address add ${addressIn(own.block, 1)}/24 dev shoal0
+address add ${addressInBlock(own.block, 1)}/24 dev shoal0
 link add shoalvx address ${own.mac} mtu 1450 up type vxlan id 7948 dstport 7948 nolearning
-address add ${addressIn(own.block, 0)}/32 dev shoalvx
-neigh add ${addressIn(other.block, 0)} lladdr ${other.mac} dev shoalvx nud permanent
-route add ${addressIn(other.block, 0)}/24 via ${addressIn(other.block, 0)} dev shoalvx onlink
+address add ${addressInBlock(own.block, 0)}/32 dev shoalvx
+neigh add ${addressInBlock(other.block, 0)} lladdr ${other.mac} dev shoalvx nud permanent
+route add ${addressInBlock(other.block, 0)}/24 via ${addressInBlock(other.block, 0)} dev shoalvx onlink
 END
 bridge fdb append ${other.mac} dst ${other.address} dev shoalvx self permanent`);
 

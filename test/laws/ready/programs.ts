@@ -7,7 +7,7 @@ import { vi } from 'vitest';
 import { delay } from '../../../agent/base/waiting.ts';
 import type { Engine } from '../../../agent/drivers/engine/engine.ts';
 import { withHealthChecks } from '../../../agent/features/checks/with-checks.ts';
-import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../../protocol/base/addresses/range.ts';
 import type { Healthcheck } from '../../../protocol/base/contract/spec.ts';
 import type { EngineEvent, ObservedContainer } from '../../../protocol/base/engine.ts';
 import { die } from '../../../sim/engine/hands.ts';
@@ -205,7 +205,7 @@ export function openWorld(hosts: number, seed: number): World {
   vi.useFakeTimers();
   const world = { programs: new Map(), runs: [] } as unknown as World;
   const image = () => ({ healthyMs: NEVER_MS });
-  const range = parseRange('10.208.0.0/12')!;
+  const range = parseAddressRange('10.208.0.0/12')!;
   world.mesh = releaseMesh(hosts, { seed, range, image, equip: (host) => equip(world, host) });
   return world;
 }

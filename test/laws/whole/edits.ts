@@ -23,8 +23,8 @@ const FRONT = ['front'];
 const MOUNTS = ['front', 'replicas'];
 
 const DOMAINS = labelGroup(label.DOMAINS_LABEL);
-const ACCESS = labelGroup(label.ACCESS_LABEL);
-const STAFF_ONLY = { labels: { [label.ACCESS_LABEL]: 'staff' }, published: null };
+const ACCESS = labelGroup(label.DOMAIN_ACCESS_LABEL);
+const STAFF_ONLY = { labels: { [label.DOMAIN_ACCESS_LABEL]: 'staff' }, published: null };
 const withVolume = (volume: string | null): FileChange => ({ volume, replicas: 1 });
 
 /** The edits that change what visitors get, or what tasks reach. */
@@ -63,7 +63,7 @@ export const VISIBLE_EDITS: Edit[] = [
     key: ACCESS,
     name: 'no access rule',
     before: STAFF_ONLY,
-    after: { labels: { [label.ACCESS_LABEL]: 'public' } },
+    after: { labels: { [label.DOMAIN_ACCESS_LABEL]: 'public' } },
     isLasting: true,
     groups: ['port', 'admin', 'access'],
   },
@@ -97,15 +97,15 @@ const OTHER_EDITS: Edit[] = [
   { key: 'UpdateConfig', name: 'stop first', after: { update: { Order: 'stop-first' } } },
   { key: 'EndpointMode', name: 'endpoint mode', after: { endpointMode: 'dnsrr' } },
   ofLabel('team', 'blue'),
-  ofLabel(label.DEFAULT_PORT_LABEL, '9000'),
+  ofLabel(label.DEFAULT_ROUTE_PORT_LABEL, '9000'),
   ofLabel(label.LISTEN_PORTS_LABEL, '80,3000,9000'),
-  ofLabel(label.OTHER_WRITERS_LABEL, 'true'),
+  ofLabel(label.ALLOW_OTHER_WRITERS_LABEL, 'true'),
   ofLabel(label.SELINUX_LABEL, JSON.stringify({ [FOLDER]: 'z' }), folder(true), FRONT),
-  ofLabel(label.METRICS_LABEL, 'true'),
+  ofLabel(label.READS_METRICS_LABEL, 'true'),
   ofMigration(label.RUN_ONCE_LABEL, 'false'),
   ofMigration(label.RUN_POLICY_LABEL, 'always'),
   ofLabel(label.DONE_ON_EXIT_LABEL, 'true'),
-  ofLabel(label.BUILD_SOURCES_LABEL, 'a'.repeat(64)),
+  ofLabel(label.BUILD_CHECKSUM_LABEL, 'a'.repeat(64)),
   ofLabel(label.REBALANCE_LABEL, 'false'),
   ofLabel(label.UNHEALTHY_POLICY_LABEL, 'keep'),
   ofLabel(label.WATCH_REQUESTS_LABEL, 'false'),
@@ -117,12 +117,14 @@ const OTHER_EDITS: Edit[] = [
   ofLabel(label.PULL_POLICY_LABEL, 'missing'),
   ofLabel(label.EXTERNAL_VOLUMES_LABEL, 's_archive'),
   ofLabel(label.CHOSEN_PORTS_LABEL, '8080', {}, ['port']),
-  ofLabel(label.ATTACHABLE_LABEL, 's_back', {}, ['network']),
+  ofLabel(label.ATTACHABLE_NETWORKS_LABEL, 's_back', {}, ['network']),
   ofLabel(label.ENCRYPTED_NETWORKS_LABEL, 's_back', {}, ['network']),
   { ...ofLabel(label.STACK_SITE_LABEL, SITE), isLasting: true },
   { ...ofLabel(label.AUTOSCALE_LABEL, 'max=8', {}, FRONT), isLasting: true },
   ofDatabase(label.BACKUP_LABEL, BACKUP),
-  ofDatabase(label.DRILL_LABEL, JSON.stringify({ schedule: NEVER }), { [label.BACKUP_LABEL]: BACKUP }),
+  ofDatabase(label.DRILL_SETTINGS_LABEL, JSON.stringify({ schedule: NEVER }), {
+    [label.BACKUP_LABEL]: BACKUP,
+  }),
   ofDatabase(label.STANDBY_LABEL, 's_rows:copies=1'),
   ofDatabase(label.FENCED_LABEL, 's_rows', COPIES),
   ofDatabase(label.MAX_SYNC_PAUSE_LABEL, 's_rows=10s', COPIES),
@@ -133,13 +135,13 @@ export const EDITS: Edit[] = [...VISIBLE_EDITS, ...OTHER_EDITS];
 /** No file sets these labels: commands write them, or shoal derives them. */
 export const NOT_OF_FILES = [
   STACK_LABEL,
-  label.ACCESS_RULE_LABEL,
+  label.EFFECTIVE_ACCESS_LABEL,
   label.ADDED_ROUTES_LABEL,
-  label.ADDED_OPTIONS_LABEL,
-  label.SHARED_MOUNTS_LABEL,
+  label.ADDED_PROXY_OPTIONS_LABEL,
+  label.SHARED_MOUNT_POINTS_LABEL,
   label.STOPPED_LABEL,
   label.ONE_OFF_LABEL,
-  label.ADMIN_RUN_LABEL,
+  label.ADMIN_ONE_OFF_LABEL,
 ];
 
 export function editNamed(name: string): Edit {

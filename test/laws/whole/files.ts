@@ -89,7 +89,7 @@ export function imageModel(name: string): Partial<ImageModel> {
   return isBad ? { listens, exitMs: 200, exitCode: 1 } : { listens };
 }
 
-export const isPrivate = ({ labels }: StackFile): boolean => labels[label.ACCESS_LABEL] === 'staff';
+export const isPrivate = ({ labels }: StackFile): boolean => labels[label.DOMAIN_ACCESS_LABEL] === 'staff';
 
 function portsOf({ published, port, publishesAdmin }: StackFile) {
   const ports = published === null ? [] : [{ PublishedPort: published, TargetPort: port }];
@@ -141,7 +141,7 @@ function webSpec(name: string, file: StackFile): ServiceSpec {
 function innerFile({ network, usesCache, replicas, update, labels: given }: StackFile): StackFile {
   // A service loses its access rule only if its file says so.
   const labels: Record<string, string> =
-    given[label.ACCESS_LABEL] === 'public' ? { [label.ACCESS_LABEL]: 'public' } : {};
+    given[label.DOMAIN_ACCESS_LABEL] === 'public' ? { [label.DOMAIN_ACCESS_LABEL]: 'public' } : {};
   return { ...FIRST_FILE, labels, network, usesCache, replicas, update, published: null, domain: null };
 }
 

@@ -1,17 +1,17 @@
 /** Gives commands to a simulated mesh and waits for them, as the command line does. */
 
-import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../../protocol/base/addresses/range.ts';
 import { DEFAULT_TUNABLES } from '../../../protocol/base/config.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { CommandResult } from '../../../protocol/base/effect.ts';
 import {
   ENCRYPTED_NETWORKS_LABEL,
+  HOST_SITE_LABEL,
   SHARED_FOLDERS_LABEL,
-  SITE_LABEL,
   STACK_SITE_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../protocol/base/input.ts';
-import { pairResults, type ServiceProgress } from '../../../protocol/base/wait/standing.ts';
+import { pairSpecsWithResults, type ServiceProgress } from '../../../protocol/base/wait/standing.ts';
 import { createDeployWait } from '../../../protocol/base/wait/waiting.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import {
@@ -40,10 +40,10 @@ export function meshFor(files: readonly StackFile[], hosts: number, seed: number
   const mesh = createMesh({
     hosts,
     seed,
-    range: parseRange('10.208.0.0/12')!,
+    range: parseAddressRange('10.208.0.0/12')!,
     image: imageModel,
     tunables: { firstTaskMs: DEFAULT_TUNABLES.firstTaskMs, laterTaskMs: DEFAULT_TUNABLES.laterTaskMs },
-    ...(hasLabel(STACK_SITE_LABEL) && { labels: () => ({ [SITE_LABEL]: SITE }) }),
+    ...(hasLabel(STACK_SITE_LABEL) && { labels: () => ({ [HOST_SITE_LABEL]: SITE }) }),
     equip: ({ net, engine }) => {
       if (hasLabel(SHARED_FOLDERS_LABEL)) engine.volumes.set(FOLDER, 0);
       if (hasLabel(ENCRYPTED_NETWORKS_LABEL)) net.wireGuard = 'works';
@@ -90,7 +90,7 @@ export function deployFile(mesh: Mesh, host: Host, file: StackFile, pass: (ms: n
   const deploy: Command = { command: 'deploy', stack: STACK, services, files, prune: true, waits: true };
   const results = order(mesh, host, deploy) as DeployResult[];
   const unfinished = results[0]?.unfinished;
-  const judge = createDeployWait(pairResults(services, results), {});
+  const judge = createDeployWait(pairSpecsWithResults(services, results), {});
   const endAt = mesh.world.now + MAX_DEPLOY_MS;
   for (; host.agent === agent; pass(LOOK_EVERY_MS)) {
     const { standings, isOver } = judge(mesh.world.now, lookAt(stateOf(host)));

@@ -4,7 +4,7 @@
  */
 
 import { expect } from 'vitest';
-import { ACCESS_LABEL, ACCESS_RULE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { DOMAIN_ACCESS_LABEL, EFFECTIVE_ACCESS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
 import { addHost, alive, heal, runFor, split } from '../../../sim/mesh/mesh.ts';
@@ -177,7 +177,11 @@ function expectFirstFile(play: Play, alsoKept: FileChange = {}): void {
 function isUpToRule({ first, released }: Play, line: string): boolean {
   if (isPrivate(first) === isPrivate(released)) return false;
   if (isPrivate(released)) return line.startsWith('s_web has EndpointSpec ');
-  const starts = [`${first.domain} `, `s_web has ${ACCESS_LABEL} `, `s_web has ${ACCESS_RULE_LABEL} `];
+  const starts = [
+    `${first.domain} `,
+    `s_web has ${DOMAIN_ACCESS_LABEL} `,
+    `s_web has ${EFFECTIVE_ACCESS_LABEL} `,
+  ];
   return starts.some((start) => line.startsWith(start));
 }
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { connectDocker } from '../../../agent/drivers/engine/docker/connection.ts';
 import { dockerCounters } from '../../../agent/drivers/engine/docker/counters.ts';
-import { localDocker } from '../../../agent/drivers/engine/engine.ts';
+import { localDockerTarget } from '../../../agent/drivers/engine/engine.ts';
 import { summaryOf } from '../../../cli/base/words/history.ts';
 import type { UsageHistoryInfo } from '../../../protocol/base/contract/history.ts';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
@@ -89,7 +89,7 @@ describe.skipIf(!ready.ok)('past usage', () => {
 
   it("reads the same from Docker's stats where the cgroups are out of sight", async () => {
     // This process is outside the host's pid namespace, like an agent in a container.
-    const connection = connectDocker(localDocker(`unix://${bed.host(2).dockerSocket}`)!);
+    const connection = connectDocker(localDockerTarget(`unix://${bed.host(2).dockerSocket}`)!);
     const lines: string[] = [];
     const [task] = await running(bed, 'load_work');
     const id = ok(await bed.docker(2, 'inspect', '-f', '{{.Id}}', task!.id)).trim();

@@ -10,7 +10,7 @@ import { viewSlot } from '../../../protocol/auction/slots/slots.ts';
 import type { WhatIfReport } from '../../../protocol/base/contract/whatif.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { createService } from '../../../protocol/control/change/spec-rows.ts';
-import { whatIf, whatIfScenarios } from '../../../protocol/control/whatif/answer.ts';
+import { simulateScenarios, whatIfScenarios } from '../../../protocol/control/whatif/answer.ts';
 import type { WhatIfScenario } from '../../../protocol/control/whatif/scenario.ts';
 import { hostBody } from '../../../protocol/membership/verdict/view.ts';
 import { readService } from '../../../protocol/model/services/read.ts';
@@ -66,7 +66,7 @@ async function measure(
   };
   let next = setImmediate(turn);
   const answer = await runInTimeSlices(
-    whatIf(state, whatIfScenarios(state, lose, drain) as WhatIfScenario[], new Map()),
+    simulateScenarios(state, whatIfScenarios(state, lose, drain) as WhatIfScenario[], new Map()),
   );
   clearImmediate(next);
   console.log(

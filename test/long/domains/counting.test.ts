@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { REQUESTS_FILE } from '../../../agent/features/domains/proxy/admin.ts';
-import { countRequests } from '../../../agent/features/domains/requests.ts';
+import { REQUEST_LOG_FILE } from '../../../agent/features/domains/proxy/admin.ts';
+import { openRequestCounter } from '../../../agent/features/domains/requests.ts';
 import type { IncomingEvent } from '../../../protocol/base/input.ts';
 import { sumStatusCounts } from '../../../protocol/network/domains/answers.ts';
-import { pathCountOf } from '../../../protocol/views/requests/path-counts.ts';
+import { urlPathCountOf } from '../../../protocol/views/requests/path-counts.ts';
 import { CADDY } from '../../hosts/public/images.ts';
 import { ready } from '../../hosts/public/world.ts';
 import { hostOf } from '../../unit/mesh/scenario.ts';
@@ -31,11 +31,15 @@ async function startCounting(listener = PLAIN) {
   const posted: IncomingEvent[] = [];
   let looks = 0;
   const isServing = (): boolean => ++looks > 0;
-  const requests = countRequests(join(folder, REQUESTS_FILE), (event) => void posted.push(event), isServing);
+  const requests = openRequestCounter(
+    join(folder, REQUEST_LOG_FILE),
+    (event) => void posted.push(event),
+    isServing,
+  );
   onTestFinished(requests.close);
   await expect.poll(() => looks).toBeGreaterThan(1);
   const countOf = (path: string) =>
-    pathCountOf(
+    urlPathCountOf(
       sumStatusCounts(
         posted.flatMap((event) => (event.kind === 'requests' && event.counts['app.test']?.[path]) || []),
       ),
@@ -93,7 +97,7 @@ it.skipIf(!ready.ok)(
     }
     const changed = ['changed-answers app.test/account', 'changed-answers app.test/cart'];
     expect(named).toEqual([[], [], [...changed, 'more-failures app.test/item']]);
-    const log = readFileSync(join(folder, REQUESTS_FILE), 'utf8');
+    const log = readFileSync(join(folder, REQUEST_LOG_FILE), 'utf8');
     expect(log).toContain('"https://id.test/auth"');
     expect(log).not.toContain('secret');
   },

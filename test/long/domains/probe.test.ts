@@ -11,7 +11,7 @@ import { probeHttp } from '../../../agent/features/domains/probe.ts';
 import { PROXY_OPTIONS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { TlsCertificate } from '../../../protocol/network/domains/documents.ts';
 import type { ProxyRoute } from '../../../protocol/network/domains/proxy.ts';
-import { domainPages } from '../../../protocol/views/queries/front-pages.ts';
+import { domainFrontPages } from '../../../protocol/views/queries/front-pages.ts';
 import { CADDY } from '../../hosts/public/images.ts';
 import { ready } from '../../hosts/public/world.ts';
 import { selfSigned } from '../../self-signed.ts';
@@ -91,7 +91,11 @@ describe.skipIf(!ready.ok)('the probe is a visitor', () => {
       'shoal.host': `${isPlain ? 'http://' : ''}${name}${path}`,
       [PROXY_OPTIONS_LABEL]: isStripped ? 'strip-path' : '',
     };
-    const page = domainPages({ Name: 'web', Labels, TaskTemplate: { ContainerSpec: { Image: 'web' } } })[0]!;
+    const page = domainFrontPages({
+      Name: 'web',
+      Labels,
+      TaskTemplate: { ContainerSpec: { Image: 'web' } },
+    })[0]!;
     const seen = new Set();
     for (const app of APPS) {
       listener = listenerOf(app, isStripped ? '' : path);

@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { verifyNewZone } from '../../../agent/features/domains/zones/add.ts';
 import {
-  chooseChallenge,
+  chooseAcmeChallenge,
   publishTxtRecord,
   removeTxtRecord,
 } from '../../../agent/features/domains/zones/proof.ts';
-import { findZoneRecords, openDnsProvider } from '../../../agent/features/domains/zones/provider.ts';
-import type { NewZone } from '../../../protocol/base/contract/zones.ts';
+import { lookUpNameOwnership, openDnsProvider } from '../../../agent/features/domains/zones/provider.ts';
+import type { NewDnsZone } from '../../../protocol/base/contract/zones.ts';
 import { addressRecord, ownershipRecord } from '../../../protocol/network/domains/zones/records.ts';
 import { BIND_TOOLS, startBind } from '../../hosts/public/bind.ts';
 import { startCloudflare, TOKENS } from '../../hosts/public/cloudflare.ts';
@@ -28,7 +28,7 @@ const RECORDS = [
 
 describe.skipIf(!ready.ok).each(['rfc2136', 'cloudflare'] as const)('the provider %s', (kind) => {
   const dir = mkdtempSync(join(tmpdir(), 'shoal-zone-'));
-  let given: NewZone;
+  let given: NewDnsZone;
   let readingKey: string;
   let cloudflare: Awaited<ReturnType<typeof startCloudflare>> | undefined;
   let close: () => void;
@@ -59,7 +59,7 @@ describe.skipIf(!ready.ok).each(['rfc2136', 'cloudflare'] as const)('the provide
   it('tells the records of a name from those of a wildcard', async () => {
     const provider = await openDnsProvider(await opened());
     const told = async (name: string) => {
-      const { records, isOfWildcard } = await findZoneRecords(provider, `${name}.z.test`);
+      const { records, isOfWildcard } = await lookUpNameOwnership(provider, `${name}.z.test`);
       return `${records.map(({ type, value }) => `${type} ${value}`)}${isOfWildcard ? ' *' : ''}`;
     };
     const names = ['www', 'none', 'a.w', 'a.b.w', '*.w', '*.b.w', 'w', 'mail.w', 'alias', 'a.sub'];
@@ -82,13 +82,15 @@ describe.skipIf(!ready.ok).each(['rfc2136', 'cloudflare'] as const)('the provide
     const add = ['192.0.2.1', '192.0.2.2', '2001:db8:0:1::1'].map((one) => addressRecord(name, one, false));
     await provider.change({
       add: [...add, ownershipRecord(name, 'm')],
-      remove: (await findZoneRecords(provider, name)).records,
+      remove: (await lookUpNameOwnership(provider, name)).records,
     });
     await provider.change({
       add: [],
-      remove: (await findZoneRecords(provider, name)).records.filter(({ value }) => value === '192.0.2.1'),
+      remove: (await lookUpNameOwnership(provider, name)).records.filter(
+        ({ value }) => value === '192.0.2.1',
+      ),
     });
-    expect(await findZoneRecords(provider, name)).toMatchObject({
+    expect(await lookUpNameOwnership(provider, name)).toMatchObject({
       records: [{ value: '192.0.2.2' }, { value: '2001:db8:0:1::1' }],
       marks: [{ value: 'shoal-mesh=m' }],
     });
@@ -106,9 +108,9 @@ describe.skipIf(!ready.ok).each(['rfc2136', 'cloudflare'] as const)('the provide
   it('chooses a challenge that hides no name', async () => {
     const zone = await opened();
     const ways = ['www', 'lan', 'none', '*.w', 'a.w', '*.b.w'].map((name) =>
-      chooseChallenge(zone, `${name}.z.test`, false),
+      chooseAcmeChallenge(zone, `${name}.z.test`, false),
     );
-    expect(await Promise.all([...ways, chooseChallenge(zone, 'www.z.test', true)])).toEqual([
+    expect(await Promise.all([...ways, chooseAcmeChallenge(zone, 'www.z.test', true)])).toEqual([
       'http',
       'dns',
       'dns',
@@ -132,6 +134,6 @@ describe.skipIf(!ready.ok).each(['rfc2136', 'cloudflare'] as const)('the provide
   it.runIf(kind === 'cloudflare')('passes on how long the rate is limited', async () => {
     const provider = await openDnsProvider(await opened());
     cloudflare!.isLimited = true;
-    await expect(findZoneRecords(provider, 'www.z.test')).rejects.toMatchObject({ retryAfterMs: 42_000 });
+    await expect(lookUpNameOwnership(provider, 'www.z.test')).rejects.toMatchObject({ retryAfterMs: 42_000 });
   });
 });

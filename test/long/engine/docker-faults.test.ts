@@ -2,7 +2,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { delay } from '../../../agent/base/waiting.ts';
 import { connectDocker } from '../../../agent/drivers/engine/docker/connection.ts';
-import { assertEngineAccepts } from '../../../agent/drivers/engine/docker/leaving.ts';
+import { assertEngineAnswers } from '../../../agent/drivers/engine/docker/leaving.ts';
 import { type Engine, openEngine } from '../../../agent/drivers/engine/engine.ts';
 import { ENGINE_TIMING, type EngineTiming } from '../../../agent/drivers/engine/timing.ts';
 import type { ContainerPlan } from '../../../protocol/base/engine.ts';
@@ -307,7 +307,7 @@ describe.skipIf(without)(`docker engine in trouble${without ? ` (skipped: ${with
     for (let round = 0; round < 10; round += 1) {
       await connection.call('answer', 60_000, { path: '/_ping' });
       await daemon.freeze();
-      const asking = assertEngineAccepts(connection, ENGINE_TIMING).catch(({ message }) =>
+      const asking = assertEngineAnswers(connection, ENGINE_TIMING).catch(({ message }) =>
         faults.push(message),
       );
       await delay(1_500);

@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { type Identity, loadIdentity } from '../../../agent/base/keys/keys.ts';
-import { createPairKeys } from '../../../agent/drivers/heartbeat/keys.ts';
-import { hostIdPrefix, sealPacket } from '../../../protocol/membership/heartbeat/packet.ts';
+import { createHostPairKeys } from '../../../agent/drivers/heartbeat/keys.ts';
+import { encodeHeartbeat, hostIdPrefix } from '../../../protocol/membership/heartbeat/packet.ts';
 import { type Agent, type Bed, endAll, expectUnharmed, startBed, under } from '../../hostile/bed.ts';
 import { shoot } from '../../hostile/datagrams.ts';
 import { garbage, mutated } from '../../hostile/noise.ts';
@@ -25,14 +25,14 @@ const identityOf = ({ host }: Agent): Identity => loadIdentity(join(host.dir, 'd
 /** Makes a datagram from an earlier start of the sender, as somebody on the network may have recorded it. */
 function earlier(sender: Identity, receiver: Identity, counter: number): Uint8Array {
   const life = { epoch: 0, starts: 1 };
-  const keys = createPairKeys({ mesh: sender.mesh, self: sender.host, ...life }, sender.sealing.seed);
+  const keys = createHostPairKeys({ mesh: sender.mesh, self: sender.host, ...life }, sender.sealing.seed);
   keys.know([{ host: receiver.host, dh: receiver.sealing.publicKey }]);
   const packet = {
     ...{ type: 'feeler' as const, sender: hostIdPrefix(sender.host), ...life, counter, incarnation: 1 },
     ...{ digest: [1, 2] as [number, number], mainAgeMs: 0, wall: 0, echo: 0, echoDelayMs: undefined },
     ...{ load: { cpuMille: 0, memoryMille: 0, containers: 0 }, relayed: [] },
   };
-  const sealed = sealPacket(packet, receiver.host, keys.mac);
+  const sealed = encodeHeartbeat(packet, receiver.host, keys.mac);
   if (!sealed) throw new Error('the two hosts have no key in common');
   return sealed;
 }

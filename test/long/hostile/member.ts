@@ -9,7 +9,7 @@ import { expect } from 'vitest';
 import { type Identity, loadIdentity } from '../../../agent/base/keys/keys.ts';
 import { joinMesh } from '../../../agent/base/keys/membership-files.ts';
 import { createNodeCrypto } from '../../../agent/base/keys/node-crypto.ts';
-import { createMesh, type Mesh } from '../../../agent/drivers/mesh/mesh.ts';
+import { createMeshTransport, type MeshTransport } from '../../../agent/drivers/mesh/mesh.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { encode } from '../../../protocol/base/wire/codec.ts';
 import type { Row } from '../../../protocol/rows/records/row.ts';
@@ -21,7 +21,7 @@ import type { Agent } from '../../hostile/bed.ts';
 import { dialled } from '../../mesh/nodes.ts';
 
 export interface HostileMember {
-  mesh: Mesh;
+  mesh: MeshTransport;
   identity: Identity;
   /** the host under attack */
   target: HostId;
@@ -38,7 +38,7 @@ export async function joinHostile(victim: Agent): Promise<HostileMember> {
   const { identity } = joinMesh(dir, await inviteOf(victim.host), Date.now());
   const crypto: Crypto = createNodeCrypto(identity.signing.seed);
   const down: HostId[] = [];
-  const mesh = createMesh({
+  const mesh = createMeshTransport({
     identity: { host: identity.host, signing: identity.signing },
     mesh: identity.mesh,
     chain: identity.chain,

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { probeTcp } from '../../../agent/drivers/mesh/probe.ts';
-import type { DeployPlan } from '../../../protocol/base/contract/api.ts';
+import type { ServiceDeployPlan } from '../../../protocol/base/contract/api.ts';
 import { type Bed, type Host, ok, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';
@@ -251,7 +251,7 @@ describe.skipIf(!ready.ok)('a published port', () => {
     writeFileSync(file, WEB);
     const notesOfDryRun = async (): Promise<string> => {
       const { data } = JSON.parse(await tell(bed.host(1), 'deploy', '--dry-run', '--json', '-f', file, 's'));
-      return (data as DeployPlan[]).flatMap(({ notes = [] }) => notes).join('\n');
+      return (data as ServiceDeployPlan[]).flatMap(({ notes = [] }) => notes).join('\n');
     };
     await poll(notesOfDryRun).toMatch(/h1, h2 .*9105/);
     await scene.deploy(bed, 1, 's', WEB);

@@ -3,7 +3,7 @@
 // Plain routing rules stand in for Tailscale.
 
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { PORT_FWMARK, PORT_FWMARK_RANGE } from '../../../agent/base/system/link-names.ts';
+import { MESH_PORT_FWMARK, MESH_PORT_FWMARK_RANGE } from '../../../agent/base/system/link-names.ts';
 import { probeTcp } from '../../../agent/drivers/mesh/probe.ts';
 import { type Bed, ok, until, WEB_IMAGE } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
@@ -201,9 +201,9 @@ describe.skipIf(!ready)("a host's own rules and networks", () => {
     await sh(
       1,
       `iptables -I ${drop}
-      iptables -I DOCKER-USER -m connmark --mark ${PORT_FWMARK_RANGE} -m comment --comment shoal -j ACCEPT
-      ip rule add priority 7947 iif lo fwmark ${PORT_FWMARK_RANGE} lookup main
-      ip rule add priority 7948 fwmark ${PORT_FWMARK + 1} lookup ${PORT_FWMARK + 1}`,
+      iptables -I DOCKER-USER -m connmark --mark ${MESH_PORT_FWMARK_RANGE} -m comment --comment shoal -j ACCEPT
+      ip rule add priority 7947 iif lo fwmark ${MESH_PORT_FWMARK_RANGE} lookup main
+      ip rule add priority 7948 fwmark ${MESH_PORT_FWMARK + 1} lookup ${MESH_PORT_FWMARK + 1}`,
     );
     await bed.startAgent(1);
     await poll(() => sh(1, 'iptables -S DOCKER-USER')).not.toContain('shoal');

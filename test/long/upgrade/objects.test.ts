@@ -8,7 +8,7 @@ import { Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createClient } from '../../../cli/connection/client/client.ts';
 import type { EventInfo } from '../../../protocol/base/contract/api.ts';
-import type { RestoredItem } from '../../../protocol/base/contract/restore.ts';
+import type { StateRestoreItem } from '../../../protocol/base/contract/restore.ts';
 import { decode, encode } from '../../../protocol/base/wire/codec.ts';
 import { createHost, endAgent, endAll, type Host, inviteOf, on, startAgent } from '../../cli/hosts.ts';
 import { shoal as runCommand } from '../../cli/run.ts';
@@ -247,7 +247,7 @@ describe.skipIf(!ready.ok)('a mesh with a host of release 0.7', () => {
     const rowsWith = async (word: string) =>
       (await backupOf(released)).rows.filter((row) => Buffer.from(row, 'base64').includes(word));
     const restored = async (host: Host, ...args: string[]) => {
-      const items: RestoredItem[] = await json(host, 'restore', ...args);
+      const items: StateRestoreItem[] = await json(host, 'restore', ...args);
       return items.find(({ name }) => name === 'webhook chat')?.action;
     };
 
@@ -277,7 +277,7 @@ describe.skipIf(!ready.ok)('a mesh with a host of release 0.7', () => {
     expect(await urlOnThird()).toBe('opensesame');
     expect(await restored(third, withoutKeys)).toBe('same');
     const { code, out } = await on(released, 'restore', backup, '--json');
-    const failed = JSON.parse(out).data.filter(({ error }: RestoredItem) => error !== null);
+    const failed = JSON.parse(out).data.filter(({ error }: StateRestoreItem) => error !== null);
     expect([code, failed]).toMatchObject([1, [{ name: 'webhook chat' }]]);
   });
 });

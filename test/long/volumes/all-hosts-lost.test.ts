@@ -3,7 +3,7 @@
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFailed, onTestFinished } from 'vitest';
-import type { RestoredItem } from '../../../protocol/base/contract/restore.ts';
+import type { StateRestoreItem } from '../../../protocol/base/contract/restore.ts';
 import { REPO } from '../../hosts/agent.ts';
 import { BUSYBOX_IMAGE, prepareImages, raiseBed } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
@@ -83,7 +83,7 @@ it.skipIf(!available().ok)(
       if (line.startsWith('shoal invite')) await tell(bed.host(3), 'join', stdout.trim());
       if (code !== 1) continue;
       const { stdout: json } = await type(2, 'shoal restore --json --host h1=h3 mesh.json');
-      const items: RestoredItem[] = JSON.parse(json).data;
+      const items: StateRestoreItem[] = JSON.parse(json).data;
       const waiting = items.filter(({ type, waits }) => type === 'service' && waits !== null);
       expect(waiting.map(({ name }) => name).sort()).toEqual(['shop_app', 'shop_cache', 'shop_db']);
       expect(await running(bed, 'shop_db')).toEqual([]);

@@ -23,7 +23,7 @@ export const filters: Rule = {
       sourceOf(path, text).imports.flatMap(({ target = '', names, line }) =>
         names
           .filter((name) => isFilter(target, name) && !isOwnCheck(path, name))
-          .map((name) => `${path}:${line}: picks the filter ${name}: call canRunGroup or ableHosts`),
+          .map((name) => `${path}:${line}: picks the filter ${name}: call canRunGroup or eligibleHosts`),
       ),
     );
     return { faults, seen: others.length };

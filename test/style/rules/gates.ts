@@ -5,7 +5,7 @@ import { scripts } from '../tree.ts';
 /** These change with each release, so a gate that compares with one would close again. */
 const MOVING = new Map([
   ['protocol/membership/verdict/level.ts', 'RELEASE_LEVEL'],
-  ['protocol/base/formats/releases.ts', 'CURRENT_RELEASE'],
+  ['protocol/base/formats/releases.ts', 'CURRENT_SHOAL_RELEASE'],
 ]);
 
 /** These write the level into the record of a host. */

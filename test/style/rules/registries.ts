@@ -7,7 +7,7 @@ const REGISTRIES: { folder: string; declares: RegExp }[] = [
   { folder: 'protocol/rows/records', declares: /^export const (\w+): RecordKind</m },
   { folder: 'protocol/auction/filters', declares: /^export const (\w+): PlacementFilter\b/m },
   { folder: 'protocol/model/services/options', declares: /^export const (\w+): SpecOption</m },
-  { folder: 'protocol/network/dns/types', declares: /^export const (\w+): RecordType\b/m },
+  { folder: 'protocol/network/dns/types', declares: /^export const (\w+): DnsRecordType\b/m },
   { folder: 'cli/commands', declares: /^export const (define): CommandModule\b/m },
   { folder: 'sim/checks', declares: /^export const (\w+): Check\b/m },
   { folder: 'test/style/rules', declares: /^export const (\w+): Rule\b/m },

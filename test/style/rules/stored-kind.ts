@@ -30,7 +30,7 @@ export const storedKind: Rule = {
   plants: [
     {
       what: 'a write',
-      files: { 'protocol/control/commands/a.ts': "\nwriteAtStamp(state, 'service', id);\n" },
+      files: { 'protocol/control/commands/a.ts': "\nwriteAtCommandStamp(state, 'service', id);\n" },
       fault: /a\.ts:2: names the stored kind/,
     },
     {

@@ -7,13 +7,13 @@ const CHANGE = 'protocol/control/change/';
 const WRITERS = [
   'createService',
   'writeChangedGroups',
-  'writeLabels',
-  'writeMode',
+  'writeServiceLabels',
+  'writeServiceMode',
   'writePinnedDigest',
   'resumeUpdate',
-  'writeRelease',
-  'amendRelease',
-  'dropRelease',
+  'writeOrHoldRelease',
+  'amendPendingRelease',
+  'dropPendingRelease',
   'restartDependants',
   'writeChangeStep',
 ];

@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { afterAll, beforeEach, expect, it } from 'vitest';
 import { planRestoreChanges } from '../../../agent/data/mesh-backup/difference.ts';
 import { readBackup, writeBackup } from '../../../cli/actions/backup/file.ts';
-import type { Backup } from '../../../protocol/base/contract/api.ts';
+import type { StateBackup } from '../../../protocol/base/contract/api.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'shoal-backup-'));
 const file = join(folder, 'mesh.json');
 
 const spec = (image: string) => ({ Name: 'web', TaskTemplate: { ContainerSpec: { Image: image } } });
-const BACKUP: Backup = {
+const BACKUP: StateBackup = {
   mesh: 'm',
   host: 'h1',
   at: '2026-11-20T19:00:00.000Z',
@@ -69,7 +69,7 @@ it('a missing backup is named', () => {
   expect(complaint()).toMatch(/^cannot read FILE: there is no such file$/);
 });
 
-const actions = (held: Pick<Backup, 'services' | 'hosts'>, policy = {}): string[] =>
+const actions = (held: Pick<StateBackup, 'services' | 'hosts'>, policy = {}): string[] =>
   planRestoreChanges(BACKUP, held, [{ id: 'i1', name: 'h1' }], {
     isSameMesh: true,
     overwrite: false,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { resticAccess } from '../../../agent/data/backups/access.ts';
+import { resticCredentials } from '../../../agent/data/backups/access.ts';
 import { resticErrorMessage } from '../../../agent/data/backups/failure.ts';
 
 const at = (to: string, credentials: string | null) => ({ to, password: 'hush', credentials });
@@ -7,7 +7,7 @@ const pem = (kind: string): string => `-----BEGIN ${kind}-----\nAAAA\n-----END $
 
 it('reads keys for S3 as shells and Windows write them, and a CA', () => {
   const text = `# keys\r\nexport AWS_ACCESS_KEY_ID="a"\r\nAWS_SECRET_ACCESS_KEY=b=/+\r\n${pem('CERTIFICATE')}`;
-  expect(resticAccess(at('s3:store.test/bucket', text))).toMatchObject({
+  expect(resticCredentials(at('s3:store.test/bucket', text))).toMatchObject({
     env: { AWS_ACCESS_KEY_ID: 'a', AWS_SECRET_ACCESS_KEY: 'b=/+' },
     flags: ['--cacert', expect.any(String)],
   });
@@ -15,7 +15,7 @@ it('reads keys for S3 as shells and Windows write them, and a CA', () => {
 
 it("hands Amazon's name of the region, and options for S3, on to restic", () => {
   const text = 'AWS_ACCESS_KEY_ID=a\nAWS_SECRET_ACCESS_KEY=b\nAWS_REGION=north\ns3.bucket-lookup=dns';
-  expect(resticAccess(at('s3:store.test/bucket', text))).toMatchObject({
+  expect(resticCredentials(at('s3:store.test/bucket', text))).toMatchObject({
     env: { AWS_DEFAULT_REGION: 'north' },
     flags: ['--option', 's3.bucket-lookup=dns'],
   });
@@ -28,7 +28,7 @@ it.each([
   '[backups]\naws_access_key_id=a\naws_secret_access_key=b#c',
   '[work]\nrole_arn = x\n[default]\naws_access_key_id=a\naws_secret_access_key=b#c\n[home]\naws_access_key_id=z',
 ])('reads the keys in %j', (text) => {
-  expect(resticAccess(at('s3:store.test/bucket', text)).env).toMatchObject({
+  expect(resticCredentials(at('s3:store.test/bucket', text)).env).toMatchObject({
     AWS_ACCESS_KEY_ID: 'a',
     AWS_SECRET_ACCESS_KEY: 'b#c',
   });
@@ -36,20 +36,22 @@ it.each([
 
 it('does not guess among profiles, or ignore a line that it does not know', () => {
   const keys = 'aws_access_key_id=a\naws_secret_access_key=b\n';
-  const reading = (text: string) => () => resticAccess(at('s3:store.test/bucket', text));
+  const reading = (text: string) => () => resticCredentials(at('s3:store.test/bucket', text));
   expect(reading(`[work]\n${keys}[home]\n${keys}`)).toThrow('several profiles');
   expect(reading(`[default]\n${keys}role_arn = x`)).toThrow('must be lines such as');
 });
 
 it('refuses credentials that lack a key, and quotes none of them', () => {
   for (const text of ['AWS_ACCESS_KEY_ID=hush', 'hush', null])
-    expect(() => resticAccess(at('s3:store.test/bucket', text))).toThrow(/^(?!.*hush).*include both/);
-  expect(() => resticAccess(at('sftp:me@store.test:/b', 'ssh-ed25519 AAAA'))).toThrow('an SSH private key');
+    expect(() => resticCredentials(at('s3:store.test/bucket', text))).toThrow(/^(?!.*hush).*include both/);
+  expect(() => resticCredentials(at('sftp:me@store.test:/b', 'ssh-ed25519 AAAA'))).toThrow(
+    'an SSH private key',
+  );
 });
 
 it("checks an SFTP server's key if the credentials name one", () => {
   const flags = (more: string) =>
-    resticAccess(at('sftp:me@store.test:/b', pem('OPENSSH PRIVATE KEY') + more)).flags.join();
+    resticCredentials(at('sftp:me@store.test:/b', pem('OPENSSH PRIVATE KEY') + more)).flags.join();
   expect(flags('\nstore.test ssh-ed25519 AAAA')).toContain('StrictHostKeyChecking=yes');
   expect(flags('')).toContain('StrictHostKeyChecking=accept-new');
 });

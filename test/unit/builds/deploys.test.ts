@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { BUILD_SOURCES_LABEL, BUILT_ID_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { BUILD_CHECKSUM_LABEL, BUILT_IMAGE_ID_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { type FakeAgent, service, startFakeAgent } from '../../cli/fake-agent.ts';
 import { shoal } from '../../cli/run.ts';
 import { type Builder, playBuilds, stories } from '../../laws/builds.ts';
@@ -29,7 +29,7 @@ function write(files: Record<string, string>): void {
 }
 
 function eraseChecksum(): void {
-  delete stored!.spec.Labels![BUILD_SOURCES_LABEL];
+  delete stored!.spec.Labels![BUILD_CHECKSUM_LABEL];
 }
 
 beforeEach(async () => {
@@ -65,7 +65,7 @@ const run = (line: string, env = {}, cwd = root) =>
 
 function running() {
   const task = stored!.spec.TaskTemplate;
-  const { code } = docker.images.get(task.ContainerSpec.Labels![BUILT_ID_LABEL]!)!;
+  const { code } = docker.images.get(task.ContainerSpec.Labels![BUILT_IMAGE_ID_LABEL]!)!;
   return { code, container: JSON.stringify(task) };
 }
 

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
-import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../../protocol/base/addresses/range.ts';
 import { commandOk } from '../../../sim/mesh/mesh.ts';
 import { startFakeAgent } from '../../cli/fake-agent.ts';
 import { shoal } from '../../cli/run.ts';
@@ -26,7 +26,7 @@ export function folderWith(text: string, beside: Record<string, string> = {}): s
 export const check = (cwd: string, flags: string[] = [], env = {}) =>
   shoal(['deploy', '--check', ...flags], { cwd, env, socket: join(cwd, 'none.sock') });
 
-const mesh = readyMesh(3, { range: parseRange('10.208.0.0/12')! });
+const mesh = readyMesh(3, { range: parseAddressRange('10.208.0.0/12')! });
 
 /**
  * Returns the message on which both agree, if any. The mesh gets the secrets and configs that the check has

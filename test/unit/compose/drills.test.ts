@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { DRILL_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { DRILL_SETTINGS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { load, mistakes } from './load-text.ts';
 
 const file = (settings: string): string => `
@@ -20,7 +20,10 @@ it('x-shoal.drill labels all services of a stack', () => {
     without: ['web'],
     empty: ['orders'],
   };
-  expect(services.map(({ Labels }) => JSON.parse(Labels?.[DRILL_LABEL] ?? ''))).toEqual([settings, settings]);
+  expect(services.map(({ Labels }) => JSON.parse(Labels?.[DRILL_SETTINGS_LABEL] ?? ''))).toEqual([
+    settings,
+    settings,
+  ]);
 });
 
 it('warns of a scheduled drill without a check', () => {

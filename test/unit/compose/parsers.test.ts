@@ -4,7 +4,7 @@ import { parseMillis, parseNanos } from '../../../cli/base/text/duration.ts';
 import { parseBytes, parseNanoCpus } from '../../../cli/compose/read/amount.ts';
 import { numberText, timeText } from '../../../cli/compose/read/values.ts';
 import { splitWords } from '../../../cli/compose/read/words.ts';
-import { familiarImage } from '../../../protocol/base/formats/image-name.ts';
+import { familiarImageName } from '../../../protocol/base/formats/image-name.ts';
 import { nearestName } from '../../../protocol/base/text/nearest.ts';
 
 describe('a duration', () => {
@@ -118,7 +118,7 @@ describe('the name of an image is shortened as Docker does it', () => {
     ['r.example/library/app:2', 'r.example/library/app:2'],
     [`app@sha256:${'a'.repeat(64)}`, `app@sha256:${'a'.repeat(64)}`],
     [`sha256:${'a'.repeat(64)}`, `sha256:${'a'.repeat(64)}`],
-  ])('%s becomes %s', (written, familiar) => expect(familiarImage(written)).toBe(familiar));
+  ])('%s becomes %s', (written, familiar) => expect(familiarImageName(written)).toBe(familiar));
 });
 
 describe('the name that is suggested for a typing mistake', () => {

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { chainWarnings, readCertificate } from '../../../agent/features/domains/certificate.ts';
+import { tlsChainWarnings, toStoredCertificate } from '../../../agent/features/domains/certificate.ts';
 import { selfSigned } from '../../self-signed.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'chain-'));
@@ -22,6 +22,8 @@ it.each([
   ['the chain of another issuer', ['fullchain.pem'], leaf + stranger.cert],
   ['a self-signed certificate', ['--rm'], own.cert],
 ])('%s is accepted, with the advice %j', (_, advice, chain) => {
-  const stored = readCertificate('a.test', { chain, key: own.key }, null);
-  expect(chainWarnings('a.test', stored.chain)).toEqual(advice.map((word) => expect.stringContaining(word)));
+  const stored = toStoredCertificate('a.test', { chain, key: own.key }, null);
+  expect(tlsChainWarnings('a.test', stored.chain)).toEqual(
+    advice.map((word) => expect.stringContaining(word)),
+  );
 });

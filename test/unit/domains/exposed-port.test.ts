@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { LISTEN_PORTS_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { type DomainRoute, readRoutes } from '../../../protocol/base/formats/route.ts';
+import { type DomainRoute, readDomainRoutes } from '../../../protocol/base/formats/route.ts';
 import { routedPorts } from '../../../protocol/model/services/routes.ts';
 import { declaredTcpPorts } from '../../../protocol/reconcile/containers/listening.ts';
 import { listDomains } from '../../../protocol/views/queries/domains.ts';
@@ -71,7 +71,7 @@ describe('a domain without a port', () => {
       data: [{ changes: ['exposed port'], findings: [note] }],
     });
     expect(deploy(mesh, first, spec).result).toMatchObject({ data: [{ result: 'unchanged', notes: [] }] });
-    const routes = readRoutes('http://more.test, http://own.test:81') as DomainRoute[];
+    const routes = readDomainRoutes('http://more.test, http://own.test:81') as DomainRoute[];
     commandOk(mesh, first, { command: 'expose', service: spec.Name, routes });
     atRest(mesh, 10_000);
     expect(ports()).toEqual([3000, 3000, 81]);

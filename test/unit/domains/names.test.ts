@@ -1,8 +1,8 @@
 /** Domains in whole meshes: which service has a name, and where proxies send its requests. */
 import { describe, expect, it } from 'vitest';
-import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { type DomainRoute, readRoutes } from '../../../protocol/base/formats/route.ts';
+import { type DomainRoute, readDomainRoutes } from '../../../protocol/base/formats/route.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import { proxyPlan } from '../../../protocol/network/domains/proxy.ts';
 import { listDomains } from '../../../protocol/views/queries/domains.ts';
@@ -20,18 +20,18 @@ import {
 } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, idsOf, readyMesh } from '../mesh/scenario.ts';
 
-const FLAT = { range: parseRange('10.208.0.0/12')! };
+const FLAT = { range: parseAddressRange('10.208.0.0/12')! };
 const named = (service: string, label: string, more: Partial<ServiceSpec> = {}): ServiceSpec =>
   serviceSpec(service, 2, { Labels: { 'shoal.host': label }, ...more });
 const deploying = (...services: ServiceSpec[]): Command => ({ command: 'deploy', stack: null, services });
 const exposing = (service: string, text: string): Command => ({
   command: 'expose',
   service,
-  routes: readRoutes(text) as DomainRoute[],
+  routes: readDomainRoutes(text) as DomainRoute[],
 });
 const unexposing = (text: string): Command => ({
   command: 'unexpose',
-  routes: readRoutes(text) as DomainRoute[],
+  routes: readDomainRoutes(text) as DomainRoute[],
 });
 
 const routesOn = (mesh: Mesh, index: number): string[] =>

@@ -7,15 +7,15 @@ import {
   classifyAcmeError,
 } from '../../../agent/features/domains/acme/problem.ts';
 import { orderForRetry } from '../../../agent/features/domains/acme/retry.ts';
-import { obtainInThread } from '../../../agent/features/domains/acme/thread.ts';
+import { obtainCertificateInThread } from '../../../agent/features/domains/acme/thread.ts';
 import { ACME_DIRECTORIES } from '../../../protocol/base/formats/domains.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import { fileVersionsOf } from '../../../protocol/model/objects/files/versions.ts';
 import {
+  ACME_SINGLETON_NAME,
   type AcmeOrder,
-  DOMAIN_SINGLETON_NAME,
-  documentCommand,
-  readDocument,
+  readAcmeDocument,
+  saveAcmeDocumentCommand,
   type TlsCertificate,
 } from '../../../protocol/network/domains/documents.ts';
 import { dueCertificateNames, obsoleteAcmeDocuments } from '../../../protocol/network/domains/orders.ts';
@@ -46,7 +46,7 @@ const aged =
   (now) => {
     const at = now - days * DAY;
     const texts = { chain: 'chain', key: 'key', issuer: 'Test', serial: '1' };
-    return documentCommand('certificate', name, {
+    return saveAcmeDocumentCommand('certificate', name, {
       ...texts,
       authority,
       at,
@@ -59,7 +59,7 @@ const tried =
   (minutesAgo: number, more: Partial<AcmeOrder>): Stored =>
   (now) => {
     const counts = { tries: 1, refusals: 0, breaks: 0, limitedUntil: 0, at: now - minutesAgo * MINUTE };
-    return documentCommand('order', NAME, {
+    return saveAcmeDocumentCommand('order', NAME, {
       authority,
       account: 'a',
       key: 'key',
@@ -77,7 +77,7 @@ const refused = (times: number, minutesAgo: number): Stored =>
     fault: { text: 'no', whole: undefined, isRefusal: true },
   });
 const staging: Stored = () =>
-  documentCommand('settings', DOMAIN_SINGLETON_NAME, {
+  saveAcmeDocumentCommand('settings', ACME_SINGLETON_NAME, {
     authority: ACME_DIRECTORIES.staging,
     root: null,
     email: null,
@@ -168,7 +168,7 @@ describe('an order', () => {
       const joiner = addHost(mesh);
       runUntilTrue(mesh, 15_000, () => {
         expect(ordering(mesh)).toEqual([]);
-        return readDocument(stateOf(joiner), 'certificate', NAME) !== null;
+        return readAcmeDocument(stateOf(joiner), 'certificate', NAME) !== null;
       });
     }
   });
@@ -191,15 +191,15 @@ it('workers read the key of a certificate only if they run a proxy, and never th
     remove: [],
   });
   commandOk(mesh, first, aged(0)(0));
-  commandOk(mesh, first, documentCommand('account', DOMAIN_SINGLETON_NAME, { key: 'key', at: 0 }));
+  commandOk(mesh, first, saveAcmeDocumentCommand('account', ACME_SINGLETON_NAME, { key: 'key', at: 0 }));
   runFor(mesh, 3_000);
   const states = mesh.hosts.map(stateOf);
-  expect(states.map((state) => readDocument(state, 'certificate', NAME) !== null)).toEqual([
+  expect(states.map((state) => readAcmeDocument(state, 'certificate', NAME) !== null)).toEqual([
     true,
     true,
     false,
   ]);
-  expect(states.map((state) => readDocument(state, 'account') !== null)).toEqual([true, false, false]);
+  expect(states.map((state) => readAcmeDocument(state, 'account') !== null)).toEqual([true, false, false]);
 });
 
 describe('an error of the authority', () => {
@@ -243,5 +243,7 @@ it('an authority that cannot be reached fails with the words of the network', as
   } as const;
   const nothing = async () => undefined;
   const steps = { onOrdered: nothing, check: nothing, publish: nothing, withdraw: nothing };
-  await expect(obtainInThread(request, steps, new AbortController().signal)).rejects.toThrow('ECONNREFUSED');
+  await expect(obtainCertificateInThread(request, steps, new AbortController().signal)).rejects.toThrow(
+    'ECONNREFUSED',
+  );
 });

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { verifyNewZone } from '../../../agent/features/domains/zones/add.ts';
-import { propagationMs } from '../../../agent/features/domains/zones/proof.ts';
-import { findZoneRecords, openDnsProvider } from '../../../agent/features/domains/zones/provider.ts';
+import { dnsPropagationWaitMs } from '../../../agent/features/domains/zones/proof.ts';
+import { lookUpNameOwnership, openDnsProvider } from '../../../agent/features/domains/zones/provider.ts';
 import { addressRecord } from '../../../protocol/network/domains/zones/records.ts';
 import { startCloudflare, TOKENS } from '../../hosts/public/cloudflare.ts';
 
@@ -32,7 +32,7 @@ it('a full zone at Cloudflare names its quota, and still lets an address be repl
     /z\.test uses 1 of the 2 records .* needs 2 more/,
   );
   await provider.change({ add: addresses('192.0.2.2'), remove: [] });
-  const { records } = await findZoneRecords(provider, NAME);
+  const { records } = await lookUpNameOwnership(provider, NAME);
   await provider.change({ add: addresses('192.0.2.3'), remove: records.slice(0, 1) });
   expect(cloudflare.records.map(({ content }) => content)).toEqual(['192.0.2.2', '192.0.2.3']);
 });
@@ -85,10 +85,10 @@ it("Knot's BADKEY for an update names the right that the key lacks", async () =>
     '(BADKEY): allow the key to change CNAME records too, or delete the CNAME of www.z.test yourself',
   );
   await expect(provider.change({ add, remove: [] })).rejects.toThrow('change the A records of www.z.test');
-  await expect(findZoneRecords(provider, NAME)).rejects.toThrow('it has no key with this name');
+  await expect(lookUpNameOwnership(provider, NAME)).rejects.toThrow('it has no key with this name');
 });
 
 it('a DNS challenge waits longer after each refusal, up to two minutes', () => {
-  const seconds = [0, 1, 2, 3, 2_000].map((refusals) => propagationMs(15_000, refusals) / 1000);
+  const seconds = [0, 1, 2, 3, 2_000].map((refusals) => dnsPropagationWaitMs(15_000, refusals) / 1000);
   expect(seconds).toEqual([15, 30, 60, 120, 120]);
 });

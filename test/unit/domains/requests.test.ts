@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 import { createStatusTally } from '../../../agent/features/domains/answers.ts';
-import { countRequests } from '../../../agent/features/domains/requests.ts';
+import { openRequestCounter } from '../../../agent/features/domains/requests.ts';
 import { readHttpCheck } from '../../../protocol/base/formats/check.ts';
 import type { IncomingEvent } from '../../../protocol/base/input.ts';
 
@@ -20,7 +20,7 @@ async function counting() {
   const posted: IncomingEvent[] = [];
   let looks = 0;
   appendFileSync(path, line('/orders/1', 200));
-  const requests = countRequests(
+  const requests = openRequestCounter(
     path,
     (event) => void posted.push(event),
     () => ++looks > 0,

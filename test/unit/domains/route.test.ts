@@ -1,11 +1,11 @@
 /** The text of routes, as labels and `shoal expose` take it. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type DomainRoute, readRoutes, routeText } from '../../../protocol/base/formats/route.ts';
+import { type DomainRoute, readDomainRoutes, routeText } from '../../../protocol/base/formats/route.ts';
 
 const SEEDED = { seed: 1, numRuns: 500 };
 const cleaned = (text: string): string => {
-  const routes = readRoutes(text);
+  const routes = readDomainRoutes(text);
   return 'why' in routes ? routes.why : routes.map(routeText).join(', ');
 };
 
@@ -28,7 +28,9 @@ describe('routes', () => {
     ['a.test/a/../b', 'write a path'],
     ['a.test -> a.test', 'two names'],
     ['a.test ->', 'write a name such as'],
-  ])('%s is refused', (text, why) => expect(readRoutes(text)).toEqual({ why: expect.stringContaining(why) }));
+  ])('%s is refused', (text, why) =>
+    expect(readDomainRoutes(text)).toEqual({ why: expect.stringContaining(why) }),
+  );
 
   it('are read as they were written', () => {
     const route = fc.record<DomainRoute>({
@@ -39,7 +41,7 @@ describe('routes', () => {
       redirect: fc.constant(null),
     });
     const holds = (routes: DomainRoute[]) =>
-      void expect(readRoutes(routes.map(routeText).join(', '))).toEqual(routes);
+      void expect(readDomainRoutes(routes.map(routeText).join(', '))).toEqual(routes);
     fc.assert(fc.property(fc.array(route), holds), SEEDED);
   });
 
@@ -61,9 +63,9 @@ describe('routes', () => {
       '%',
     );
     const holds = (text: string): void => {
-      const routes = readRoutes(text);
+      const routes = readDomainRoutes(text);
       expect(cleaned(text)).not.toMatch('why' in routes ? /\n/ : /[{%]/);
-      if (!('why' in routes)) expect(readRoutes(cleaned(text))).toEqual(routes);
+      if (!('why' in routes)) expect(readDomainRoutes(cleaned(text))).toEqual(routes);
     };
     fc.assert(fc.property(fc.string({ unit }), holds), SEEDED);
   });

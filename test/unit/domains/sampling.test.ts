@@ -7,7 +7,7 @@ import { expect, it } from 'vitest';
 import {
   createLogLineWeigher,
   createOutageDetector,
-  LOG_SAMPLING,
+  REQUEST_LOG_SAMPLING,
   timestampFieldName,
 } from '../../../agent/features/domains/proxy/sampling.ts';
 import { hash32 } from '../../../protocol/base/random.ts';
@@ -30,7 +30,8 @@ function play(loads: number[]) {
       const counter = known && at < known.end ? known : { end: at + 1, count: 0 };
       counters.set(key + status, counter);
       counter.count += 1;
-      if (Math.max(0, counter.count - LOG_SAMPLING.first) % LOG_SAMPLING.thereafter !== 0) continue;
+      if (Math.max(0, counter.count - REQUEST_LOG_SAMPLING.first) % REQUEST_LOG_SAMPLING.thereafter !== 0)
+        continue;
       const { weight, isFair } = weigh({ [key]: at, status });
       sums.counted += weight;
       sums.fair += Number(isFair);
@@ -56,14 +57,14 @@ it('is exact below 200 requests a second', () => {
 it("beside a busy domain, a quiet one's new errors count, and its usual ones stay a sample", () => {
   function counted(seed: number, percentBefore: number, percentAfter: number): number {
     const findOutage = createOutageDetector();
-    const drawn = fc.sample(fc.tuple(fc.nat(99), fc.nat(LOG_SAMPLING.thereafter - 1)), {
+    const drawn = fc.sample(fc.tuple(fc.nat(99), fc.nat(REQUEST_LOG_SAMPLING.thereafter - 1)), {
       seed,
       numRuns: 660,
       unbiased: true,
     });
     return drawn.filter(([chance, turn], at) => {
       if (chance < (at < 600 ? percentBefore : percentAfter)) return findOutage('a.test', 500, 1);
-      return turn === 0 && findOutage('a.test', 200, LOG_SAMPLING.thereafter);
+      return turn === 0 && findOutage('a.test', 200, REQUEST_LOG_SAMPLING.thereafter);
     }).length;
   }
   for (let seed = 1; seed <= 20; seed++) {

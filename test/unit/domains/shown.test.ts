@@ -5,9 +5,9 @@ import { orderForRetry } from '../../../agent/features/domains/acme/retry.ts';
 import type { Style } from '../../../cli/base/output/output.ts';
 import { domainTable } from '../../../cli/follow/domains/table.ts';
 import type { DomainInfo } from '../../../protocol/base/contract/domains.ts';
-import type { AddressHealth } from '../../../protocol/base/contract/status.ts';
+import type { DomainOrPortHealth } from '../../../protocol/base/contract/status.ts';
 import { ACME_DIRECTORIES, NO_ROUTE_PORT } from '../../../protocol/base/formats/domains.ts';
-import { documentCommand } from '../../../protocol/network/domains/documents.ts';
+import { saveAcmeDocumentCommand } from '../../../protocol/network/domains/documents.ts';
 import { commandOk, deploy, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from '../mesh/scenario.ts';
 
@@ -25,7 +25,7 @@ const DOMAIN: DomainInfo = {
   addresses: [],
   faults: [],
 };
-const AT_RISK: AddressHealth = {
+const AT_RISK: DomainOrPortHealth = {
   type: 'domain',
   name: 'a.test/api',
   service: 'shop_api',
@@ -50,7 +50,7 @@ it('a retry during a rate limit says why the order waits, and until when', () =>
   const mesh = readyMesh(1);
   const host = hostOf(mesh, 1);
   deploy(mesh, host, serviceSpec('web', 0, { Labels: { 'shoal.host': 'a.test' } }));
-  const order = documentCommand('order', 'a.test', {
+  const order = saveAcmeDocumentCommand('order', 'a.test', {
     authority: ACME_DIRECTORIES.letsencrypt,
     account: 'a',
     key: 'key',

@@ -6,9 +6,9 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { isCaddyOnlySlow, MAX_ADMIN_SILENCES } from '../../../agent/features/domains/proxy/proxy.ts';
+import { isCaddyOnlySlow, MAX_CADDY_ADMIN_TIMEOUTS } from '../../../agent/features/domains/proxy/proxy.ts';
 
-const BROKEN = { hasSocket: true, serves: false, isOverloaded: false, silences: MAX_ADMIN_SILENCES };
+const BROKEN = { hasSocket: true, serves: false, isOverloaded: false, silences: MAX_CADDY_ADMIN_TIMEOUTS };
 
 it.each([
   ['answers nobody', false, {}],

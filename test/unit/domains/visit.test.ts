@@ -3,7 +3,11 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { actOnVisit, judgeDomainVisit, trySignIn } from '../../../agent/features/domains/visit.ts';
+import {
+  actOnDomainVisit,
+  judgeDomainVisit,
+  probeSignInService,
+} from '../../../agent/features/domains/visit.ts';
 
 it('finds a login page that admits everybody, at a server that refuses a Host with _', async () => {
   const server = createServer(({ url, headers }, answer) => {
@@ -13,7 +17,11 @@ it('finds a login page that admits everybody, at a server that refuses a Host wi
   onTestFinished(() => void server.close());
   await once(server, 'listening');
   const tried = (path: string, endpoints = [`127.0.0.1:${(server.address() as AddressInfo).port}`]) =>
-    trySignIn({ ask: { service: 'auth_web', port: 8000, path, mustRefuse: true }, endpoints, names: [] });
+    probeSignInService({
+      ask: { service: 'auth_web', port: 8000, path, mustRefuse: true },
+      endpoints,
+      names: [],
+    });
   expect(await tried('')).toContain('auth_web:8000 answers a request without a session with status 200');
   expect([await tried('/check'), await tried('', [])]).toEqual([null, undefined]);
   const signIns = [['a.test'], ['a.test', 'guarded.test']].map((names) => ({
@@ -21,7 +29,10 @@ it('finds a login page that admits everybody, at a server that refuses a Host wi
     endpoints: [`127.0.0.1:${(server.address() as AddressInfo).port}`],
     names,
   }));
-  expect(await actOnVisit({ signIns })).toMatchObject([{ isForAnyName: true }, { isForAnyName: false }]);
+  expect(await actOnDomainVisit({ signIns })).toMatchObject([
+    { isForAnyName: true },
+    { isForAnyName: false },
+  ]);
 });
 
 const [OWN, OTHER] = ['203.0.113.1', '203.0.113.2'];

@@ -5,13 +5,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import {
-  borrowsKeptVolume,
+  borrowsAnonymousVolume,
   listAnonymousVolumes,
   withAnonymousVolumes,
 } from '../../../agent/drivers/engine/docker/anonymous.ts';
 import type { DockerApi } from '../../../agent/drivers/engine/docker/connection.ts';
 import { removeContainer } from '../../../agent/drivers/engine/docker/stop.ts';
-import { withAnonymousNotes } from '../../../agent/features/gather/anonymous-notes.ts';
+import { withAnonymousVolumeNotes } from '../../../agent/features/gather/anonymous-notes.ts';
 import type { RunningMember } from '../../../agent/startup/parts.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { ContainerPlan } from '../../../protocol/base/engine.ts';
@@ -43,7 +43,7 @@ it.each([
     { connection, owner: { mesh: () => 'm', host: 'h' }, callMs: 1 },
     plan,
   );
-  const borrows = borrowsKeptVolume({ Image: 'web', Config: { Labels: labels }, HostConfig });
+  const borrows = borrowsAnonymousVolume({ Image: 'web', Config: { Labels: labels }, HostConfig });
   await removeContainer(connection, { id: 'id', name: plan.name, ...(borrows && { borrowsData: true }) }, 1);
   expect(removals).toEqual([{ force: '1', v }]);
 });
@@ -55,7 +55,8 @@ it('a deploy that makes new containers names the paths that the image fills, unl
     const spec = { Name: 'db', TaskTemplate: { ContainerSpec: { Image: 'seeded:1' } } };
     const result: DeployResult = { service: 'db', id: 's', result: 'updated', changed: [changed], notes: [] };
     return (
-      (await withAnonymousNotes(member as unknown as RunningMember, [spec], [result]))[0]?.findings ?? []
+      (await withAnonymousVolumeNotes(member as unknown as RunningMember, [spec], [result]))[0]?.findings ??
+      []
     );
   };
   expect(await notesOf('TaskTemplate')).toEqual([finding('renewed-volume', '/var/lib/mysql')]);

@@ -1,9 +1,9 @@
 /** A login is stored if the registry takes it, or if nobody could ask the registry. */
 
 import { afterEach, expect, it, vi } from 'vitest';
-import { checkLogin } from '../../../agent/drivers/engine/docker/check-login.ts';
+import { checkRegistryLogin } from '../../../agent/drivers/engine/docker/check-login.ts';
 import { type DockerApi, DockerFailed } from '../../../agent/drivers/engine/docker/connection.ts';
-import { findLogin } from '../../../agent/drivers/engine/docker/registry-login.ts';
+import { findRegistryLogin } from '../../../agent/drivers/engine/docker/registry-login.ts';
 import { answering } from '../../engine/requests.ts';
 
 const login = { registry: 'a.test:5000', username: 'ann', password: 'pass' };
@@ -14,7 +14,7 @@ const checked = (answer: unknown, asked: unknown[] = []): Promise<unknown> => {
     if (answer instanceof Error) throw answer;
     return answer;
   });
-  return checkLogin({ call } as unknown as DockerApi, login, 1_000);
+  return checkRegistryLogin({ call } as unknown as DockerApi, login, 1_000);
 };
 
 it('asks the registry through the engine, and keeps the token that it may give', async () => {
@@ -57,6 +57,6 @@ afterEach(() => void vi.unstubAllEnvs());
 it('of the whole mesh is named to whoever reads why a pull was refused', async () => {
   vi.stubEnv('DOCKER_CONFIG', '/none');
   const stored = (registry: string) => (registry === 'a.test:5000' ? JSON.stringify(login) : null);
-  const { note } = await findLogin('a.test:5000/web:1', stored);
+  const { note } = await findRegistryLogin('a.test:5000/web:1', stored);
   expect(note).toBe('with the login from `shoal login a.test:5000`, which may have expired');
 });

@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { preTrafficFault } from '../../../agent/features/checks/first-visit.ts';
-import { serverErrorsOf, visitPages } from '../../../agent/features/domains/visit.ts';
+import { findPreTrafficFault } from '../../../agent/features/checks/first-visit.ts';
+import { probeForServerErrors, probeServedFrontPages } from '../../../agent/features/domains/visit.ts';
 
 const address = '127.0.0.1';
 const visit = { address, pages: [], signIns: [], silentMs: 0, workingPorts: [] };
@@ -39,7 +39,7 @@ it.each([
 ])('judges %s', async (_, before, after, headers, fault) => {
   const old = `${address}:${await serving(before)}`;
   const pages = [{ ...page, port: await serving(after, headers), serving: [old] }];
-  expect(await preTrafficFault({ ...visit, pages })).toEqual(
+  expect(await findPreTrafficFault({ ...visit, pages })).toEqual(
     fault && { text: expect.stringContaining(fault), allowedMs: 0 },
   );
 });
@@ -54,15 +54,15 @@ it.each([
   ['a private page', 403, {}, 'Forbidden', [], null],
 ])('judges %s in a first deploy', async (_, status, headers, text, allowed, fault) => {
   const port = await serving(status, headers, text, allowed);
-  expect((await visitPages([{ ...page, port, serving: [`${address}:${port}`] }]))[0]?.fault).toEqual(
-    fault && expect.stringContaining(fault),
-  );
+  expect(
+    (await probeServedFrontPages([{ ...page, port, serving: [`${address}:${port}`] }]))[0]?.fault,
+  ).toEqual(fault && expect.stringContaining(fault));
 });
 
 it('finds a sign-in service that admits everybody', async () => {
   const ask = { service: 'auth', port: await serving(200), path: '', mustRefuse: true };
   const signIns = [{ ask, endpoints: [], names: ['a.test'] }];
-  expect((await preTrafficFault({ ...visit, signIns }))?.text).toContain('admits everybody');
+  expect((await findPreTrafficFault({ ...visit, signIns }))?.text).toContain('admits everybody');
 });
 
 it('reads the status of each page', async () => {
@@ -71,5 +71,7 @@ it('reads the status of each page', async () => {
     port,
     serving: [`${address}:${port}`],
   }));
-  expect(await serverErrorsOf(pages)).toEqual([expect.stringContaining(`${pages[0]?.port} with status 500`)]);
+  expect(await probeForServerErrors(pages)).toEqual([
+    expect.stringContaining(`${pages[0]?.port} with status 500`),
+  ]);
 });

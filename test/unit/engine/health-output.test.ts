@@ -1,6 +1,6 @@
 /** The output of health checks that is reported with a container. */
 import { expect, test } from 'vitest';
-import { fromInspected } from '../../../agent/drivers/engine/docker/observe.ts';
+import { toObservedContainer } from '../../../agent/drivers/engine/docker/observe.ts';
 
 type Check = [exitCode: number, output: string];
 
@@ -15,7 +15,7 @@ function probeOf(Status: string, checks: Check[]): string | undefined {
     HostConfig: { PortBindings: {} },
     NetworkSettings: { Networks: {}, Ports: {} },
   };
-  return fromInspected(found, false).probe;
+  return toObservedContainer(found, false).probe;
 }
 
 const PASSED: Check = [0, ''];

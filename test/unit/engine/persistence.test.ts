@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { listAnonymousVolumes } from '../../../agent/drivers/engine/docker/anonymous.ts';
-import { withAnonymousNotes } from '../../../agent/features/gather/anonymous-notes.ts';
+import { withAnonymousVolumeNotes } from '../../../agent/features/gather/anonymous-notes.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 
 const STARTS = [
@@ -39,7 +39,11 @@ async function warns(container: object, declared: string[] = []): Promise<boolea
   const engine = { unnamedPaths: async () => new Map(declared.map((path) => [path, true])) };
   const spec = { Name: 'a', TaskTemplate: { ContainerSpec: { Image: 'a:1', ...container } } };
   const result: DeployResult = { service: 'a', id: 's', result: 'created', changed: [], notes: [] };
-  const [noted] = await withAnonymousNotes({ engine, loop: { read: () => [] } } as never, [spec], [result]);
+  const [noted] = await withAnonymousVolumeNotes(
+    { engine, loop: { read: () => [] } } as never,
+    [spec],
+    [result],
+  );
   return (noted?.findings ?? []).some(({ kind }) => kind === 'unmounted-data');
 }
 

@@ -1,7 +1,7 @@
 /** Events name the caller of a command. */
 import { expect, it } from 'vitest';
 import { createEventMerger } from '../../../agent/features/gather/event-merger.ts';
-import { readEvent } from '../../../agent/loop/events.ts';
+import { parseMeshEvent } from '../../../agent/loop/events.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import type { MeshEvent } from '../../../protocol/membership/verdict/mesh-event.ts';
@@ -51,7 +51,10 @@ it('each command has its own caller, whichever host reports the event first', ()
 it('an event of an older host has no caller', () => {
   const [a] = after({ command: 'deploy', stack: null, services: [web], caller: 'alice' });
   const [{ caller, ...older }] = told(a) as [MeshEvent];
-  expect([readEvent({ ...older, caller }).caller, readEvent(older).caller]).toEqual(['alice', null]);
+  expect([parseMeshEvent({ ...older, caller }).caller, parseMeshEvent(older).caller]).toEqual([
+    'alice',
+    null,
+  ]);
 });
 
 it.each([1, 2])('a release that has waited names the caller of its deploy, on each of %i hosts', (hosts) => {

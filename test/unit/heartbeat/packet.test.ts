@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
+  encodeHeartbeat,
   type HeartbeatPacket,
   hostIdPrefix,
-  isAuthentic,
+  isHeartbeatAuthentic,
   MAX_HEARTBEAT_BYTES,
-  openPacket,
-  sealPacket,
+  parseHeartbeat,
 } from '../../../protocol/membership/heartbeat/packet.ts';
 import { idOf, testMac } from './world.ts';
 
@@ -49,15 +49,15 @@ const packets: fc.Arbitrary<HeartbeatPacket> = fc.record({
 it('a packet can be written and read without a change, within 160 bytes', () => {
   fc.assert(
     fc.property(packets, (packet) => {
-      const bytes = sealPacket(packet, idOf(2), testMac(idOf(1)))!;
+      const bytes = encodeHeartbeat(packet, idOf(2), testMac(idOf(1)))!;
       const loads = [packet.load, ...packet.relayed.map((relayed) => relayed.load)];
       const disks = loads.some(({ disk }) => disk) ? loads.length : 0;
       expect(bytes.length).toBe(62 + 10 * packet.relayed.length + disks);
       expect(bytes.length).toBeLessThanOrEqual(MAX_HEARTBEAT_BYTES);
-      const opened = openPacket(bytes)!;
+      const opened = parseHeartbeat(bytes)!;
       expect(opened.packet).toEqual(packet);
-      expect(isAuthentic(opened, idOf(1), idOf(2), testMac(idOf(2)))).toBe(true);
-      expect(isAuthentic(opened, idOf(1), idOf(3), testMac(idOf(3)))).toBe(false);
+      expect(isHeartbeatAuthentic(opened, idOf(1), idOf(2), testMac(idOf(2)))).toBe(true);
+      expect(isHeartbeatAuthentic(opened, idOf(1), idOf(3), testMac(idOf(3)))).toBe(false);
     }),
   );
 });
@@ -71,7 +71,7 @@ it('a number that is too large for its field becomes the largest one', () => {
     wall: -5,
     load: { cpuMille: 5_000, memoryMille: -1, containers: 1e9 },
   };
-  const opened = openPacket(sealPacket(packet, idOf(2), testMac(idOf(1)))!)!;
+  const opened = parseHeartbeat(encodeHeartbeat(packet, idOf(2), testMac(idOf(1)))!)!;
   expect(opened.packet).toMatchObject({ mainAgeMs: 655_350, echoDelayMs: undefined, wall: 0 });
   expect(opened.packet.load).toEqual({ cpuMille: 1_023, memoryMille: 0, containers: 0xfffff });
 });
@@ -92,7 +92,7 @@ it('a packet has the documented layout', () => {
     load: { cpuMille: 1_000, memoryMille: 500, containers: 7 },
     relayed: [{ short: 0xdeadbeef, load: { cpuMille: 1, memoryMille: 2, containers: 3 }, ageMs: 1_000 }],
   };
-  const bytes = sealPacket(packet, idOf(2), () => new Uint8Array(8).fill(0xff))!;
+  const bytes = encodeHeartbeat(packet, idOf(2), () => new Uint8Array(8).fill(0xff))!;
   expect(Buffer.from(bytes).toString('hex')).toBe(
     '0102' +
       '6162636465666768' +

@@ -2,9 +2,9 @@ import { generateKeyPairSync, type KeyObject } from 'node:crypto';
 import type { Worker } from 'node:worker_threads';
 import { afterEach, expect, it } from 'vitest';
 import {
-  type Heartbeat,
+  type HeartbeatThread,
   spawnHeartbeatWorker,
-  startHeartbeat,
+  startHeartbeatThread,
 } from '../../../agent/drivers/heartbeat/index.ts';
 import type {
   HeartbeatDigest,
@@ -14,14 +14,14 @@ import type {
 import { idOf } from './world.ts';
 
 interface Node {
-  heartbeat: Heartbeat;
+  heartbeat: HeartbeatThread;
   worker: Worker | undefined;
   reports: HeartbeatReport[];
   warnings: string[];
   dh: Uint8Array;
 }
 
-const open: Heartbeat[] = [];
+const open: HeartbeatThread[] = [];
 afterEach(async () => {
   await Promise.all(open.splice(0).map((heartbeat) => heartbeat.close()));
 });
@@ -33,7 +33,7 @@ async function startNode(i: number, port = 0): Promise<Node> {
   const reports: HeartbeatReport[] = [];
   const warnings: string[] = [];
   let worker: Worker | undefined;
-  const heartbeat = await startHeartbeat({
+  const heartbeat = await startHeartbeatThread({
     listen: { address: '127.0.0.1', port },
     identity: { mesh: 'mesh', self: idOf(i), epoch: 1, starts: 1 },
     dhPrivateKey: raw(privateKey, 'd'),

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createHeartbeat, stepHeartbeat } from '../../../protocol/membership/heartbeat/machine.ts';
-import { openPacket } from '../../../protocol/membership/heartbeat/packet.ts';
+import { parseHeartbeat } from '../../../protocol/membership/heartbeat/packet.ts';
 import {
   createWorld,
   deliver,
@@ -118,7 +118,7 @@ describe('a datagram is dropped, and counted, when', () => {
         const { accepted } = host!.machine.counters;
         deliver(world, host!, { bytes, address: '6.6.6.6' });
         expect(host!.machine.counters.accepted).toBe(accepted);
-        openPacket(bytes);
+        parseHeartbeat(bytes);
       }),
       { numRuns: 2_000, seed: 1 },
     );

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { ContainerCounters } from '../../../agent/drivers/engine/counters.ts';
-import { readCgroup } from '../../../agent/drivers/engine/docker/cgroup.ts';
-import { containerFigures } from '../../../agent/features/history/measure.ts';
+import { readCgroupCounters } from '../../../agent/drivers/engine/docker/cgroup.ts';
+import { containerUsageFigures } from '../../../agent/features/history/measure.ts';
 
 const ID = 'ab'.repeat(32);
 const MAIN = { pid: 42, startedMs: 1, hasOwnNetwork: true };
@@ -43,15 +43,15 @@ const v2 = (group: string, below = '') => ({
 
 it.each([`/docker/${ID}`, `/system.slice/docker-${ID}.scope`])('reads the cgroup %s', (group) => {
   for (const files of [v1(group), v2(group), v2(group, '/init.scope')])
-    expect(readCgroup(ID, MAIN, machine(files))).toEqual(READ);
+    expect(readCgroupCounters(ID, MAIN, machine(files))).toEqual(READ);
 });
 
 it("never reads another process's figures, nor the host's traffic", () => {
-  expect(readCgroup(ID, MAIN, machine(v2('/user.slice')))).toBeNull();
-  expect(readCgroup(ID, MAIN, machine(v2(`/../docker-${ID}.scope`)))).toBeNull();
+  expect(readCgroupCounters(ID, MAIN, machine(v2('/user.slice')))).toBeNull();
+  expect(readCgroupCounters(ID, MAIN, machine(v2(`/../docker-${ID}.scope`)))).toBeNull();
   const root = machine({ ...v2(`/${ID}`), [`sys/fs/cgroup/${ID}/memory.current`]: '' });
   const unknown = { memoryBytes: null, receivedBytes: null, sentBytes: null };
-  expect(readCgroup(ID, { ...MAIN, hasOwnNetwork: false }, root)).toEqual({ ...READ, ...unknown });
+  expect(readCgroupCounters(ID, { ...MAIN, hasOwnNetwork: false }, root)).toEqual({ ...READ, ...unknown });
 });
 
 it('gives a rate only where the start of the counter is known', () => {
@@ -63,7 +63,7 @@ it('gives a rate only where the start of the counter is known', () => {
     sentBytes: null,
   });
   const rates = (before: ContainerCounters | undefined, now: ContainerCounters) =>
-    containerFigures(before, now, 10_000, 100_000);
+    containerUsageFigures(before, now, 10_000, 100_000);
   expect(rates(at(0, 1_000), at(0, 6_000))).toEqual([500, 5, 500, null]);
   expect(rates(undefined, at(95_000, 2_000))).toEqual([200, 5, 200, null]);
   expect(rates(at(0, 1_000), at(95_000, 2_000))).toEqual([200, 5, 200, null]);

@@ -2,14 +2,14 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
+  createUsageBuffer,
   readUsageRange,
-  scratchBytes,
   type UsageFile,
   writeUsageTick,
 } from '../../../agent/features/history/file.ts';
-import { MAX_SERIES } from '../../../agent/features/history/layout.ts';
+import { MAX_USAGE_SERIES } from '../../../agent/features/history/layout.ts';
 import {
-  joinPoints,
+  joinUsagePoints,
   sampleToPoint,
   sumPointsOfHosts,
   USAGE_TICK_MS,
@@ -21,7 +21,7 @@ import { chooseUsageRange, usageRangeTimes } from '../../../agent/features/histo
 const [HOUR, DAY] = [240, 5_760];
 const START = Date.UTC(2027, 0, 1) / USAGE_TICK_MS;
 const MOST_BYTES = 8_000_000;
-const scratch = scratchBytes();
+const scratch = createUsageBuffer();
 
 /** A file in memory. A write beyond `room` stores what fits, and fails. */
 function disk() {
@@ -100,7 +100,7 @@ it('returns the mean of each step and gaps elsewhere, over many rounds of all ri
 
 it('keeps 35 days of all series in less than 8 MB, and forgets what is older', async () => {
   const file = disk();
-  const names = Array.from({ length: MAX_SERIES }, (_, at) => `service${at}`);
+  const names = Array.from({ length: MAX_USAGE_SERIES }, (_, at) => `service${at}`);
   const end = START + 37 * DAY;
   for (let tick = START; tick <= end; tick += HOUR) {
     // The last column decides the size. Writing all columns in every hour would only take longer.
@@ -153,7 +153,9 @@ it('shows gaps but no wrong figure after damage, a cut or a full disk, and goes 
 
 it('gives the column of the longest idle series to a new one, and never that of a busy one', async () => {
   const file = disk();
-  const busy = Object.fromEntries(Array.from({ length: MAX_SERIES - 2 }, (_, at) => [`s${at}`, sample(1)]));
+  const busy = Object.fromEntries(
+    Array.from({ length: MAX_USAGE_SERIES - 2 }, (_, at) => [`s${at}`, sample(1)]),
+  );
   await write(file, START, { ...busy, older: sample(2), old: sample(3) });
   await write(file, START + HOUR, { ...busy, old: sample(3) });
   expect(await write(file, START + HOUR + 1, { fresh: sample(4), ...busy })).toEqual([]);
@@ -182,12 +184,14 @@ it('loses only the steps that a wrong clock wrote over', async () => {
 
 it('adds up replicas, and counts a task that moved once', () => {
   const ran = (from: number, to: number): UsagePoint =>
-    Array.from({ length: to - from }, (_, at) => sampleToPoint(from + at, sample(100))).reduce(joinPoints);
+    Array.from({ length: to - from }, (_, at) => sampleToPoint(from + at, sample(100))).reduce(
+      joinUsagePoints,
+    );
   const cpu = (...points: UsagePoint[]) => sumPointsOfHosts(points).figures[0];
   expect(cpu(ran(0, 240), ran(0, 240))).toBe(200);
   expect(cpu(ran(0, 100), ran(110, 240))).toBe(100);
   expect(cpu(ran(0, 240), ran(120, 240))).toBe(150);
-  expect(cpu(joinPoints(ran(0, 20), ran(200, 240)))).toBe(100);
-  expect(cpu(joinPoints(ran(0, 20), ran(200, 240)), ran(20, 200))).toBe(100);
+  expect(cpu(joinUsagePoints(ran(0, 20), ran(200, 240)))).toBe(100);
+  expect(cpu(joinUsagePoints(ran(0, 20), ran(200, 240)), ran(20, 200))).toBe(100);
   expect(cpu(ran(0, 1), sampleToPoint(0, sample(null)))).toBeNull();
 });

@@ -3,7 +3,7 @@
 import { endNotes } from '../../../cli/base/words/end-notes.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { pairResults } from '../../../protocol/base/wait/standing.ts';
+import { pairSpecsWithResults } from '../../../protocol/base/wait/standing.ts';
 import { createDeployWait, type WaitLimits, type WaitSnapshot } from '../../../protocol/base/wait/waiting.ts';
 import { listServices } from '../../../protocol/views/queries/services.ts';
 import { serviceTasks } from '../../../protocol/views/queries/tasks.ts';
@@ -27,7 +27,7 @@ export function deployAndWait(
 ) {
   const host = hostOf(mesh, 1);
   const from = mesh.world.now;
-  const wanted = pairResults(specs, release(mesh, host, specs, limits.monitorMs));
+  const wanted = pairSpecsWithResults(specs, release(mesh, host, specs, limits.monitorMs));
   const judgeNow = createDeployWait(wanted, limits);
   for (let looks = 0; ; looks++) {
     const { standings, isOver } = judgeNow(mesh.world.now, lookAt(stateOf(host)));

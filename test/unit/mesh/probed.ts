@@ -1,16 +1,16 @@
 /** A virtual mesh whose hosts probe their containers as agents do. A function stands for the applications. */
 
-import { type FrontPageWatch, probePagesIfDue } from '../../../agent/features/checks/page-watch.ts';
-import { parseRange } from '../../../protocol/base/addresses/range.ts';
-import { NO_HTTP_STATUS, type PageResponse } from '../../../protocol/base/formats/probed.ts';
-import { probePlanner, recordedProbeResults } from '../../../protocol/views/queries/probed.ts';
+import { type FrontPageWatch, probeFrontPagesIfDue } from '../../../agent/features/checks/page-watch.ts';
+import { parseAddressRange } from '../../../protocol/base/addresses/range.ts';
+import { type FrontPageResponse, NO_HTTP_STATUS } from '../../../protocol/base/formats/probed.ts';
+import { frontPageProbePlanner, recordedProbeResults } from '../../../protocol/views/queries/probed.ts';
 import { observe } from '../../../sim/engine/driver.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { usersMesh } from './users.ts';
 
-export function probedMesh(hosts: number, answerOf: (image: string) => Partial<PageResponse>) {
-  const users = usersMesh(hosts, { range: parseRange('10.208.0.0/21')! });
+export function probedMesh(hosts: number, answerOf: (image: string) => Partial<FrontPageResponse>) {
+  const users = usersMesh(hosts, { range: parseAddressRange('10.208.0.0/21')! });
   const watches = new Map<string, FrontPageWatch>();
 
   async function probeAll(host: Host): Promise<void> {
@@ -19,12 +19,12 @@ export function probedMesh(hosts: number, answerOf: (image: string) => Partial<P
       if (seen.state !== 'running') continue;
       const watch = watches.get(seen.name) ?? { ...recordedProbeResults(state, seen), dueAt: 0 };
       watches.set(seen.name, watch);
-      async function judge(endpoint: string): Promise<PageResponse> {
+      async function judge(endpoint: string): Promise<FrontPageResponse> {
         const port = Number(endpoint.split(':')[1]);
         const silence = { status: NO_HTTP_STATUS, to: undefined, flaw: undefined };
         return seen.listening?.includes(port) === false ? silence : { ...silence, ...answerOf(plan.image) };
       }
-      await probePagesIfDue(watch, probePlanner(state)(seen), state.now, judge);
+      await probeFrontPagesIfDue(watch, frontPageProbePlanner(state)(seen), state.now, judge);
       seen.probed = watch.probed;
       observe(host.engine, seen.name);
     }

@@ -5,7 +5,7 @@
 
 import { createStatusTally } from '../../../agent/features/domains/answers.ts';
 import { servingClaim } from '../../../protocol/auction/slots/slots.ts';
-import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import {
   DEPENDS_ON_LABEL,
@@ -15,7 +15,7 @@ import {
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { createRandom, randomBelow } from '../../../protocol/base/random.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { pairResults } from '../../../protocol/base/wait/standing.ts';
+import { pairSpecsWithResults } from '../../../protocol/base/wait/standing.ts';
 import { createDeployWait } from '../../../protocol/base/wait/waiting.ts';
 import { overallStatus } from '../../../protocol/views/overview/status.ts';
 import type { ImageModel } from '../../../sim/engine/engine.ts';
@@ -85,7 +85,10 @@ export class Shop {
   readonly #worked = new Set<string>();
   readonly #counter = createStatusTally();
   #second = 0;
-  readonly mesh = releaseMesh(3, { range: parseRange('10.208.0.0/21')!, image: (name) => this.#image(name) });
+  readonly mesh = releaseMesh(3, {
+    range: parseAddressRange('10.208.0.0/21')!,
+    image: (name) => this.#image(name),
+  });
   /** when the latest release first crashed, or failed a request that has worked */
   firstFailureAt: number | undefined;
 
@@ -107,7 +110,7 @@ export class Shop {
     if (!this.#releases.includes(next)) this.#releases.push(next);
     const specs = specsOf(this.#releases.indexOf(next), next);
     const results = release(this.mesh, hostOf(this.mesh, 1), specs, undefined, 'shop');
-    const judge = createDeployWait(pairResults(specs, results), { domains: 'all' });
+    const judge = createDeployWait(pairSpecsWithResults(specs, results), { domains: 'all' });
     this.firstFailureAt = undefined;
     while (true) {
       const { standings, isOver } = judge(this.mesh.world.now, lookAt(this.state));

@@ -1,9 +1,9 @@
 /** Stands in for agents that are too old for the mesh (rule K6). */
 
-import { KEPT_DEFAULTS_GROUP } from '../../../protocol/model/services/kept-defaults.ts';
+import { LEGACY_DEFAULTS_GROUP } from '../../../protocol/model/services/kept-defaults.ts';
 import { beginCommandWrites, writeGroup } from '../../../protocol/model/services/write.ts';
 import { hostRemovalBody } from '../../../protocol/rows/records/node.ts';
-import { writeAtStamp } from '../../../protocol/rows/records/write.ts';
+import { writeAtCommandStamp } from '../../../protocol/rows/records/write.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { addHost, type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 
@@ -20,7 +20,7 @@ export function addTooOldHost(mesh: Mesh): Host {
 export function removeWithoutRevocation(by: Host, removed: Host): void {
   const state = stateOf(by);
   beginCommandWrites(state);
-  writeAtStamp(state, 'node', removed.id, 'removed', {
+  writeAtCommandStamp(state, 'node', removed.id, 'removed', {
     ...hostRemovalBody(state.table, removed.id),
     value: removed.name,
   });
@@ -32,5 +32,5 @@ export function removeWithoutRevocation(by: Host, removed: Host): void {
 export function eraseKeptDefaults(by: Host): void {
   const state = stateOf(by);
   beginCommandWrites(state);
-  for (const { id } of state.services.values()) writeGroup(state, id, KEPT_DEFAULTS_GROUP, undefined);
+  for (const { id } of state.services.values()) writeGroup(state, id, LEGACY_DEFAULTS_GROUP, undefined);
 }

@@ -2,9 +2,9 @@
 import { decode, encode } from 'dns-packet';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { cnameReply, planSearch } from '../../../protocol/network/dns/search.ts';
+import { cnameReply, planSearchDomains } from '../../../protocol/network/dns/search.ts';
 import { readUpstreamAnswer, upstreamReply } from '../../../protocol/network/dns/upstream-answer.ts';
-import { MAX_TCP_BYTES } from '../../../protocol/network/dns/wire.ts';
+import { MAX_DNS_TCP_BYTES } from '../../../protocol/network/dns/wire.ts';
 import { DOMAIN, mesh, question, SHOP, send } from './mesh.ts';
 
 const NAME = 'nas.example.com';
@@ -51,7 +51,7 @@ test('a forwarded answer, new or from the cache', () => {
       const finding = readUpstreamAnswer(replyWith(answers, authorities), questionEnd)!;
       const bytesOf = (at: number) => replyWith([[...answers, ...authorities][at]!]).length - questionEnd;
       const told = (most: number) => upstreamReply(finding, refusal, age, most);
-      expectLongestPrefix(told(limit), told(MAX_TCP_BYTES), limit, bytesOf);
+      expectLongestPrefix(told(limit), told(MAX_DNS_TCP_BYTES), limit, bytesOf);
     }),
   );
 });
@@ -62,10 +62,10 @@ test('an answer that was found by a search domain', () => {
     fc.property(lists, clients, limits, (answers, client, limit) => {
       const packet = question('nas', 'A', client);
       const refusal = send(zone, packet, client).bytes;
-      const [completed] = planSearch(zone, packet, SHOP, refusal, ['example.com'])!.names;
+      const [completed] = planSearchDomains(zone, packet, SHOP, refusal, ['example.com'])!.names;
       const told = (most: number) => cnameReply(completed!, replyWith(answers), refusal, most)!;
-      expect(decode(Buffer.from(told(MAX_TCP_BYTES))).answers).toHaveLength(1 + answers.length);
-      expectLongestPrefix(told(limit), told(MAX_TCP_BYTES), limit);
+      expect(decode(Buffer.from(told(MAX_DNS_TCP_BYTES))).answers).toHaveLength(1 + answers.length);
+      expectLongestPrefix(told(limit), told(MAX_DNS_TCP_BYTES), limit);
     }),
   );
 });

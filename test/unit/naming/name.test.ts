@@ -1,12 +1,12 @@
 /** Reading and writing of names and addresses. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { contains, parseIpv4, parseSubnet } from '../../../protocol/base/addresses/subnet.ts';
+import { parseIpv4, parseSubnet, subnetContains } from '../../../protocol/base/addresses/subnet.ts';
 import {
   encodeName,
   lowerCase,
   readName,
-  relativeName,
+  relativeDnsName,
   skipName,
 } from '../../../protocol/network/dns/name.ts';
 import { mesh, send } from './mesh.ts';
@@ -52,10 +52,10 @@ test('a dot inside a label does not make two labels', () => {
 });
 
 test('relativeTo removes only whole labels', () => {
-  expect(relativeName('shoal.internal', 'web.shoal.internal')).toBe('web');
-  expect(relativeName('shoal.internal', 'shoal.internal')).toBe('');
-  expect(relativeName('shoal.internal', 'notshoal.internal')).toBeUndefined();
-  expect(relativeName('shoal.internal', '.shoal.internal')).toBeUndefined();
+  expect(relativeDnsName('shoal.internal', 'web.shoal.internal')).toBe('web');
+  expect(relativeDnsName('shoal.internal', 'shoal.internal')).toBe('');
+  expect(relativeDnsName('shoal.internal', 'notshoal.internal')).toBeUndefined();
+  expect(relativeDnsName('shoal.internal', '.shoal.internal')).toBeUndefined();
 });
 
 test.each(['', '1.2.3', '1.2.3.4.5', '1.2.3.256', '1..2.3', 'a.b.c.d', '1.2.3.4 ', '::1', '-1.2.3.4'])(
@@ -72,5 +72,5 @@ test.each([
   ['0.0.0.0/0', '255.255.255.255', true],
   ['255.255.255.255/32', '255.255.255.254', false],
 ])('%s contains %s: %s', (subnet, address, held) => {
-  expect(contains(parseSubnet(subnet)!, parseIpv4(address)!)).toBe(held);
+  expect(subnetContains(parseSubnet(subnet)!, parseIpv4(address)!)).toBe(held);
 });

@@ -4,7 +4,7 @@
  */
 import { expect, test } from 'vitest';
 import { ipBlockOf } from '../../../protocol/base/addresses/range.ts';
-import { claimedHostname, dockerNames } from '../../../protocol/network/dns/task-names.ts';
+import { claimedHostname, dockerDnsNames } from '../../../protocol/network/dns/task-names.ts';
 import { applyDelta } from '../../../protocol/network/dns/zone.ts';
 import type { ZoneService } from '../../../protocol/network/dns/zone-view.ts';
 import { brief, DOMAIN, HERE, hosts, mesh, STRANGER, service, task } from './mesh.ts';
@@ -12,7 +12,7 @@ import { brief, DOMAIN, HERE, hosts, mesh, STRANGER, service, task } from './mes
 const at = (number: number): string => `10.208.1.${number}`;
 
 function named(number: number, stack: string, name: string, hostname?: string): ZoneService {
-  const names = dockerNames({ stack, name }, '1', `${number}f`.repeat(32), hostname);
+  const names = dockerDnsNames({ stack, name }, '1', `${number}f`.repeat(32), hostname);
   const tasks = [task('1', hosts[0]!, { containerAddress: at(number), flat: true, names })];
   return { ...service(`n${number}`, name, stack, tasks), networks: [stack] };
 }

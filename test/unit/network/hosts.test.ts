@@ -6,15 +6,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
+  ACCEPT_RULE_COMMENT,
   overlayAcceptRules,
-  RULE_COMMENT,
   syncAcceptRules,
 } from '../../../agent/base/system/accept-rules.ts';
 import { addressToAdvertise, defaultRouteDevice } from '../../../agent/base/system/address.ts';
-import { checkTools } from '../../../agent/base/system/tools.ts';
+import { expectNetworkTools } from '../../../agent/base/system/tools.ts';
 import type { EngineRequest } from '../../../agent/drivers/engine/docker/client.ts';
 import { type DockerApi, DockerFailed } from '../../../agent/drivers/engine/docker/connection.ts';
-import { ensureBridge } from '../../../agent/drivers/network/bridge.ts';
+import { ensureBridgeNetwork } from '../../../agent/drivers/network/bridge.ts';
 import { openOverlayDriver } from '../../../agent/drivers/network/network.ts';
 import { openOverlayNetwork } from '../../../agent/drivers/network/open.ts';
 import { watchOverlayPaths } from '../../../agent/drivers/network/paths.ts';
@@ -50,7 +50,7 @@ function onlyTools(scripts: Record<string, string>): string {
 describe('the tools for the overlay network', () => {
   it('are those in the README', async () => {
     onlyTools({ ip: '', bridge: '', iptables: '', nft: '' });
-    await checkTools();
+    await expectNetworkTools();
   });
 
   it('are named if they are missing, in the log and by `shoal doctor`', async () => {
@@ -127,7 +127,7 @@ describe('an engine', () => {
 
   it('that cannot open a network to other hosts does not close it either', async () => {
     const { connection, made } = engine('nat-unprotected');
-    const up = await ensureBridge(connection, ipBlockOf('10.208.1.0')!, 1_450);
+    const up = await ensureBridgeNetwork(connection, ipBlockOf('10.208.1.0')!, 1_450);
     expect(up.name).toBe('shoal');
     expect(made).toHaveLength(1);
   });
@@ -176,7 +176,7 @@ describe("the host's own firewall", () => {
 
   it('is opened for the mesh in existing chains, once', async () => {
     const changes = iptables(`-P INPUT DROP\n${known}\n-A INPUT -i old ${end}`);
-    await syncAcceptRules(RULE_COMMENT, overlayAcceptRules('10.208.0.0/12', 7_946));
+    await syncAcceptRules(ACCEPT_RULE_COMMENT, overlayAcceptRules('10.208.0.0/12', 7_946));
     expect(changes()).toEqual([
       ...['53', '7946', '7948:7957'].map(
         (port) =>
@@ -189,7 +189,7 @@ describe("the host's own firewall", () => {
 
   it("keeps its own rules when shoal's are removed", async () => {
     const changes = iptables(`-P INPUT DROP\n${known}\n-A INPUT -j ACCEPT`);
-    await syncAcceptRules(RULE_COMMENT, []);
+    await syncAcceptRules(ACCEPT_RULE_COMMENT, []);
     expect(changes()).toEqual([`-w -t filter ${known.replace('-A', '-D')}`]);
   });
 });

@@ -2,14 +2,14 @@
 import { describe, expect, it } from 'vitest';
 import { firewallRules } from '../../../agent/drivers/network/firewall.ts';
 import {
-  blocksRoutedElsewhere,
+  blocksWithRouteClash,
   directRouteDevices,
   wantedTunnelEntries,
 } from '../../../agent/drivers/network/links.ts';
 import { onlyAddsPortTasks } from '../../../agent/drivers/network/ports.ts';
-import { findFreeRange, parseRange, rangeCidr } from '../../../protocol/base/addresses/range.ts';
+import { findFreeRange, parseAddressRange, rangeCidr } from '../../../protocol/base/addresses/range.ts';
 import { parseSubnet } from '../../../protocol/base/addresses/subnet.ts';
-import type { NetworkPeer } from '../../../protocol/network/overlay/plan.ts';
+import type { OverlayPeer } from '../../../protocol/network/overlay/plan.ts';
 import { blockAt, peer, planWith } from './plan.ts';
 
 const LAN = [{ device: 'eth0', subnet: parseSubnet('192.168.0.1/24')! }];
@@ -43,7 +43,7 @@ describe('routes', () => {
   it('avoid blocks to which the host already has a more specific route', () => {
     const peers = [peer({}), peer({ block: blockAt('10.208.3.0') })];
     const routes = ['10.0.0.0/8', '10.208.2.128/25', '192.168.0.0/24'].map((text) => parseSubnet(text)!);
-    expect(blocksRoutedElsewhere(planWith(peers), routes)).toEqual([blockAt('10.208.2.0')]);
+    expect(blocksWithRouteClash(planWith(peers), routes)).toEqual([blockAt('10.208.2.0')]);
   });
 
   it("avoid the host's own networks", () => {
@@ -102,7 +102,7 @@ describe('firewall rules', () => {
   it('accept packets without the tunnel only from links on which hosts send them so', () => {
     const ours = '"shoal0", "shoal1", "shoalvx", "shoalwg"';
     const wide = { device: 'eth1', subnet: parseSubnet('172.20.0.1/16')! };
-    const links = (path: NetworkPeer['path']) =>
+    const links = (path: OverlayPeer['path']) =>
       directRouteDevices(planWith([peer({ path })]), [wide, ...LAN]);
     expect(firewallRules(planWith([]), links('vxlan'))).toContain(
       `ip saddr & 255.255.255.0 == @blocks iifname != { ${ours} } drop`,
@@ -129,7 +129,7 @@ describe('a change of ports', () => {
 describe('the range of a new mesh', () => {
   const free = (...taken: string[]): string | undefined => {
     const subnets = taken
-      .map((text) => parseRange(text)!)
+      .map((text) => parseAddressRange(text)!)
       .map(({ first, bits }) => ({
         address: first * 256,
         mask: (0xffffffff << (32 - bits)) >>> 0,

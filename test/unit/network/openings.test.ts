@@ -1,9 +1,9 @@
 /** The place of shoal's iptables rules among those of Docker and of the administrator. */
 import { describe, expect, it } from 'vitest';
 import {
+  ACCEPT_RULE_COMMENT,
   iptablesChanges,
   overlayAcceptRules,
-  RULE_COMMENT,
 } from '../../../agent/base/system/accept-rules.ts';
 
 const END = '-m comment --comment shoal -j ACCEPT';
@@ -21,7 +21,7 @@ function brought(chains: Chains, links: string[] = []): Chains {
       `-N ${name}`,
       ...rules.map((rule) => `-A ${name} ${rule}`),
     ]);
-    return iptablesChanges(listed, RULE_COMMENT, wanted);
+    return iptablesChanges(listed, ACCEPT_RULE_COMMENT, wanted);
   };
   for (const change of changes()) {
     const [, verb, chain, number = '1', rule = ''] = /^-(\w) (\S+) (?:(\d+) )?(.*)/.exec(change) ?? [];

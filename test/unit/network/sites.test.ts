@@ -2,19 +2,19 @@
 import { describe, expect, it } from 'vitest';
 import { firewallRules } from '../../../agent/drivers/network/firewall.ts';
 import {
-  outdatedPeers,
   wireGuardConfig,
   wireGuardPeers,
+  wireGuardPeersToReset,
 } from '../../../agent/drivers/network/wireguard-config.ts';
-import type { NetworkPeer, NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
+import type { OverlayPeer, OverlayPlan } from '../../../protocol/network/overlay/plan.ts';
 import { peer, planWith } from './plan.ts';
 
 const NEAR = peer({ path: 'vxlan', encryption: { key: 'KEY', sends: true, takesPlain: false } });
-const RENTED: NetworkPeer = { ...NEAR, way: 'public', address: '203.0.113.7' };
-const WAITING: NetworkPeer = { ...RENTED, isWaiting: true };
-const AT_HOME: NetworkPeer = { ...NEAR, way: 'tunnel', address: '10.208.2.0' };
+const RENTED: OverlayPeer = { ...NEAR, way: 'public', address: '203.0.113.7' };
+const WAITING: OverlayPeer = { ...RENTED, isWaiting: true };
+const AT_HOME: OverlayPeer = { ...NEAR, way: 'tunnel', address: '10.208.2.0' };
 
-const configFor = (one: NetworkPeer, over: Partial<NetworkPlan> = {}): string =>
+const configFor = (one: OverlayPeer, over: Partial<OverlayPlan> = {}): string =>
   wireGuardConfig({ secret: '', key: '' }, wireGuardPeers(planWith([one], over)));
 
 describe("WireGuard's configuration", () => {
@@ -37,13 +37,13 @@ describe("WireGuard's configuration", () => {
     ['is behind NAT when the agent starts', false, [], AT_HOME],
     ['stays behind NAT', false, [AT_HOME], AT_HOME],
   ])('ends the session of a peer that %s: %s (rule X7)', (_, isEnded, before, now) => {
-    const outdated = outdatedPeers(wireGuardPeers(planWith(before)), wireGuardPeers(planWith([now])));
+    const outdated = wireGuardPeersToReset(wireGuardPeers(planWith(before)), wireGuardPeers(planWith([now])));
     expect(outdated).toHaveLength(isEnded ? 1 : 0);
   });
 });
 
 describe('the firewall', () => {
-  const rulesFor = (one: NetworkPeer) =>
+  const rulesFor = (one: OverlayPeer) =>
     firewallRules(planWith([one], { listen: { address: '0.0.0.0', port: 7946 } }), []);
 
   it('lets no TCP out of WireGuard in a mesh without sites (rule X8)', () => {

@@ -8,9 +8,9 @@ import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
-import { RULE_COMMENT, syncAcceptRules } from '../../../agent/base/system/accept-rules.ts';
+import { ACCEPT_RULE_COMMENT, syncAcceptRules } from '../../../agent/base/system/accept-rules.ts';
 import { ToolTimedOut } from '../../../agent/base/system/tools.ts';
-import { ensureLinkLocal } from '../../../agent/drivers/dns/link-local.ts';
+import { ensureLinkLocalDns } from '../../../agent/drivers/dns/link-local.ts';
 import { openOverlayNetwork } from '../../../agent/drivers/network/open.ts';
 import { readAgentSettings } from '../../../agent/startup/settings.ts';
 import { planWith } from './plan.ts';
@@ -51,7 +51,7 @@ async function faultsAtStart(): Promise<string[]> {
   const docker = createServer((_, response) => response.end('[]')).listen(socketPath);
   const firstReport = Promise.withResolvers<string | null>();
   const flags = ['--engine', `unix://${socketPath}`, '--advertise', '192.168.0.1', '--run-dir', runDir];
-  const dnsFault = await ensureLinkLocal();
+  const dnsFault = await ensureLinkLocalDns();
   const flat = await openOverlayNetwork({
     settings: readAgentSettings(flags, {})!,
     sealingSeed: new Uint8Array(32),
@@ -96,5 +96,5 @@ it('containers stop waiting, from whichever call on the tools hang', async () =>
 it('a firewall that does not answer is not taken for one that needs no openings', async () => {
   slow.from = 0;
   slow.ms = Infinity;
-  await expect(syncAcceptRules(RULE_COMMENT, [])).rejects.toThrow(ToolTimedOut);
+  await expect(syncAcceptRules(ACCEPT_RULE_COMMENT, [])).rejects.toThrow(ToolTimedOut);
 });

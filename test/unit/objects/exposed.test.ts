@@ -5,9 +5,9 @@ import type { FileKind } from '../../../protocol/base/contract/files.ts';
 import { ACME_DIRECTORIES } from '../../../protocol/base/formats/domains.ts';
 import { hostState } from '../../../protocol/membership/verdict/view.ts';
 import {
+  ACME_SINGLETON_NAME,
   type AcmeOrder,
-  DOMAIN_SINGLETON_NAME,
-  documentCommand,
+  saveAcmeDocumentCommand,
 } from '../../../protocol/network/domains/documents.ts';
 import { dueCertificateNames, mayReplaceAcmeAccount } from '../../../protocol/network/domains/orders.ts';
 import { exposedSecretWarnings } from '../../../protocol/views/queries/exposed.ts';
@@ -108,11 +108,15 @@ it('a certificate is ordered anew, with new keys for the account and the order',
   const dates = { at, notBefore: at, notAfter: at + 90 * 86_400_000 };
   const issued = (key: string) => ({ chain: 'chain', key, issuer: 'Test', serial: key, authority, ...dates });
   deploy(mesh, h1, serviceSpec('web', 0, { Labels: { 'shoal.host': 'a.test, own.test' } }));
-  commandOk(mesh, h1, documentCommand('account', DOMAIN_SINGLETON_NAME, { key: 'old', at }));
-  commandOk(mesh, h1, documentCommand('certificate', 'a.test', issued('old')));
-  commandOk(mesh, h1, documentCommand('certificate', 'own.test', { ...issued('old'), authority: null }));
+  commandOk(mesh, h1, saveAcmeDocumentCommand('account', ACME_SINGLETON_NAME, { key: 'old', at }));
+  commandOk(mesh, h1, saveAcmeDocumentCommand('certificate', 'a.test', issued('old')));
+  commandOk(
+    mesh,
+    h1,
+    saveAcmeDocumentCommand('certificate', 'own.test', { ...issued('old'), authority: null }),
+  );
   const order = { ...(orderForRetry(stateOf(h1), 'a.test') as AcmeOrder), url: 'begun', replaces: undefined };
-  commandOk(mesh, h1, documentCommand('order', 'a.test', order));
+  commandOk(mesh, h1, saveAcmeDocumentCommand('order', 'a.test', order));
   const work = () =>
     [h1, h2]
       .map(stateOf)
@@ -129,8 +133,8 @@ it('a certificate is ordered anew, with new keys for the account and the order',
     url: null,
     key: expect.not.stringContaining(order.key),
   });
-  commandOk(mesh, h1, documentCommand('account', DOMAIN_SINGLETON_NAME, { key: 'new', at }));
-  commandOk(mesh, h1, documentCommand('certificate', 'a.test', issued('new')));
+  commandOk(mesh, h1, saveAcmeDocumentCommand('account', ACME_SINGLETON_NAME, { key: 'new', at }));
+  commandOk(mesh, h1, saveAcmeDocumentCommand('certificate', 'a.test', issued('new')));
   runFor(mesh, 1_000);
   expect(work()).toEqual([]);
   expect(exposedSecretWarnings(stateOf(h2))).toEqual([

@@ -6,7 +6,7 @@ import { hostState, labelsOf } from '../../../protocol/membership/verdict/view.t
 import { OBJECT_TYPES } from '../../../protocol/model/objects/index.ts';
 import { loadObject, loadObjects, objectsNamed } from '../../../protocol/model/objects/store.ts';
 import { type ObjectType, PLAIN_NAME_RULE } from '../../../protocol/model/objects/type.ts';
-import { documentCommand } from '../../../protocol/network/domains/documents.ts';
+import { saveAcmeDocumentCommand } from '../../../protocol/network/domains/documents.ts';
 import { rowIds as storedIds } from '../../../protocol/rows/records/table.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import {
@@ -140,7 +140,7 @@ it('evaluates services again only for a type that wakes them, and not for the st
     replaces: undefined,
   };
   for (const tries of [1, 2, 3])
-    expect(wakes(documentCommand('order', 'shop.test', { ...order, tries }))).toEqual([false, false]);
+    expect(wakes(saveAcmeDocumentCommand('order', 'shop.test', { ...order, tries }))).toEqual([false, false]);
   expect(wakes(putting(hook, 'a', 'one'))).toEqual([false, false]);
   expect(wakes(putting(title, 'a', 'one'))).toEqual([true, true]);
   expect(wakes(removing(title, 'a'))).toEqual([true, true]);

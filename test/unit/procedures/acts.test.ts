@@ -7,7 +7,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { basename, join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { askCloneStep } from '../../../agent/data/clone/steps.ts';
-import { deleteExpired } from '../../../agent/data/expired.ts';
+import { deleteExpiredVolumes } from '../../../agent/data/expired.ts';
 import { writeFromBackup } from '../../../agent/data/restore/write.ts';
 import { ask, type Order } from './ask.ts';
 import { from, newMesh, service } from './crm.ts';
@@ -194,7 +194,7 @@ describe('`volume rm`', () => {
 describe('the cleanup of an expired stack or a drill', () => {
   it('deletes a volume only once no service names it', async () => {
     const { first, third, give, runOn } = await sceneOf();
-    const expire = () => runOn(third, () => deleteExpired(third.member as never, [VOLUME]));
+    const expire = () => runOn(third, () => deleteExpiredVolumes(third.member as never, [VOLUME]));
     await expire();
     expect(hasVolume(first.docker, VOLUME)).toBe(true);
     await give('DELETE /stacks/:stack');

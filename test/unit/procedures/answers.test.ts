@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readdirSync, realpathSync, rmSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../../protocol/base/addresses/range.ts';
 import { listDrills } from '../../../protocol/views/clone/drills.ts';
 import { startAgent } from '../../../sim/machine/host.ts';
 import { stateOf } from '../../../sim/mesh/mesh.ts';
@@ -21,7 +21,7 @@ const LIMIT_MS = 300_000;
 async function shopWithBackup() {
   const root = realpathSync(mkdtempSync(join(tmpdir(), 'shoal-answers-')));
   onTestFinished(() => rmSync(root, { recursive: true }));
-  const bed = createBed(root, { hosts: 2, range: parseRange('10.200.0.0/16')! });
+  const bed = createBed(root, { hosts: 2, range: parseAddressRange('10.200.0.0/16')! });
   const shop = openShop(bed);
   await play(bed, 3_000);
   const story = await PROCEDURES.backup.begin(bed, shop);

@@ -3,7 +3,7 @@
  */
 
 import { expect, it } from 'vitest';
-import { MANIFEST_PATH } from '../../../agent/data/backups/layout.ts';
+import { BACKUP_MANIFEST_PATH } from '../../../agent/data/backups/layout.ts';
 import type { BackupInfo } from '../../../protocol/base/contract/backups.ts';
 import type { ServiceVersionInfo } from '../../../protocol/base/contract/results.ts';
 import type { StackDeployInfo } from '../../../protocol/base/contract/stacks.ts';
@@ -144,7 +144,10 @@ it('restores the printed backup although a slow clock has dated the data of the 
   const next = bed.repository.snapshots!.at(-1)!;
   const slow = atMs! - 1_000;
   next.tags = next.tags.map((tag) => tag.replace(/^data=.*/, `data=${slow}`));
-  next.files[MANIFEST_PATH] = next.files[MANIFEST_PATH]!.replaceAll(/"takenAt":[\d.]+/g, `"takenAt":${slow}`);
+  next.files[BACKUP_MANIFEST_PATH] = next.files[BACKUP_MANIFEST_PATH]!.replaceAll(
+    /"takenAt":[\d.]+/g,
+    `"takenAt":${slow}`,
+  );
   await restore('crm', { atMs, overwrite: true });
   expect(running()).toContain('crm_app v1');
 });

@@ -4,7 +4,7 @@ import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import type { Backup } from '../../../protocol/base/contract/api.ts';
+import type { StateBackup } from '../../../protocol/base/contract/api.ts';
 import type { RestoredMesh } from '../../../protocol/base/contract/recover.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { MESH_BACKUP_NAME } from '../../../protocol/base/formats/backups.ts';
@@ -120,7 +120,7 @@ export async function successorOf(old: Mesh, hosts = 2): Promise<Mesh> {
 }
 
 export async function fileOf(mesh: Mesh) {
-  const backup = { ...(await mesh.order<Backup>('GET /backup')), mesh: 'another' };
+  const backup = { ...(await mesh.order<StateBackup>('GET /backup')), mesh: 'another' };
   return { format: 'shoal backup', version: 1, sha256: hash('sha256', JSON.stringify(backup)), backup };
 }
 

@@ -4,7 +4,7 @@ import type { Fix } from '../../../protocol/base/contract/problems.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { DEPENDS_ON_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { pairResults } from '../../../protocol/base/wait/standing.ts';
+import { pairSpecsWithResults } from '../../../protocol/base/wait/standing.ts';
 import { createDeployWait } from '../../../protocol/base/wait/waiting.ts';
 import { stateOf } from '../../../sim/mesh/mesh.ts';
 import { lookAt } from '../mesh/deploy-and-wait.ts';
@@ -47,7 +47,7 @@ export async function failToDeploy({ bed }: Mesh, machine: Machine, release: Rel
     route: 'POST /deploy',
     body: { stack: 'crm', services },
   });
-  const judge = createDeployWait(pairResults(services, results), {});
+  const judge = createDeployWait(pairSpecsWithResults(services, results), {});
   for (;;) {
     await play(bed, 1_000);
     const { standings, isOver } = judge(bed.mesh.world.now, lookAt(stateOf(machine.host)));

@@ -1,9 +1,9 @@
 /** A restore keeps the present protection, and `latest` follows the data in use (rules G11, G12). */
 
 import { describe, expect, it } from 'vitest';
-import { sparingSuperseded } from '../../../agent/data/backups/displaced.ts';
-import { beginVolumeData } from '../../../agent/serve/api/endpoints/volume-data.ts';
-import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import { exceptSupersededBackups } from '../../../agent/data/backups/displaced.ts';
+import { beginVolumeDataSession } from '../../../agent/serve/api/endpoints/volume-data.ts';
+import { parseAddressRange } from '../../../protocol/base/addresses/range.ts';
 import type { BackupInfo } from '../../../protocol/base/contract/backups.ts';
 import type { DrillResult } from '../../../protocol/base/contract/clones.ts';
 import { MESH_BACKUP_NAME } from '../../../protocol/base/formats/backups.ts';
@@ -156,7 +156,7 @@ describe.each(CRM)('after only %s went back', (volume) => {
 
   /** One backup in between lacks the volume. */
   async function goneBack(isRenewed: boolean) {
-    const mesh = await withCrm(1, { range: parseRange('10.200.0.0/16')! });
+    const mesh = await withCrm(1, { range: parseAddressRange('10.200.0.0/16')! });
     const atMs = mesh.state().wall - 5_000;
     await mesh.deploy('crm', [service(volume === 'crm_db' ? 'crm_db' : 'crm_app', 'v2', [])]);
     await mesh.backUp('crm');
@@ -241,7 +241,7 @@ it('refuses a tar for a stalled host, whichever host is asked', async () => {
   await play(bed, 15_000);
   for (const { member } of bed.machines.values()) {
     const request = { host: { member }, body: { volume: 'crm_db', action: 'write' } };
-    await expect(beginVolumeData(request as never)).rejects.toThrow(`shoal host rm ${name}`);
+    await expect(beginVolumeDataSession(request as never)).rejects.toThrow(`shoal host rm ${name}`);
   }
 });
 
@@ -267,6 +267,6 @@ it.each([1, 2, 3, 4, 5])('discards exactly the writes that the present data lack
 it('keeps a superseded backup as long as the one that has taken its place', () => {
   const common = { name: 'crm', kind: 'stack' as const, mesh: 'm', paths: [], isManifest: true };
   const all = [...'abcde'].map((id, at) => ({ ...common, id, at, supersedes: 'cd'.includes(id) }));
-  expect([...sparingSuperseded(all, [...'abc'])]).toEqual(['a']);
-  expect([...sparingSuperseded(all, [...'abcd'])]).toEqual([...'abcd']);
+  expect([...exceptSupersededBackups(all, [...'abc'])]).toEqual(['a']);
+  expect([...exceptSupersededBackups(all, [...'abcd'])]).toEqual([...'abcd']);
 });

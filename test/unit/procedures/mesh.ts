@@ -2,8 +2,8 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { openOperationRegistry } from '../../../agent/between/operations/registry.ts';
-import { openDataState, resumeDataWork } from '../../../agent/data/open.ts';
-import { withArrivals } from '../../../agent/data/volumes/arrivals.ts';
+import { openVolumeWorkState, resumeVolumeWork } from '../../../agent/data/open.ts';
+import { withVolumeArrivals } from '../../../agent/data/volumes/arrivals.ts';
 import { recordVolumeArrival } from '../../../agent/data/volumes/decide.ts';
 import type { CallStream } from '../../../agent/drivers/mesh/mesh.ts';
 import type { Loop } from '../../../agent/loop/loop.ts';
@@ -78,7 +78,7 @@ function partsOf(bed: Bed, host: Host, life: Life, docker: Docker, dataDir: stri
     });
   const loop = { ...real, command };
   const note = (volume: string): Promise<void> => recordVolumeArrival(loop, volume);
-  const engine = withArrivals(
+  const engine = withVolumeArrivals(
     fakeEngine(life, docker, host.engine.info),
     join(dataDir, 'arrivals.json'),
     note,
@@ -92,7 +92,7 @@ function partsOf(bed: Bed, host: Host, life: Life, docker: Docker, dataDir: stri
     closing: new AbortController().signal,
   };
   return {
-    ...{ ...shared, ...openDataState(shared, dataDir), images: IMAGES },
+    ...{ ...shared, ...openVolumeWorkState(shared, dataDir), images: IMAGES },
     docker: fakeDocker(life, docker),
     operations: openOperationRegistry(log),
     mesh: { call: (to: HostId, signal: AbortSignal) => call(bed, life, host.id, to, signal) },
@@ -125,7 +125,7 @@ function shellOf(bed: Bed, root: string, host: Host): Shell {
         machine.member = partsOf(bed, host, life, docker, dataDir);
         bed.machines.set(name, machine);
         machine.member.engine.start(report);
-        resumeDataWork(machine.member as never);
+        resumeVolumeWork(machine.member as never);
       }),
   };
 }

@@ -4,8 +4,8 @@
 
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
-import { standbyOf } from '../../../protocol/auction/standby/info.ts';
-import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import { standbyInfoOf } from '../../../protocol/auction/standby/info.ts';
+import { parseAddressRange } from '../../../protocol/base/addresses/range.ts';
 import { MESH_BACKUP_NAME } from '../../../protocol/base/formats/backups.ts';
 import { BACKUP_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { isSetAsideName, standbyLabels } from '../../../protocol/base/formats/standby.ts';
@@ -125,7 +125,7 @@ const failover: Procedure = {
     const { home: primary, others } = await deploy(bed, shop, labels);
     const [standbyHost = ''] = others;
     const isKept = () =>
-      standbyOf(stateOf(on(bed, standbyHost).host), DB)?.copies.some(({ stage }) => stage !== 'first');
+      standbyInfoOf(stateOf(on(bed, standbyHost).host), DB)?.copies.some(({ stage }) => stage !== 'first');
     assert(await play(bed, 30_000, isKept));
     shop.sell();
     pullPlug(bed, on(bed, primary));
@@ -292,7 +292,7 @@ const restoreMesh: Procedure = {
 };
 
 const clone: Procedure = {
-  mesh: { hosts: 2, range: parseRange('10.200.0.0/16')! },
+  mesh: { hosts: 2, range: parseAddressRange('10.200.0.0/16')! },
   old: /was not created/,
   async begin(bed, shop) {
     const { home, others } = await deploy(bed, shop);

@@ -7,7 +7,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { type MeshManifest, readMeshManifest } from '../../../agent/data/backups/mesh-manifest.ts';
 import { addBackupHold, resumeBackups } from '../../../agent/data/backups/mesh-settings.ts';
 import { API_HANDLERS } from '../../../agent/serve/api/endpoints/index.ts';
-import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../../protocol/base/addresses/range.ts';
 import { API_ROUTES } from '../../../protocol/base/contract/routes.ts';
 import { BACKUP_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { standbyLabels } from '../../../protocol/base/formats/standby.ts';
@@ -76,7 +76,7 @@ function deployOf(
 async function hosts(options: Partial<MeshOptions> = {}) {
   const root = realpathSync(mkdtempSync(join(tmpdir(), 'shoal-repositories-')));
   onTestFinished(() => rmSync(root, { recursive: true }));
-  const bed = createBed(root, { hosts: 2, range: parseRange('10.200.0.0/16')!, ...options });
+  const bed = createBed(root, { hosts: 2, range: parseAddressRange('10.200.0.0/16')!, ...options });
   await play(bed, 3_000);
   const h1 = bed.machines.get('h1')!;
   const state = stateOf(h1.host);

@@ -2,9 +2,9 @@
  * Neither a one-off command nor a project under a new name starts a second server on live files (rule D16).
  */
 import { describe, expect, it } from 'vitest';
-import type { RunOverrides } from '../../../protocol/base/contract/run.ts';
+import type { OneOffOverrides } from '../../../protocol/base/contract/run.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { BUILT_ID_LABEL, OTHER_WRITERS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { ALLOW_OTHER_WRITERS_LABEL, BUILT_IMAGE_ID_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { runFor } from '../../../sim/mesh/mesh.ts';
 import { DATABASE, mounting } from '../mesh/control/system-folders.ts';
 import { deploying, usersMesh } from '../mesh/users.ts';
@@ -15,7 +15,7 @@ import { play } from './mesh.ts';
 
 fakeMachine();
 
-const ALLOWED = { Labels: { [OTHER_WRITERS_LABEL]: 'true' } };
+const ALLOWED = { Labels: { [ALLOW_OTHER_WRITERS_LABEL]: 'true' } };
 
 function withContainer(spec: ServiceSpec, container: object): ServiceSpec {
   Object.assign(spec.TaskTemplate.ContainerSpec, container);
@@ -48,7 +48,7 @@ describe('a one-off command', () => {
     Object.assign(member, {
       images: { ...member.images, platforms: async () => ({ copies, emulated: [] }) },
     });
-    return async (service: string, settings: RunOverrides = {}) => {
+    return async (service: string, settings: OneOffOverrides = {}) => {
       const before = mesh.started.length;
       const body = { service, ...settings };
       const asked = ask(mesh.bed.machines.get('h1')!, { route: 'POST /run', body });
@@ -63,8 +63,8 @@ describe('a one-off command', () => {
   it('is refused at once if it would be a second database', async () => {
     const run = await startShop();
     const commands = [[], ['-c', 'fsync=off'], ['start-db', '--fast', '-v'], ['postgres', '--single']];
-    const cases: [string, RunOverrides][] = [
-      ...commands.map((command): [string, RunOverrides] => ['shop_db', { command }]),
+    const cases: [string, OneOffOverrides][] = [
+      ...commands.map((command): [string, OneOffOverrides] => ['shop_db', { command }]),
       ['shop_db', { entrypoint: ['postgres'] }],
       ['shop_twin', {}],
     ];
@@ -77,13 +77,13 @@ describe('a one-off command', () => {
 
   it('still runs clients, helpers, migrations, and a database that has no task', async () => {
     const run = await startShop();
-    const cases: [string, RunOverrides][] = [
+    const cases: [string, OneOffOverrides][] = [
       ['shop_db', { command: ['psql', '-h', 'db'] }],
       ['shop_db', { command: ['start-db', '--help'] }],
       ['shop_db', { entrypoint: ['sh'] }],
       ['shop_db', { entrypoint: ['psql'], command: ['-h', 'db'] }],
       ['shop_app', { command: ['python', 'manage.py', 'migrate'] }],
-      ...['dump', 'tool', 'reader', 'resting', 'allowed'].map((name): [string, RunOverrides] => [
+      ...['dump', 'tool', 'reader', 'resting', 'allowed'].map((name): [string, OneOffOverrides] => [
         `shop_${name}`,
         {},
       ]),
@@ -105,7 +105,7 @@ describe('a one-off command', () => {
 describe('a built service of another stack', () => {
   const built = (name: string, mount = '/srv/blog/data', settings = {}): ServiceSpec =>
     withContainer(mounting(name, [mount], { image: `${name}:1`, ...settings }), {
-      Labels: { [BUILT_ID_LABEL]: 'sha256:1' },
+      Labels: { [BUILT_IMAGE_ID_LABEL]: 'sha256:1' },
     });
 
   function withBlog(mount?: string) {

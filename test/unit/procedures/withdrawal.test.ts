@@ -7,12 +7,12 @@ import { trackServingContainers } from '../../../agent/drivers/network/in-servic
 import { servingAddresses } from '../../../agent/drivers/network/tcp-flows.ts';
 import { withTrafficWithdrawal } from '../../../agent/features/withdrawal.ts';
 import { serveCall } from '../../../agent/serve/api/calls.ts';
-import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../../protocol/base/addresses/range.ts';
 import { DEFAULT_TUNABLES } from '../../../protocol/base/config.ts';
 import type { EngineOp } from '../../../protocol/base/engine.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { createRandom, randomBelow } from '../../../protocol/base/random.ts';
-import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
+import type { OverlayPlan } from '../../../protocol/network/overlay/plan.ts';
 import { attach, perform } from '../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
 import { programNet } from '../../../sim/machine/host-network.ts';
@@ -33,7 +33,7 @@ function openKernel(life: Life) {
     lagMs: 0,
     leadsTo: new Set<string>(),
     network: { inService: inService.within },
-    load: (plan: NetworkPlan): void =>
+    load: (plan: OverlayPlan): void =>
       later(life, kernel.lagMs, () => {
         kernel.leadsTo = servingAddresses(plan);
         inService.follow(plan);
@@ -79,7 +79,7 @@ function shellOf({ kernels, stops }: Story, host: Host) {
       askedAt.set(op, host.world.now);
       enter(life, () => engine.perform(op));
     },
-    network: (plan: NetworkPlan): void => {
+    network: (plan: OverlayPlan): void => {
       programNet(host, later.bind(null, life), plan);
       kernel.load(plan);
     },
@@ -95,7 +95,7 @@ async function stopOfMove(seed: number, slowness: () => { diskMs: number; kernel
   const mesh = createMesh({
     hosts: 3,
     seed,
-    range: parseRange('10.208.0.0/12')!,
+    range: parseAddressRange('10.208.0.0/12')!,
     tunables: { firstTaskMs: 200, laterTaskMs: 200, rebalanceAfterMs: 3_000 },
     shell: (host) => shellOf(story, host),
   });

@@ -2,7 +2,7 @@
 
 import { beforeAll, expect, it } from 'vitest';
 import { onlyAddsServiceIpTasks } from '../../../agent/drivers/network/translations.ts';
-import { addressIn } from '../../../protocol/base/addresses/range.ts';
+import { addressInBlock } from '../../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import {
   DOMAINS_LABEL,
@@ -72,7 +72,7 @@ it.each([1, 2])('leads the clients of h%i to the replica at their site', (index)
   const near = containerOf(index, 'web');
   const { address, port, domain } = kernelOf(index, 'web');
   const [number] = address.slots.find(([, container]) => container === near)!;
-  expect(resolve(index, 'web')).toEqual([addressIn(address.block, number)]);
+  expect(resolve(index, 'web')).toEqual([addressInBlock(address.block, number)]);
   expect([address.to, port?.to, domain?.to]).toEqual([[near], [near], [`${near}:80`]]);
   expect(resolve(index, 'plain')).toEqual([containerOf(index, 'plain')]);
 });
@@ -103,7 +103,7 @@ it('never gives the private address of a host at another site', () => {
   expect(resolve(2, 'h1.hosts.shoal.internal')).toEqual(['203.0.113.1']);
   expect([resolve(1, 'h2.hosts.shoal.internal'), resolve(1, 'hub')]).toEqual([[], []]);
   expect(resolve(1, 'far.shop.shoal.internal', OUTSIDE)).toEqual(['203.0.113.1']);
-  expect(kernelOf(1, 'hub').domain?.to).toEqual([`${addressIn(hostOf(mesh, 2).net.block!, 1)}:8123`]);
+  expect(kernelOf(1, 'hub').domain?.to).toEqual([`${addressInBlock(hostOf(mesh, 2).net.block!, 1)}:8123`]);
 });
 
 it('says that domains are dark without the only public host', () => {

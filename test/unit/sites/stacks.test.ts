@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { keepsSpareImage } from '../../../protocol/auction/images/copies.ts';
 import { chooseRestoreHost } from '../../../protocol/auction/placement/lost-data.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { REBALANCE_LABEL, SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { HOST_SITE_LABEL, REBALANCE_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { bestMoveTarget } from '../../../protocol/control/commands/volumes/move.ts';
 import { serviceNamed } from '../../../protocol/model/services/find.ts';
 import { volumeHome } from '../../../protocol/model/volumes/home.ts';
@@ -157,7 +157,7 @@ describe('new data', () => {
     commandOk(mesh, hostOf(mesh, 1), {
       command: 'setHostLabels',
       host: 'h2',
-      set: { [SITE_LABEL]: 'home' },
+      set: { [HOST_SITE_LABEL]: 'home' },
       remove: [],
     });
     deployShop(mesh, at('home', stored('db')));

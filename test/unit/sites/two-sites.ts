@@ -1,6 +1,6 @@
 /** A mesh in virtual time with rented hosts and a site `home`, and the stack `shop` on it. */
 
-import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../../protocol/base/addresses/range.ts';
 import type { Placement, ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { STACK_SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { runningPlans } from '../../../sim/engine/writers.ts';
@@ -15,7 +15,7 @@ export const RETURN_MS = 40_000;
 /** The rented hosts come first, and only they have public addresses. */
 export const twoSites = (rented: number, atHome: number, workers: string[] = []): Mesh =>
   readyMesh(rented + atHome, {
-    range: parseRange('10.208.0.0/12')!,
+    range: parseAddressRange('10.208.0.0/12')!,
     tunables: { siteReturnMs: RETURN_MS, rebalanceAfterMs: 5_000 },
     home: Array.from({ length: atHome }, (_, index) => `h${rented + index + 1}`),
     workers,

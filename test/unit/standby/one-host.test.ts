@@ -1,7 +1,7 @@
 /** The protected volumes of a stack begin on one host, and are copied in one pause (rules D32, D33, D34). */
 
 import { expect, it, vi } from 'vitest';
-import { findPlatforms } from '../../../agent/features/gather/platforms.ts';
+import { findImagePlatforms } from '../../../agent/features/gather/platforms.ts';
 import { platformsCall } from '../../../agent/features/images/call-platforms.ts';
 import { jointlySyncedSet, splitSyncWarnings } from '../../../protocol/auction/standby/together.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
@@ -80,7 +80,10 @@ it.each(['h1', 'h2', 'h3'])('follows a later service whose image is only on %s',
     images: { platforms: async () => null },
   };
   const deploy = { command: 'deploy' as const, stack: 'shop', services: [copied('db'), copied('uploads')] };
-  commandOk(mesh, mesh.hosts[0]!, { ...deploy, platforms: await findPlatforms(member as never, deploy, {}) });
+  commandOk(mesh, mesh.hosts[0]!, {
+    ...deploy,
+    platforms: await findImagePlatforms(member as never, deploy, {}),
+  });
   runFor(mesh, 20_000);
   expect(hostsOf(mesh)).toEqual([name]);
 });

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import {
-  decodeOrigin,
-  encodeOrigin,
+  decodeStandbyOrigin,
+  encodeStandbyOrigin,
   identifyFolder,
   isSourceReplaced,
   type StandbyOrigin,
@@ -17,7 +17,9 @@ let [root, folder] = ['', ''];
 let standby: StandbyOrigin;
 
 const originNow = (from = 'owner'): StandbyOrigin =>
-  decodeOrigin(encodeOrigin({ from, line: 1, sources: new Map([['data', identifyFolder(folder)]]) }))!;
+  decodeStandbyOrigin(
+    encodeStandbyOrigin({ from, line: 1, sources: new Map([['data', identifyFolder(folder)]]) }),
+  )!;
 const isOther = (from?: string): boolean => isSourceReplaced(standby, originNow(from), 'data');
 
 function fill(path: string): void {
@@ -85,7 +87,7 @@ it('follows a note with births in whole seconds, but not one of another second',
   const original = join(root, 'unmounted');
   const note = join(root, '._data.shoal-was');
   const { ino, birthtimeNs } = statSync(folder, { bigint: true });
-  standby = decodeOrigin(`owner 1 data,${ino}:${birthtimeNs},,0`)!;
+  standby = decodeStandbyOrigin(`owner 1 data,${ino}:${birthtimeNs},,0`)!;
   beginAnew();
   writeFileSync(note, inSeconds(folder) + inSeconds(original));
   expect(isOther()).toBe(false);

@@ -2,7 +2,7 @@
 
 import { tmpdir } from 'node:os';
 import { expect, it } from 'vitest';
-import { hasReflinks, shorterPauseAdvice } from '../../../agent/data/mirror/advice.ts';
+import { shorterPauseAdvice, supportsReflinks } from '../../../agent/data/mirror/advice.ts';
 import { PauseTooLong, whileFrozen } from '../../../agent/data/mirror/pause.ts';
 import { longPauseBackoffMs } from '../../../agent/data/standby/send.ts';
 import { lastPauseOf } from '../../../agent/data/volumes/last-pause.ts';
@@ -31,7 +31,7 @@ it('notes each pause, with advice from half of the limit on', async () => {
   ]);
 });
 
-it.skipIf(hasReflinks(tmpdir()))('advises by the cause', () => {
+it.skipIf(supportsReflinks(tmpdir()))('advises by the cause', () => {
   const paused = {
     host: 'h1',
     volumes: ['data'],

@@ -6,7 +6,7 @@
 import { describe, expect, it } from 'vitest';
 import { servingClaim } from '../../../protocol/auction/slots/slots.ts';
 import { onStandbyOutcome } from '../../../protocol/auction/standby/actions.ts';
-import { ownQuiesceMark } from '../../../protocol/auction/standby/final.ts';
+import { ownFinalMark } from '../../../protocol/auction/standby/final.ts';
 import type { StandbyInput } from '../../../protocol/base/contract/standby.ts';
 import { SCHEDULE_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { shutdownOf } from '../../../protocol/membership/verdict/shutdown.ts';
@@ -147,7 +147,7 @@ const STEPS: Record<string, (primary: Host) => boolean> = {
   'the move': (primary) => !servicesOn(primary).includes('web'),
   'the order to stop': (primary) => shutdownOf(stateOf(primary), primary.id)?.isStopping === true,
   'the stop': (primary) => servicesOn(primary).length === 0,
-  'the mark': (primary) => ownQuiesceMark(stateOf(primary), 'data') !== undefined,
+  'the mark': (primary) => ownFinalMark(stateOf(primary), 'data') !== undefined,
   'the final sync': isFinal,
 };
 

@@ -5,7 +5,7 @@
 import { expect, it } from 'vitest';
 import type { StandbyInput } from '../../../protocol/base/contract/standby.ts';
 import { standbyLines } from '../../../protocol/base/words/volume-info.ts';
-import { whatIf } from '../../../protocol/control/whatif/answer.ts';
+import { simulateScenarios } from '../../../protocol/control/whatif/answer.ts';
 import { failoverAdvice, type StandbySyncTimes } from '../../../protocol/model/volumes/standbys.ts';
 import { listProblems } from '../../../protocol/views/problems/index.ts';
 import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
@@ -29,7 +29,12 @@ const lines = (host: Host): string[] =>
   standbyLines(volumeInfo(stateOf(host), 'data'), () => 'N').map(({ text }) => text);
 
 function caseOf(host: Host, lose: Host[], times?: StandbySyncTimes) {
-  const steps = whatIf(stateOf(host), [{ lose: lose.map(({ id }) => id), drain: [] }], new Map(), times);
+  const steps = simulateScenarios(
+    stateOf(host),
+    [{ lose: lose.map(({ id }) => id), drain: [] }],
+    new Map(),
+    times,
+  );
   for (;;) {
     const step = steps.next();
     if (step.done) return step.value.cases[0];

@@ -9,7 +9,7 @@ import type { State } from '../../../protocol/base/state.ts';
 import { whyNotAdmitted } from '../../../protocol/control/invites/judge.ts';
 import { labelsOf } from '../../../protocol/membership/verdict/view.ts';
 import { readFileContent } from '../../../protocol/model/objects/files/content.ts';
-import { newestVersion } from '../../../protocol/model/objects/files/versions.ts';
+import { newestFileVersion } from '../../../protocol/model/objects/files/versions.ts';
 import { hostAttributes } from '../../../protocol/model/services/constraints/describe.ts';
 import { isFailure } from '../../../protocol/model/services/find.ts';
 import { isOwnEditOverwritten } from '../../../protocol/rows/records/overwritten.ts';
@@ -19,13 +19,13 @@ import {
   type MeshCertificate,
 } from '../../../protocol/rows/trust/certificate.ts';
 import {
-  type ClusterSpec,
   clusterSpecToLabels,
   noOpSwarmSettings,
+  type SwarmClusterSpec,
   swarmCluster,
 } from '../../../protocol/views/swarm/cluster.ts';
 import { swarmFiles } from '../../../protocol/views/swarm/files.ts';
-import { mergeClientSpec, parseClientSpec } from '../../../protocol/views/swarm/given-spec.ts';
+import { mergeDockerClientSpec, parseDockerClientSpec } from '../../../protocol/views/swarm/given-spec.ts';
 import { fromGoJson } from '../../../protocol/views/swarm/go-json.ts';
 import { isFileOverwritten, isNetworkOverwritten } from '../../../protocol/views/swarm/lost-edits.ts';
 import { swarmNetworks } from '../../../protocol/views/swarm/networks.ts';
@@ -59,10 +59,15 @@ function serviceEdit(host: Host, change: (spec: ServiceSpec) => unknown, api = 5
   const [state, held] = [stateOf(host), serviceOn(host)];
   const body = JSON.parse(JSON.stringify(withDefaults(state, swarmService(state, held).Spec)));
   change(body);
-  const given = parseClientSpec(state, Object(fromGoJson(body)));
+  const given = parseDockerClientSpec(state, Object(fromGoJson(body)));
   if (isFailure(given)) throw new Error(given.message);
   const edit = { id: held.id, version: held.version, isRollback: false };
-  return { command: 'deploy', stack: null, services: [mergeClientSpec(state, held.spec, given, api)], edit };
+  return {
+    command: 'deploy',
+    stack: null,
+    services: [mergeDockerClientSpec(state, held.spec, given, api)],
+    edit,
+  };
 }
 
 const withEnv = (entry: string) => (spec: ServiceSpec) =>
@@ -245,7 +250,7 @@ it.each([1, 2, 3])(
     expect(ofNode).toEqual([labelsOf(stateOf(one), one.id)['by']]);
     const content = (): string =>
       new TextDecoder().decode(
-        readFileContent(stateOf(one), newestVersion(stateOf(one).table, 'secret', 'token')!.id)?.bytes,
+        readFileContent(stateOf(one), newestFileVersion(stateOf(one).table, 'secret', 'token')!.id)?.bytes,
       );
     for (const round of ['', ' again']) {
       const kept = race(
@@ -272,7 +277,7 @@ it.each([1, 2, 3])(
 
 it('settings of the swarm from both sides of a partition are all kept, and a rotation reaches the other side', () => {
   const { mesh, one, two } = twoHosts();
-  const edit = (host: Host, change: ClusterSpec, rotated: HostRole[] = []): Command => {
+  const edit = (host: Host, change: SwarmClusterSpec, rotated: HostRole[] = []): Command => {
     const { Spec, Version } = swarmCluster(stateOf(host));
     return {
       command: 'editCluster',

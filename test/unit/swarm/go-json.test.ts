@@ -1,7 +1,7 @@
 /** Bodies are read as Docker reads them, and compared by their meaning. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { parseClientSpec } from '../../../protocol/views/swarm/given-spec.ts';
+import { parseDockerClientSpec } from '../../../protocol/views/swarm/given-spec.ts';
 import { canonicalText, fromGoJson } from '../../../protocol/views/swarm/go-json.ts';
 import { stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from '../mesh/scenario.ts';
@@ -46,7 +46,7 @@ it('any value at any place of a specification is taken, or refused in one line',
       TaskTemplate: { ContainerSpec: { Image: 'web', ...container }, ...task },
       ...service,
     };
-    const result = parseClientSpec(state, Object(fromGoJson(body)));
+    const result = parseDockerClientSpec(state, Object(fromGoJson(body)));
     if ('TaskTemplate' in result)
       expect(result.TaskTemplate.ForceUpdate ?? 0).toSatisfy(Number.isSafeInteger);
     else expect(result.message).toMatch(/^.+$/);

@@ -1,10 +1,10 @@
 /** Plain containers on attachable networks, and services with a read-only socket (rules A3, A4). */
 import { expect, it } from 'vitest';
-import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../../protocol/base/addresses/range.ts';
 import type { GuestContainerChange } from '../../../protocol/control/commands/services/guests.ts';
 import { namesVisibleToGuest } from '../../../protocol/network/dns/guests.ts';
 import { guestAt } from '../../../protocol/network/overlay/guests.ts';
-import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
+import type { OverlayPlan } from '../../../protocol/network/overlay/plan.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { commandOk, deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { load, mistakes } from '../compose/load-text.ts';
@@ -12,12 +12,12 @@ import { ofKind, told } from '../mesh/findings.ts';
 import { atRest, hostOf, readyMesh } from '../mesh/scenario.ts';
 
 const circlesWith = (host: Host, address: string): string[][] =>
-  (JSON.parse(stateOf(host).network.told) as NetworkPlan).circles
+  (JSON.parse(stateOf(host).network.told) as OverlayPlan).circles
     .map(({ members }) => members)
     .filter((members) => members.includes(address));
 
 it("a worker's guest is known on its network alone, on all hosts, until it is gone", () => {
-  const mesh = readyMesh(2, { range: parseRange('10.208.0.0/12')!, workers: ['h2'] });
+  const mesh = readyMesh(2, { range: parseAddressRange('10.208.0.0/12')!, workers: ['h2'] });
   const [one, two] = [hostOf(mesh, 1), hostOf(mesh, 2)];
   const everywhere = (name: string, Target: string) =>
     serviceSpec(name, 1, { Mode: { Global: {} }, Networks: [{ Target }] });

@@ -3,14 +3,14 @@
  */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../../protocol/base/addresses/range.ts';
 import type { DeployResult } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import { isFailure } from '../../../protocol/model/services/find.ts';
 import { SPEC_OPTIONS } from '../../../protocol/model/services/options/index.ts';
 import { dropUnknownKeys, SERVICE_BODY_KEYS } from '../../../protocol/views/swarm/api-keys.ts';
-import { mergeClientSpec, parseClientSpec } from '../../../protocol/views/swarm/given-spec.ts';
+import { mergeDockerClientSpec, parseDockerClientSpec } from '../../../protocol/views/swarm/given-spec.ts';
 import { fromGoJson } from '../../../protocol/views/swarm/go-json.ts';
 import { swarmNetworks } from '../../../protocol/views/swarm/networks.ts';
 import { swarmService } from '../../../protocol/views/swarm/services.ts';
@@ -24,7 +24,7 @@ const { cases }: { cases: { name: string; yaml: string[]; specs: ServiceSpec[] }
 const env = { HOME: '/root', CALLER: 'from the caller', EMPTY: '' };
 
 function oneHost() {
-  const mesh = readyMesh(1, { range: parseRange('10.208.0.0/12')! });
+  const mesh = readyMesh(1, { range: parseAddressRange('10.208.0.0/12')! });
   const host = hostOf(mesh, 1);
   runFor(mesh, 5_000);
   const services = () => [...stateOf(host).services.values()];
@@ -41,13 +41,13 @@ function oneHost() {
       if (!swarmNetworks(stateOf(host)).some(({ Name }) => Name === name))
         commandOk(mesh, host, { command: 'createNetwork', network });
     }
-    const given = parseClientSpec(
+    const given = parseDockerClientSpec(
       stateOf(host),
       Object(dropUnknownKeys(fromGoJson(posted), SERVICE_BODY_KEYS, [])),
     );
     if (isFailure(given)) throw new Error(given.message);
     const held = services().find(({ name }) => name === posted.Name);
-    const spec = held ? mergeClientSpec(stateOf(host), held.spec, given, 50) : given;
+    const spec = held ? mergeDockerClientSpec(stateOf(host), held.spec, given, 50) : given;
     const edit = held ? { id: held.id, version: held.version, isRollback: false } : 'new';
     return run({
       command: 'deploy',

@@ -1,14 +1,14 @@
 /** A worker gets no secret by its own word (rule S3), and rolls back only as the service asks (rule T12). */
 import { describe, expect, it } from 'vitest';
-import { rolledBackGeneration } from '../../../protocol/auction/slots/rollout-rows.ts';
+import { generationRolledBackTo } from '../../../protocol/auction/slots/rollout-rows.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { encode } from '../../../protocol/base/wire/codec.ts';
 import { confirmedAttributes, unconfirmedLabels } from '../../../protocol/membership/verdict/confirmed.ts';
-import { demotionTexts } from '../../../protocol/membership/verdict/demoted.ts';
+import { demotedKeyWarnings } from '../../../protocol/membership/verdict/demoted.ts';
 import { hasProxy } from '../../../protocol/membership/verdict/proxies.ts';
 import { readFileContent } from '../../../protocol/model/objects/files/content.ts';
-import { newestVersion } from '../../../protocol/model/objects/files/versions.ts';
+import { newestFileVersion } from '../../../protocol/model/objects/files/versions.ts';
 import { hostAttributes } from '../../../protocol/model/services/constraints/describe.ts';
 import { stewardOf } from '../../../protocol/reconcile/containers/rollout.ts';
 import { CLAIM_PHASE } from '../../../protocol/rows/records/claim.ts';
@@ -50,7 +50,7 @@ describe('a secret', () => {
       },
     });
   const canRead = (host: Host): boolean =>
-    readFileContent(stateOf(host), newestVersion(stateOf(host).table, 'secret', 'pw')!.id) !== null;
+    readFileContent(stateOf(host), newestFileVersion(stateOf(host).table, 'secret', 'pw')!.id) !== null;
   const restartWith = (host: Host, labels: Record<string, string>): void => {
     killAgent(host);
     host.labels = labels;
@@ -303,7 +303,7 @@ describe('a rollback', () => {
     expect(entriesOf(stateOf(first).table, 'claim', id).map(({ body }) => body.reason?.kind)).toContain(
       'put-back',
     );
-    expect(rolledBackGeneration(stateOf(first), serviceOn(first), id)).toBeNull();
+    expect(generationRolledBackTo(stateOf(first), serviceOn(first), id)).toBeNull();
     expect(runningOn(first)).toEqual(before);
   });
 });
@@ -324,13 +324,13 @@ it('a demoted host is named as an operator until it is promoted or removed', () 
   };
   expect(setRole(hostOf(mesh, 3), 'manager')).toContain('rejoin with the manager token');
   expect(setRole(hostOf(mesh, 2), 'worker')).toBe('accepted');
-  expect(demotionTexts(stateOf(first))).toEqual([
+  expect(demotedKeyWarnings(stateOf(first))).toEqual([
     expect.stringMatching(/^h2 is demoted, but keeps .* --force h2`/),
   ]);
   expect(setRole(first, 'worker')).toContain('is the last manager');
   expect(setRole(hostOf(mesh, 2), 'manager')).toBe('accepted');
-  expect(demotionTexts(stateOf(first))).toEqual([]);
+  expect(demotedKeyWarnings(stateOf(first))).toEqual([]);
   setRole(hostOf(mesh, 2), 'worker');
   commandOk(mesh, first, { command: 'removeHost', host: 'h2', force: true });
-  expect(demotionTexts(stateOf(first))).toEqual([]);
+  expect(demotedKeyWarnings(stateOf(first))).toEqual([]);
 });

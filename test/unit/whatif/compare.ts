@@ -7,8 +7,8 @@ import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import type { WhatIfReport } from '../../../protocol/base/contract/whatif.ts';
 import { DEPENDS_ON_LABEL, JOINED_SERVICES_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { createRandom, randomBelow } from '../../../protocol/base/random.ts';
-import { whatIf, whatIfScenarios } from '../../../protocol/control/whatif/answer.ts';
-import type { ImageCopies } from '../../../protocol/control/whatif/images.ts';
+import { simulateScenarios, whatIfScenarios } from '../../../protocol/control/whatif/answer.ts';
+import type { ReportedImageCopies } from '../../../protocol/control/whatif/images.ts';
 import { isFailure } from '../../../protocol/model/services/find.ts';
 import { serviceTasks } from '../../../protocol/views/queries/tasks.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
@@ -34,11 +34,11 @@ export interface Change {
 export function ask(
   host: Host,
   { lose = [], drain = [] }: Change,
-  copies: ImageCopies = new Map(),
+  copies: ReportedImageCopies = new Map(),
 ): WhatIfReport {
   const questions = whatIfScenarios(stateOf(host), lose, drain);
   if (isFailure(questions)) throw new Error(questions.message);
-  const steps = whatIf(stateOf(host), questions, copies);
+  const steps = simulateScenarios(stateOf(host), questions, copies);
   for (;;) {
     const step = steps.next();
     if (step.done) return step.value;

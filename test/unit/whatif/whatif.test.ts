@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import type { WhatIfReport } from '../../../protocol/base/contract/whatif.ts';
 import {
-  BUILT_ID_LABEL,
+  BUILT_IMAGE_ID_LABEL,
   DEPENDS_ON_LABEL,
   DOMAINS_LABEL,
   JOINED_SERVICES_LABEL,
@@ -193,7 +193,9 @@ it('the last task of a global service counts, and so does the last proxy', () =>
 
 it('a task needs a host that has its image, unless a registry or another host can send it', () => {
   const mesh = meshWith([
-    service('built', 1, { ContainerSpec: { Image: 'built:1', Labels: { [BUILT_ID_LABEL]: 'sha256:1' } } }),
+    service('built', 1, {
+      ContainerSpec: { Image: 'built:1', Labels: { [BUILT_IMAGE_ID_LABEL]: 'sha256:1' } },
+    }),
     service('loaded', 1, { ContainerSpec: { Image: 'loaded:1' } }),
     service(
       'never',

@@ -8,11 +8,11 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { createVerifier, sha256 } from '../../../agent/base/keys/node-crypto.ts';
-import { parseRange } from '../../../protocol/base/addresses/range.ts';
-import { defaultConfig } from '../../../protocol/base/config.ts';
+import { parseAddressRange } from '../../../protocol/base/addresses/range.ts';
+import { defaultCoreConfig } from '../../../protocol/base/config.ts';
 import { decode, encode } from '../../../protocol/base/wire/codec.ts';
 import { decodeMessage, decodeRow, encodeMessage, encodeRow } from '../../../protocol/gossip/validate.ts';
-import { openPacket } from '../../../protocol/membership/heartbeat/packet.ts';
+import { parseHeartbeat } from '../../../protocol/membership/heartbeat/packet.ts';
 import { RECORD_KINDS } from '../../../protocol/rows/records/index.ts';
 import type { Row } from '../../../protocol/rows/records/row.ts';
 import { signRow, verifyRow } from '../../../protocol/rows/records/sign.ts';
@@ -35,7 +35,7 @@ interface Fixtures {
 }
 
 const MAX_BODY_BYTES = 1024 * 1024;
-const LIMITS = defaultConfig().tunables;
+const LIMITS = defaultCoreConfig().tunables;
 const crypto = {
   publicKey: specimens.HOST_KEY,
   sign: () => new Uint8Array(),
@@ -93,7 +93,7 @@ describe.each(versions)("today's code reads what $version wrote", ({ fixtures })
   });
 
   it('a heartbeat', () => {
-    expect(openPacket(bytesOf(fixtures.heartbeat))?.packet).toMatchObject({
+    expect(parseHeartbeat(bytesOf(fixtures.heartbeat))?.packet).toMatchObject({
       type: 'beat',
       counter: 9,
       echoDelayMs: 250.5,
@@ -121,7 +121,7 @@ describe("0.1.0 understands what today's code writes", () => {
 
   it('rows of every kind that it knows, as a working mesh writes them', () => {
     const tunables = { collectEveryMs: 4_000, maxClockSkewMs: 5_000 };
-    const mesh = readyMesh(3, { tunables, range: parseRange('10.208.0.0/12')! });
+    const mesh = readyMesh(3, { tunables, range: parseAddressRange('10.208.0.0/12')! });
     deploy(mesh, mesh.hosts[0]!, serviceSpec('web', 3));
     deploy(mesh, mesh.hosts[0]!, serviceSpec('old', 1));
     deploy(mesh, mesh.hosts[0]!, withStandbys('db', ['data'], { copies: 1 }));
@@ -211,7 +211,7 @@ describe('what a newer version adds', () => {
   it('additional bytes of a heartbeat are authenticated and skipped', () => {
     const packet = specimens.heartbeat();
     const longer = new Uint8Array([...packet.subarray(0, -8), 0, 0, 3, ...packet.subarray(-8)]);
-    expect(openPacket(longer)?.packet).toEqual(openPacket(packet)?.packet);
-    expect(openPacket(longer)?.body.length).toBe(longer.length - 8);
+    expect(parseHeartbeat(longer)?.packet).toEqual(parseHeartbeat(packet)?.packet);
+    expect(parseHeartbeat(longer)?.body.length).toBe(longer.length - 8);
   });
 });

@@ -4,7 +4,7 @@
 import { publicKeyOf, type RawKeyPair, sha256, signerOf } from '../../../agent/base/keys/node-crypto.ts';
 import type { Message } from '../../../protocol/base/message.ts';
 import { encode } from '../../../protocol/base/wire/codec.ts';
-import { hostIdPrefix, sealPacket } from '../../../protocol/membership/heartbeat/packet.ts';
+import { encodeHeartbeat, hostIdPrefix } from '../../../protocol/membership/heartbeat/packet.ts';
 import type { KindName, RecordBodies } from '../../../protocol/rows/records/index.ts';
 import type { Row } from '../../../protocol/rows/records/row.ts';
 import { signRow } from '../../../protocol/rows/records/sign.ts';
@@ -229,7 +229,7 @@ export const invite = (): string =>
 
 /** The tag at the end is a constant: this example fixes the layout of the packet, not its authentication. */
 export const heartbeat = (): Uint8Array =>
-  sealPacket(
+  encodeHeartbeat(
     {
       type: 'beat',
       sender: hostIdPrefix(HOST),

@@ -50,7 +50,7 @@ const MAX_BYTES = 4 * STRIPE_BYTES;
 /** Frames are gathered up to this size, since small writes cost more than their bytes. */
 const BATCH_BYTES = 262_144;
 
-export const OUT_OF_ORDER = 'the other host sent a message out of order';
+export const OUT_OF_ORDER_MESSAGE = 'the other host sent a message out of order';
 
 export class FrameBatch {
   private buffer = Buffer.alloc(0);
@@ -106,7 +106,7 @@ function splitter(): (piece: Buffer) => Generator<MirrorFrame> {
 }
 
 /** Throws when the link ends. Each side knows which message is the last, so it never reads to the end. */
-export async function* framesFrom(link: Readable): AsyncGenerator<MirrorFrame, never> {
+export async function* framesFromLink(link: Readable): AsyncGenerator<MirrorFrame, never> {
   const split = splitter();
   // The stream's own iterator would copy all pieces that wait into one.
   const pieces = link.readable ? on(link, 'data', { close: ['end', 'close'], highWaterMark: 64 }) : [];
@@ -124,7 +124,7 @@ export const writeToLink = (link: Writable, bytes: Buffer): Promise<void> =>
     link.on('close', done).write(bytes, done);
   });
 
-export function* framesIn(fd: number): Generator<MirrorFrame> {
+export function* framesFromFile(fd: number): Generator<MirrorFrame> {
   const split = splitter();
   for (const piece of readChunks(fd)) yield* split(piece);
 }
@@ -147,7 +147,7 @@ export function writeAll(fd: number, bytes: Buffer, at?: number): void {
 }
 
 /** Fills the buffer, with zeros beyond the end of the file. Returns false if the file was too short. */
-export function readAll(fd: number, into: Buffer, at: number): boolean {
+export function readZeroPadded(fd: number, into: Buffer, at: number): boolean {
   for (let done = 0; done < into.length; ) {
     const length = readSync(fd, into, done, into.length - done, at + done);
     if (length === 0) {

@@ -3,14 +3,14 @@ import { closeSync, fsyncSync, openSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { syncFolder } from '../../../base/state-file.ts';
 import { mirrorDataPath, mirrorIndexFile } from '../paths.ts';
-import { FrameBatch, framesIn, writeAll } from './frames.ts';
+import { FrameBatch, framesFromFile, writeAll } from './frames.ts';
 import { scanFolder } from './scan.ts';
 import { syncSteps } from './source.ts';
 import { newChecksumKey } from './sums.ts';
 import { MirrorIndex } from './tree.ts';
 
 /** Yields an index in the form that both its file and the sender get. */
-export function* encodeIndex(tree: MirrorIndex, isKept = false): Generator<Buffer> {
+export function* encodeMirrorIndex(tree: MirrorIndex, isKept = false): Generator<Buffer> {
   const batch = new FrameBatch();
   batch.add({ kind: 'index', key: tree.key, isKept });
   for (const change of tree.changes()) if (batch.add(change)) yield batch.take();
@@ -18,10 +18,10 @@ export function* encodeIndex(tree: MirrorIndex, isKept = false): Generator<Buffe
   yield batch.take();
 }
 
-export async function writeIndex(home: string, number: number, tree: MirrorIndex): Promise<void> {
+export async function writeMirrorIndex(home: string, number: number, tree: MirrorIndex): Promise<void> {
   const fd = openSync(mirrorIndexFile(home, number), 'w', 0o600);
   try {
-    for (const bytes of encodeIndex(tree)) writeAll(fd, bytes);
+    for (const bytes of encodeMirrorIndex(tree)) writeAll(fd, bytes);
     fsyncSync(fd);
   } finally {
     closeSync(fd);
@@ -29,11 +29,11 @@ export async function writeIndex(home: string, number: number, tree: MirrorIndex
   await syncFolder(home);
 }
 
-export function readIndex(home: string, number: number): MirrorIndex {
+export function readMirrorIndex(home: string, number: number): MirrorIndex {
   const fd = openSync(mirrorIndexFile(home, number), 'r');
   try {
     let tree: MirrorIndex | undefined;
-    for (const { message } of framesIn(fd)) {
+    for (const { message } of framesFromFile(fd)) {
       if (message.kind === 'index') tree = new MirrorIndex(message.key);
       else if (message.kind === 'put' || message.kind === 'stripe') tree?.apply(message);
       else if (message.kind === 'done' && tree) return tree;
@@ -48,7 +48,7 @@ export function readIndex(home: string, number: number): MirrorIndex {
  * Reads all files of the copy. The index has no stamps, so the sender reads all of its files too, but sends
  * no block twice.
  */
-export async function rebuildIndex(home: string): Promise<MirrorIndex> {
+export async function rebuildMirrorIndex(home: string): Promise<MirrorIndex> {
   const source = {
     folder: mirrorDataPath(home),
     tree: new MirrorIndex(newChecksumKey()),

@@ -5,19 +5,19 @@
 import { closeSync, constants, fstatSync, fsyncSync, openSync, rmSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { mirrorDataPath, mirrorJournalFile } from '../paths.ts';
-import { readAll, writeAll } from './frames.ts';
-import { readIndex } from './index-file.ts';
+import { readZeroPadded, writeAll } from './frames.ts';
+import { readMirrorIndex } from './index-file.ts';
 import { lockMirror } from './lock.ts';
 import { blocksWithData, IS_ROOT, MirrorPatcher, removeRecursively } from './patch.ts';
 import { pathOnDisk } from './scan.ts';
 import { CHECKSUM_CHARS, type ChangedBlock, changedBlocks, HOLE_CHECKSUM } from './sums.ts';
-import type { EntryType, IndexChange, MirrorIndex } from './tree.ts';
+import type { FileEntryType, IndexChange, MirrorIndex } from './tree.ts';
 
 const HEAD = CHECKSUM_CHARS + 4;
 const NO_DATA = Buffer.alloc(0);
 const MAX_PATH_BYTES = 4_096;
 
-const isDevice = ({ kind, target }: EntryType): boolean =>
+const isDevice = ({ kind, target }: FileEntryType): boolean =>
   kind === 'node' && !target.startsWith(`${constants.S_IFIFO}:`);
 
 export class MirrorJournal {
@@ -81,7 +81,7 @@ export async function applyJournal(home: string, number: number): Promise<void> 
  * repeated write could otherwise go through a link that a later change has made.
  */
 export function* applyJournalInSteps(home: string, number: number): Generator<void> {
-  const [tree, wanted] = [readIndex(home, number - 1), readIndex(home, number)];
+  const [tree, wanted] = [readMirrorIndex(home, number - 1), readMirrorIndex(home, number)];
   const fd = openSync(mirrorJournalFile(home, number), 'r');
   const patcher = new MirrorPatcher(mirrorDataPath(home), tree);
   try {
@@ -113,13 +113,13 @@ function blockReader(fd: number, file: string): (blocks: readonly ChangedBlock[]
   const places = new Map<string, number>();
   const head = Buffer.alloc(HEAD);
   const { size } = fstatSync(fd);
-  for (let at = 0; at < size && readAll(fd, head, at); at += HEAD + head.readUInt32LE(CHECKSUM_CHARS))
+  for (let at = 0; at < size && readZeroPadded(fd, head, at); at += HEAD + head.readUInt32LE(CHECKSUM_CHARS))
     places.set(head.toString('latin1', 0, CHECKSUM_CHARS), at + HEAD);
   return (blocks) => {
     const parts = blocks.flatMap(({ sum, length }) => {
       if (sum === HOLE_CHECKSUM) return [];
       const [at, part] = [places.get(sum), Buffer.allocUnsafe(length)];
-      if (at === undefined || !readAll(fd, part, at)) throw new Error(`${file} is damaged`);
+      if (at === undefined || !readZeroPadded(fd, part, at)) throw new Error(`${file} is damaged`);
       return part;
     });
     return Buffer.concat(parts);

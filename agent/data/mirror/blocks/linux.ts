@@ -52,7 +52,7 @@ function checked(result: number, call: string, path?: Buffer): number {
   throw Object.assign(new Error(message), { code });
 }
 
-export const codeOf = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? '';
+export const errnoCodeOf = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? '';
 
 /** Linux allows 64 KiB for a value, and for the list of names. */
 const scratch = Buffer.alloc(65_536);
@@ -87,7 +87,7 @@ export function setTimes(path: Buffer, ns: bigint): void {
   checked(c.utimensat(AT_FDCWD, ended(path), times, AT_SYMLINK_NOFOLLOW), 'utimensat', path);
 }
 
-export const makeNode = (path: Buffer, mode: number, device: bigint): void =>
+export const makeSpecialFile = (path: Buffer, mode: number, device: bigint): void =>
   void checked(c.mknodat(SYS_MKNODAT, AT_FDCWD, ended(path), mode, device), 'mknod', path);
 
 /** the fields TYPE, NLINK, CTIME, INO and SIZE */
@@ -119,7 +119,7 @@ export const makeReflink = (from: number, to: number): void =>
   void checked(c.clone(to, FICLONE, from), 'reflink');
 
 /** Returns the first offset from `from` on that is in no hole; Infinity if there is none. */
-export function nextData(fd: number, from: number): number {
+export function nextDataOffset(fd: number, from: number): number {
   const found = Number(c.lseek(fd, from, SEEK_DATA));
   if (found >= 0) return found;
   return lastCode() === 'ENXIO' ? Number.POSITIVE_INFINITY : from;
@@ -145,7 +145,7 @@ export const startReadahead = (fd: number, at: number, length: number): void =>
 export const syncFileSystem = (fd: number): void => void checked(c.syncfs(fd), 'syncfs');
 
 /** False if another process has the lock. Closing the file gives the lock up. */
-export function tryLock(fd: number): boolean {
+export function tryFlock(fd: number): boolean {
   const result = c.flock(fd, LOCK_EXCLUSIVE_NOW);
   return (result === 0 || lastCode() !== 'EAGAIN') && checked(result, 'flock') === 0;
 }

@@ -1,7 +1,7 @@
 import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { tryLock } from './linux.ts';
+import { tryFlock } from './linux.ts';
 
 const LOOK_MS = 50;
 
@@ -11,6 +11,6 @@ const LOOK_MS = 50;
  */
 export async function lockMirror(home: string, work: 'receive' | 'patch'): Promise<() => void> {
   const fd = openSync(join(home, `${work}.lock`), 'a', 0o600);
-  while (!tryLock(fd)) await sleep(LOOK_MS);
+  while (!tryFlock(fd)) await sleep(LOOK_MS);
   return () => closeSync(fd);
 }

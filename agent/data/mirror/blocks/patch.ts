@@ -21,7 +21,7 @@ import { writeAll } from './frames.ts';
 import * as linux from './linux.ts';
 import { pathOnDisk } from './scan.ts';
 import { type ChangedBlock, HOLE_CHECKSUM, STRIPE_BYTES, ZERO_BLOCK } from './sums.ts';
-import { type IndexChange, type IndexEntry, type MirrorIndex, parentOf } from './tree.ts';
+import { type IndexChange, type IndexEntry, type MirrorIndex, parentPathOf } from './tree.ts';
 
 /**
  * Like tar, an agent without root keeps modes but not owners. It must also make an entry writable before it
@@ -59,7 +59,7 @@ export class MirrorPatcher {
     const isNew = !this.tree.get(path);
     const blocks = this.tree.apply(change);
     if (change.kind === 'stripe') return this.write(path, blocks, data);
-    if (isNew || change.kind === 'remove') this.touch(parentOf(path));
+    if (isNew || change.kind === 'remove') this.touch(parentPathOf(path));
     if (change.kind === 'remove') return removeRecursively(this.place(path));
     const { entry } = change;
     if (isNew) this.create(path, entry);
@@ -121,7 +121,7 @@ export class MirrorPatcher {
     else if (kind === 'link') linkSync(this.place(target), place);
     else {
       const [type = '', device = ''] = target.split(':');
-      linux.makeNode(place, (Number(type) & constants.S_IFMT) | 0o600, BigInt(device));
+      linux.makeSpecialFile(place, (Number(type) & constants.S_IFMT) | 0o600, BigInt(device));
     }
   }
 
@@ -191,7 +191,7 @@ function ifPossible(place: Buffer, change: () => void): void {
   try {
     change();
   } catch (error) {
-    const code = linux.codeOf(error);
+    const code = linux.errnoCodeOf(error);
     // ext4 also reports ENOSPC for a value that is larger than one of its blocks.
     if (code === 'ENOSPC' && statfsSync(place.subarray(0, place.lastIndexOf('/'))).bavail > 1_000) return;
     if (!['ENOTSUP', 'EPERM', 'EACCES', 'EINVAL', 'E2BIG', 'ERANGE'].includes(code)) throw error;

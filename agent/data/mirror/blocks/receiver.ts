@@ -7,15 +7,15 @@ import { firstLineOf } from '../../../base/system/error-text.ts';
 import { mirrorDataPath } from '../paths.ts';
 import {
   FrameBatch,
-  framesFrom,
+  framesFromLink,
   type MirrorFrame,
   type MirrorMessage,
-  OUT_OF_ORDER,
+  OUT_OF_ORDER_MESSAGE,
   writeToLink,
 } from './frames.ts';
-import { encodeIndex, readIndex, rebuildIndex, writeIndex } from './index-file.ts';
+import { encodeMirrorIndex, readMirrorIndex, rebuildMirrorIndex, writeMirrorIndex } from './index-file.ts';
 import { MirrorJournal } from './journal.ts';
-import { codeOf } from './linux.ts';
+import { errnoCodeOf } from './linux.ts';
 import { lockMirror } from './lock.ts';
 import { MirrorPatcher } from './patch.ts';
 import { scanFolder, scannedBytes } from './scan.ts';
@@ -31,7 +31,7 @@ export interface MirrorTarget {
   needsAllRoom?: boolean;
 }
 
-export interface ReceiverOptions {
+export interface MirrorReceiverOptions {
   targets: MirrorTarget[];
   /**
    * If true, a complete copy stays intact until the next one is complete (rule M2). Otherwise it is patched
@@ -65,10 +65,10 @@ interface Copy extends MirrorTarget {
 /** Serves a sender until the link ends. The sender hears of each failure. */
 export async function receiveSyncs(
   link: Duplex,
-  options: ReceiverOptions,
+  options: MirrorReceiverOptions,
   catalog: CatalogWriter,
 ): Promise<void> {
-  const frames = framesFrom(link);
+  const frames = framesFromLink(link);
   const next = async (): Promise<MirrorFrame> => (await frames.next()).value;
   const tell = (message: MirrorMessage): Promise<void> => {
     const batch = new FrameBatch();
@@ -80,14 +80,14 @@ export async function receiveSyncs(
   try {
     const { message } = await next();
     if (message.kind !== 'sizes' || message.bytes.length !== options.targets.length)
-      throw new Error(OUT_OF_ORDER);
+      throw new Error(OUT_OF_ORDER_MESSAGE);
     for (const { home } of options.targets) unlocks.push(await lockMirror(home, 'receive'));
     const { targets, roomFactor = 1 } = options;
     checkRoom(targets.map((target, at) => [target, roomFactor * lacking(target, message.bytes[at]!)]));
     for (const target of options.targets)
       copies.push({ ...target, tree: await indexOf(target, options), isSynced: target.number !== null });
     for (const { tree } of copies)
-      for (const bytes of encodeIndex(tree, options.hasJournal)) await writeToLink(link, bytes);
+      for (const bytes of encodeMirrorIndex(tree, options.hasJournal)) await writeToLink(link, bytes);
     for (;;) {
       await takeSync(next, copies, options, catalog);
       await tell({ kind: 'done' });
@@ -95,7 +95,7 @@ export async function receiveSyncs(
   } catch (error) {
     for (const { writer } of copies) writer?.close();
     const why =
-      codeOf(error) === 'ENOSPC'
+      errnoCodeOf(error) === 'ENOSPC'
         ? 'no space is left on its disk: free up disk space there'
         : firstLineOf(error);
     if (link.writable) await tell({ kind: 'failed', why: `${options.host}: ${why}`.slice(0, 10_000) });
@@ -109,21 +109,21 @@ export async function receiveSyncs(
 
 async function indexOf(
   { home, number }: MirrorTarget,
-  { hasJournal }: ReceiverOptions,
+  { hasJournal }: MirrorReceiverOptions,
 ): Promise<MirrorIndex> {
   try {
-    if (number !== null) return readIndex(home, number);
+    if (number !== null) return readMirrorIndex(home, number);
   } catch (error) {
     // The folder of a standby may be behind its newest index.
     if (hasJournal) throw new Error(`${firstLineOf(error)}: delete ${home} to start the standby over`);
   }
-  return rebuildIndex(home);
+  return rebuildMirrorIndex(home);
 }
 
 async function takeSync(
   next: () => Promise<MirrorFrame>,
   copies: Copy[],
-  { hasJournal }: ReceiverOptions,
+  { hasJournal }: MirrorReceiverOptions,
   catalog: CatalogWriter,
 ): Promise<void> {
   let { message, data } = await next();
@@ -140,7 +140,7 @@ async function takeSync(
     if (message.kind === 'volume') writer = copies[message.at]?.writer;
     else if (writer && (message.kind === 'put' || message.kind === 'stripe' || message.kind === 'remove'))
       writer.apply(message, data);
-    else throw new Error(OUT_OF_ORDER);
+    else throw new Error(OUT_OF_ORDER_MESSAGE);
   }
   const { takenAtMs } = message;
   // A journal is of no use before it is complete, and its flush would only delay the freeze.
@@ -150,7 +150,7 @@ async function takeSync(
     copy.isSynced = true;
   }
   if (takenAtMs === null) return;
-  for (const { home, number, tree } of copies) await writeIndex(home, (number ?? 0) + 1, tree);
+  for (const { home, number, tree } of copies) await writeMirrorIndex(home, (number ?? 0) + 1, tree);
   checkRoom(copies.map((copy) => [copy, copy.writer instanceof MirrorJournal ? copy.writer.growth : 0]));
   await catalog.commit(takenAtMs);
   for (const copy of copies) {

@@ -3,8 +3,8 @@
  * without reading it, and two reflinks show by their extents which blocks were written in between.
  */
 import { closeSync, fstatSync } from 'node:fs';
-import { codeOf, type Extent, extentsOf, makeReflink, openTempFile } from './linux.ts';
-import { BLOCK_BYTES } from './sums.ts';
+import { type Extent, errnoCodeOf, extentsOf, makeReflink, openTempFile } from './linux.ts';
+import { MIRROR_BLOCK_BYTES } from './sums.ts';
 
 /** A smaller file is read faster than it is reflinked. */
 const MIN_BYTES = 524_288;
@@ -31,7 +31,7 @@ export class ReflinkCache {
       return reflink;
     } catch (error) {
       if (reflink !== undefined) closeSync(reflink);
-      if (['ENOTSUP', 'ENOTTY', 'EROFS', 'EACCES'].includes(codeOf(error))) this.isPossible = false;
+      if (['ENOTSUP', 'ENOTTY', 'EROFS', 'EACCES'].includes(errnoCodeOf(error))) this.isPossible = false;
       return null;
     }
   }
@@ -43,7 +43,7 @@ export class ReflinkCache {
     const written = differing(extentsOf(former.fd), extentsOf(reflink));
     // A last block has another length now, even if nothing was written to it.
     if (size !== former.size)
-      for (const end of [size, former.size]) written.add(Math.floor(end / BLOCK_BYTES));
+      for (const end of [size, former.size]) written.add(Math.floor(end / MIRROR_BLOCK_BYTES));
     return written;
   }
 
@@ -78,7 +78,8 @@ function differing(one: readonly Extent[], other: readonly Extent[]): Set<number
     const end = Math.min((isInA ? a?.to : a?.from) ?? Infinity, (isInB ? b?.to : b?.from) ?? Infinity);
     const isSame = isInA === isInB && (!isInA || (a?.shift !== null && a?.shift === b?.shift));
     if (!isSame)
-      for (let block = Math.floor(at / BLOCK_BYTES); block * BLOCK_BYTES < end; block += 1) blocks.add(block);
+      for (let block = Math.floor(at / MIRROR_BLOCK_BYTES); block * MIRROR_BLOCK_BYTES < end; block += 1)
+        blocks.add(block);
     at = end;
     if (a && a.to <= at) i += 1;
     if (b && b.to <= at) j += 1;

@@ -11,10 +11,10 @@ import {
   readdirSync,
   readlinkSync,
 } from 'node:fs';
-import { codeOf, fastFileStamp, getXattr, xattrNames } from './linux.ts';
-import type { EntryType, IndexEntry, IndexNode, MirrorIndex } from './tree.ts';
+import { errnoCodeOf, fastFileStamp, getXattr, xattrNames } from './linux.ts';
+import type { FileEntryType, IndexEntry, IndexNode, MirrorIndex } from './tree.ts';
 
-export interface ScannedEntry extends EntryType {
+export interface ScannedEntry extends FileEntryType {
   stamp: string;
   /** the room that a file's data takes */
   bytes: number;
@@ -27,11 +27,11 @@ export const pathOnDisk = (folder: string, path: string): Buffer =>
 export const fileStamp = ({ ino, size, ctimeNs }: BigIntStats): string => `${ino}:${size}:${ctimeNs}`;
 
 /** True for the errors of an entry that a running task has removed or replaced since it was listed. */
-export const isGoneError = (error: unknown): boolean =>
-  ['ENOENT', 'ENOTDIR', 'ELOOP', 'EINVAL', 'ENXIO', 'ENODATA', 'ESTALE'].includes(codeOf(error));
+export const isFileGoneError = (error: unknown): boolean =>
+  ['ENOENT', 'ENOTDIR', 'ELOOP', 'EINVAL', 'ENXIO', 'ENODATA', 'ESTALE'].includes(errnoCodeOf(error));
 
 /** Null for a socket. */
-export function entryTypeOf(place: Buffer, stats: BigIntStats): EntryType | null {
+export function entryTypeOf(place: Buffer, stats: BigIntStats): FileEntryType | null {
   const type = Number(stats.mode) & constants.S_IFMT;
   if (type === constants.S_IFREG) return { kind: 'file', target: '' };
   if (type === constants.S_IFDIR) return { kind: 'folder', target: '' };
@@ -94,7 +94,7 @@ export function scanFolder(
     try {
       look(path);
     } catch (error) {
-      if (!isGoneError(error)) throw error;
+      if (!isFileGoneError(error)) throw error;
       if (path === '') throw new Error(`${folder} is missing: is its disk mounted?`);
       onGone(path);
     }
@@ -111,7 +111,7 @@ export function scannedBytes(found: Iterable<ScannedEntry>): number {
 export const readIndexEntry = (
   place: Buffer,
   stats: BigIntStats,
-  { kind, target }: EntryType,
+  { kind, target }: FileEntryType,
 ): IndexEntry => ({
   kind,
   target,

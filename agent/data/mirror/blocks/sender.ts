@@ -4,9 +4,9 @@ import type { Duplex } from 'node:stream';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import {
   FrameBatch,
-  framesFrom,
+  framesFromLink,
   type MirrorMessage,
-  OUT_OF_ORDER,
+  OUT_OF_ORDER_MESSAGE,
   readChunks,
   writeAll,
   writeToLink,
@@ -16,7 +16,7 @@ import { type ScannedEntry, scanFolder, scannedBytes } from './scan.ts';
 import {
   isEntryChanged,
   openSyncSource,
-  refuseEmptySource,
+  refuseEmptiedSource,
   type SyncSource,
   type SyncStep,
   syncSteps,
@@ -31,7 +31,7 @@ export interface SyncProgress {
   totalBytes: number;
 }
 
-export interface SenderOptions {
+export interface MirrorSenderOptions {
   folders: string[];
   bytesPerSecond?: number | undefined;
 }
@@ -51,9 +51,9 @@ class TooLate extends Error {}
 
 export class MirrorSender {
   private readonly link: Duplex;
-  private readonly options: SenderOptions;
+  private readonly options: MirrorSenderOptions;
   private readonly onProgress: (progress: SyncProgress) => void;
-  private readonly frames: ReturnType<typeof framesFrom>;
+  private readonly frames: ReturnType<typeof framesFromLink>;
   private readonly batch = new FrameBatch();
   private readonly progress: SyncProgress = { bytes: 0, doneBytes: 0, totalBytes: 0 };
   /** `isKept`: the copy is a standby, which may be the only data left */
@@ -67,11 +67,11 @@ export class MirrorSender {
   /** when the bandwidth limit allows the next write */
   private freeAt = 0;
 
-  constructor(link: Duplex, options: SenderOptions, onProgress: (progress: SyncProgress) => void) {
+  constructor(link: Duplex, options: MirrorSenderOptions, onProgress: (progress: SyncProgress) => void) {
     this.link = link;
     this.options = options;
     this.onProgress = onProgress;
-    this.frames = framesFrom(link);
+    this.frames = framesFromLink(link);
   }
 
   /**
@@ -83,10 +83,10 @@ export class MirrorSender {
     await this.write(this.batch.take());
     for (const folder of this.options.folders) {
       const first = await this.read();
-      if (first.kind !== 'index') throw new Error(OUT_OF_ORDER);
+      if (first.kind !== 'index') throw new Error(OUT_OF_ORDER_MESSAGE);
       const tree = new MirrorIndex(first.key);
       for (let next = await this.read(); next.kind !== 'done'; next = await this.read()) {
-        if (next.kind !== 'put' && next.kind !== 'stripe') throw new Error(OUT_OF_ORDER);
+        if (next.kind !== 'put' && next.kind !== 'stripe') throw new Error(OUT_OF_ORDER_MESSAGE);
         tree.apply(next);
       }
       this.sources.push({ ...openSyncSource(folder, tree), isKept: first.isKept });
@@ -153,7 +153,7 @@ export class MirrorSender {
     for (const { at, steps } of this.reflinked.splice(0)) await this.sendSteps(at, steps);
     this.batch.add({ kind: 'end', takenAtMs });
     await this.write(this.batch.take());
-    if ((await this.answer)?.kind !== 'done') throw new Error(OUT_OF_ORDER);
+    if ((await this.answer)?.kind !== 'done') throw new Error(OUT_OF_ORDER_MESSAGE);
     this.listen();
     this.onProgress({ ...this.progress });
     return this.progress.bytes;
@@ -168,7 +168,7 @@ export class MirrorSender {
     Object.assign(this.progress, { doneBytes: 0, totalBytes: 0 });
     return this.sources.map((source) => {
       const found = scanFolder(source.folder, onGone, onEntry, source.tree);
-      if (source.isKept) refuseEmptySource(source);
+      if (source.isKept) refuseEmptiedSource(source);
       for (const [path, one] of found)
         if (isEntryChanged(source, path, one)) this.progress.totalBytes += one.bytes;
       return found;

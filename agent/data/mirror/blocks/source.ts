@@ -11,23 +11,23 @@ import {
   statfsSync,
 } from 'node:fs';
 import { isEmptyFolder } from '../../../../protocol/base/formats/empty-folder.ts';
-import { readAll } from './frames.ts';
-import { flushDirtyPages, nextData, startReadahead } from './linux.ts';
+import { readZeroPadded } from './frames.ts';
+import { flushDirtyPages, nextDataOffset, startReadahead } from './linux.ts';
 import { ReflinkCache } from './reflinks.ts';
 import {
   entryTypeOf,
   fileStamp,
-  isGoneError,
+  isFileGoneError,
   pathOnDisk,
   readIndexEntry,
   type ScannedEntry,
 } from './scan.ts';
 import {
-  BLOCK_BYTES,
   blockChecksum,
   blocksInStripe,
   checksumAt,
   HOLE_CHECKSUM,
+  MIRROR_BLOCK_BYTES,
   STRIPE_BLOCKS,
   STRIPE_BYTES,
   ZERO_BLOCK,
@@ -36,9 +36,9 @@ import {
   BLANK_ENTRY,
   type IndexChange,
   type IndexEntry,
-  isSameType,
+  isSameEntryType,
   type MirrorIndex,
-  parentOf,
+  parentPathOf,
 } from './tree.ts';
 
 export interface SyncSource {
@@ -88,7 +88,7 @@ const identityOf = ({ ino, birthtimeNs }: BigIntStats): string => `${ino}:${birt
  * Refuses an empty folder that has taken the place of the one with the data, as when a disk is not mounted
  * (rule M7).
  */
-export function refuseEmptySource({ folder, tree }: SyncSource): void {
+export function refuseEmptiedSource({ folder, tree }: SyncSource): void {
   const { origin } = tree.top.entry;
   if (origin === '' || origin === identityOf(lstatSync(folder, { bigint: true }))) return;
   if (isEmptyFolder(folder, opendirSync))
@@ -99,7 +99,7 @@ export function refuseEmptySource({ folder, tree }: SyncSource): void {
 
 export function isEntryChanged({ tree }: SyncSource, path: string, found: ScannedEntry): boolean {
   const known = tree.get(path)?.entry;
-  return !known || !isSameType(known, found) || known.stamp !== found.stamp;
+  return !known || !isSameEntryType(known, found) || known.stamp !== found.stamp;
 }
 
 /**
@@ -117,7 +117,7 @@ export function* syncSteps(
   for (const [path, one] of found) {
     // The top folder's origin may change without its stamp.
     if (path !== '' && !isEntryChanged(source, path, one)) continue;
-    if (!tree.get(parentOf(path)) || (one.kind === 'link' && !tree.mayLinkTo(one.target))) onGone(path);
+    if (!tree.get(parentPathOf(path)) || (one.kind === 'link' && !tree.mayLinkTo(one.target))) onGone(path);
     else if (one.kind === 'file') yield* fileSteps(source, path, one, onGone);
     else {
       const entry = unlessGone(() => entryOf(source, path, one));
@@ -136,7 +136,7 @@ function unlessGone<T>(look: () => T): T | null {
   try {
     return look();
   } catch (error) {
-    if (isGoneError(error)) return null;
+    if (isFileGoneError(error)) return null;
     throw error;
   }
 }
@@ -148,7 +148,7 @@ function entryOf(source: SyncSource, path: string, found: ScannedEntry): IndexEn
   if (found.kind === 'link') return { ...BLANK_ENTRY, kind: 'link', target: found.target };
   const place = pathOnDisk(source.folder, path);
   const stats = lstatSync(place, { bigint: true });
-  if (!isSameType(found, entryTypeOf(place, stats) ?? undefined)) return null;
+  if (!isSameEntryType(found, entryTypeOf(place, stats) ?? undefined)) return null;
   const stamp = isSettled(source, stats) ? fileStamp(stats) : '';
   const hasData = path === '' && !isEmptyFolder(source.folder, opendirSync);
   return { ...readIndexEntry(place, stats, found), stamp, origin: hasData ? identityOf(stats) : '' };
@@ -202,7 +202,7 @@ function* reflinkSteps(
   // A reflink shares no page cache with its file, and a disk serves many scattered reads at once far faster
   // than one by one.
   for (const block of [...(written ?? [])].slice(0, MAX_READ_AHEAD))
-    startReadahead(reflink, block * BLOCK_BYTES, BLOCK_BYTES);
+    startReadahead(reflink, block * MIRROR_BLOCK_BYTES, MIRROR_BLOCK_BYTES);
   yield* stripeSteps(tree, file, reflink, written);
   reflinks.keep(file.path, reflink, file.size);
 }
@@ -224,14 +224,14 @@ function* stripeSteps(
   for (const stripe of stripes) {
     const start = stripe * STRIPE_BYTES;
     const bytes = buffer.subarray(0, Math.max(0, Math.min(STRIPE_BYTES, size - start)));
-    if (!written) readAll(fd, bytes, start);
+    if (!written) readZeroPadded(fd, bytes, start);
     const data: Buffer[] = [];
     let isSame = true;
     const sums = Array.from({ length: blocksInStripe(size, stripe) }, (_, at) => {
       const former = checksumAt(known.get(stripe), at);
       if (written && !written.has(stripe * STRIPE_BLOCKS + at)) return former;
-      const block = bytes.subarray(at * BLOCK_BYTES, (at + 1) * BLOCK_BYTES);
-      if (written) readAll(fd, block, start + at * BLOCK_BYTES);
+      const block = bytes.subarray(at * MIRROR_BLOCK_BYTES, (at + 1) * MIRROR_BLOCK_BYTES);
+      if (written) readZeroPadded(fd, block, start + at * MIRROR_BLOCK_BYTES);
       const sum =
         file.isSparse && block.equals(ZERO_BLOCK.subarray(0, block.length))
           ? HOLE_CHECKSUM
@@ -251,7 +251,7 @@ function* stripeSteps(
 
 function* stripesWithData(fd: number, { size, isSparse }: File): Generator<number> {
   for (let stripe = 0; ; stripe += 1) {
-    if (isSparse) stripe = Math.floor(nextData(fd, stripe * STRIPE_BYTES) / STRIPE_BYTES);
+    if (isSparse) stripe = Math.floor(nextDataOffset(fd, stripe * STRIPE_BYTES) / STRIPE_BYTES);
     if (stripe * STRIPE_BYTES >= size) return;
     yield stripe;
   }

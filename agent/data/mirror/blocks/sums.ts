@@ -4,13 +4,13 @@
  */
 import { createCipheriv, randomBytes } from 'node:crypto';
 
-export const BLOCK_BYTES = 65_536;
+export const MIRROR_BLOCK_BYTES = 65_536;
 export const STRIPE_BLOCKS = 16;
-export const STRIPE_BYTES = BLOCK_BYTES * STRIPE_BLOCKS;
+export const STRIPE_BYTES = MIRROR_BLOCK_BYTES * STRIPE_BLOCKS;
 export const CHECKSUM_CHARS = 16;
 /** Stands for the sum of a block that takes no room and reads as zeros. */
 export const HOLE_CHECKSUM = '-'.repeat(CHECKSUM_CHARS);
-export const ZERO_BLOCK = Buffer.alloc(BLOCK_BYTES);
+export const ZERO_BLOCK = Buffer.alloc(MIRROR_BLOCK_BYTES);
 
 const IV = Buffer.alloc(12);
 
@@ -31,7 +31,7 @@ export const checksumAt = (sums: string | undefined, block: number): string =>
 
 /** Counts the blocks that a file of this size has in a stripe. */
 export const blocksInStripe = (size: number, stripe: number): number =>
-  Math.max(0, Math.min(STRIPE_BLOCKS, Math.ceil((size - stripe * STRIPE_BYTES) / BLOCK_BYTES)));
+  Math.max(0, Math.min(STRIPE_BLOCKS, Math.ceil((size - stripe * STRIPE_BYTES) / MIRROR_BLOCK_BYTES)));
 
 export interface ChangedBlock {
   sum: string;
@@ -47,9 +47,14 @@ export function changedBlocks(size: number, stripe: number, before?: string, aft
   const blocks: ChangedBlock[] = [];
   for (let block = 0; block < blocksInStripe(size, stripe); block += 1) {
     const [former, sum] = [checksumAt(before, block), checksumAt(after, block)];
-    const at = stripe * STRIPE_BYTES + block * BLOCK_BYTES;
+    const at = stripe * STRIPE_BYTES + block * MIRROR_BLOCK_BYTES;
     if (sum !== former)
-      blocks.push({ sum, at, length: Math.min(BLOCK_BYTES, size - at), wasHole: former === HOLE_CHECKSUM });
+      blocks.push({
+        sum,
+        at,
+        length: Math.min(MIRROR_BLOCK_BYTES, size - at),
+        wasHole: former === HOLE_CHECKSUM,
+      });
   }
   return blocks;
 }

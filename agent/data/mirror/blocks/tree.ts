@@ -30,7 +30,7 @@ export const indexEntryShape = object({
 export type IndexEntry = ReturnType<typeof indexEntryShape>;
 
 /** An entry whose type or target changes is removed and created again. */
-export type EntryType = Pick<IndexEntry, 'kind' | 'target'>;
+export type FileEntryType = Pick<IndexEntry, 'kind' | 'target'>;
 
 export type IndexChange =
   | { kind: 'remove'; path: string }
@@ -47,13 +47,13 @@ export interface IndexNode {
   isUnchanged?: boolean;
 }
 
-export const parentOf = (path: string): string => path.slice(0, path.lastIndexOf('/'));
+export const parentPathOf = (path: string): string => path.slice(0, path.lastIndexOf('/'));
 const nameOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
 /** A character beyond one byte would lose its upper half, and could become a slash. */
 const isName = (name: string): boolean => !/^\.{0,2}$|[\u0100-\uffff]/.test(name) && !name.includes('\0');
 
-export const isSameType = (one: EntryType, other: EntryType | undefined): boolean =>
+export const isSameEntryType = (one: FileEntryType, other: FileEntryType | undefined): boolean =>
   one.kind === other?.kind && one.target === other.target;
 
 export const BLANK_ENTRY: IndexEntry = {
@@ -105,14 +105,14 @@ export class MirrorIndex {
     }
     if (change.kind === 'remove') {
       if (!node || node === this.top) throw unfit(path);
-      this.get(parentOf(path))?.children?.delete(nameOf(path));
+      this.get(parentPathOf(path))?.children?.delete(nameOf(path));
     } else if (node) update(node, change.entry, path);
     else this.add(path, change.entry);
     return [];
   }
 
   private add(path: string, entry: IndexEntry): void {
-    const siblings = this.get(parentOf(path))?.children;
+    const siblings = this.get(parentPathOf(path))?.children;
     const name = nameOf(path);
     if (!siblings || !path.startsWith('/') || !isName(name)) throw unfit(path);
     if (entry.kind === 'link' && !this.mayLinkTo(entry.target)) throw unfit(path);
@@ -152,16 +152,17 @@ export class MirrorIndex {
    * Yields the removal of each entry that `wanted` lacks or has with another type. The caller applies each
    * removal before it takes the next.
    */
-  *removals(wanted: (path: string) => EntryType | undefined): Generator<IndexChange> {
+  *removals(wanted: (path: string) => FileEntryType | undefined): Generator<IndexChange> {
     for (const [path, { entry }] of this.walk(({ isUnchanged }) => !isUnchanged)) {
-      const isStale = !isSameType(entry, wanted(path)) || (entry.kind === 'link' && !this.get(entry.target));
+      const isStale =
+        !isSameEntryType(entry, wanted(path)) || (entry.kind === 'link' && !this.get(entry.target));
       if (isStale && this.get(path)) yield { kind: 'remove', path };
     }
   }
 }
 
 function update(node: IndexNode, entry: IndexEntry, path: string): void {
-  if (!isSameType(node.entry, entry)) throw unfit(path);
+  if (!isSameEntryType(node.entry, entry)) throw unfit(path);
   if (node.sums && entry.size < node.entry.size)
     for (const [stripe, sums] of node.sums) {
       if (stripe * STRIPE_BYTES >= entry.size) node.sums.delete(stripe);

@@ -25,7 +25,7 @@ import { StartBlocked } from '../contract.ts';
 import { emptyFolderFlag } from '../folders.ts';
 import type { ContainerOwner, Labels } from '../owner.ts';
 import { type DockerApi, nullIf404 } from './connection.ts';
-import { inspectImage, isImageReference, PULLED_IMAGE_CACHE_MS } from './image.ts';
+import { inspectImage, isImageReference, PULLED_IMAGE_INFO_CACHE_MS } from './image.ts';
 import { isKeptVolumePath } from './image-files.ts';
 
 /** The fields that are read from Docker's description of a container. */
@@ -87,13 +87,13 @@ async function lendersOf(lookup: Lookup, { VolumesFrom }: MountOptions): Promise
  * True if `docker rm -v` of this container could delete a kept volume of another one. Containers of older
  * agents have no label.
  */
-export const borrowsKeptVolume = ({ Config, HostConfig }: InspectedMounts): boolean =>
+export const borrowsAnonymousVolume = ({ Config, HostConfig }: InspectedMounts): boolean =>
   (HostConfig.VolumesFrom ?? []).length > 0 && Config.Labels?.[BORROWS_VOLUME_LABEL] !== 'false';
 
 async function borrowsLabel(lookup: Lookup, options: MountOptions): Promise<Labels> {
   const lenders = await lendersOf(lookup, options);
   const volumes = await Promise.all(lenders.map((one) => listAnonymousVolumes(lookup, one)));
-  const hasData = lenders.some(borrowsKeptVolume) || volumes.flat().some(({ isKept }) => isKept);
+  const hasData = lenders.some(borrowsAnonymousVolume) || volumes.flat().some(({ isKept }) => isKept);
   return lenders.length > 0 ? { [BORROWS_VOLUME_LABEL]: String(hasData) } : {};
 }
 
@@ -235,7 +235,10 @@ export async function withAnonymousVolumes(lookup: Lookup, plan: ContainerPlan):
   if (!unnamed) return plan;
   // A tag may have moved since the pull, so the image is asked again whenever volumes are involved.
   const mayHaveNone = unnamed.inherited.length === 0 && !given.VolumesFrom;
-  if (mayHaveNone && (await anonymousPaths(lookup, plan.image, given, PULLED_IMAGE_CACHE_MS))?.size === 0)
+  if (
+    mayHaveNone &&
+    (await anonymousPaths(lookup, plan.image, given, PULLED_IMAGE_INFO_CACHE_MS))?.size === 0
+  )
     return plan;
   const paths = await anonymousPaths(lookup, plan.image, given);
   if (!paths || (paths.size === 0 && !given.VolumesFrom)) return plan;

@@ -1,7 +1,7 @@
 /**
  * Reads the counters of a container from its cgroup and /proc, with cgroup v1 or v2 and either cgroup driver.
  */
-import { type ContainerCounters, readKernelFile, readTraffic, sumTraffic } from '../counters.ts';
+import { type ContainerCounters, readDeviceTraffic, readKernelFile, sumTraffic } from '../counters.ts';
 import type { MainProcess } from './main-process.ts';
 
 const numberIn = (text: string, pattern = /^(\d+)/): number | null => {
@@ -14,7 +14,7 @@ const numberIn = (text: string, pattern = /^(\d+)/): number | null => {
  * ended, or the agent sees another machine or namespace than the engine. `root` is the folder with `proc` and
  * `sys`.
  */
-export function readCgroup(id: string, main: MainProcess, root = ''): ContainerCounters | null {
+export function readCgroupCounters(id: string, main: MainProcess, root = ''): ContainerCounters | null {
   const groups = parseCgroupPaths(id, readKernelFile(`${root}/proc/${main.pid}/cgroup`));
   const read = (controller: string, file: string): string => {
     const group = groups.get(controller);
@@ -32,7 +32,9 @@ export function readCgroup(id: string, main: MainProcess, root = ''): ContainerC
     startedMs: main.startedMs,
     cpuMs: cpu / (isV1 ? 1e6 : 1e3),
     memoryBytes: used === null || stat === '' ? null : Math.max(0, used - cache),
-    ...sumTraffic(main.hasOwnNetwork ? [...readTraffic(`${root}/proc/${main.pid}/net/dev`).values()] : []),
+    ...sumTraffic(
+      main.hasOwnNetwork ? [...readDeviceTraffic(`${root}/proc/${main.pid}/net/dev`).values()] : [],
+    ),
   };
 }
 

@@ -6,7 +6,7 @@ import type { Duplex, Readable } from 'node:stream';
 import { inspect } from 'node:util';
 import Docker from 'dockerode';
 import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
-import { readCertificates } from './tls.ts';
+import { readDockerCerts } from './tls.ts';
 
 /** A call of one of dockerode's methods. */
 type Method = (docker: Docker) => Promise<unknown>;
@@ -143,7 +143,7 @@ export function createDockerode(answer: (dialled: ModemRequest) => Promise<unkno
  */
 function modemOf({ socketPath, host, port, certificates }: DockerAddress, agent: PlainAgent): Modem {
   const protocol = certificates === undefined ? 'http' : 'https';
-  const { ca, cert, key } = certificates === undefined ? {} : readCertificates(certificates);
+  const { ca, cert, key } = certificates === undefined ? {} : readDockerCerts(certificates);
   const at = host && `${protocol}://${isIPv6(host) ? `[${host}]` : host}`;
   const settings = {
     socketPath,

@@ -3,9 +3,9 @@ import { PassThrough } from 'node:stream';
 import type { ContainerPathStat } from '../../../../protocol/base/contract/api.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
 import { MAX_TIMER_MS } from '../../../base/waiting.ts';
-import { type CopyOptions, fileInfoSession, OUTPUT_ONLY_SESSION } from '../copy.ts';
+import { type ContainerCopyOptions, fileInfoSession, OUTPUT_ONLY_SESSION } from '../copy.ts';
 import type { ExecSession } from '../exec.ts';
-import { waitForDrain } from '../writing.ts';
+import { waitForStreamDrain } from '../writing.ts';
 import { type DockerApi, getField, nullIf404 } from './connection.ts';
 import { asStdout } from './exec.ts';
 import type { DockerObserver } from './observe.ts';
@@ -14,7 +14,7 @@ import type { DockerObserver } from './observe.ts';
 export async function dockerCopy(
   connection: DockerApi,
   id: string,
-  { action, path }: CopyOptions,
+  { action, path }: ContainerCopyOptions,
   callMs: number,
 ): Promise<ExecSession> {
   const archive = archiveOf(id);
@@ -33,7 +33,7 @@ export async function findContainerForCopy(
   connection: DockerApi,
   observer: DockerObserver,
   name: string,
-  { action, path }: CopyOptions,
+  { action, path }: ContainerCopyOptions,
   callMs: number,
 ): Promise<string> {
   const { id } = await observer.ours(name);
@@ -100,7 +100,7 @@ function writing(connection: DockerApi, archive: string, path: string): ExecSess
     })(),
     exitCode: async () => ((await answer) ? 1 : 0),
     write: async (bytes) => {
-      if (tar.writable && !tar.write(bytes)) await waitForDrain(tar);
+      if (tar.writable && !tar.write(bytes)) await waitForStreamDrain(tar);
     },
     endInput: () => void tar.end(),
     close: () => over.abort(),

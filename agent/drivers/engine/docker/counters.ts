@@ -4,9 +4,9 @@
  */
 import type { Engine } from '../contract.ts';
 import type { ContainerCounters } from '../counters.ts';
-import { readCgroup } from './cgroup.ts';
+import { readCgroupCounters } from './cgroup.ts';
 import type { DockerApi } from './connection.ts';
-import { inspectProcess, type MainProcess } from './main-process.ts';
+import { inspectMainProcess, type MainProcess } from './main-process.ts';
 import { countersFromStats } from './usage.ts';
 
 /** Timeout for each call. A container without an answer is left out. */
@@ -34,12 +34,12 @@ export function dockerCounters(
 
   async function read(id: string): Promise<ContainerCounters | null> {
     const last = known.get(id);
-    const counters = last && (readCgroup(id, last) ?? (last.byStats && (await byStats(id, last))));
+    const counters = last && (readCgroupCounters(id, last) ?? (last.byStats && (await byStats(id, last))));
     if (counters) return counters;
     // The container is new, or has another main process since `docker restart`.
-    const main = await inspectProcess(connection, id, CALL_MS);
+    const main = await inspectMainProcess(connection, id, CALL_MS);
     known.set(id, main);
-    return main.pid === 0 ? null : (readCgroup(id, main) ?? byStats(id, main));
+    return main.pid === 0 ? null : (readCgroupCounters(id, main) ?? byStats(id, main));
   }
 
   return async (containers) => {

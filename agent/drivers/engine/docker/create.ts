@@ -12,7 +12,7 @@ const MESH_FIRST = 'ndots:2';
 /**
  * No container has this name. A link to it makes Docker's resolver pass the linked name on to the mesh's DNS.
  */
-export const DUMMY_CONTAINER = 'shoal.nobody';
+export const DUMMY_LINK_TARGET = 'shoal.nobody';
 
 /**
  * The plan as the body of Docker's create call. Values that the plan leaves out come from the image and the
@@ -54,7 +54,7 @@ function attachment({ attach }: ContainerPlan): Record<string, unknown> | undefi
   const endpoint = {
     ...(address !== undefined && { IPAMConfig: { IPv4Address: address } }),
     ...(mac !== undefined && { MacAddress: mac }),
-    Links: leftNames.map((name) => `${DUMMY_CONTAINER}:${name}`),
+    Links: leftNames.map((name) => `${DUMMY_LINK_TARGET}:${name}`),
   };
   return { EndpointsConfig: { [network]: endpoint } };
 }

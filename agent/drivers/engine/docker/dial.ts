@@ -5,7 +5,7 @@ import { addAbortSignal, type Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import { parseApiMinor } from './client.ts';
 import { connectDocker, type DockerApi, type DockerTarget, getField, toDockerFailed } from './connection.ts';
-import { readCertificates } from './tls.ts';
+import { readDockerCerts } from './tls.ts';
 
 export interface EngineSocket {
   socket: Duplex;
@@ -40,7 +40,7 @@ export const dialDocker =
       if (Number.isNaN(version)) throw new Error(`the engine at ${target.url} did not report an API version`);
       const oldest = version < DOCKER_29.newest ? undefined : await oldestOf(connection);
       const socket =
-        certificates === undefined ? connect(at) : connectTls({ ...at, ...readCertificates(certificates) });
+        certificates === undefined ? connect(at) : connectTls({ ...at, ...readDockerCerts(certificates) });
       addAbortSignal(signal, socket).on('error', ignore);
       await once(socket, certificates === undefined ? 'connect' : 'secureConnect');
       return { socket, version, oldest };
@@ -52,18 +52,18 @@ export const dialDocker =
   };
 
 /** The agent was started with an engine that is not Docker. */
-export class NoDocker extends Error {}
+export class EngineNotDocker extends Error {}
 
 export const dialWithoutDocker: DialEngine = () =>
   Promise.reject(
-    new NoDocker('this host has no Docker: start its agent with --engine unix:///var/run/docker.sock'),
+    new EngineNotDocker('this host has no Docker: start its agent with --engine unix:///var/run/docker.sock'),
   );
 
 /**
  * Pipes a client to an engine and back. A half-close by the client reaches the engine, and output continues
  * after it.
  */
-export function splice(client: Duplex, engine: Duplex): void {
+export function spliceSockets(client: Duplex, engine: Duplex): void {
   client.pipe(engine).pipe(client);
   engine.once('close', () => client.end().resume());
 }

@@ -4,7 +4,7 @@ import type { Engine } from '../contract.ts';
 import type { DockerApi, DockerTarget } from './connection.ts';
 import type { DockerObserver } from './observe.ts';
 
-export function dockerEndpoint(
+export function containerEndpointFinder(
   target: DockerTarget,
   connection: DockerApi,
   observer: DockerObserver,

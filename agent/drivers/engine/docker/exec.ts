@@ -2,7 +2,7 @@ import type { Duplex } from 'node:stream';
 import { delay } from '../../../base/waiting.ts';
 import type { ExecOptions, ExecOutput, ExecSession, TerminalSize } from '../exec.ts';
 import type { EngineTiming } from '../timing.ts';
-import { waitForDrain } from '../writing.ts';
+import { waitForStreamDrain } from '../writing.ts';
 import { type DockerApi, DockerFailed } from './connection.ts';
 import { demuxStream } from './frames.ts';
 import type { DockerFreezer } from './freezes.ts';
@@ -80,7 +80,7 @@ function sessionOf(
     output,
     exitCode: async () => code ?? exitCode(connection, execId, timing.callMs),
     write: async (bytes) => {
-      if (socket.writable && !socket.write(bytes)) await waitForDrain(socket);
+      if (socket.writable && !socket.write(bytes)) await waitForStreamDrain(socket);
     },
     endInput: () => void socket.end(),
     resize: (size) => {

@@ -7,7 +7,7 @@ import { statSync } from 'node:fs';
 import type { BindMountFindings, BindMountPlan, StaleBindMount } from '../../../../protocol/base/engine.ts';
 import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
 import { MOUNTED_FOLDERS_LABEL, SERVICE_ID_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { isResponsive } from '../../../base/system/mounts.ts';
+import { isMountResponsive } from '../../../base/system/mounts.ts';
 import {
   type BindMountLedger,
   type BindSource,
@@ -15,9 +15,9 @@ import {
   identifyPath,
 } from '../bind-mount-ledger.ts';
 import type { Engine } from '../contract.ts';
-import { claimOf, isOurContainer, type Labels } from '../owner.ts';
+import { claimFromLabels, isOurContainer, type Labels } from '../owner.ts';
 import { findAgentContainer } from './detached.ts';
-import type { StartContext } from './start.ts';
+import type { ContainerStartContext } from './start.ts';
 
 interface Inspected {
   /**
@@ -56,7 +56,7 @@ export const bindMountsLabel = (mounted: readonly BindSource[]): Labels =>
  * lost with it.
  */
 async function hasUnwrittenFile(
-  { connection, timing }: StartContext,
+  { connection, timing }: ContainerStartContext,
   container: string,
   { path, stamp }: BindSource,
 ): Promise<boolean> {
@@ -77,7 +77,7 @@ async function hasUnwrittenFile(
  * agents have no label, and are skipped.
  */
 async function findFolders(
-  starter: StartContext,
+  starter: ContainerStartContext,
   paths: readonly string[],
   services: readonly string[],
 ): Promise<BindMountFindings> {
@@ -96,21 +96,26 @@ async function findFolders(
     ])) {
       const mounted = book.mountedBy(Id, labelled);
       const { path, id, isWritten } = mounted;
-      const change = (await isResponsive(path)) && book.changeOf(path, id);
+      const change = (await isMountResponsive(path)) && book.changeOf(path, id);
       if (!change) continue;
       const isHarmless = change === 'replaced' && (await hasUnwrittenFile(starter, Id, mounted));
-      stale.push({ claim: claimOf(Labels), path, isWritten, change: isHarmless ? 'accepted' : change });
+      stale.push({
+        claim: claimFromLabels(Labels),
+        path,
+        isWritten,
+        change: isHarmless ? 'accepted' : change,
+      });
     }
   }
   const mounts: BindMountFindings['mounts'] = [];
   for (const path of paths) {
-    const found = (await isResponsive(path)) && identifyPath(path);
+    const found = (await isMountResponsive(path)) && identifyPath(path);
     if (found) mounts.push({ path, point: found.point, type: found.type });
   }
   return { mounts, stale };
 }
 
-export function dockerBindMounts(starter: StartContext): NonNullable<Engine['folders']> {
+export function dockerBindMounts(starter: ContainerStartContext): NonNullable<Engine['folders']> {
   const { book, connection, timing } = starter;
   return {
     book,

@@ -1,7 +1,7 @@
 /** Reads Docker's multiplexed streams: the output of containers and of commands in them. */
 import { oneLine } from '../../../base/system/error-text.ts';
 import type { ExecOutput } from '../exec.ts';
-import { MAX_LINE_BYTES } from '../lines.ts';
+import { MAX_LOG_LINE_BYTES } from '../lines.ts';
 import { DockerFailed } from './connection.ts';
 
 const HEADER_BYTES = 8;
@@ -53,7 +53,7 @@ function endOfUnframed(data: Buffer): number {
   if (line.length <= PIECE_BYTES) return end;
   const [stamp] = /^\d{4}-\S+ /.exec(line.toString('latin1', 0, 40)) ?? [];
   const next = stamp ? line.indexOf(stamp, PIECE_BYTES) : -1;
-  return next > 0 ? next : end || (data.length > MAX_LINE_BYTES ? data.length : 0);
+  return next > 0 ? next : end || (data.length > MAX_LOG_LINE_BYTES ? data.length : 0);
 }
 
 /** A terminal adds a carriage return to each newline, which the container did not write. */

@@ -6,11 +6,11 @@ import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
 import { delay, until } from '../../../base/waiting.ts';
 import {
   type BriefFreeze,
-  DEFAULT_GRACE_MS,
+  DEFAULT_STOP_GRACE_MS,
   type FreezeMethod,
   StartBlocked,
+  VolumeAlreadyFrozen,
   type VolumeFreeze,
-  VolumeFrozen,
 } from '../contract.ts';
 import { type ContainerOwner, isOurContainer, type Labels } from '../owner.ts';
 import type { EngineTiming } from '../timing.ts';
@@ -123,7 +123,7 @@ export function createDockerFreezer(parts: Parts): DockerFreezer {
       freezer.execAt = performance.now();
     },
     mark(container) {
-      const { id, state, endedAt = 0, stopGraceMs = DEFAULT_GRACE_MS } = container;
+      const { id, state, endedAt = 0, stopGraceMs = DEFAULT_STOP_GRACE_MS } = container;
       // A container that the watchdog has started again may end by itself much later.
       const isHalted =
         state === 'exited' && endedAt <= (halted.get(id) ?? -Infinity) + stopGraceMs + timing.removeMs;
@@ -174,7 +174,7 @@ async function freeze(freezer: Freezer, volume: string, means: FreezeMethod): Pr
   const { frozen, list, observer } = freezer;
   // Wait for a brief freeze: a move must not fail because a standby is being synced just now.
   if (frozen.has(volume)) await freezer.brief;
-  if (frozen.has(volume)) throw new VolumeFrozen(volume);
+  if (frozen.has(volume)) throw new VolumeAlreadyFrozen(volume);
   const own = new Set<string>();
   const lapses = list.lapses();
   const release = async (): Promise<void> => {
@@ -244,7 +244,7 @@ async function freezeWriters(
   // Nothing would thaw the groups if the agent's own container were killed.
   if (await findAgentContainer(connection, timing.callMs)) return null;
   const busy = volumes.find((volume) => frozen.has(volume));
-  if (busy !== undefined) throw new VolumeFrozen(busy);
+  if (busy !== undefined) throw new VolumeAlreadyFrozen(busy);
   const over = Promise.withResolvers<void>();
   const undo: (() => void)[] = [over.resolve, ...volumes.map((volume) => () => frozen.delete(volume))];
   const thaw = async (): Promise<void> => {
@@ -343,7 +343,7 @@ const nameOf = ({ Names, Id }: Listed): string => (Names[0] ?? Id).replace(/^\//
  */
 async function hold(freezer: Freezer, user: Listed, means: FreezeMethod): Promise<void> {
   const { observer, list, halted } = freezer;
-  const { health, stopGraceMs = DEFAULT_GRACE_MS } = await observer.ours(nameOf(user));
+  const { health, stopGraceMs = DEFAULT_STOP_GRACE_MS } = await observer.ours(nameOf(user));
   // Failed health checks of a program that shuts down must not end its task either.
   observer.pauses.begin(user.Id, health);
   await list.add(user.Id, means);

@@ -6,9 +6,9 @@ import { readFileSync, rmSync, utimesSync } from 'node:fs';
 import { writeStateFile } from '../../../base/state-file.ts';
 import type { FreezeMethod } from '../contract.ts';
 
-export const WATCHDOG_TICK_MS = 1_000;
+export const THAW_WATCHDOG_TICK_MS = 1_000;
 /** The watchdog acts after this many ticks without a touch. */
-export const WATCHDOG_SILENT_TICKS = 15;
+export const THAW_AFTER_SILENT_TICKS = 15;
 /** A shorter gap between two touches cannot have woken the watchdog. */
 const LAPSE_MS = 12_000;
 /** Prefix of the id of a stopped container. Agents of version 0.2 list the bare ids of paused containers. */
@@ -73,7 +73,7 @@ export function openFrozenList(
       return;
     }
     const listed = [...held].map(([id, means]) => (means === 'stop' ? STOPPED + id : id));
-    timer = setInterval(() => touch(path), WATCHDOG_TICK_MS).unref();
+    timer = setInterval(() => touch(path), THAW_WATCHDOG_TICK_MS).unref();
     touchedAt = performance.now();
     writeStateFile(path, JSON.stringify(listed));
   }

@@ -13,7 +13,7 @@ import { semaphore } from '../../../base/semaphore.ts';
 import { execTool } from '../../../base/system/tools.ts';
 import { settledWithin } from '../../../base/waiting.ts';
 import type { DockerApi } from './connection.ts';
-import { DUMMY_CONTAINER } from './create.ts';
+import { DUMMY_LINK_TARGET } from './create.ts';
 
 const CALL_MS = 5_000;
 /** A container's start waits at most this long for the rules in the running containers. */
@@ -45,7 +45,7 @@ export function createHostnameRedirector(connection: DockerApi): RedirectHostnam
   async function lead(id: string, name: string, network: string, rules: string): Promise<void> {
     const { SandboxKey: namespace, Networks } = await networksOf(connection, id);
     const key = `${namespace} ${name}`;
-    const isLinked = Networks[network]?.Links?.includes(`${DUMMY_CONTAINER}:${name}`);
+    const isLinked = Networks[network]?.Links?.includes(`${DUMMY_LINK_TARGET}:${name}`);
     if (isLinked || namespace === '' || known.has(key)) return;
     await load(namespace, rules);
     if (known.size >= MAX_KNOWN) known.clear();
@@ -83,7 +83,7 @@ export async function redirectNewerHostnames(
   const lead = async (): Promise<void> => {
     const { SandboxKey: namespace, Networks } = await networksOf(connection, id);
     const links = new Set(Networks[attach.network]?.Links);
-    const later = (attach.leftNames ?? []).filter((name) => !links.has(`${DUMMY_CONTAINER}:${name}`));
+    const later = (attach.leftNames ?? []).filter((name) => !links.has(`${DUMMY_LINK_TARGET}:${name}`));
     if (later.length > 0 && namespace !== '')
       await load(namespace, dnsRedirectRules('shoal_later', later, resolver));
   };
@@ -99,13 +99,13 @@ async function networksOf(connection: DockerApi, id: string): Promise<Running['N
 
 /** Enters the namespace by its path, since an agent in a container sees other pids. */
 const load = (namespace: string, rules: string) =>
-  execTool('nsenter', [`--net=${namespace}`, 'sh', '-c', LOAD_RULES_COMMAND], rules);
+  execTool('nsenter', [`--net=${namespace}`, 'sh', '-c', LOAD_DNS_REDIRECT_COMMAND], rules);
 
 /**
  * Loads nftables rules from stdin and sets `route_localnet`. Without that setting the kernel would not
  * deliver the answers to a socket on the loopback device.
  */
-export const LOAD_RULES_COMMAND = 'nft -f - && echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet';
+export const LOAD_DNS_REDIRECT_COMMAND = 'nft -f - && echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet';
 
 /** Position of the question's name in a UDP packet. nftables compares at most 16 bytes at once. */
 const NAME_AT = 8 + 12;

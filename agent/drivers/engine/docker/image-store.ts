@@ -1,16 +1,16 @@
 /** Lists, names and removes the images of a Docker engine. */
 
 import { isImageId } from '../../../../protocol/base/formats/image-name.ts';
-import type { StoredImage } from '../../../../protocol/reconcile/images/removal.ts';
+import type { EngineImage } from '../../../../protocol/reconcile/images/removal.ts';
 import type { EngineTiming } from '../timing.ts';
 import { type DockerApi, DockerFailed, nullIf404 } from './connection.ts';
 import { isImageReference, repositoryAndTag } from './image.ts';
 
-export type NamedImage = Pick<StoredImage, 'id' | 'names'>;
+export type NamedImage = Pick<EngineImage, 'id' | 'names'>;
 
 /** Each call rejects with one line. */
 export interface ImageStore {
-  list(): Promise<StoredImage[]>;
+  list(): Promise<EngineImage[]>;
   /** Finds an image by a name or its id; null if there is none. */
   find(image: string): Promise<NamedImage | null>;
   tag(id: string, name: string): Promise<void>;

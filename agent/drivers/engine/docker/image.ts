@@ -26,7 +26,7 @@ interface Image {
 /**
  * How long an image's description is reused after a pull, so that containers that start together share it.
  */
-export const PULLED_IMAGE_CACHE_MS = 5_000;
+export const PULLED_IMAGE_INFO_CACHE_MS = 5_000;
 export const IMAGE_INFO_CACHE_MS = 30_000;
 /** The latest answers of each engine, by the reference and the id of the image. */
 const answers = new WeakMap<DockerApi, Map<string, { at: number; image: Promise<Image | null> }>>();

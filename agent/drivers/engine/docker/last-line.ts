@@ -1,5 +1,5 @@
 import type { ObservedContainer } from '../../../../protocol/base/engine.ts';
-import { LAST_LINE_LOOKBACK, lastLineOf } from '../last-words.ts';
+import { LAST_LINE_LOOKBACK, lastLogLineOf } from '../last-words.ts';
 import type { DockerApi } from './connection.ts';
 import { readContainerLogs } from './logs.ts';
 
@@ -18,7 +18,7 @@ export function lastLogLineReader(connection: DockerApi): LastLogLineReader {
 
   async function read(container: ObservedContainer): Promise<string | undefined> {
     const options = { follow: false, tail: LAST_LINE_LOOKBACK, signal: AbortSignal.timeout(READ_MS) };
-    return lastLineOf(readContainerLogs(connection, container, options, READ_MS)).catch(() => undefined);
+    return lastLogLineOf(readContainerLogs(connection, container, options, READ_MS)).catch(() => undefined);
   }
 
   return {

@@ -17,7 +17,7 @@ const LATE_MS = 250;
 const PROOFS = 8;
 
 /** Rejects if the engine does not answer a ping on a new connection. */
-export async function assertEngineAccepts(
+export async function assertEngineAnswers(
   connection: DockerApi,
   { pingDeadlineMs }: EngineTiming,
 ): Promise<void> {
@@ -36,13 +36,13 @@ export async function assertEngineAccepts(
   await fresh;
 }
 
-/** Like `assertEngineAccepts`, but also rejects if the engine has restarted since `startId`. */
+/** Like `assertEngineAnswers`, but also rejects if the engine has restarted since `startId`. */
 export async function assertSameEngineRun(
   connection: DockerApi,
   startId: string,
   timing: EngineTiming,
 ): Promise<void> {
-  await assertEngineAccepts(connection, timing);
+  await assertEngineAnswers(connection, timing);
   if ((await readEngineStartId(connection, timing.busyMs)) !== startId)
     throw new DockerFailed('the engine was restarted');
 }

@@ -6,7 +6,7 @@ import type { Engine } from '../contract.ts';
 import { readKernelFile } from '../counters.ts';
 import { parseCgroupPaths } from './cgroup.ts';
 import type { DockerApi } from './connection.ts';
-import { inspectProcess } from './main-process.ts';
+import { inspectMainProcess } from './main-process.ts';
 import type { DockerObserver } from './observe.ts';
 
 const CALL_MS = 10_000;
@@ -93,7 +93,7 @@ export function tcpTableReader(folder: string, suffix: '' | '6'): () => Promise<
 export const listeningPortsReader =
   (connection: DockerApi, { mains }: DockerObserver): NonNullable<Engine['listening']> =>
   async (id, isRetry) => {
-    const main = (!isRetry && mains.get(id)) || (await inspectProcess(connection, id, CALL_MS));
+    const main = (!isRetry && mains.get(id)) || (await inspectMainProcess(connection, id, CALL_MS));
     if (main.pid === 0) throw new Error(`container ${id} is not running`);
     const folder = `/proc/${main.pid}`;
     const isVisible = parseCgroupPaths(id, readKernelFile(`${folder}/cgroup`)).size > 0;

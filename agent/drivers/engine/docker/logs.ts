@@ -1,4 +1,4 @@
-import type { EngineLogLine, LogOptions } from '../contract.ts';
+import type { EngineLogLine, LogReadOptions } from '../contract.ts';
 import { lineSplitter } from '../lines.ts';
 import { type DockerApi, DockerFailed, isStatus, stringField } from './connection.ts';
 import { demuxStream, STREAM_CUT_ERROR } from './frames.ts';
@@ -9,7 +9,7 @@ export async function* dockerLogs(
   connection: DockerApi,
   observer: DockerObserver,
   name: string,
-  options: LogOptions,
+  options: LogReadOptions,
   callMs: number,
 ): AsyncIterable<EngineLogLine> {
   const { id } = await observer.ours(name);
@@ -25,7 +25,7 @@ export async function* dockerLogs(
 export async function* readContainerLogs(
   connection: DockerApi,
   container: { id: string; name: string },
-  options: LogOptions,
+  options: LogReadOptions,
   callMs: number,
 ): AsyncIterable<EngineLogLine> {
   const stream = await openLogs(connection, container, options, callMs).catch(async (err) => {
@@ -42,7 +42,7 @@ export async function* readContainerLogs(
 function openLogs(
   connection: DockerApi,
   { id, name }: { id: string; name: string },
-  options: LogOptions,
+  options: LogReadOptions,
   callMs: number,
 ) {
   const query = {

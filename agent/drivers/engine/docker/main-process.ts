@@ -23,7 +23,11 @@ export const mainProcessOf = ({ State, HostConfig }: InspectedProcess): MainProc
   hasOwnKernel: /runsc|gvisor|kata/.test(HostConfig.Runtime ?? ''),
 });
 
-export const inspectProcess = async (connection: DockerApi, id: string, ms: number): Promise<MainProcess> =>
+export const inspectMainProcess = async (
+  connection: DockerApi,
+  id: string,
+  ms: number,
+): Promise<MainProcess> =>
   mainProcessOf(
     await connection.call(`show container ${id}`, ms, (docker) => docker.getContainer(id).inspect()),
   );

@@ -6,17 +6,17 @@ import {
   HOST_ID_LABEL,
 } from '../../../../protocol/base/formats/labels.ts';
 import { semaphore } from '../../../base/semaphore.ts';
-import { failedCheckText } from '../last-words.ts';
+import { failedHealthcheckText } from '../last-words.ts';
 import {
-  areLabelsInherited,
+  areLabelsFromImage,
   type ContainerOwner,
-  claimOf,
+  claimFromLabels,
   isOurContainer,
-  joinedAndCheckOf,
+  joinedAndCheckFromLabels,
   type Labels,
 } from '../owner.ts';
 import { signalNumber } from '../process/group.ts';
-import { borrowsKeptVolume, type InspectedMounts, listAnonymousVolumes } from './anonymous.ts';
+import { borrowsAnonymousVolume, type InspectedMounts, listAnonymousVolumes } from './anonymous.ts';
 import { type DockerApi, DockerFailed, isStatus } from './connection.ts';
 import { IMAGE_INFO_CACHE_MS, inspectImage } from './image.ts';
 import { lastLogLineReader } from './last-line.ts';
@@ -110,10 +110,10 @@ export function dockerObserver(
       if (found.Name !== `/${name}`) return { kind: 'absent' };
       const labels = found.Config.Labels ?? {};
       if (!isOurContainer(owner, labels)) return { kind: 'foreign' };
-      if (labels[CONTAINER_NAME_LABEL] !== name && areLabelsInherited(labels, await labelsOf(found.Image)))
+      if (labels[CONTAINER_NAME_LABEL] !== name && areLabelsFromImage(labels, await labelsOf(found.Image)))
         return { kind: 'foreign' };
       mains.set(found.Id, mainProcessOf(found));
-      const container = await lastLines.add(fromInspected(found, oomKilled.has(found.Id)));
+      const container = await lastLines.add(toObservedContainer(found, oomKilled.has(found.Id)));
       const checkedAt = Date.parse(found.State.Health?.Log?.at(-1)?.Start ?? '') || 0;
       container.health = pauses.healthOf(found.Id, container.health, checkedAt);
       if (found.State.Status === 'paused' && !pauses.isOurs(found.Id)) container.isPaused = true;
@@ -123,7 +123,7 @@ export function dockerObserver(
       container.image = { id: found.Image, digests: await digestsOf(found.Image) };
       const anonymous = await listAnonymousVolumes({ connection, owner, callMs }, found);
       if (anonymous.length > 0) container.unnamed = anonymous;
-      if (borrowsKeptVolume(found)) container.borrowsData = true;
+      if (borrowsAnonymousVolume(found)) container.borrowsData = true;
       return { kind: 'ours', container };
     } catch (err) {
       if (isStatus(err, 404)) return { kind: 'absent' };
@@ -196,14 +196,14 @@ export function dockerObserver(
 const hasStopSignal = ({ Config }: Inspected, sent: ReadonlySet<number> | undefined): boolean =>
   sent !== undefined && [Config.StopSignal, 'SIGTERM'].some((name) => sent.has(signalNumber(name)));
 
-export function fromInspected(found: Inspected, oomSeen: boolean): ObservedContainer {
+export function toObservedContainer(found: Inspected, oomSeen: boolean): ObservedContainer {
   const { State, NetworkSettings, Config } = found;
   const state = stateOf(State.Status);
   const container: ObservedContainer = {
     id: found.Id,
     name: found.Name.slice(1),
-    claim: claimOf(Config.Labels ?? {}),
-    ...joinedAndCheckOf(Config.Labels ?? {}),
+    claim: claimFromLabels(Config.Labels ?? {}),
+    ...joinedAndCheckFromLabels(Config.Labels ?? {}),
     state,
     health: healthOf(State.Health?.Status),
     ports: publishedPorts(found),
@@ -246,8 +246,8 @@ function fromListed(listed: Listed): ObservedContainer {
   const container: ObservedContainer = {
     id: listed.Id,
     name: nameOf(listed),
-    claim: claimOf(listed.Labels),
-    ...joinedAndCheckOf(listed.Labels),
+    claim: claimFromLabels(listed.Labels),
+    ...joinedAndCheckFromLabels(listed.Labels),
     state: stateOf(listed.State),
     health: healthOf(listed.Status.match(/\((?:health: )?(starting|healthy|unhealthy)\)/)?.[1]),
     ports: listedPorts(listed),
@@ -284,7 +284,7 @@ function probeOf(health: Health | undefined, hasEnded: boolean): string | undefi
   const isCutShort = hasEnded && (ExitCode < 0 || ExitCode >= CANNOT_RUN);
   const last = health?.Log?.at(isCutShort ? -2 : -1);
   return health?.Status === 'unhealthy' && last && last.ExitCode !== 0
-    ? failedCheckText(last.Output, last.ExitCode)
+    ? failedHealthcheckText(last.Output, last.ExitCode)
     : undefined;
 }
 

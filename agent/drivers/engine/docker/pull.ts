@@ -3,17 +3,17 @@ import { oneLine, oneLineOf } from '../../../base/system/error-text.ts';
 import type { EngineTiming } from '../timing.ts';
 import { type DockerApi, DockerFailed, getField, stringField } from './connection.ts';
 import { repositoryAndTag } from './image.ts';
-import { askRegistry } from './registry.ts';
+import { lookUpRegistryImage } from './registry.ts';
 import {
-  findLogin,
-  isAccessDenied,
-  type LoginLookup,
+  type FindMeshRegistryLogin,
+  findRegistryLogin,
+  isRegistryDenial,
+  type RegistryLoginLookup,
   retryWithoutLogin,
-  type StoredLogins,
 } from './registry-login.ts';
 
 /** The progress of an image's transfer to this host. */
-export interface ImageProgress {
+export interface ImageTransferProgress {
   bytes: number;
   /** absent until the sizes of all layers are known */
   totalBytes?: number | undefined;
@@ -23,7 +23,7 @@ export interface ImageProgress {
 }
 
 /** Called whenever more bytes of an image have arrived. */
-export type OnImageProgress = (transfer: ImageProgress) => void;
+export type OnImageProgress = (transfer: ImageTransferProgress) => void;
 
 /** Runs `bring`, which makes an image present, and notes whether the image is new on this host. */
 export type TrackImageArrival = (
@@ -39,7 +39,7 @@ export type TrackImageArrival = (
 export function createPuller(
   connection: DockerApi,
   timing: EngineTiming,
-  logins?: StoredLogins,
+  logins?: FindMeshRegistryLogin,
   watchArrival?: TrackImageArrival,
 ): (image: string, platform?: string) => Promise<void> {
   /**
@@ -49,7 +49,7 @@ export function createPuller(
   let moves = 0;
 
   const pullWith = async (
-    { login, note }: LoginLookup,
+    { login, note }: RegistryLoginLookup,
     image: string,
     platform?: string,
     count?: OnImageProgress,
@@ -59,7 +59,7 @@ export function createPuller(
     const watch = watchSilence(
       image,
       () => moves,
-      () => askRegistry(connection, image, timing.callMs, { login, note }),
+      () => lookUpRegistryImage(connection, image, timing.callMs, { login, note }),
       timing,
     );
     void watch.gaveUp.then(() => abort.abort());
@@ -75,13 +75,15 @@ export function createPuller(
     } catch (err) {
       if (abort.signal.aborted) throw new DockerFailed(await watch.gaveUp);
       if (!(err instanceof DockerFailed)) throw new DockerFailed(`${CUT_OFF}: ${oneLineOf(err)}`);
-      throw isAccessDenied(err) ? new DockerFailed(`${note}: ${err.message}`, err.status) : err;
+      throw isRegistryDenial(err) ? new DockerFailed(`${note}: ${err.message}`, err.status) : err;
     } finally {
       watch.end();
     }
   };
   const pull = async (image: string, platform?: string, count?: OnImageProgress): Promise<void> =>
-    retryWithoutLogin(await findLogin(image, logins), (search) => pullWith(search, image, platform, count));
+    retryWithoutLogin(await findRegistryLogin(image, logins), (search) =>
+      pullWith(search, image, platform, count),
+    );
   if (!watchArrival) return pull;
   return (image, platform) => watchArrival(image, 'pulled', (count) => pull(image, platform, count));
 }

@@ -5,13 +5,13 @@
 import { request as httpRequest, type IncomingHttpHeaders } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
 import { text as readText } from 'node:stream/consumers';
-import { familiarImage, imageRegistry } from '../../../../protocol/base/formats/image-name.ts';
+import { familiarImageName, imageRegistry } from '../../../../protocol/base/formats/image-name.ts';
 import type { ResolvedAddress } from '../../../base/system/resolve-hostname.ts';
 import { DockerFailed, stringField } from './connection.ts';
 import { repositoryAndTag } from './image.ts';
 import type { DockerAuthConfig } from './registry-login.ts';
 
-export interface RegistryOptions {
+export interface RegistryRequestOptions {
   login: DockerAuthConfig | null;
   /** the engine talks to this registry without checking its certificate, or by plain HTTP */
   isInsecure: boolean;
@@ -40,14 +40,14 @@ const MANIFESTS = [
 
 /** Returns the host and port that serve an image. */
 export const registryServerOf = (image: string): string =>
-  imageRegistry(familiarImage(image)) ?? 'registry-1.docker.io';
+  imageRegistry(familiarImageName(image)) ?? 'registry-1.docker.io';
 
 /**
  * Returns the digest. Throws CallFailed with the registry's status if it refuses, and another error if it is
  * not reached.
  */
-export async function fetchTagDigest(image: string, visit: RegistryOptions): Promise<string> {
-  const { fromImage, tag } = repositoryAndTag(familiarImage(image));
+export async function fetchTagDigest(image: string, visit: RegistryRequestOptions): Promise<string> {
+  const { fromImage, tag } = repositoryAndTag(familiarImageName(image));
   const registry = imageRegistry(fromImage);
   const hubPath = fromImage.includes('/') ? fromImage : `library/${fromImage}`;
   const path = registry === null ? hubPath : fromImage.slice(registry.length + 1);
@@ -79,7 +79,11 @@ const refusal = ({ status }: Answer): DockerFailed =>
 /**
  * Answers a registry's challenge with the value of an Authorization header; null if there is none to give.
  */
-async function authorize(challenge: string, path: string, visit: RegistryOptions): Promise<string | null> {
+async function authorize(
+  challenge: string,
+  path: string,
+  visit: RegistryRequestOptions,
+): Promise<string | null> {
   const { login } = visit;
   const pair = Buffer.from(`${login?.username}:${login?.password}`).toString('base64');
   const basic = login?.password ? `Basic ${pair}` : null;
@@ -95,7 +99,12 @@ async function authorize(challenge: string, path: string, visit: RegistryOptions
   return `Bearer ${stringField(found, 'token') || stringField(found, 'access_token')}`;
 }
 
-function askToken(url: URL, asked: Record<string, string>, basic: string | null, visit: RegistryOptions) {
+function askToken(
+  url: URL,
+  asked: Record<string, string>,
+  basic: string | null,
+  visit: RegistryRequestOptions,
+) {
   const token = visit.login?.identitytoken;
   if (token) {
     const form = { ...asked, grant_type: 'refresh_token', refresh_token: token, client_id: 'shoal' };
@@ -106,7 +115,12 @@ function askToken(url: URL, asked: Record<string, string>, basic: string | null,
   return send(url, visit, { headers: basic ? { authorization: basic } : {} });
 }
 
-function send(url: URL, visit: RegistryOptions, options: RequestOptions, body?: string): Promise<Answer> {
+function send(
+  url: URL,
+  visit: RegistryRequestOptions,
+  options: RequestOptions,
+  body?: string,
+): Promise<Answer> {
   const lookup: RequestOptions['lookup'] = (host, _, done) =>
     void visit.resolve(host).then(
       (addresses) => done(null, addresses),

@@ -19,7 +19,7 @@ export interface DockerAuthConfig {
   registrytoken?: string;
 }
 
-export interface LoginLookup {
+export interface RegistryLoginLookup {
   login: DockerAuthConfig | null;
   /** source of the login, or why there is none; shown if the registry denies access */
   note: string;
@@ -33,7 +33,7 @@ export interface LoginLookup {
 const DENIED =
   /denied|unauthorized|forbidden|authentication required|authorization failed|no basic auth|incorrect username or password|token (has |is )?expired/i;
 
-export const isAccessDenied = (err: unknown): boolean => DENIED.test(errorText(err));
+export const isRegistryDenial = (err: unknown): boolean => DENIED.test(errorText(err));
 
 /** The name of Docker's default registry in the file of logins. */
 const HUB = 'https://index.docker.io/v1/';
@@ -42,12 +42,15 @@ const HUB_NAME = 'docker.io';
 const HELPER_MS = 10_000;
 
 /** Finds the login that `shoal login` has stored for all hosts, by the name of the registry. */
-export type StoredLogins = (registry: string) => string | null;
+export type FindMeshRegistryLogin = (registry: string) => string | null;
 
 /**
  * Finds the login for an image. This host's `docker login` takes precedence over the mesh's `shoal login`.
  */
-export async function findLogin(image: string, stored: StoredLogins = () => null): Promise<LoginLookup> {
+export async function findRegistryLogin(
+  image: string,
+  stored: FindMeshRegistryLogin = () => null,
+): Promise<RegistryLoginLookup> {
   const own = await ownLogin(image);
   if (own.login) return own;
   const registry = registryOf(image);
@@ -63,18 +66,18 @@ export async function findLogin(image: string, stored: StoredLogins = () => null
  * images.
  */
 export async function retryWithoutLogin<T>(
-  search: LoginLookup,
-  ask: (search: LoginLookup) => Promise<T>,
+  search: RegistryLoginLookup,
+  ask: (search: RegistryLoginLookup) => Promise<T>,
 ): Promise<T> {
   try {
     return await ask(search);
   } catch (refusal) {
-    if (!search.login || !isAccessDenied(refusal)) throw refusal;
+    if (!search.login || !isRegistryDenial(refusal)) throw refusal;
     return ask({ ...search, login: null }).catch(() => Promise.reject(refusal));
   }
 }
 
-async function ownLogin(image: string): Promise<LoginLookup> {
+async function ownLogin(image: string): Promise<RegistryLoginLookup> {
   const registry = registryOf(image);
   const file = join(process.env.DOCKER_CONFIG || join(homedir(), '.docker'), 'config.json');
   let place = file;

@@ -3,7 +3,7 @@
  * settings.
  */
 import { BlockList, isIP } from 'node:net';
-import { familiarImage, imageRegistry } from '../../../../protocol/base/formats/image-name.ts';
+import { familiarImageName, imageRegistry } from '../../../../protocol/base/formats/image-name.ts';
 import { type ResolvedAddress, resolveHostname } from '../../../base/system/resolve-hostname.ts';
 import { type DockerApi, getField, stringField } from './connection.ts';
 
@@ -41,7 +41,7 @@ export function createRegistryRouter(connection: DockerApi, ms: number): Registr
       const host = server.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
       const hasProxy = stringField(info, 'HttpsProxy') || stringField(info, 'HttpProxy');
       if (hasProxy && !isExempt(host, server, stringField(info, 'NoProxy') ?? '')) return 'indirect';
-      const registry = imageRegistry(familiarImage(image));
+      const registry = imageRegistry(familiarImageName(image));
       if (registry === null) return listIn(config, 'Mirrors').length > 0 ? 'indirect' : 'secure';
       const isSecure = getField(getField(getField(config, 'IndexConfigs'), registry), 'Secure');
       if (typeof isSecure === 'boolean') return isSecure ? 'secure' : 'insecure';

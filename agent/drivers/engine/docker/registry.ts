@@ -1,9 +1,9 @@
 /** Lets the engine ask registries about images, as for `docker service create`. */
 
-import { familiarImage } from '../../../../protocol/base/formats/image-name.ts';
+import { familiarImageName } from '../../../../protocol/base/formats/image-name.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
 import { type DockerApi, DockerFailed, getField, stringField } from './connection.ts';
-import { isAccessDenied, type LoginLookup } from './registry-login.ts';
+import { isRegistryDenial, type RegistryLoginLookup } from './registry-login.ts';
 
 export interface RegistryImage {
   digest: string;
@@ -16,20 +16,20 @@ export interface RegistryImage {
  * Returns what the registry has for the image; Docker Hub counts that as a pull. Throws one line if there is
  * no answer.
  */
-export async function askRegistry(
+export async function lookUpRegistryImage(
   connection: DockerApi,
   image: string,
   ms: number,
-  { login, note }: LoginLookup,
+  { login, note }: RegistryLoginLookup,
 ): Promise<RegistryImage> {
-  const path = `/distribution/${familiarImage(image)}/json`;
+  const path = `/distribution/${familiarImageName(image)}/json`;
   try {
     const description = await connection.call(`reach the registry of ${image}`, ms, { path, login });
     const digest = stringField(getField(description, 'Descriptor'), 'digest');
     const platforms = platformsIn(getField(description, 'Platforms'));
     if (digest) return { digest, description, ...(platforms.length > 0 && { platforms }) };
   } catch (err) {
-    throw isAccessDenied(err) ? new DockerFailed(`${note}: ${oneLineOf(err)}`, 403) : err;
+    throw isRegistryDenial(err) ? new DockerFailed(`${note}: ${oneLineOf(err)}`, 403) : err;
   }
   throw new DockerFailed(`the registry returned no digest for ${image}`, 404);
 }

@@ -8,10 +8,10 @@ import { delay } from '../../../base/waiting.ts';
 import type { BindMountLedger } from '../bind-mount-ledger.ts';
 import type { AttachedClient, AttachGate } from '../callers.ts';
 import {
+  badContainerNameError,
   type ContainerOwner,
   containerLabels,
-  foreignNameError,
-  invalidNameError,
+  foreignContainerError,
   isContainerName,
   type Labels,
   NO_MESH_ERROR,
@@ -35,9 +35,9 @@ import type { ContainerNameHolder, DockerObserver } from './observe.ts';
 import { explainPortTaken } from './port-taken.ts';
 import { removeContainer } from './stop.ts';
 import { assertOptionsSupported } from './too-old.ts';
-import { ensureVolumes, explainMissingSource } from './volumes.ts';
+import { ensureVolumes, explainMissingBindSource } from './volumes.ts';
 
-export interface StartContext {
+export interface ContainerStartContext {
   connection: DockerApi;
   target: DockerTarget;
   callers: AttachGate;
@@ -60,7 +60,7 @@ const LOOK_PAUSE_MS = 1_000;
  * throws one line and leaves nothing behind. Between the steps it asks `unwanted` whether to stop.
  */
 export async function startDockerContainer(
-  starter: StartContext,
+  starter: ContainerStartContext,
   plan: ContainerPlan,
   unwanted: () => boolean,
 ): Promise<ObservedContainer> {
@@ -78,7 +78,7 @@ export async function startDockerContainer(
  * Checks and provides what the container mounts. Returns the plan with its anonymous volumes, and the sources
  * of its bind mounts.
  */
-async function prepare(starter: StartContext, plan: ContainerPlan, labels: Labels) {
+async function prepare(starter: ContainerStartContext, plan: ContainerPlan, labels: Labels) {
   starter.freezes.refuse(plan.volumes ?? []);
   await assertOptionsSupported(starter.connection, plan, starter.timing.callMs);
   const { folders = [] } = plan;
@@ -97,7 +97,7 @@ async function prepare(starter: StartContext, plan: ContainerPlan, labels: Label
  * data that was restored or replaced meanwhile.
  */
 async function startKept(
-  starter: StartContext,
+  starter: ContainerStartContext,
   plan: ContainerPlan,
   labels: Labels,
   unwanted: () => boolean,
@@ -117,7 +117,7 @@ async function startKept(
 }
 
 async function startNew(
-  starter: StartContext,
+  starter: ContainerStartContext,
   plan: ContainerPlan,
   { labels, caller, unwanted }: { labels: Labels; caller: AttachedClient | null; unwanted: () => boolean },
 ): Promise<ObservedContainer> {
@@ -152,16 +152,19 @@ function refuse(unwanted: () => boolean): void {
 function checkedLabels(owner: ContainerOwner, plan: ContainerPlan): Labels {
   const mesh = owner.mesh();
   if (mesh === null) throw new DockerFailed(NO_MESH_ERROR);
-  if (!isContainerName(plan.name)) throw new DockerFailed(invalidNameError(plan.name));
+  if (!isContainerName(plan.name)) throw new DockerFailed(badContainerNameError(plan.name));
   if (!isImageReference(plan.image)) throw new DockerFailed(`"${plan.image}" is not a valid image reference`);
   return containerLabels(owner, mesh, plan);
 }
 
 /** Frees the name by removing an ended container. Returns a running container that can be adopted. */
-async function clearName(starter: StartContext, plan: ContainerPlan): Promise<ObservedContainer | null> {
+async function clearName(
+  starter: ContainerStartContext,
+  plan: ContainerPlan,
+): Promise<ObservedContainer | null> {
   const holder = await starter.observer.find(plan.name);
   if (holder.kind === 'absent') return null;
-  if (holder.kind === 'foreign') throw new DockerFailed(foreignNameError(plan.name));
+  if (holder.kind === 'foreign') throw new DockerFailed(foreignContainerError(plan.name));
   const { container } = holder;
   if (container.state === 'running') {
     if (container.claim !== plan.claim) throw new DockerFailed(otherClaimError(plan.name, container.claim));
@@ -172,7 +175,7 @@ async function clearName(starter: StartContext, plan: ContainerPlan): Promise<Ob
 }
 
 /** Returns the id of the new container. Its name alone could mean another container a moment later. */
-async function create(starter: StartContext, plan: ContainerPlan, body: object): Promise<string> {
+async function create(starter: ContainerStartContext, plan: ContainerPlan, body: object): Promise<string> {
   const { connection, timing } = starter;
   try {
     const { id } = await connection.call<{ id: string }>(
@@ -184,15 +187,17 @@ async function create(starter: StartContext, plan: ContainerPlan, body: object):
     return id;
   } catch (err) {
     if (!isStatus(err, 409) && !isUnanswered(err))
-      throw explainMissingSource(await explainSnapError(connection, err, bindSources(plan), timing.callMs));
+      throw explainMissingBindSource(
+        await explainSnapError(connection, err, bindSources(plan), timing.callMs),
+      );
     const holder = await appears(starter.observer, plan.name);
-    if (holder?.kind === 'foreign') throw new DockerFailed(foreignNameError(plan.name), 409);
+    if (holder?.kind === 'foreign') throw new DockerFailed(foreignContainerError(plan.name), 409);
     if (holder?.container.claim === plan.claim) return holder.container.id;
     throw err;
   }
 }
 
-async function startCreated(starter: StartContext, plan: ContainerPlan, id: string): Promise<void> {
+async function startCreated(starter: ContainerStartContext, plan: ContainerPlan, id: string): Promise<void> {
   const { connection, observer, timing } = starter;
   try {
     await connection.call(`start container ${plan.name}`, timing.startMs, (docker) =>

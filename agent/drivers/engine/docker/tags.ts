@@ -7,17 +7,17 @@ import { digestOf, imageRepository } from '../../../../protocol/base/formats/ima
 import type { TagQuery } from '../../../../protocol/views/queries/tags.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
 import { settledWithin } from '../../../base/waiting.ts';
-import type { TagAnswer } from '../contract.ts';
+import type { TagLookupResult } from '../contract.ts';
 import type { EngineTiming } from '../timing.ts';
 import { type DockerApi, DockerFailed, getField, isStatus, stringField } from './connection.ts';
-import { askRegistry, type RegistryImage } from './registry.ts';
+import { lookUpRegistryImage, type RegistryImage } from './registry.ts';
 import { fetchTagDigest, registryServerOf } from './registry-head.ts';
 import {
-  findLogin,
-  type LoginLookup,
+  type FindMeshRegistryLogin,
+  findRegistryLogin,
+  type RegistryLoginLookup,
   registryOf,
   retryWithoutLogin,
-  type StoredLogins,
 } from './registry-login.ts';
 import { createRegistryRouter, type RegistryRouter } from './registry-route.ts';
 
@@ -63,11 +63,11 @@ const rest = ({ restsUntil, timing }: Reader, server: string): void =>
 const isUnknown = (error: unknown): boolean => isStatus(error, 404) || isStatus(error, 401);
 
 /** Returns a function that never throws. Its `login` is that of a client, and wins over the stored ones. */
-export function tagReader(
+export function createTagResolver(
   connection: DockerApi,
   timing: EngineTiming,
-  logins?: StoredLogins,
-): (query: TagQuery, login?: object) => Promise<TagAnswer> {
+  logins?: FindMeshRegistryLogin,
+): (query: TagQuery, login?: object) => Promise<TagLookupResult> {
   const routes = createRegistryRouter(connection, timing.tagMs);
   const memory = { ahead: new Map(), restsUntil: new Map(), described: new Map() };
   const reader: Reader = { connection, timing, routes, ...memory };
@@ -79,10 +79,10 @@ export function tagReader(
     const over = new AbortController();
     const server = registryServerOf(image);
     const lookup: Lookup = { ...query, server, origin, isNeeded, signal: over.signal, contact: 'none' };
-    const search = async (): Promise<LoginLookup> =>
+    const search = async (): Promise<RegistryLoginLookup> =>
       login
         ? { login: { ...login, serveraddress: registryOf(image) }, note: "with the client's login" }
-        : findLogin(image, logins);
+        : findRegistryLogin(image, logins);
     try {
       if (!isNeeded && mayBeLocal(origin) && isResting(reader, server)) throw new DockerFailed(RESTING);
       const asked = search().then((found) => retryWithoutLogin(found, (one) => ask(reader, lookup, one)));
@@ -126,7 +126,7 @@ async function inTime(reader: Reader, lookup: Lookup, asked: Promise<RegistryIma
   throw lookup.refusal ?? new DockerFailed(`its registry did not answer in ${ms / 1000} s`);
 }
 
-async function ask(reader: Reader, lookup: Lookup, search: LoginLookup): Promise<RegistryImage> {
+async function ask(reader: Reader, lookup: Lookup, search: RegistryLoginLookup): Promise<RegistryImage> {
   if (digestOf(lookup.image) === null) await tryHead(reader, lookup, search);
   const { digest, known, refusal, isNeeded, origin } = lookup;
   if (digest && digest === known) return { digest };
@@ -145,7 +145,7 @@ async function ask(reader: Reader, lookup: Lookup, search: LoginLookup): Promise
  * Notes the result of a HEAD request in `lookup`. It gives up early without a connection, since the engine
  * may have one.
  */
-async function tryHead(reader: Reader, lookup: Lookup, { login }: LoginLookup): Promise<void> {
+async function tryHead(reader: Reader, lookup: Lookup, { login }: RegistryLoginLookup): Promise<void> {
   const { routes, timing, restsUntil } = reader;
   const { image, server } = lookup;
   const given = new AbortController();
@@ -181,7 +181,11 @@ async function tryHead(reader: Reader, lookup: Lookup, { login }: LoginLookup): 
  * would consider the engine down. So a registry that the agent has not reached gets one lookup at a time
  * until it answers, and after a slow failure only lookups that are needed.
  */
-async function askEngine(reader: Reader, lookup: Lookup, search: LoginLookup): Promise<RegistryImage> {
+async function askEngine(
+  reader: Reader,
+  lookup: Lookup,
+  search: RegistryLoginLookup,
+): Promise<RegistryImage> {
   const { connection, timing, ahead, restsUntil } = reader;
   const { image, server, isNeeded, signal } = lookup;
   let isReached = lookup.contact === 'connected' || lookup.contact === 'answered';
@@ -189,7 +193,7 @@ async function askEngine(reader: Reader, lookup: Lookup, search: LoginLookup): P
   signal.throwIfAborted();
   if (!isReached && !isNeeded && isResting(reader, server)) throw new DockerFailed(RESTING);
   const since = performance.now();
-  const asked = askRegistry(connection, image, timing.tagEndMs, search);
+  const asked = lookUpRegistryImage(connection, image, timing.tagEndMs, search);
   if (isReached) return asked;
   const note = (isAnswer: boolean): boolean => {
     ahead.delete(server);

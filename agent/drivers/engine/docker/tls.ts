@@ -11,7 +11,7 @@ export const dockerCertFolder = ({
   DOCKER_CERT_PATH || (DOCKER_TLS_VERIFY ? join(homedir(), '.docker') : undefined);
 
 /** Throws one line if a file is missing. */
-export function readCertificates(folder: string): Record<'ca' | 'cert' | 'key', string> {
+export function readDockerCerts(folder: string): Record<'ca' | 'cert' | 'key', string> {
   const read = (name: string): string => {
     try {
       return readFileSync(join(folder, `${name}.pem`), 'utf8');

@@ -9,7 +9,7 @@ import type { DockerObserver } from './observe.ts';
 /** Timeout for one container's stats. A container that is exiting has no stats, and is left out. */
 const STATS_MS = 3_000;
 
-export async function dockerUsage(
+export async function dockerContainerUsage(
   connection: DockerApi,
   observer: DockerObserver,
 ): Promise<ContainerUsage[]> {

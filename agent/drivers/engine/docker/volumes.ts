@@ -9,15 +9,15 @@ import { bindDeviceOf } from '../../../../protocol/model/services/options/mounts
 import { isVolumeName } from '../../../../protocol/rows/records/volume.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
 import { folderBytes } from '../../../base/system/folder-size.ts';
-import { isResponsive } from '../../../base/system/mounts.ts';
+import { isMountResponsive } from '../../../base/system/mounts.ts';
 import type { BindMountLedger } from '../bind-mount-ledger.ts';
 import { type StoredVolume, VolumeInUse } from '../contract.ts';
-import { emptyFolderFlag, ensureFolder, isPathMissing, listFolderVolumes } from '../folders.ts';
+import { emptyFolderFlag, ensureBindFolder, isPathMissing, listFolderVolumes } from '../folders.ts';
 import { missingPathError, missingVolumeError } from '../missing-volume.ts';
 import { type ContainerOwner, isOurContainer, type Labels } from '../owner.ts';
 import { prepareVolumeFolder, recoverFolderSwap } from '../replace-folder.ts';
 import type { EngineTiming } from '../timing.ts';
-import { borrowsKeptVolume, type InspectedMounts, listAnonymousVolumes } from './anonymous.ts';
+import { borrowsAnonymousVolume, type InspectedMounts, listAnonymousVolumes } from './anonymous.ts';
 import { dockerodeOptions } from './client.ts';
 import { type DockerApi, DockerFailed, getField, isStatus, nullIf404 } from './connection.ts';
 import { removeContainer } from './stop.ts';
@@ -37,7 +37,7 @@ export async function ensureVolumes(
   const owned = { [MESH_ID_LABEL]: labels[MESH_ID_LABEL], [HOST_ID_LABEL]: labels[HOST_ID_LABEL] };
   for (const { name, mayCreate, labels: given, made } of volumes) {
     if (isBindPath(name)) {
-      ensureFolder(name, mayCreate);
+      ensureBindFolder(name, mayCreate);
       prepareVolumeFolder(name);
       continue;
     }
@@ -112,7 +112,7 @@ export async function dockerVolumeFolder(
   given: Record<string, string> = {},
 ): Promise<string> {
   if (isBindPath(name)) {
-    ensureFolder(name, true);
+    ensureBindFolder(name, true);
     return name;
   }
   const labels = { ...given, [MESH_ID_LABEL]: mesh() ?? undefined, [HOST_ID_LABEL]: host };
@@ -129,7 +129,7 @@ export async function dockerVolumeFolder(
 }
 
 /** Turns Docker's error about a missing bind mount source into a short message that names the path. */
-export function explainMissingSource(err: unknown): unknown {
+export function explainMissingBindSource(err: unknown): unknown {
   const path =
     err instanceof DockerFailed && /bind source path does not exist: (\S.*)$/.exec(err.message)?.[1];
   return path ? new DockerFailed(missingPathError(path), err.status) : err;
@@ -162,7 +162,7 @@ export async function listDockerVolumes(
   const paths = names.filter(isBindPath);
   const folders: StoredVolume[] = [];
   for (const name of paths)
-    if (!(await isResponsive(name))) folders.push({ name, bytes: null });
+    if (!(await isMountResponsive(name))) folders.push({ name, bytes: null });
     else if (!book.isBare(name)) folders.push(...listFolderVolumes([name]));
   if (paths.length === names.length) return folders;
   const list = async (ms: number, request: { path: string; query?: { type: string } }): Promise<Listed[]> =>
@@ -265,7 +265,7 @@ async function removeEnded(
         id: user.Id,
         name: nameOf(user),
         unnamed: anonymous,
-        ...(borrowsKeptVolume(found) && { borrowsData: true }),
+        ...(borrowsAnonymousVolume(found) && { borrowsData: true }),
       },
       ms,
     );

@@ -1,13 +1,13 @@
 import type { EngineInfo } from '../../../../protocol/base/engine.ts';
-import { msUntilAlignedTick } from '../../../../protocol/base/time.ts';
+import { msUntilNextPeriod } from '../../../../protocol/base/time.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
-import { backOff, delay } from '../../../base/waiting.ts';
+import { createBackoff, delay } from '../../../base/waiting.ts';
 import type { ContainerOwner } from '../owner.ts';
 import type { EngineTiming } from '../timing.ts';
 import type { DockerApi } from './connection.ts';
 import { type DockerEvent, openDockerEvents } from './events.ts';
 import { readEngineInfo } from './info.ts';
-import { assertEngineAccepts } from './leaving.ts';
+import { assertEngineAnswers } from './leaving.ts';
 
 /** Called in this order: `up`, `inventory`, events, `down`. `down` is repeated for each new reason. */
 export interface DockerWatchHooks {
@@ -28,7 +28,7 @@ export async function watchDocker(
   timing: EngineTiming,
   closing: AbortSignal,
 ): Promise<void> {
-  const pause = backOff(timing.reconnectFirstMs, timing.reconnectCeilingMs);
+  const pause = createBackoff(timing.reconnectFirstMs, timing.reconnectCeilingMs);
   let told = '';
   const up = (info: EngineInfo) => {
     told = '';
@@ -54,9 +54,9 @@ async function session(
   timing: EngineTiming,
   closing: AbortSignal,
 ): Promise<string> {
-  const pause = backOff(timing.reconnectFirstMs, timing.reconnectCeilingMs);
+  const pause = createBackoff(timing.reconnectFirstMs, timing.reconnectCeilingMs);
   const meet = async (): Promise<EngineInfo> => {
-    await assertEngineAccepts(connection, timing);
+    await assertEngineAnswers(connection, timing);
     return readEngineInfo(connection, timing.callMs);
   };
   try {
@@ -118,9 +118,9 @@ async function readEvents(events: AsyncIterable<DockerEvent[]>, hooks: DockerWat
 
 async function keepAsking(connection: DockerApi, timing: EngineTiming, over: AbortSignal): Promise<void> {
   while (!over.aborted) {
-    await delay(msUntilAlignedTick(Date.now(), timing.pingEveryMs), over);
+    await delay(msUntilNextPeriod(Date.now(), timing.pingEveryMs), over);
     if (over.aborted) return;
-    await assertEngineAccepts(connection, timing);
+    await assertEngineAnswers(connection, timing);
   }
 }
 

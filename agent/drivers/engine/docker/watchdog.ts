@@ -8,7 +8,7 @@ import { statSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Container } from 'dockerode';
 import { connectDocker } from './connection.ts';
-import { readFrozenList, WATCHDOG_SILENT_TICKS, WATCHDOG_TICK_MS } from './frozen-list.ts';
+import { readFrozenList, THAW_AFTER_SILENT_TICKS, THAW_WATCHDOG_TICK_MS } from './frozen-list.ts';
 
 /** Longer than any grace period that is worth waiting for. */
 const CALL_MS = 3_600_000;
@@ -19,8 +19,8 @@ const touchedAt = (): number | undefined => statSync(file, { throwIfNoEntry: fal
 /** Returns the list's last change once the agent has stopped touching it; undefined if the list is gone. */
 async function untilSilent(): Promise<number | undefined> {
   let last = touchedAt();
-  for (let ticks = 0; last !== undefined && ticks < WATCHDOG_SILENT_TICKS; ) {
-    await sleep(WATCHDOG_TICK_MS);
+  for (let ticks = 0; last !== undefined && ticks < THAW_AFTER_SILENT_TICKS; ) {
+    await sleep(THAW_WATCHDOG_TICK_MS);
     const now = touchedAt();
     ticks = now === last ? ticks + 1 : 0;
     last = now;

@@ -1,6 +1,6 @@
 /** Lists the running containers of an engine that write volumes, whoever has started them (rule D16). */
 
-import type { ContainerPlan, VolumeWriter } from '../../../../protocol/base/engine.ts';
+import type { ContainerPlan, VolumeWriterContainer } from '../../../../protocol/base/engine.ts';
 import { isImageId } from '../../../../protocol/base/formats/image-name.ts';
 import { CLAIM_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { volumeWriterFromLabels, whyBlockedByWriter } from '../../../../protocol/model/volumes/writers.ts';
@@ -22,7 +22,7 @@ export async function listVolumeWriters(
   connection: DockerApi,
   volumes: readonly string[],
   ms: number,
-): Promise<VolumeWriter[]> {
+): Promise<VolumeWriterContainer[]> {
   const listed = await connection.call<Listed[]>('list containers', ms, (docker) => docker.listContainers());
   const writers = listed.flatMap((container) => {
     const written = (container.Mounts ?? [])
@@ -38,7 +38,7 @@ async function describe(
   { Id, Names, Image, Labels }: Listed,
   volumes: string[],
   ms: number,
-): Promise<VolumeWriter> {
+): Promise<VolumeWriterContainer> {
   // A container has one more name for each link to it, such as `/web/db`.
   const name = Names.find((one) => one.lastIndexOf('/') === 0)?.slice(1) ?? Id;
   // The list shows an image's id instead of its name if the tag now refers to another image.
@@ -55,7 +55,7 @@ async function describe(
  * does not list them yet.
  */
 export function createSoleWriterGuard(connection: DockerApi, ms: number) {
-  const underWay = new Set<VolumeWriter>();
+  const underWay = new Set<VolumeWriterContainer>();
   return async <T>(plan: ContainerPlan, start: () => Promise<T>): Promise<T> => {
     const { name, image, claim, labels, soleWriter } = plan;
     const earlier = [...underWay];

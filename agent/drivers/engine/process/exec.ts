@@ -2,8 +2,8 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
 import { RESET_OOM_SCORE_SH } from '../../../base/system/oom.ts';
 import type { ExecOptions, ExecOutput, ExecSession } from '../exec.ts';
-import { waitForDrain } from '../writing.ts';
-import { signalExitCode, signalGroup } from './group.ts';
+import { waitForStreamDrain } from '../writing.ts';
+import { signalExitCode, signalProcessGroup } from './group.ts';
 import { parseUidGid } from './spawn.ts';
 import type { SupervisedProcess } from './supervise.ts';
 
@@ -20,7 +20,10 @@ const BEGIN = ['-c', `${RESET_OOM_SCORE_SH}; exec "$@"`, 'sh'];
  * Runs a command with the environment, folder and user of a container's process. The command and its children
  * are killed when that process ends or the caller closes the session. Throws one line if it cannot start.
  */
-export async function processExec(container: SupervisedProcess, options: ExecOptions): Promise<ExecSession> {
+export async function processEngineExec(
+  container: SupervisedProcess,
+  options: ExecOptions,
+): Promise<ExecSession> {
   const { stored, ended, observed } = container;
   if (options.tty) throw new Error(NO_TTY_ERROR);
   if (observed().state !== 'running') throw new Error(`${stored.name} is not running`);
@@ -34,7 +37,7 @@ export async function processExec(container: SupervisedProcess, options: ExecOpt
   });
   await begun(child, options);
   const kill = (): void => {
-    if (child.pid !== undefined && child.exitCode === null) signalGroup(child.pid, 'SIGKILL');
+    if (child.pid !== undefined && child.exitCode === null) signalProcessGroup(child.pid, 'SIGKILL');
   };
   void ended.then(kill);
   return sessionOf(child, options, kill);
@@ -74,7 +77,7 @@ function sessionOf(
     output: mergeStdoutStderr(child),
     exitCode: () => exited,
     write: async (bytes) => {
-      if (child.stdin.writable && !child.stdin.write(bytes)) await waitForDrain(child.stdin);
+      if (child.stdin.writable && !child.stdin.write(bytes)) await waitForStreamDrain(child.stdin);
     },
     endInput: () => void child.stdin.end(),
     resize: () => undefined,

@@ -4,14 +4,14 @@
 import { spawn } from 'node:child_process';
 import type { ContainerPlan, ObservedContainer } from '../../../../protocol/base/engine.ts';
 import {
-  DEFAULT_GRACE_MS,
+  DEFAULT_STOP_GRACE_MS,
   type FreezeMethod,
   StartBlocked,
+  VolumeAlreadyFrozen,
   type VolumeFreeze,
-  VolumeFrozen,
   VolumeInUse,
 } from '../contract.ts';
-import { signalGroup } from './group.ts';
+import { signalProcessGroup } from './group.ts';
 import { endProcess, type ProcessTable } from './host.ts';
 import type { SupervisedProcess } from './supervise.ts';
 import { ensureVolumeFolder, mountEnvVariables, processVolumePath } from './volumes.ts';
@@ -44,7 +44,7 @@ export function createProcessFreezer(host: ProcessTable): ProcessFreezer {
 
   async function freeze(volume: string, means: FreezeMethod = 'pause'): Promise<VolumeFreeze> {
     const folder = ensureVolumeFolder(host.root, volume);
-    if (held.has(folder)) throw new VolumeFrozen(volume);
+    if (held.has(folder)) throw new VolumeAlreadyFrozen(volume);
     const users = usersOf(folder);
     const paused = means === 'pause' ? users : [];
     const resumes = paused.map(pause);
@@ -69,7 +69,7 @@ export function createProcessFreezer(host: ProcessTable): ProcessFreezer {
 
   function stop(user: SupervisedProcess): Promise<void> {
     halted.add(user.stored.instance);
-    return endProcess(user, user.stored.stopGraceMs ?? DEFAULT_GRACE_MS);
+    return endProcess(user, user.stored.stopGraceMs ?? DEFAULT_STOP_GRACE_MS);
   }
 
   return {
@@ -113,5 +113,5 @@ function pause(user: SupervisedProcess): () => void {
 export const resumeProcess = (container: SupervisedProcess): void => signalContainer(container, 'SIGCONT');
 
 export function signalContainer({ stored, observed }: SupervisedProcess, signal: NodeJS.Signals): void {
-  if (stored.pid !== undefined && observed().state === 'running') signalGroup(stored.pid, signal);
+  if (stored.pid !== undefined && observed().state === 'running') signalProcessGroup(stored.pid, signal);
 }

@@ -21,7 +21,7 @@ function commandLine(pid: number): string {
 }
 
 /** Sends a signal to all processes of the group. The group may be gone already. */
-export function signalGroup(pid: number, signal: NodeJS.Signals | number): void {
+export function signalProcessGroup(pid: number, signal: NodeJS.Signals | number): void {
   try {
     process.kill(-pid, signal);
   } catch (err) {
@@ -34,7 +34,7 @@ export function signalGroup(pid: number, signal: NodeJS.Signals | number): void 
  * the group has members. So if another process has that pid now, the group is empty.
  */
 export function killOrphanedGroup(pid: number): void {
-  if (commandLine(pid) === '') signalGroup(pid, 'SIGKILL');
+  if (commandLine(pid) === '') signalProcessGroup(pid, 'SIGKILL');
 }
 
 /** Accepts "SIGINT", "INT" or "2". Unknown names mean SIGTERM. */

@@ -4,8 +4,8 @@ import type { Healthcheck } from '../../../../protocol/base/contract/spec.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
 import { resetOomScore } from '../../../base/system/oom.ts';
 import { delay, MAX_TIMER_MS, settledWithin } from '../../../base/waiting.ts';
-import { failedCheckText } from '../last-words.ts';
-import { signalGroup } from './group.ts';
+import { failedHealthcheckText } from '../last-words.ts';
+import { signalProcessGroup } from './group.ts';
 import type { ProcessRecord } from './state.ts';
 
 type Health = ProcessRecord['health'];
@@ -97,7 +97,7 @@ function probe(
       stream?.on('data', (bytes: Buffer) => {
         if (output.length < OUTPUT_BYTES) output += bytes.toString('utf8');
       });
-    const kill = () => child.pid !== undefined && signalGroup(child.pid, 'SIGKILL');
+    const kill = () => child.pid !== undefined && signalProcessGroup(child.pid, 'SIGKILL');
     const timer = setTimeout(
       () => {
         isLate = true;
@@ -117,7 +117,9 @@ function probe(
     child.once('exit', async (code) => {
       if (code === 0) return done(null);
       await settledWithin(once(child, 'close'), OUTPUT_MS);
-      done(isLate ? `it took longer than ${timeoutMs / 1000} s` : failedCheckText(output, code ?? KILLED));
+      done(
+        isLate ? `it took longer than ${timeoutMs / 1000} s` : failedHealthcheckText(output, code ?? KILLED),
+      );
     });
   });
 }

@@ -6,11 +6,11 @@ import { settledWithin } from '../../../base/waiting.ts';
 import type { AttachedClient, AttachGate } from '../callers.ts';
 import type { StopOp } from '../operations.ts';
 import {
+  badContainerNameError,
   type ContainerOwner,
-  claimOf,
+  claimFromLabels,
   containerLabels,
-  foreignNameError,
-  invalidNameError,
+  foreignContainerError,
   isContainerName,
   isOurContainer,
   type Labels,
@@ -20,7 +20,7 @@ import {
 import type { EngineTiming } from '../timing.ts';
 import { attachToProcess } from './attach.ts';
 import { NO_TTY_ERROR } from './exec.ts';
-import { isProcessAlive, killOrphanedGroup, signalGroup, signalNumber } from './group.ts';
+import { isProcessAlive, killOrphanedGroup, signalNumber, signalProcessGroup } from './group.ts';
 import { launchProcess } from './launch.ts';
 import type { PortAllocator } from './ports.ts';
 import { listProcessFolders, type ProcessRecord, readProcessRecord, readProcessStatus } from './state.ts';
@@ -73,7 +73,7 @@ function watch(
  * Starts a process, or adopts a running process with the same name and claim. On failure it throws one line
  * and leaves nothing behind.
  */
-export async function startProcess(
+export async function startProcessContainer(
   host: ProcessTable,
   plan: ContainerPlan,
   unwanted: () => boolean,
@@ -81,7 +81,7 @@ export async function startProcess(
   const { owner } = host;
   const mesh = owner.mesh();
   if (mesh === null) throw new Error(NO_MESH_ERROR);
-  if (!isContainerName(plan.name)) throw new Error(invalidNameError(plan.name));
+  if (!isContainerName(plan.name)) throw new Error(badContainerNameError(plan.name));
   if (unwanted()) throw new Error('the task was stopped before it had started');
   const running = await clearName(host, plan);
   if (running) return running;
@@ -120,7 +120,7 @@ async function clearName(host: ProcessTable, plan: ContainerPlan): Promise<Obser
   const folder = join(host.root, plan.name);
   const current = host.containers.get(plan.name);
   const stored = current?.stored ?? readProcessRecord(folder);
-  if (stored && !isOurContainer(host.owner, stored.labels)) throw new Error(foreignNameError(plan.name));
+  if (stored && !isOurContainer(host.owner, stored.labels)) throw new Error(foreignContainerError(plan.name));
   const observed = current?.observed();
   if (observed?.state === 'running') {
     if (observed.claim !== plan.claim) throw new Error(otherClaimError(plan.name, observed.claim));
@@ -145,9 +145,12 @@ async function discard(host: ProcessTable, name: string, folder: string): Promis
 }
 
 /** Tries once to stop a container, and to remove it unless it is to stay. */
-export async function stopProcess(host: ProcessTable, { name, claim, graceMs, keep }: StopOp): Promise<void> {
+export async function stopProcessContainer(
+  host: ProcessTable,
+  { name, claim, graceMs, keep }: StopOp,
+): Promise<void> {
   const container = findOwnProcess(host, name);
-  if (!container || claimOf(container.stored.labels) !== claim) return;
+  if (!container || claimFromLabels(container.stored.labels) !== claim) return;
   if (container.observed().state === 'running') await endProcess(container, graceMs);
   if (keep && container.observed().state === 'exited') return;
   await discard(host, name, container.folder);
@@ -163,9 +166,9 @@ export async function endProcess(
 ): Promise<void> {
   const { pid, name } = stored;
   if (pid === undefined) return;
-  signalGroup(pid, signalNumber(stored.stopSignal));
+  signalProcessGroup(pid, signalNumber(stored.stopSignal));
   if (await settledWithin(ended, graceMs)) return;
-  signalGroup(pid, 'SIGKILL');
+  signalProcessGroup(pid, 'SIGKILL');
   if (await settledWithin(ended, KILL_MS)) return;
   check();
   if (isProcessAlive(pid, stored.instance)) {

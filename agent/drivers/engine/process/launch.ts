@@ -5,7 +5,7 @@ import type { ContainerPlan, PortPlan } from '../../../../protocol/base/engine.t
 import type { Labels } from '../owner.ts';
 import { openStdioPipes, type StdioPipes } from './attach.ts';
 import { healthcheckCommand } from './health.ts';
-import { parseUidGid, processEnvironment, resolveCommand, spawnContainer } from './spawn.ts';
+import { parseUidGid, processEnvironment, resolveCommand, spawnContainerProcess } from './spawn.ts';
 import {
   createProcessFolder,
   type ProcessRecord,
@@ -33,7 +33,7 @@ export async function launchProcess(
     // Store the container before its process exists. If the agent dies now, the next agent finds the process.
     writeProcessRecord(folder, stored);
     const pipes = isAttached ? await openStdioPipes(folder, plan.options.OpenStdin === true) : null;
-    const child = await spawnContainer(folder, stored, command, pipes?.stdio);
+    const child = await spawnContainerProcess(folder, stored, command, pipes?.stdio);
     stored.pid = child.pid;
     writeProcessRecord(folder, stored);
     return { stored, child, pipes };

@@ -1,7 +1,7 @@
 import { type FileHandle, open } from 'node:fs/promises';
 import { withTimeout } from '../../../base/waiting.ts';
-import type { EngineLogLine, LogOptions } from '../contract.ts';
-import { lineSplitter, MAX_LINE_BYTES } from '../lines.ts';
+import type { EngineLogLine, LogReadOptions } from '../contract.ts';
+import { lineSplitter, MAX_LOG_LINE_BYTES } from '../lines.ts';
 import type { OutputCollector } from './collect.ts';
 import { processFilePaths } from './state.ts';
 
@@ -9,7 +9,7 @@ const CHUNK_BYTES = 256 * 1024;
 /**
  * Longest line of the log file. It includes a timestamp, and each invalid UTF-8 byte takes three bytes there.
  */
-const FRAME_BYTES = 4 * MAX_LINE_BYTES;
+const FRAME_BYTES = 4 * MAX_LOG_LINE_BYTES;
 
 interface StampedLine extends Omit<EngineLogLine, 'at'> {
   atMs: number;
@@ -19,10 +19,10 @@ interface StampedLine extends Omit<EngineLogLine, 'at'> {
  * Output of a container from its log. With `follow` it continues until the container has ended or the signal
  * aborts.
  */
-export async function* processLogs(
+export async function* processEngineLogs(
   folder: string,
   collector: OutputCollector,
-  options: LogOptions,
+  options: LogReadOptions,
 ): AsyncIterable<EngineLogLine> {
   const { signal, follow, sinceMs = 0, tail } = options;
   const files = processFilePaths(folder);

@@ -81,7 +81,7 @@ export function parseUidGid(user: string | undefined): { uid?: number; gid?: num
 }
 
 /** Starts the process in its own session, so that it survives the agent. Rejects if it cannot start. */
-export function spawnContainer(
+export function spawnContainerProcess(
   folder: string,
   stored: ProcessRecord,
   command: string[],

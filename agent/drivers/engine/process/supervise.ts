@@ -1,12 +1,12 @@
 import type { ChildProcess } from 'node:child_process';
 import type { ObservedContainer } from '../../../../protocol/base/engine.ts';
-import { LAST_LINE_LOOKBACK, lastLineOf } from '../last-words.ts';
-import { claimOf, joinedAndCheckOf } from '../owner.ts';
+import { LAST_LINE_LOOKBACK, lastLogLineOf } from '../last-words.ts';
+import { claimFromLabels, joinedAndCheckFromLabels } from '../owner.ts';
 import type { EngineTiming } from '../timing.ts';
 import { collectOutput, type OutputCollector } from './collect.ts';
 import { isProcessAlive, killOrphanedGroup, signalExitCode } from './group.ts';
 import { superviseHealth } from './health.ts';
-import { processLogs } from './logs.ts';
+import { processEngineLogs } from './logs.ts';
 import { type ProcessRecord, readProcessStatus, writeProcessRecord } from './state.ts';
 
 /**
@@ -106,7 +106,7 @@ export function superviseProcess(
     const options = { follow: false, tail: LAST_LINE_LOOKBACK, signal: new AbortController().signal };
     try {
       await output.finish();
-      return await lastLineOf(processLogs(folder, output, options));
+      return await lastLogLineOf(processEngineLogs(folder, output, options));
     } catch {
       return undefined;
     }
@@ -138,7 +138,7 @@ function observed(stored: ProcessRecord): ObservedContainer {
   const { instance, name, labels, health, probe, ports, stopGraceMs, pid, exitCode, endedMs = 0 } = stored;
   const grace = stopGraceMs === undefined ? {} : { stopGraceMs };
   const said = probe === undefined ? {} : { probe };
-  const own = { claim: claimOf(labels), ...joinedAndCheckOf(labels) };
+  const own = { claim: claimFromLabels(labels), ...joinedAndCheckFromLabels(labels) };
   const container = { id: instance, name, ...own, health, ports, ...grace, ...said };
   if (exitCode !== undefined)
     return { ...container, state: 'exited', exitCode, oomKilled: false, endedAt: endedMs };

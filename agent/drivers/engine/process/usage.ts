@@ -17,7 +17,7 @@ interface GroupUse {
 }
 
 /** Empty if there is no /proc. */
-export async function processUsage(host: ProcessTable): Promise<ContainerUsage[]> {
+export async function processEngineUsage(host: ProcessTable): Promise<ContainerUsage[]> {
   const running = [...host.containers.values()].filter(({ stored }) => stored.exitCode === undefined);
   if (running.length === 0) return [];
   const before = await groups();
@@ -25,7 +25,7 @@ export async function processUsage(host: ProcessTable): Promise<ContainerUsage[]
   await delay(WINDOW_MS);
   const after = await groups();
   const tookMs = performance.now() - from;
-  const bytesOfPage = await readPageSize();
+  const bytesOfPage = await readMemoryPageSize();
   return running.flatMap(({ stored: { name, pid = 0 } }) => {
     const now = after.get(pid);
     if (!now) return [];
@@ -41,13 +41,13 @@ export async function processUsage(host: ProcessTable): Promise<ContainerUsage[]
 }
 
 /** The processes share the host's network, so their traffic is unknown. */
-export async function processCounters(
+export async function processEngineCounters(
   host: ProcessTable,
   containers: readonly { id: string; name: string }[],
 ): Promise<Map<string, ContainerCounters>> {
   const found = new Map<string, ContainerCounters>();
   if (containers.length === 0) return found;
-  const [all, bytesOfPage] = [await groups(), await readPageSize()];
+  const [all, bytesOfPage] = [await groups(), await readMemoryPageSize()];
   for (const { id, name } of containers) {
     const stored = host.containers.get(name)?.stored;
     const use = all.get(stored?.pid ?? 0);
@@ -87,12 +87,12 @@ const PAGE_SIZE_KEY = 6n;
 
 let known: number | undefined;
 
-export async function readPageSize(): Promise<number> {
-  known ??= parsePageSize(await readFile('/proc/self/auxv').catch(() => Buffer.alloc(0)));
+export async function readMemoryPageSize(): Promise<number> {
+  known ??= parseMemoryPageSize(await readFile('/proc/self/auxv').catch(() => Buffer.alloc(0)));
   return known;
 }
 
-export function parsePageSize(notes: Buffer): number {
+export function parseMemoryPageSize(notes: Buffer): number {
   for (let at = 0; at + PAIR_BYTES <= notes.length; at += PAIR_BYTES)
     if (notes.readBigUInt64LE(at) === PAGE_SIZE_KEY) return Number(notes.readBigUInt64LE(at + 8));
   return USUAL;

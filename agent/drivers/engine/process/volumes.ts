@@ -11,7 +11,7 @@ import {
   type SpecMount,
 } from '../../../../protocol/model/services/options/mounts.ts';
 import type { StoredVolume } from '../contract.ts';
-import { emptyFolderFlag, ensureFolder, isPathMissing } from '../folders.ts';
+import { emptyFolderFlag, ensureBindFolder, isPathMissing } from '../folders.ts';
 import { missingPathError } from '../missing-volume.ts';
 import { prepareVolumeFolder } from '../replace-folder.ts';
 
@@ -27,7 +27,7 @@ export function ensureProcessVolumes(root: string, plan: ContainerPlan): void {
   for (const { name, mayCreate, made } of plan.volumes ?? []) {
     if (made) throw new Error(`volume ${name} has a driver or options, which only Docker supports`);
     prepareVolumeFolder(processVolumePath(root, name));
-    ensureFolder(processVolumePath(root, name), mayCreate, name);
+    ensureBindFolder(processVolumePath(root, name), mayCreate, name);
   }
   for (const mount of mountsOfPlan(plan)) {
     if (isAnonymousMount(mount))
@@ -39,7 +39,7 @@ export function ensureProcessVolumes(root: string, plan: ContainerPlan): void {
 /** Finds the files of a volume, which is created if it does not exist. */
 export function ensureVolumeFolder(root: string, name: string): string {
   const folder = processVolumePath(root, name);
-  ensureFolder(folder, true, name);
+  ensureBindFolder(folder, true, name);
   return folder;
 }
 

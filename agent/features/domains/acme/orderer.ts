@@ -14,25 +14,25 @@ import { MAX_ACME_FAULT_LENGTH } from '../../../../protocol/model/objects/types/
 import {
   isBase64Url,
   mayValidateChallenge,
-  openChallenge,
+  pendingAcmeChallenge,
   servesDomain,
 } from '../../../../protocol/network/domains/challenges.ts';
 import {
+  ACME_SINGLETON_NAME,
   type AcmeOrder,
-  DOMAIN_SINGLETON_NAME,
-  documentCommand,
   domainSettings,
   domainSettingsCommand,
-  readDocument,
+  readAcmeDocument,
+  saveAcmeDocumentCommand,
 } from '../../../../protocol/network/domains/documents.ts';
 import {
   acmeHostFor,
   acmeOrderOf,
   dueCertificateNames,
-  mayPinProxyImage,
   mayReplaceAcmeAccount,
   nextAcmeRequestAt,
   obsoleteAcmeDocuments,
+  shouldStoreProxyImage,
 } from '../../../../protocol/network/domains/orders.ts';
 import { wildcardOver } from '../../../../protocol/network/domains/zones/records.ts';
 import { unsealedZoneOf } from '../../../../protocol/network/domains/zones/zone.ts';
@@ -42,18 +42,18 @@ import type { Log } from '../../../base/system/log.ts';
 import { everySeconds } from '../../../base/system/periodic.ts';
 import { answeredOnly, type HostAnswer } from '../../../between/calls/ask-hosts.ts';
 import type { Loop } from '../../../loop/loop.ts';
-import { readCertificate } from '../certificate.ts';
+import { toStoredCertificate } from '../certificate.ts';
 import type { ProxyStatus } from '../proxy/proxy.ts';
 import {
-  challengeRecord,
-  chooseChallenge,
-  propagationMs,
+  acmeChallengeRecord,
+  chooseAcmeChallenge,
+  dnsPropagationWaitMs,
   publishTxtRecord,
   removeTxtRecord,
 } from '../zones/proof.ts';
 import type { AcmeHooks } from './authority.ts';
 import { AcmeRateLimit, AcmeRefusal } from './problem.ts';
-import type { obtainInThread } from './thread.ts';
+import type { obtainCertificateInThread } from './thread.ts';
 
 const LOOK_MS = 500;
 /** Pause after this host could not store a step, as with a wrong clock. */
@@ -72,7 +72,7 @@ export interface CertificateOrderer {
   loop: Pick<Loop, 'read' | 'command'>;
   /** asks the proxies of all live hosts */
   proxies(): Promise<HostAnswer<ProxyStatus>[]>;
-  obtain: typeof obtainInThread;
+  obtain: typeof obtainCertificateInThread;
   /** the agent's setting `--challenge-delay` */
   challengeDelayMs: number;
   log: Log;
@@ -86,7 +86,7 @@ class Superseded extends Error {}
 class Postponed extends Error {}
 
 /** Looks for work each second, until the signal aborts. */
-export function startOrderer(orderer: CertificateOrderer): void {
+export function startCertificateOrderer(orderer: CertificateOrderer): void {
   const { log, signal } = orderer;
   let isBusy = false;
   let pinAt = 0;
@@ -94,7 +94,7 @@ export function startOrderer(orderer: CertificateOrderer): void {
     if (isBusy) return;
     isBusy = true;
     try {
-      if (performance.now() >= pinAt && orderer.loop.read(mayPinProxyImage)) {
+      if (performance.now() >= pinAt && orderer.loop.read(shouldStoreProxyImage)) {
         pinAt = performance.now() + PIN_MS;
         await pinImage(orderer);
       }
@@ -115,7 +115,7 @@ export async function orderDueCertificates(orderer: CertificateOrderer): Promise
   if (orderer.loop.read(mayReplaceAcmeAccount)) await accountKeyOf(orderer);
   const { read } = orderer.loop;
   const due = read(dueCertificateNames);
-  const postponed = read((state) => due.filter((name) => openChallenge(state, name)?.isPostponed));
+  const postponed = read((state) => due.filter((name) => pendingAcmeChallenge(state, name)?.isPostponed));
   const reports = postponed.length > 0 ? await orderer.proxies() : [];
   for (const name of due) {
     if (postponed.includes(name) && !read((state) => mayValidateChallenge(state, name, reports))) continue;
@@ -128,7 +128,7 @@ async function pinImage(orderer: CertificateOrderer): Promise<void> {
   const { read } = orderer.loop;
   const images = (await orderer.proxies()).map((one) => ('answer' in one ? one.answer.image : undefined));
   const isSame = images.length > 0 && images.every((image) => image === DEFAULT_PROXY_IMAGE);
-  if (isSame && read(mayPinProxyImage))
+  if (isSame && read(shouldStoreProxyImage))
     await carryOut(
       orderer,
       read((state) => domainSettingsCommand(state, { image: DEFAULT_PROXY_IMAGE })),
@@ -157,14 +157,14 @@ async function storeSafely(orderer: CertificateOrderer, write: (at: number) => C
 async function accountKeyOf(orderer: CertificateOrderer): Promise<string> {
   const { read } = orderer.loop;
   const held = read((state) =>
-    isExposedToRemoved(state, 'account', DOMAIN_SINGLETON_NAME) ? null : readDocument(state, 'account'),
+    isExposedToRemoved(state, 'account', ACME_SINGLETON_NAME) ? null : readAcmeDocument(state, 'account'),
   );
   const key = held?.key ?? newAcmeKey();
   if (!held)
-    await storeSafely(orderer, (at) => documentCommand('account', DOMAIN_SINGLETON_NAME, { key, at }));
+    await storeSafely(orderer, (at) => saveAcmeDocumentCommand('account', ACME_SINGLETON_NAME, { key, at }));
   const thumbprint = thumbprintOf(key);
-  if (read((state) => readDocument(state, 'challenge'))?.thumbprint !== thumbprint)
-    await carryOut(orderer, documentCommand('challenge', DOMAIN_SINGLETON_NAME, { thumbprint }));
+  if (read((state) => readAcmeDocument(state, 'challenge'))?.thumbprint !== thumbprint)
+    await carryOut(orderer, saveAcmeDocumentCommand('challenge', ACME_SINGLETON_NAME, { thumbprint }));
   return key;
 }
 
@@ -241,11 +241,11 @@ function zoneSteps(
 ): Pick<AcmeHooks, 'publish' | 'withdraw'> {
   return {
     async publish(value) {
-      await publishTxtRecord(zone!, challengeRecord(name, value), PUBLISHED_MS, signal);
-      await sleep(propagationMs(challengeDelayMs, refusals), undefined, { signal });
+      await publishTxtRecord(zone!, acmeChallengeRecord(name, value), PUBLISHED_MS, signal);
+      await sleep(dnsPropagationWaitMs(challengeDelayMs, refusals), undefined, { signal });
     },
     withdraw: (value) =>
-      removeTxtRecord(zone!, challengeRecord(name, value)).catch((error) =>
+      removeTxtRecord(zone!, acmeChallengeRecord(name, value)).catch((error) =>
         log(
           'warn',
           `the challenge record of ${name} could not be removed from its zone: ${oneLineOf(error)}`,
@@ -260,7 +260,9 @@ async function orderFor(orderer: CertificateOrderer, name: string): Promise<void
   const account = thumbprintOf(accountKey);
   const zone = loop.read((state) => unsealedZoneOf(state, name));
   const hasFailed = loop.read((state) => (acmeOrderOf(state, name)?.refusals ?? 0) > 0);
-  const best = zone ? await chooseChallenge(zone, name, hasFailed).catch((error: Error) => error) : 'http';
+  const best = zone
+    ? await chooseAcmeChallenge(zone, name, hasFailed).catch((error: Error) => error)
+    : 'http';
   const wildcard = wildcardOver(name);
   if (best === 'wildcard' && loop.read((state) => nextAcmeRequestAt(state, wildcard) <= state.wall))
     return orderFor(orderer, wildcard);
@@ -279,7 +281,7 @@ async function orderFor(orderer: CertificateOrderer, name: string): Promise<void
   let order = loop.read((state) => begun(nextCertificateOrder(state, name), account));
   const store = (next: AcmeOrder): Promise<void> => {
     order = next;
-    return storeSafely(orderer, (at) => documentCommand('order', name, { ...next, at }));
+    return storeSafely(orderer, (at) => saveAcmeDocumentCommand('order', name, { ...next, at }));
   };
   const isCurrent = (): boolean => held()?.tries === order.tries && held()?.key === order.key;
   const check = (): void => {
@@ -314,8 +316,8 @@ async function orderFor(orderer: CertificateOrderer, name: string): Promise<void
     const request = { name, settings, accountKey, order, ...proof };
     const chain = await orderer.obtain(request, steps, signal);
     check();
-    const certificate = readCertificate(name, { chain, key: order.key }, settings.authority);
-    await carryOut(orderer, documentCommand('certificate', name, certificate));
+    const certificate = toStoredCertificate(name, { chain, key: order.key }, settings.authority);
+    await carryOut(orderer, saveAcmeDocumentCommand('certificate', name, certificate));
     log('info', `${name} has a new certificate from ${certificate.issuer}`);
   } catch (error) {
     if (signal.aborted || error instanceof Superseded || error instanceof Postponed || !isCurrent()) return;

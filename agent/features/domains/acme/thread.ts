@@ -23,7 +23,7 @@ export type FromAcmeWorker =
  * Returns the chain of the new certificate. Throws an `AcmeRefusal`, an `AcmeRateLimit`, an error of `steps`,
  * or the error that interrupted the attempt.
  */
-export async function obtainInThread(
+export async function obtainCertificateInThread(
   request: AcmeOrderRequest,
   steps: AcmeHooks,
   signal: AbortSignal,

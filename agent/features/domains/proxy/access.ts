@@ -1,11 +1,15 @@
 /** Translates an access rule into Caddy's handlers, so that it holds while the agent is away (rule E19). */
 
-import { type AccessRule, PATH_SEGMENT, ruleScopePattern } from '../../../../protocol/base/formats/access.ts';
+import {
+  type AccessRule,
+  OPEN_PATH_SEGMENT,
+  ruleScopePattern,
+} from '../../../../protocol/base/formats/access.ts';
 import type { AppliedAccessRule } from '../../../../protocol/network/domains/access/sites.ts';
 import type { ProxyAccessRule } from '../../../../protocol/network/domains/proxy.ts';
 import { authHostHeader } from '../../../../protocol/network/domains/visits.ts';
 import { staticResponse } from './answers.ts';
-import { type CaddyContext, CLOCK_DIGIT_HANDLER, proxyTo } from './upstream.ts';
+import { type CaddyContext, CLOCK_DIGIT_HANDLER, reverseProxyHandler } from './upstream.ts';
 
 const CLOSED = { handle: [staticResponse(503, 'This host cannot apply the access rule for this domain.\n')] };
 
@@ -74,7 +78,7 @@ function privatePaths({ only, except }: AccessRule): object[] {
 /** Compares the path as it was sent. Caddy's own matchers decode and shorten it first. */
 function openPaths(paths: string[]): object {
   const patterns = paths.map((path) =>
-    path.replace(/[.+]/g, '\\$&').replace('/*', () => `(?:${PATH_SEGMENT})*/?`),
+    path.replace(/[.+]/g, '\\$&').replace('/*', () => `(?:${OPEN_PATH_SEGMENT})*/?`),
   );
   return { vars_regexp: { '{http.request.uri}': { pattern: `^(?:${patterns.join('|')})(?:\\?|$)` } } };
 }
@@ -117,7 +121,7 @@ function asking({ ask, asked, headers: names }: ProxyAccessRule, setting: CaddyC
   return [
     CLOCK_DIGIT_HANDLER,
     {
-      ...proxyTo(asked, setting, { headers }),
+      ...reverseProxyHandler(asked, setting, { headers }),
       rewrite: { method: 'GET', uri: `${ask.path || '/'}?` },
       handle_response,
     },

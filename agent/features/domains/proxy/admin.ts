@@ -5,11 +5,11 @@
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { askHttp } from '../request.ts';
-import { LOG_SAMPLING, timestampFieldName } from './sampling.ts';
+import { REQUEST_LOG_SAMPLING, timestampFieldName } from './sampling.ts';
 
 /** Where the folder with the admin socket is mounted in Caddy's container. */
 export const CADDY_MOUNT = '/shoal';
-export const INITIAL_CONFIG_FILE = 'start.json';
+export const CADDY_INITIAL_CONFIG_FILE = 'start.json';
 const SOCKET = 'admin.sock';
 export const CONSOLE_SOCKET = 'page.sock';
 const ANSWER_MS = 30_000;
@@ -18,7 +18,7 @@ const ACCESS = 'http.log.access';
 const ERRORS = 'http.log.error';
 /** Caddy encodes every request for a log that includes this module, even if it then writes nothing. */
 const PROXYING = 'http.handlers.reverse_proxy';
-export const REQUESTS_FILE = 'requests.log';
+export const REQUEST_LOG_FILE = 'requests.log';
 
 /**
  * Caddy drops these parts of a `Location`, except for the groups. What is left is its origin and the plain
@@ -39,10 +39,10 @@ const IDS_AND_SECRETS = [
  */
 const requestLog = (id: string): object => ({
   include: [ACCESS],
-  sampling: LOG_SAMPLING,
+  sampling: REQUEST_LOG_SAMPLING,
   writer: {
     output: 'file',
-    filename: `${CADDY_MOUNT}/${REQUESTS_FILE}`,
+    filename: `${CADDY_MOUNT}/${REQUEST_LOG_FILE}`,
     roll_size_mb: 8,
     roll_keep: 1,
     roll_gzip: false,
@@ -90,10 +90,10 @@ export const caddyConfigJson = (id: string, apps: object): string =>
 export function prepareCaddyFolder(folder: string): void {
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { recursive: true, mode: 0o700 });
-  writeFileSync(join(folder, INITIAL_CONFIG_FILE), caddyConfigJson('first', {}));
+  writeFileSync(join(folder, CADDY_INITIAL_CONFIG_FILE), caddyConfigJson('first', {}));
 }
 
-export const hasAdminSocket = (folder: string): boolean => existsSync(join(folder, SOCKET));
+export const hasCaddyAdminSocket = (folder: string): boolean => existsSync(join(folder, SOCKET));
 
 const ask = (folder: string, path: string, body?: string) => {
   const headers = { host: 'proxy', 'content-type': 'application/json' };

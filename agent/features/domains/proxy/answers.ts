@@ -24,7 +24,7 @@ export const regexpMatcher = (placeholder: string, pattern: string): object => (
 const REACHED_NO_TASK = regexpMatcher(MESSAGE, '^dial |no upstreams available');
 
 /** The error routes of a server. Without them, visitors get an empty page. */
-export const ERROR_PAGES = [
+export const CADDY_ERROR_ROUTES = [
   { match: [REACHED_NO_TASK, regexpMatcher(STATUS, '503')], handle: [UNAVAILABLE_PAGE] },
   {
     match: [regexpMatcher(STATUS, '50[24]')],

@@ -17,7 +17,7 @@ const OWN = 204;
 const FOREIGN = 404;
 
 /** The answer to a challenge is its token and the account's thumbprint (RFC 8555). */
-export function challengeRoutes({ sites, thumbprint }: ProxyPlan): object[] {
+export function acmeChallengeRoutes({ sites, thumbprint }: ProxyPlan): object[] {
   const host = sites.filter(({ isOrdered }) => isOrdered).map(({ name }) => name);
   if (thumbprint === null || host.length === 0) return [];
   const proof = { handle: [staticResponse(200, `${TOKEN}.${thumbprint}`)] };

@@ -1,11 +1,11 @@
 /** Translates the core's plan into Caddy's JSON. Caddy asks no CA and stores no key on disk. */
 
-import { isWildcard } from '../../../../protocol/base/formats/route.ts';
+import { isWildcardDomain } from '../../../../protocol/base/formats/route.ts';
 import { accessRulesOfRoute } from '../../../../protocol/network/domains/access/sites.ts';
-import type { ProxyPlan, ProxyRoute, ProxySite } from '../../../../protocol/network/domains/proxy.ts';
+import type { ProxyPlan, ProxyRoute, ProxyVirtualHost } from '../../../../protocol/network/domains/proxy.ts';
 import { accessRuleRoutes } from './access.ts';
-import { ERROR_PAGES, regexpMatcher, staticResponse, subroute, UNAVAILABLE_PAGE } from './answers.ts';
-import { challengeRoutes } from './challenge.ts';
+import { CADDY_ERROR_ROUTES, regexpMatcher, staticResponse, subroute, UNAVAILABLE_PAGE } from './answers.ts';
+import { acmeChallengeRoutes } from './challenge.ts';
 import { type CaddyContext, type CaddySettings, upstreamHandlers } from './upstream.ts';
 
 /** Every proxy answers this path with its mesh's id, which shows whether an address leads to this mesh. */
@@ -25,7 +25,9 @@ const HEALTH_PATH = '/.well-known/shoal-health';
 export function caddyApps(plan: ProxyPlan, given: CaddySettings): object {
   const { sites, trusted, rules, keptHeaders, isShuttingDown } = plan;
   const setting = { ...given, trusted, rules, keptHeaders, isRecent: given.dialect !== '2.6' };
-  const sorted = sites.toSorted((a, b) => Number(isWildcard(a.name)) - Number(isWildcard(b.name)));
+  const sorted = sites.toSorted(
+    (a, b) => Number(isWildcardDomain(a.name)) - Number(isWildcardDomain(b.name)),
+  );
   const secure = sorted.filter(({ certificate }) => certificate !== null);
   const chains = [...new Map(sites.flatMap(({ certificate: one }) => (one ? [[one.chain, one.key]] : [])))];
   const tagOf = (chain: string | undefined): string[] => [
@@ -38,7 +40,7 @@ export function caddyApps(plan: ProxyPlan, given: CaddySettings): object {
       handle: [isShuttingDown ? staticResponse(503, 'shutting down\n') : staticResponse(200, 'ok\n')],
     },
     ...ownRoutes(setting),
-    ...challengeRoutes(plan),
+    ...acmeChallengeRoutes(plan),
   ];
   // One matcher in front, so that all other requests skip these four routes.
   const own = { match: [{ path: ['/.well-known/*'] }], handle: [{ handler: 'subroute', routes: wellKnown }] };
@@ -140,7 +142,7 @@ const serverOf = (
   ...(isRecent && { logs: {} }),
   ...(dialect === '2.11.5' && relaxedLimits(keptHeaders)),
   routes: [...routes, { handle: [NOT_FOUND] }],
-  errors: { routes: ERROR_PAGES },
+  errors: { routes: CADDY_ERROR_ROUTES },
 });
 
 /** Matches requests whose client has used HTTPS with a proxy in front. */
@@ -189,9 +191,9 @@ interface Entry {
  * The entries catch every request for the site's name. Otherwise a later site, which lacks its access rules,
  * could serve the request.
  */
-function entriesOf(site: ProxySite, sites: ProxySite[], setting: CaddyContext): Entry[] {
+function entriesOf(site: ProxyVirtualHost, sites: ProxyVirtualHost[], setting: CaddyContext): Entry[] {
   const host = [site.name, `${site.name}.`];
-  const entryOf = (owner: ProxySite, path: string, handlers: object[]): Entry => ({
+  const entryOf = (owner: ProxyVirtualHost, path: string, handlers: object[]): Entry => ({
     match: [path === '' ? { host } : { host, path: [path, `${path}/*`] }],
     handle: setting.isRecent ? [...logged(owner.name), ...handlers] : handlers,
     isPlain: owner.isPlain,

@@ -6,22 +6,22 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PROXY_CONTAINER_LABEL, RUNS_PROXY_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import type { EngineLogLine, LogOptions } from '../../../drivers/engine/contract.ts';
+import type { EngineLogLine, LogReadOptions } from '../../../drivers/engine/contract.ts';
 import { explainSnapError } from '../../../drivers/engine/docker/confinement.ts';
 import { type DockerApi, nullIf404 } from '../../../drivers/engine/docker/connection.ts';
 import { createHelperContainer } from '../../../drivers/engine/docker/log-limit.ts';
 import { readContainerLogs } from '../../../drivers/engine/docker/logs.ts';
 import { findPortPublisher } from '../../../drivers/engine/docker/port-taken.ts';
 import type { TrackImageArrival } from '../../../drivers/engine/docker/pull.ts';
-import type { StoredLogins } from '../../../drivers/engine/docker/registry-login.ts';
+import type { FindMeshRegistryLogin } from '../../../drivers/engine/docker/registry-login.ts';
 import { removeContainer } from '../../../drivers/engine/docker/stop.ts';
 import { ENGINE_TIMING } from '../../../drivers/engine/timing.ts';
 import { openPortReservations } from '../../../drivers/network/port-reservations.ts';
-import { CADDY_MOUNT, caddyConfigId, INITIAL_CONFIG_FILE, prepareCaddyFolder } from './admin.ts';
+import { CADDY_INITIAL_CONFIG_FILE, CADDY_MOUNT, caddyConfigId, prepareCaddyFolder } from './admin.ts';
 
 export interface CaddyContainer {
   docker: DockerApi;
-  logins: StoredLogins;
+  logins: FindMeshRegistryLogin;
   watchArrival?: TrackImageArrival;
   /** name of the container */
   name: string;
@@ -59,7 +59,7 @@ export async function runningCaddyImage(place: CaddyContainer): Promise<string |
 /** Returns the output of the container, also if it has exited. Null: there is no container. */
 export async function caddyLog(
   place: CaddyContainer,
-  options: LogOptions,
+  options: LogReadOptions,
 ): Promise<AsyncIterable<EngineLogLine> | null> {
   const { docker, name } = place;
   const found = await inspect(place);
@@ -112,7 +112,7 @@ async function checkPorts(docker: DockerApi): Promise<void> {
 const bodyOf = ({ folder }: CaddyContainer, Image: string): Record<string, unknown> => ({
   Image,
   Entrypoint: ['caddy'],
-  Cmd: ['run', '--config', `${CADDY_MOUNT}/${INITIAL_CONFIG_FILE}`],
+  Cmd: ['run', '--config', `${CADDY_MOUNT}/${CADDY_INITIAL_CONFIG_FILE}`],
   User: '0',
   // Caddy's heap is small, so Go would collect garbage many times a second. Collecting half as often saves up
   // to a tenth of its time.

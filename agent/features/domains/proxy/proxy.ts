@@ -21,7 +21,7 @@ import { everySeconds } from '../../../base/system/periodic.ts';
 import type { Loop } from '../../../loop/loop.ts';
 import { hasMatchingKey } from '../certificate.ts';
 import { askHttp } from '../request.ts';
-import { caddyConfigId, hasAdminSocket, loadCaddyConfig } from './admin.ts';
+import { caddyConfigId, hasCaddyAdminSocket, loadCaddyConfig } from './admin.ts';
 import { createChallengeServer } from './challenge.ts';
 import { caddyApps } from './config.ts';
 import { createConsoleServer } from './console.ts';
@@ -108,7 +108,7 @@ const newCaddy = (place: CaddyContainer, mesh: string, read: Loop['read']): Cadd
 });
 
 /** `place`: null if this host has no Docker engine of its own. */
-export function openProxy(
+export function openHostProxy(
   { read, post }: Loop,
   place: CaddyContainer | null,
   mesh: string,
@@ -220,7 +220,7 @@ async function isRunning(caddy: Caddy): Promise<boolean> {
   try {
     return (await runningCaddyImage(caddy.place)) !== null;
   } catch (error) {
-    if (caddy.silences >= MAX_ADMIN_SILENCES) caddy.loaded = null;
+    if (caddy.silences >= MAX_CADDY_ADMIN_TIMEOUTS) caddy.loaded = null;
     throw error;
   }
 }
@@ -242,7 +242,7 @@ async function bring(caddy: Caddy, plan: ProxyPlan): Promise<void> {
   caddy.silences += 1;
   const isSilent = id === null && (await isRunning(caddy));
   if (!isSilent) caddy.silences = 0;
-  if (isSilent && caddy.silences < MAX_ADMIN_SILENCES) return;
+  if (isSilent && caddy.silences < MAX_CADDY_ADMIN_TIMEOUTS) return;
   if (isSilent && (await isCaddyOnlySlow(place.folder, caddy.silences, caddy.isOverloaded())))
     throw new Error('Caddy is too slow to take a new configuration: `shoal top` shows the load of its host');
   if (id === null) caddy.loaded = null;
@@ -291,7 +291,7 @@ async function configure(caddy: Caddy, plan: ProxyPlan, present: string | null):
  * A Caddy whose admin API is silent may be replaced after this many requests. A few mean nothing, since they
  * may fail because of the agent.
  */
-export const MAX_ADMIN_SILENCES = 5;
+export const MAX_CADDY_ADMIN_TIMEOUTS = 5;
 /**
  * A Caddy that is only slow gets about ten minutes. A new one would be just as slow, and the ports would be
  * closed meanwhile.
@@ -306,6 +306,6 @@ export async function isCaddyOnlySlow(
   isOverloaded: boolean,
   port = 80,
 ): Promise<boolean> {
-  if (silences >= MAX_SLOW_SILENCES || !hasAdminSocket(folder)) return false;
+  if (silences >= MAX_SLOW_SILENCES || !hasCaddyAdminSocket(folder)) return false;
   return isOverloaded || askHttp({ host: '127.0.0.1', port }, VISIT_MS).then(Boolean, () => false);
 }

@@ -13,7 +13,7 @@ const EXACT_LINES = 200;
 const STEP = 17;
 const WINDOW_SECONDS = 1;
 const FORGET_SECONDS = 60;
-export const LOG_SAMPLING = { interval: WINDOW_SECONDS * 1e9, first: EXACT_LINES, thereafter: STEP };
+export const REQUEST_LOG_SAMPLING = { interval: WINDOW_SECONDS * 1e9, first: EXACT_LINES, thereafter: STEP };
 
 /** The key of a line's time stamp names the configuration that wrote it. */
 export const timestampFieldName = (id: string): string => `ts_${id.slice(0, 8)}`;

@@ -3,7 +3,7 @@
 import type { ProxyOption } from '../../../../protocol/base/formats/access.ts';
 import { hash32 } from '../../../../protocol/base/random.ts';
 import type { ProxyPlan, ProxyUpstreams } from '../../../../protocol/network/domains/proxy.ts';
-import { BACKEND_PORTS, GRPC_PORTS } from '../../../../protocol/network/overlay/backends.ts';
+import { BACKEND_PORTS, GRPC_BACKEND_PORTS } from '../../../../protocol/network/overlay/backends.ts';
 import { CADDY_MOUNT, CONSOLE_SOCKET } from './admin.ts';
 import { withLostHostRetry } from './answers.ts';
 import type { CaddyDialect } from './dialect.ts';
@@ -48,7 +48,7 @@ function dialsOf(to: Upstream, isGrpc: boolean): string[] {
   // A stream outlasts the change of addresses, so gRPC keeps one, and the kernel ends its connections instead
   // (rule E26).
   const digit = isGrpc ? '0' : '{second}';
-  const ports = isGrpc ? GRPC_PORTS : BACKEND_PORTS;
+  const ports = isGrpc ? GRPC_BACKEND_PORTS : BACKEND_PORTS;
   if ('isConsole' in to) return [`unix/${CADDY_MOUNT}/${CONSOLE_SOCKET}`];
   if ('slots' in to) return to.slots.map((prefix) => `${prefix}${digit}:${ports[0]}`);
   return 'prefix' in to ? ports.map((port) => `${to.prefix}${digit}:${port}`) : to.endpoints;
@@ -83,7 +83,7 @@ interface More {
   cookie?: string | undefined;
 }
 
-export const proxyTo = (
+export const reverseProxyHandler = (
   to: Upstream,
   setting: CaddyContext,
   { isGrpc = false, headers, transport, cookie }: More,
@@ -131,6 +131,6 @@ export function upstreamHandlers(
     cookie: options.includes('sticky') ? `shoal_${hash32(path).toString(36)}` : undefined,
   };
   const grpc = { ...more, isGrpc: true, transport: { ...transport, versions: isTls ? ['2'] : ['h2c', '2'] } };
-  const grpcRoute = { match: [GRPC], handle: [proxyTo(to, setting, grpc)] };
-  return [CLOCK_DIGIT_HANDLER, withLostHostRetry(grpcRoute, proxyTo(to, setting, more))];
+  const grpcRoute = { match: [GRPC], handle: [reverseProxyHandler(to, setting, grpc)] };
+  return [CLOCK_DIGIT_HANDLER, withLostHostRetry(grpcRoute, reverseProxyHandler(to, setting, more))];
 }

@@ -9,7 +9,7 @@ import { oneLineOf } from '../../../base/system/error-text.ts';
 import { type AskContext, answeredOnly } from '../../../between/calls/ask-hosts.ts';
 import type { Core } from '../../../loop/core.ts';
 import { openDnsProvider } from './provider.ts';
-import { ADDRESS_PROBE_MS, reachAddressesCall } from './reach.ts';
+import { PUBLIC_IP_PROBE_TIMEOUT_MS, probePublicIpsCall } from './reach.ts';
 
 const AT_ONCE = 8;
 
@@ -25,7 +25,7 @@ async function act(member: AskContext & Core, action: PublicDnsAction): Promise<
   const refusal = errors[0] && oneLineOf(errors[0]).slice(0, 400);
   const asked = await Promise.all(
     probes.map(({ host, addresses }) =>
-      reachAddressesCall.ask(member, [host], ADDRESS_PROBE_MS + 1_000, { addresses }),
+      probePublicIpsCall.ask(member, [host], PUBLIC_IP_PROBE_TIMEOUT_MS + 1_000, { addresses }),
     ),
   );
   const reached = answeredOnly(asked.flat()).flatMap(({ host, answer }) =>
@@ -35,7 +35,7 @@ async function act(member: AskContext & Core, action: PublicDnsAction): Promise<
   return { reached, refusal, answers: queries.map(([, { length }]) => all.splice(0, length)) };
 }
 
-export const actOnZone = (member: AskContext & Core, action: PublicDnsAction): Promise<ActionOutcome> =>
+export const actOnPublicDns = (member: AskContext & Core, action: PublicDnsAction): Promise<ActionOutcome> =>
   act(member, action).then(
     (result) => ({ ok: true, result }),
     (error) => ({ ok: false, error: oneLineOf(error), retryAfterMs: error.retryAfterMs }),

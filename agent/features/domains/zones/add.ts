@@ -1,13 +1,13 @@
 /** Checks what `shoal domains zone add` was given, and tries the key. Throws a one-line error. */
 import { randomUUID } from 'node:crypto';
-import type { NewZone } from '../../../../protocol/base/contract/zones.ts';
+import type { NewDnsZone } from '../../../../protocol/base/contract/zones.ts';
 import type { PublicZoneSettings } from '../../../../protocol/model/objects/types/dns-zone.ts';
 import { publishTxtRecord, RecordNotServed, removeTxtRecord } from './proof.ts';
 import { DNS_PROVIDERS } from './provider.ts';
 
 const SHOWN_MS = 45_000;
 
-export async function verifyNewZone(name: string, given: NewZone): Promise<PublicZoneSettings> {
+export async function verifyNewZone(name: string, given: NewDnsZone): Promise<PublicZoneSettings> {
   const { provider, ttl = 60, isCertificatesOnly = false, isPrivate = false } = given;
   const { readAccess } = await DNS_PROVIDERS[provider]();
   const { server, key } = await readAccess(name, given);

@@ -1,11 +1,11 @@
 /** Cloudflare's API: one call lists the zone, and one batch changes a name. */
-import type { NewZone } from '../../../../protocol/base/contract/zones.ts';
+import type { NewDnsZone } from '../../../../protocol/base/contract/zones.ts';
 import { canonicalIpAddress } from '../../../../protocol/base/formats/public-address.ts';
 import { type DnsRecord, resolveFromRecords } from '../../../../protocol/network/domains/zones/records.ts';
 import type { UnsealedZone } from '../../../../protocol/network/domains/zones/zone.ts';
 import { oneLine } from '../../../base/system/error-text.ts';
 import { readCloudflareToken } from './key.ts';
-import type { DnsProvider, ZoneAccess } from './provider.ts';
+import type { DnsProvider, ZoneCredentials } from './provider.ts';
 
 const CLOUDFLARE_API = 'https://api.cloudflare.com/client/v4';
 const ANSWER_MS = 10_000;
@@ -59,7 +59,7 @@ async function zoneAddress(api: string, zone: string, token: string): Promise<st
   );
 }
 
-export async function readAccess(zone: string, given: NewZone): Promise<ZoneAccess> {
+export async function readAccess(zone: string, given: NewDnsZone): Promise<ZoneCredentials> {
   if (given.ttl !== undefined && given.ttl < MIN_TTL)
     throw new Error('Cloudflare requires a TTL of 60 s or more, or 30 s in its Enterprise plan');
   const key = readCloudflareToken(given.key);

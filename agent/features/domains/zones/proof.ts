@@ -1,11 +1,11 @@
 /** Writes a TXT record that proves control of a zone, to the CA (rule E15) or to `shoal domains zone add`. */
 import { Resolver } from 'node:dns/promises';
 import { isPublicIpv4 } from '../../../../protocol/base/formats/public-address.ts';
-import { isWildcard } from '../../../../protocol/base/formats/route.ts';
+import { isWildcardDomain } from '../../../../protocol/base/formats/route.ts';
 import { type DnsRecord, withoutWildcard } from '../../../../protocol/network/domains/zones/records.ts';
 import type { UnsealedZone } from '../../../../protocol/network/domains/zones/zone.ts';
 import { until } from '../../../base/waiting.ts';
-import { type DnsProvider, findZoneRecords, openDnsProvider } from './provider.ts';
+import { type DnsProvider, lookUpNameOwnership, openDnsProvider } from './provider.ts';
 
 export interface TxtRecord {
   name: string;
@@ -90,10 +90,10 @@ const MAX_DELAY_FACTOR = 8;
  * nearest site of each name server, while the CA asks from several places. Each refusal of the order doubles
  * the time.
  */
-export const propagationMs = (delayMs: number, refusals: number): number =>
+export const dnsPropagationWaitMs = (delayMs: number, refusals: number): number =>
   delayMs * Math.min(2 ** refusals, MAX_DELAY_FACTOR);
 
-export const challengeRecord = (name: string, value: string): TxtRecord => ({
+export const acmeChallengeRecord = (name: string, value: string): TxtRecord => ({
   name: `_acme-challenge.${withoutWildcard(name)}`,
   value,
 });
@@ -103,19 +103,19 @@ export const challengeRecord = (name: string, value: string): TxtRecord => ({
  * record below the name would hide it (RFC 4592). The result is then `wildcard` (order a wildcard certificate
  * instead), or `hidden` if the name is itself a wildcard.
  */
-export async function chooseChallenge(
+export async function chooseAcmeChallenge(
   zone: UnsealedZone,
   name: string,
   hasHttpFailed: boolean,
 ): Promise<'http' | 'dns' | 'wildcard' | 'hidden'> {
   // While the provider is away, HTTP may still work.
-  const found = await findZoneRecords(await openDnsProvider(zone), name).catch((error) =>
-    isWildcard(name) ? Promise.reject(error) : null,
+  const found = await lookUpNameOwnership(await openDnsProvider(zone), name).catch((error) =>
+    isWildcardDomain(name) ? Promise.reject(error) : null,
   );
   if (!found) return 'http';
   const isOnInternet = ({ type, value }: DnsRecord): boolean =>
     type === 'A' ? isPublicIpv4(value) : type !== 'AAAA' || /^[23][\da-f]{3}:/.test(value);
-  if (isWildcard(name)) return found.isOfWildcard ? 'hidden' : 'dns';
+  if (isWildcardDomain(name)) return found.isOfWildcard ? 'hidden' : 'dns';
   if (!hasHttpFailed && found.records.some(isOnInternet)) return 'http';
   return found.isOfWildcard ? 'wildcard' : 'dns';
 }

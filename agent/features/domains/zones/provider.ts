@@ -2,15 +2,15 @@
  * A provider reads and changes the records of one zone. To add one, write its file here, and a line in
  * `DNS_PROVIDERS`.
  */
-import type { NewZone } from '../../../../protocol/base/contract/zones.ts';
+import type { NewDnsZone } from '../../../../protocol/base/contract/zones.ts';
 import type { PublicZoneSettings } from '../../../../protocol/model/objects/types/dns-zone.ts';
 import {
   type DnsChange,
   type DnsRecord,
-  type FoundRecords,
   ownershipQueries,
   type PublicDnsQuery,
-  toFoundRecords,
+  type RecordsAndOwnership,
+  readRecordsAndOwnership,
 } from '../../../../protocol/network/domains/zones/records.ts';
 import type { UnsealedZone } from '../../../../protocol/network/domains/zones/zone.ts';
 
@@ -22,14 +22,14 @@ export interface DnsProvider {
   change(change: DnsChange): Promise<void>;
 }
 
-export type ZoneAccess = Pick<PublicZoneSettings, 'server' | 'key'>;
+export type ZoneCredentials = Pick<PublicZoneSettings, 'server' | 'key'>;
 
 /** What the file of each provider exports. */
 interface ProviderModule {
   /**
    * Checks what `shoal domains zone add` was given, and returns the server and the key as they are stored.
    */
-  readAccess(zone: string, given: NewZone): Promise<ZoneAccess>;
+  readAccess(zone: string, given: NewDnsZone): Promise<ZoneCredentials>;
   open(zone: UnsealedZone): DnsProvider;
 }
 
@@ -44,5 +44,7 @@ export async function openDnsProvider(zone: UnsealedZone): Promise<DnsProvider> 
   return open(zone);
 }
 
-export const findZoneRecords = async (provider: DnsProvider, name: string): Promise<FoundRecords> =>
-  toFoundRecords(await provider.ask(ownershipQueries(name)));
+export const lookUpNameOwnership = async (
+  provider: DnsProvider,
+  name: string,
+): Promise<RecordsAndOwnership> => readRecordsAndOwnership(await provider.ask(ownershipQueries(name)));

@@ -11,11 +11,11 @@ import type { Core } from '../../../loop/core.ts';
 import { MESH_ID_PATH } from '../proxy/config.ts';
 import { askHttp } from '../request.ts';
 
-export const ADDRESS_PROBE_MS = 1_500;
+export const PUBLIC_IP_PROBE_TIMEOUT_MS = 1_500;
 
 const addresses = list(text(45), MAX_ZONE_ADDRESSES);
 
-export const reachAddressesCall = queryCall({
+export const probePublicIpsCall = queryCall({
   call: 'reach',
   wanted: object({ addresses }),
   answer: addresses,
@@ -26,7 +26,9 @@ export const reachAddressesCall = queryCall({
     const tries = wanted.addresses
       .filter((host) => known.has(host))
       .map(async (host) => {
-        const answer = await askHttp({ host, path: MESH_ID_PATH }, ADDRESS_PROBE_MS).catch(() => null);
+        const answer = await askHttp({ host, path: MESH_ID_PATH }, PUBLIC_IP_PROBE_TIMEOUT_MS).catch(
+          () => null,
+        );
         return answer?.text === mesh ? [host] : [];
       });
     return (await Promise.all(tries)).flat();

@@ -2,13 +2,13 @@
 import { randomInt } from 'node:crypto';
 import { connect } from 'node:net';
 import { answer, type Decoded, type DecodedRecord, decode, encode, name as nameCodec } from 'dns-packet';
-import type { NewZone } from '../../../../protocol/base/contract/zones.ts';
+import type { NewDnsZone } from '../../../../protocol/base/contract/zones.ts';
 import { canonicalIpAddress } from '../../../../protocol/base/formats/public-address.ts';
 import { isPortText } from '../../../../protocol/base/formats/route.ts';
 import type { DnsChange, DnsRecord } from '../../../../protocol/network/domains/zones/records.ts';
 import type { UnsealedZone } from '../../../../protocol/network/domains/zones/zone.ts';
 import { readTsigKey } from './key.ts';
-import type { DnsProvider, ZoneAccess } from './provider.ts';
+import type { DnsProvider, ZoneCredentials } from './provider.ts';
 import { signTsig } from './tsig.ts';
 
 const ANSWER_MS = 5_000;
@@ -27,7 +27,7 @@ function nameServerIn(written: string): string {
   return `${host}:${port}`;
 }
 
-export async function readAccess(_zone: string, given: NewZone): Promise<ZoneAccess> {
+export async function readAccess(_zone: string, given: NewDnsZone): Promise<ZoneCredentials> {
   return { key: readTsigKey(given.key), server: nameServerIn(given.server ?? '') };
 }
 

@@ -16,7 +16,7 @@ import {
   unsealedZoneOf,
 } from '../../../../protocol/network/domains/zones/zone.ts';
 import type { Core } from '../../../loop/core.ts';
-import { findZoneRecords, openDnsProvider } from './provider.ts';
+import { lookUpNameOwnership, openDnsProvider } from './provider.ts';
 
 const lineOf = ({ type, value }: DnsRecord): string => `${type} ${value}`;
 const without = (all: DnsRecord[], others: DnsRecord[]): DnsRecord[] =>
@@ -60,11 +60,11 @@ export async function takeOverDnsRecords(
 ): Promise<DnsTakeoverResult> {
   const { zone, addresses, mesh } = loop.read((state) => targetOf(state, name));
   const provider = await openDnsProvider(zone);
-  const found = await findZoneRecords(provider, name);
+  const found = await lookUpNameOwnership(provider, name);
   if (found.records.some(({ type }) => type === 'NS'))
     throw new Error(`${name} is delegated to other name servers: add that zone`);
   const sibling = wildcardOver(name);
-  if (found.isOfWildcard && (await findZoneRecords(provider, sibling)).isOfWildcard)
+  if (found.isOfWildcard && (await lookUpNameOwnership(provider, sibling)).isOfWildcard)
     throw new Error(
       `adding records for ${name} would stop the existing wildcard record from matching ${sibling.slice(2)}: first give ${sibling.slice(2)} a record of its own`,
     );

@@ -3,11 +3,11 @@ import { PassThrough, Readable } from 'node:stream';
 import { layerChainKeys, MAX_LAYER_CHAINS } from '../../../../protocol/base/formats/image-archive.ts';
 import { parseUploadName } from '../../../../protocol/base/formats/upload-name.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
-import { resultSession } from '../../../drivers/engine/copy.ts';
+import { resultOnlySession } from '../../../drivers/engine/copy.ts';
 import type { ImageStore } from '../../../drivers/engine/docker/image-store.ts';
 import type { Engine, ExecSession } from '../../../drivers/engine/engine.ts';
-import { waitForDrain } from '../../../drivers/engine/writing.ts';
-import { loadUpload } from './rewrite.ts';
+import { waitForStreamDrain } from '../../../drivers/engine/writing.ts';
+import { loadUploadedImage } from './rewrite.ts';
 import { createDiskReserver, type MeasureDisks } from './room.ts';
 import type { ByteStream } from './spool.ts';
 
@@ -75,7 +75,7 @@ export function openImageUploads(store: ImageStore, folder: string, measure: Mea
       if (!(await engine.hasImage(image))) throw new Error('Docker has not kept the image: build it again');
     }
     try {
-      await loadUpload(image, unlessSilent(input), { folder, withRoom, saveOwn, load });
+      await loadUploadedImage(image, unlessSilent(input), { folder, withRoom, saveOwn, load });
     } finally {
       over.abort();
       input.destroy();
@@ -93,9 +93,9 @@ export function openImageUploads(store: ImageStore, folder: string, measure: Mea
       const failure = turn.then(() => receive(engine, image, input)).then(() => null, firstLineOf);
       lastOfUser.set(user, failure);
       return {
-        ...resultSession(failure),
+        ...resultOnlySession(failure),
         async write(bytes) {
-          if (input.writable && !input.write(bytes)) await waitForDrain(input);
+          if (input.writable && !input.write(bytes)) await waitForStreamDrain(input);
         },
         endInput: () => input.end(),
         close: () => input.destroy(new Error('the connection was lost')),

@@ -111,7 +111,11 @@ async function* archiveOf(name: string, { config, layers, files }: Image): ByteS
 }
 
 /** Loads nothing until all is checked. Rejects with a one-line error. */
-export async function loadUpload(name: string, sent: ByteStream, receiver: UploadReceiver): Promise<void> {
+export async function loadUploadedImage(
+  name: string,
+  sent: ByteStream,
+  receiver: UploadReceiver,
+): Promise<void> {
   const spool = await openUploadSpool(receiver.folder, receiver.withRoom);
   try {
     const image = await imageIn(await spool.add(sent));

@@ -1,7 +1,11 @@
 /** Endpoints for access rules and the published console. */
 
 import { z } from 'zod';
-import { domainNameFault, isWildcard, normalizeDomain } from '../../../../protocol/base/formats/route.ts';
+import {
+  domainNameFault,
+  isWildcardDomain,
+  normalizeDomain,
+} from '../../../../protocol/base/formats/route.ts';
 import {
   CONSOLE_OBJECT_NAME,
   MAX_AUTH_HEADERS,
@@ -14,20 +18,20 @@ import {
   uncheckedAuthServiceNote,
 } from '../../../../protocol/network/domains/access/notes.ts';
 import {
-  listAccess,
+  listAccessRules,
   publishConsoleCommand,
   removeRuleCommand,
   setAccessRuleCommands,
 } from '../../../../protocol/network/domains/access/rules.ts';
 import { unsafeAskProxyWarning } from '../../../../protocol/network/domains/old-proxy.ts';
 import { consoleRoute } from '../../../../protocol/network/domains/routes.ts';
-import { signInTarget } from '../../../../protocol/views/queries/visits.ts';
+import { authServiceTest } from '../../../../protocol/views/queries/visits.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { allowedRangeFault } from '../../../features/domains/ranges.ts';
-import { trySignIn } from '../../../features/domains/visit.ts';
-import { readBody } from '../../../features/inputs/body.ts';
+import { probeSignInService } from '../../../features/domains/visit.ts';
+import { validateBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { type ApiHandlers, readState, runCommand } from '../../requests/handler.ts';
+import { type ApiHandlers, readState, runAuthorizedCommand } from '../../requests/handler.ts';
 
 const BCRYPT_COST = 10;
 const isPassword = (text: string): boolean => /^\P{Cc}+$/u.test(text) && Buffer.byteLength(text) <= 72;
@@ -58,10 +62,10 @@ const ruleBody = z.strictObject({
 });
 const consoleBody = z.strictObject({ domain: z.string().max(300), rule: z.string().max(200) });
 
-export const accessEndpoints = {
-  'GET /access': async (request) => ({ data: readState(request, listAccess) }),
+export const accessRuleEndpoints = {
+  'GET /access': async (request) => ({ data: readState(request, listAccessRules) }),
   'POST /access': async (request) => {
-    const { user, ...change } = readBody(ruleBody, request.body);
+    const { user, ...change } = validateBody(ruleBody, request.body);
     const [fault] = (change.allow ?? []).flatMap((range) => allowedRangeFault(range) ?? []);
     if (fault) throw new ApiError('BAD_REQUEST', fault);
     const hashed = user && {
@@ -77,34 +81,34 @@ export const accessEndpoints = {
     // Other changes, such as a narrower range, must work even while the service admits everybody.
     if (ask && (change.ask || change.domains)) {
       const target = readState(request, (state) =>
-        signInTarget(state, ask, change.name, change.domains?.map(normalizeDomain)),
+        authServiceTest(state, ask, change.name, change.domains?.map(normalizeDomain)),
       );
-      const admits = await trySignIn(target);
+      const admits = await probeSignInService(target);
       if (admits) throw new ApiError('BAD_REQUEST', admits);
       if (admits === undefined)
         notes.push(readState(request, (state) => uncheckedAuthServiceNote(state, ask.service)));
     }
     const answers = [];
-    for (const one of plan().commands) answers.push(await runCommand(request, one));
+    for (const one of plan().commands) answers.push(await runAuthorizedCommand(request, one));
     const warning = ask ? readState(request, unsafeAskProxyWarning) : null;
     if (warning !== null) notes.push(warning);
     return { ...answers.at(-1), data: { name: change.name, notes } };
   },
   'DELETE /access/:name': (request) =>
-    runCommand(
+    runAuthorizedCommand(
       request,
       orFail(readState(request, (state) => removeRuleCommand(state, request.params['name'] ?? ''))),
     ),
   'POST /console': async (request) => {
-    const given = readBody(consoleBody, request.body);
+    const given = validateBody(consoleBody, request.body);
     const data = { ...given, domain: normalizeDomain(given.domain.replace(/^https:\/\/|\/$/gi, '')) };
-    if (domainNameFault(data.domain) !== null || isWildcard(data.domain))
+    if (domainNameFault(data.domain) !== null || isWildcardDomain(data.domain))
       throw new ApiError(
         'BAD_REQUEST',
         'the console needs a domain with HTTPS and no path or wildcard, such as console.example.com',
       );
     return {
-      ...(await runCommand(
+      ...(await runAuthorizedCommand(
         request,
         orFail(readState(request, (state) => publishConsoleCommand(state, data))),
       )),
@@ -114,7 +118,7 @@ export const accessEndpoints = {
   'DELETE /console': async (request) => {
     const removed = readState(request, consoleRoute)?.domain;
     if (removed === undefined) throw new ApiError('NOT_FOUND', 'the console is not published');
-    const answer = await runCommand(request, {
+    const answer = await runAuthorizedCommand(request, {
       command: 'removeObject',
       type: publishedConsoleType.type,
       name: CONSOLE_OBJECT_NAME,

@@ -9,7 +9,7 @@ import { ApiError } from '../../../base/api-error.ts';
 import { delay } from '../../../base/waiting.ts';
 import { remoteAttach } from '../../../between/calls/attach.ts';
 import type { ExecSession } from '../../../drivers/engine/engine.ts';
-import { readBody } from '../../../features/inputs/body.ts';
+import { validateBody } from '../../../features/inputs/body.ts';
 import { requireService } from '../../../features/inputs/named-service.ts';
 import { type ApiRequest, memberOf, readState } from '../../requests/handler.ts';
 import { beginRemoteSession, type SessionContext } from '../session.ts';
@@ -35,7 +35,7 @@ function starterOf(state: State, id: string): HostId | undefined {
 
 export async function beginAttach(request: ApiRequest<SessionContext>): Promise<ExecSession> {
   const member = memberOf(request);
-  const { size } = readBody(attachBody, request.body ?? {});
+  const { size } = validateBody(attachBody, request.body ?? {});
   const { id, name, spec } = readState(request, (state) =>
     requireService(state, request.params['service'] ?? ''),
   );

@@ -4,7 +4,7 @@
  */
 
 import { z } from 'zod';
-import type { Backup } from '../../../../protocol/base/contract/api.ts';
+import type { StateBackup } from '../../../../protocol/base/contract/api.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { decode } from '../../../../protocol/base/wire/codec.ts';
 import { encodeRow } from '../../../../protocol/gossip/validate.ts';
@@ -12,8 +12,8 @@ import { ApiError } from '../../../base/api-error.ts';
 import { desiredStateOf } from '../../../data/backups/desired-state.ts';
 import type { VolumeContext } from '../../../data/volumes/call-volumes.ts';
 import { locateVolume } from '../../../data/volumes/locate.ts';
-import { labelsBodyShape, readBody } from '../../../features/inputs/body.ts';
-import { type ApiHandlers, memberOf, runCommand } from '../../requests/handler.ts';
+import { labelsBodyShape, validateBody } from '../../../features/inputs/body.ts';
+import { type ApiHandlers, memberOf, runAuthorizedCommand } from '../../requests/handler.ts';
 
 const networkBody = z.strictObject({
   name: z.string(),
@@ -29,7 +29,7 @@ export const stateBackupEndpoints = {
   'GET /backup': async (request) => {
     const { loop } = memberOf(request);
     const isWithKeys = request.query.get('keys') === 'true';
-    const data: Backup = {
+    const data: StateBackup = {
       ...loop.read((state) => desiredStateOf(state, isWithKeys)),
       host: request.host.name,
       rows: loop.read(rowsOf),
@@ -39,10 +39,13 @@ export const stateBackupEndpoints = {
   },
   'POST /volumes/:volume/locate': (request) => locateVolume(memberOf(request), request),
   'POST /networks': (request) =>
-    runCommand(request, { command: 'createNetwork', network: readBody(networkBody, request.body) }),
+    runAuthorizedCommand(request, {
+      command: 'createNetwork',
+      network: validateBody(networkBody, request.body),
+    }),
   'POST /objects': (request) => {
-    const { type, name, content } = readBody(objectBody, request.body);
-    return runCommand(request, { command: 'putObject', type, name, value: decoded(content) });
+    const { type, name, content } = validateBody(objectBody, request.body);
+    return runAuthorizedCommand(request, { command: 'putObject', type, name, value: decoded(content) });
   },
 } satisfies Partial<ApiHandlers<VolumeContext>>;
 

@@ -5,7 +5,7 @@ import { z } from 'zod';
 import type { BackupInfo } from '../../../../protocol/base/contract/backups.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { didYouMean } from '../../../../protocol/base/text/nearest.ts';
-import { hlcTick } from '../../../../protocol/base/time.ts';
+import { nextHlc } from '../../../../protocol/base/time.ts';
 import { meshBackupOf, whyBackupsPaused } from '../../../../protocol/model/objects/mesh-backup.ts';
 import { loadObject as readObject } from '../../../../protocol/model/objects/store.ts';
 import { backupRequestType } from '../../../../protocol/model/objects/types/backup-request.ts';
@@ -21,13 +21,13 @@ import { ApiError } from '../../../base/api-error.ts';
 import { delay } from '../../../base/waiting.ts';
 import { appendToError, type OnProgress } from '../../../between/operations/operation.ts';
 import type { PlannedOperation } from '../../../between/operations/registry.ts';
-import { removeMeshBackup } from '../../../data/backups/mesh-settings.ts';
+import { removeMeshBackupSettings } from '../../../data/backups/mesh-settings.ts';
 import { watchBackupProgress } from '../../../data/backups/progress.ts';
 import type { BackupContext } from '../../../data/backups/request.ts';
 import { beginMeshBackupSetup } from '../../../data/backups/set.ts';
 import { listForeignBackups, toIsoSecond } from '../../../data/restore/find.ts';
 import type { RestoreContext } from '../../../data/restore/write.ts';
-import { readBody } from '../../../features/inputs/body.ts';
+import { validateBody } from '../../../features/inputs/body.ts';
 import type { ApiAnswer, Core } from '../../../loop/core.ts';
 import {
   type ApiHandlers,
@@ -35,7 +35,7 @@ import {
   authorize,
   memberOf,
   readState,
-  runCommand,
+  runAuthorizedCommand,
 } from '../../requests/handler.ts';
 
 const LOOK_MS = 250;
@@ -79,12 +79,12 @@ export const backupEndpoints = {
         'NOT_FOUND',
         "the mesh has no repository; to end a stack's own backups, remove `backup` from its compose file",
       );
-    await removeMeshBackup(memberOf(request));
+    await removeMeshBackupSettings(memberOf(request));
     return { data: { to: settings.to } };
   },
 } satisfies Partial<ApiHandlers<RestoreContext & BackupContext>>;
 
-export const planMeshBackupSetup = (request: ApiRequest<BackupContext & Core>) =>
+export const handleMeshBackupSetup = (request: ApiRequest<BackupContext & Core>) =>
   beginMeshBackupSetup(memberOf(request), request.body);
 
 /**
@@ -112,8 +112,8 @@ function refuseHeld(state: State, { settings }: BackupPlan): void {
 }
 
 /** The duty makes the backup, so that it never overlaps with one of the schedule, and outlives this agent. */
-export function planBackupRun(request: ApiRequest<BackupContext>): PlannedOperation<ApiAnswer<BackupInfo>> {
-  const { init = false } = readBody(z.strictObject({ init: z.boolean().optional() }), request.body ?? {});
+export function beginBackupRun(request: ApiRequest<BackupContext>): PlannedOperation<ApiAnswer<BackupInfo>> {
+  const { init = false } = validateBody(z.strictObject({ init: z.boolean().optional() }), request.body ?? {});
   const named = readState(request, (state) => namedPlan(state, request));
   readState(request, (state) => refuseHeld(state, named));
   const plans = named.kind === 'mesh' ? [...readState(request, stackPlansInMeshRepo), named] : [named];
@@ -123,7 +123,12 @@ export function planBackupRun(request: ApiRequest<BackupContext>): PlannedOperat
     async run(report, cancelled) {
       for (const { name, id } of plans) {
         const value = { id: randomBytes(8).toString('hex'), plan: id, mayInit: init };
-        await runCommand(request, { command: 'putObject', type: backupRequestType.type, name, value });
+        await runAuthorizedCommand(request, {
+          command: 'putObject',
+          type: backupRequestType.type,
+          name,
+          value,
+        });
       }
       return { data: await awaitBackups(request, plans, report, cancelled) };
     },
@@ -153,19 +158,19 @@ async function awaitBackups(
 }
 
 /** A client that cancels ends only its own wait, and the backup goes on (rule G14). */
-export function planReleaseBackup(
+export function beginPreReleaseBackup(
   request: ApiRequest<BackupContext>,
 ): PlannedOperation<ApiAnswer<BackupInfo>> {
   const wanted = authorize(request, { command: 'requestBackup', stack: request.params['name'] ?? '' });
   const plan = readState(request, (state) => namedPlan(state, request));
   // The deploy that waits must not undo one that was sent after it (rule C93).
-  const plannedAt = readState(request, ({ meta, wall }) => hlcTick(meta.hlc, wall));
+  const plannedAt = readState(request, ({ meta, wall }) => nextHlc(meta.hlc, wall));
   return {
     title: `back up ${plan.name} before a release`,
     isCancellable: true,
     async run(report, cancelled) {
       try {
-        await runCommand(request, wanted);
+        await runAuthorizedCommand(request, wanted);
         const data = await awaitBackups(request, [plan], report, cancelled);
         for (const { name, why } of data.leftOut.filter((one) => one.why !== NO_DATA_YET_REASON))
           report({ note: `the backup omits ${name}, since ${why}` });

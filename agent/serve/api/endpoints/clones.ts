@@ -12,8 +12,8 @@ import { listDrills } from '../../../../protocol/views/clone/drills.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import type { PlannedOperation } from '../../../between/operations/registry.ts';
 import type { CloneStepContext } from '../../../data/clone/steps.ts';
-import { readBody } from '../../../features/inputs/body.ts';
-import { refuseWorker } from '../../../features/inputs/worker.ts';
+import { validateBody } from '../../../features/inputs/body.ts';
+import { refuseOnWorker } from '../../../features/inputs/worker.ts';
 import type { ApiAnswer } from '../../../loop/core.ts';
 import { type ApiHandlers, type ApiRequest, memberOf, readState } from '../../requests/handler.ts';
 
@@ -26,24 +26,24 @@ const drillBody = choice.extend({
   timeoutMs: z.number().int().min(1).max(86_400_000).optional(),
 });
 
-export const cloneEndpoints = {
+export const drillEndpoints = {
   'GET /drills': async (request) => ({ data: readState(request, listDrills) }),
 } satisfies Partial<ApiHandlers>;
 
 export function beginClone(request: ApiRequest<CloneStepContext>): PlannedOperation<ApiAnswer<CloneResult>> {
-  const { as, ...wanted } = readBody(cloneBody, request.body);
+  const { as, ...wanted } = validateBody(cloneBody, request.body);
   const { stack = '' } = request.params;
   const fault = isDrillStack(as)
     ? `the name ${as} is reserved for drills; choose another`
     : stackNameFault(as);
   if (fault) throw new ApiError('BAD_REQUEST', fault);
   const member = memberOf(request);
-  refuseWorker(member);
+  refuseOnWorker(member);
   return {
     title: `clone ${stack} as ${as}`,
     isCancellable: true,
     async run(report, signal) {
-      const { makeClone, planOrThrow } = await import('../../../data/clone/make.ts');
+      const { makeClone, planCloneOrThrow: planOrThrow } = await import('../../../data/clone/make.ts');
       const work = { member, caller: request.caller.name, report, signal };
       return makeClone(work, stack, as, planOrThrow(member, stack, as, wanted));
     },
@@ -51,10 +51,10 @@ export function beginClone(request: ApiRequest<CloneStepContext>): PlannedOperat
 }
 
 export function beginDrill(request: ApiRequest<CloneStepContext>): PlannedOperation<ApiAnswer<DrillResult>> {
-  const wanted = readBody(drillBody, request.body ?? {});
+  const wanted = validateBody(drillBody, request.body ?? {});
   const { stack = '' } = request.params;
   const member = memberOf(request);
-  refuseWorker(member);
+  refuseOnWorker(member);
   return {
     title: `drill ${stack}`,
     isCancellable: true,

@@ -1,8 +1,8 @@
 /** Copies files from and to a task's container, as tar archives. */
 import { z } from 'zod';
 import type { ExecSession } from '../../../drivers/engine/engine.ts';
-import { remoteCopy } from '../../../features/copy/call.ts';
-import { readBody } from '../../../features/inputs/body.ts';
+import { remoteContainerCopy } from '../../../features/copy/call.ts';
+import { validateBody } from '../../../features/inputs/body.ts';
 import type { ApiRequest } from '../../requests/handler.ts';
 import { beginTaskSession, type SessionContext } from '../session.ts';
 
@@ -12,10 +12,10 @@ const copyBody = z.strictObject({
   path: z.string().max(4_096).startsWith('/', 'a path in a container must begin with a slash'),
 });
 
-export function beginCopy(request: ApiRequest<SessionContext>): Promise<ExecSession> {
-  const { target, ...options } = readBody(copyBody, request.body);
+export function beginContainerCopy(request: ApiRequest<SessionContext>): Promise<ExecSession> {
+  const { target, ...options } = validateBody(copyBody, request.body);
   return beginTaskSession(request, target, {
     here: (engine, container) => engine.copy(container, options),
-    there: (stream, container, peer) => remoteCopy(stream, container, options, peer),
+    there: (stream, container, peer) => remoteContainerCopy(stream, container, options, peer),
   });
 }

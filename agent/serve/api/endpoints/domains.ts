@@ -8,17 +8,17 @@ import {
   domainNameFault,
   MAX_ROUTES_LABEL_LENGTH,
   normalizeDomain,
-  readRoutes,
-  TOO_MANY_ROUTES,
+  readDomainRoutes,
+  TOO_MANY_ROUTES_TEXT,
 } from '../../../../protocol/base/formats/route.ts';
 import {
   MAX_KEPT_HEADERS,
   MAX_TRUSTED_PROXIES,
 } from '../../../../protocol/model/objects/types/domain-settings.ts';
 import {
-  documentCommand,
   domainSettings,
   domainSettingsCommand,
+  saveAcmeDocumentCommand,
 } from '../../../../protocol/network/domains/documents.ts';
 import { certificateName } from '../../../../protocol/network/domains/orders.ts';
 import { isNamedRange } from '../../../../protocol/network/domains/trusted.ts';
@@ -27,18 +27,22 @@ import { findDomainPages, findServedPages } from '../../../../protocol/views/que
 import { ApiError } from '../../../base/api-error.ts';
 import { errorText } from '../../../base/system/error-text.ts';
 import { orderForRetry } from '../../../features/domains/acme/retry.ts';
-import { certificatesIn, chainWarnings, readCertificate } from '../../../features/domains/certificate.ts';
+import {
+  certificatesIn,
+  tlsChainWarnings,
+  toStoredCertificate,
+} from '../../../features/domains/certificate.ts';
 import type { DomainsRuntime } from '../../../features/domains/open.ts';
-import { trustedRangeFault } from '../../../features/domains/ranges.ts';
+import { trustedProxyRangeFault } from '../../../features/domains/ranges.ts';
 import { reportDomains } from '../../../features/domains/report.ts';
-import { serverErrorsOf, visitPages } from '../../../features/domains/visit.ts';
-import { readBody } from '../../../features/inputs/body.ts';
+import { probeForServerErrors, probeServedFrontPages } from '../../../features/domains/visit.ts';
+import { validateBody } from '../../../features/inputs/body.ts';
 import {
   type ApiHandlers,
   type ApiRequest,
   memberOf,
   readState,
-  runCommand,
+  runAuthorizedCommand,
 } from '../../requests/handler.ts';
 
 const pem = z
@@ -73,8 +77,8 @@ const settingsBody = z.strictObject({
 });
 
 function routesIn({ routes: text, access }: z.infer<typeof exposeBody>): DomainRoute[] {
-  if (text.length > MAX_ROUTES_LABEL_LENGTH) throw new ApiError('BAD_REQUEST', TOO_MANY_ROUTES);
-  const routes = readRoutes(text);
+  if (text.length > MAX_ROUTES_LABEL_LENGTH) throw new ApiError('BAD_REQUEST', TOO_MANY_ROUTES_TEXT);
+  const routes = readDomainRoutes(text);
   if ('why' in routes) throw new ApiError('BAD_REQUEST', routes.why);
   if (routes.length === 0 && access === undefined)
     throw new ApiError('BAD_REQUEST', 'write a name such as shop.example.com');
@@ -98,7 +102,9 @@ function checked<T>(check: () => T): T {
 }
 
 function settingsFault({ image, trustedProxies = [] }: z.infer<typeof settingsBody>): string | null {
-  const [fault] = trustedProxies.flatMap((one) => (isNamedRange(one) ? [] : (trustedRangeFault(one) ?? [])));
+  const [fault] = trustedProxies.flatMap((one) =>
+    isNamedRange(one) ? [] : (trustedProxyRangeFault(one) ?? []),
+  );
   return fault ?? (image === undefined ? null : imageNameFault(image));
 }
 
@@ -108,7 +114,7 @@ export const domainEndpoints = {
     const found = readState(request, (state) => findDomainPages(state, request.params['name'] ?? ''));
     if ('code' in found) throw new ApiError(found.code, found.message);
     const visits = found.map(async ({ pages, ...domain }) => {
-      const tried = await visitPages(pages);
+      const tried = await probeServedFrontPages(pages);
       return { ...domain, faults: tried.flatMap(({ fault }) => fault ?? []) };
     });
     return { data: await Promise.all(visits) };
@@ -116,19 +122,25 @@ export const domainEndpoints = {
   'GET /visits/:name/errors': async (request) => {
     const pages = readState(request, (state) => findServedPages(state, request.params['name'] ?? ''));
     if ('code' in pages) throw new ApiError(pages.code, pages.message);
-    return { data: await serverErrorsOf(pages) };
+    return { data: await probeForServerErrors(pages) };
   },
   'POST /services/:service/expose': (request) => {
-    const [service, given] = [request.params['service'] ?? '', readBody(exposeBody, request.body)];
-    return runCommand(request, { ...given, command: 'expose', service, routes: routesIn(given) });
+    const [service, given] = [request.params['service'] ?? '', validateBody(exposeBody, request.body)];
+    return runAuthorizedCommand(request, { ...given, command: 'expose', service, routes: routesIn(given) });
   },
   'POST /unexpose': (request) =>
-    runCommand(request, { command: 'unexpose', routes: routesIn(readBody(routesBody, request.body)) }),
+    runAuthorizedCommand(request, {
+      command: 'unexpose',
+      routes: routesIn(validateBody(routesBody, request.body)),
+    }),
   'POST /domains/:name/certificate': async (request) => {
-    const [name, pair] = [nameIn(request), readBody(certificateBody, request.body)];
-    const certificate = checked(() => readCertificate(name, pair, null));
-    const answer = await runCommand(request, documentCommand('certificate', name, certificate));
-    const warnings = [...(answer.warnings ?? []), ...chainWarnings(name, certificate.chain)];
+    const [name, pair] = [nameIn(request), validateBody(certificateBody, request.body)];
+    const certificate = checked(() => toStoredCertificate(name, pair, null));
+    const answer = await runAuthorizedCommand(
+      request,
+      saveAcmeDocumentCommand('certificate', name, certificate),
+    );
+    const warnings = [...(answer.warnings ?? []), ...tlsChainWarnings(name, certificate.chain)];
     return { ...answer, warnings, data: certificateInfo(certificate) };
   },
   'POST /domains/:name/retry': async (request) => {
@@ -136,12 +148,12 @@ export const domainEndpoints = {
     const order = readState(request, (state) => orderForRetry(state, name));
     if ('code' in order) throw new ApiError(order.code, order.message);
     const ordered = readState(request, (state) => certificateName(state, name));
-    const answer = await runCommand(request, documentCommand('order', ordered, order));
+    const answer = await runAuthorizedCommand(request, saveAcmeDocumentCommand('order', ordered, order));
     return { ...answer, data: { name, replaces: order.replaces ?? null } };
   },
   'GET /domain-settings': async (request) => ({ data: readState(request, domainSettings) }),
   'POST /domain-settings': async (request) => {
-    const given = readBody(settingsBody, request.body);
+    const given = validateBody(settingsBody, request.body);
     const fault = settingsFault(given);
     if (fault) throw new ApiError('BAD_REQUEST', fault);
     const held = readState(request, domainSettings);
@@ -151,7 +163,7 @@ export const domainEndpoints = {
       text === null ? null : checked(() => certificatesIn(text, 'the root certificate file').join(''));
     const { email = held.email } = given;
     const change = readState(request, (state) => domainSettingsCommand(state, { ...given, root, email }));
-    const answer = await runCommand(request, change);
+    const answer = await runAuthorizedCommand(request, change);
     return { ...answer, data: readState(request, domainSettings) };
   },
 } satisfies Partial<ApiHandlers<{ domains: DomainsRuntime }>>;

@@ -4,16 +4,21 @@
  */
 import { z } from 'zod';
 import { silentHostsWithTasks } from '../../../../protocol/auction/start-order/stopping.ts';
-import type { DownPlan } from '../../../../protocol/base/contract/stacks.ts';
+import type { ComposeDownPlan } from '../../../../protocol/base/contract/stacks.ts';
 import { restrictedUser } from '../../../../protocol/base/formats/rights.ts';
 import { planComposeDown } from '../../../../protocol/control/down/plan.ts';
 import { refuseStackAccess } from '../../../../protocol/control/users/host-access.ts';
 import { stackServices } from '../../../../protocol/views/queries/stacks.ts';
 import { volumeInfo } from '../../../../protocol/views/queries/volumes.ts';
 import { ApiError } from '../../../base/api-error.ts';
-import { readBody } from '../../../features/inputs/body.ts';
+import { validateBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { type ApiHandlers, type ApiRequest, readState, runCommand } from '../../requests/handler.ts';
+import {
+  type ApiHandlers,
+  type ApiRequest,
+  readState,
+  runAuthorizedCommand,
+} from '../../requests/handler.ts';
 import { stopServicesAndWait } from './stacks.ts';
 import { refuseUndeletableVolume, type VolumeParts } from './volumes.ts';
 
@@ -27,13 +32,13 @@ const downBody = z.strictObject({
   dryRun: z.boolean().optional(),
 });
 
-export const downEndpoints = {
+export const composeDownEndpoints = {
   'POST /stacks/:stack/down': async (request) => {
     const stack = request.params['stack'] ?? '';
     const { user } = request.caller;
     const deployer = restrictedUser(user);
     if (deployer) orFail(refuseStackAccess(deployer, stack));
-    const body = readBody(downBody, request.body);
+    const body = validateBody(downBody, request.body);
     const plan = orFail(readState(request, (state) => planComposeDown(state, stack, body, user)));
     const doomed = readState(request, (state) => plan.deleted.map(({ name }) => volumeInfo(state, name)));
     await Promise.all(doomed.map((volume) => refuseUndeletableVolume(request, volume)));
@@ -41,7 +46,7 @@ export const downEndpoints = {
   },
 } satisfies Partial<ApiHandlers<VolumeParts>>;
 
-async function remove(request: ApiRequest, stack: string, plan: DownPlan) {
+async function remove(request: ApiRequest, stack: string, plan: ComposeDownPlan) {
   const { removed } = plan;
   const services = () =>
     readState(request, (state) => stackServices(state, stack)).filter(({ name }) => removed.includes(name));
@@ -51,7 +56,7 @@ async function remove(request: ApiRequest, stack: string, plan: DownPlan) {
       `the containers of ${stack} have not ended in time, so its services are stopped but not removed: see \`shoal ps stack:${stack}\`, and repeat the command`,
     );
   const silent = services().flatMap((one) => readState(request, (state) => silentHostsWithTasks(state, one)));
-  const answer = await runCommand<Pick<DownPlan, 'notes' | 'findings'>>(request, {
+  const answer = await runAuthorizedCommand<Pick<ComposeDownPlan, 'notes' | 'findings'>>(request, {
     command: 'removeServices',
     services: removed,
   });

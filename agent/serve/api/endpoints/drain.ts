@@ -15,17 +15,17 @@ import type { State } from '../../../../protocol/base/state.ts';
 import { DEFAULT_WAIT_TIMEOUT_MS } from '../../../../protocol/base/wait/waiting.ts';
 import {
   containerCountOn,
-  describeRemainder,
+  describeDrainRemainder,
+  drainRemainderLines,
   drainWarnings,
   isDrainComplete,
   pinnedTaskLines,
-  remainderLines,
   volumesUsedOn,
 } from '../../../../protocol/base/words/moves.ts';
 import {
   describeDataLeftBehind,
   hostForIdleVolume,
-  idleVolumesAt,
+  scaledDownVolumesAt,
 } from '../../../../protocol/control/commands/volumes/retire.ts';
 import { findHost, isFailure } from '../../../../protocol/model/services/find.ts';
 import { volumeHome } from '../../../../protocol/model/volumes/home.ts';
@@ -37,7 +37,7 @@ import type { OnProgress } from '../../../between/operations/operation.ts';
 import type { PlannedOperation } from '../../../between/operations/registry.ts';
 import { askWhatIf, type WhatIfContext } from '../../../data/standby/whatif.ts';
 import { offlineDomainWarnings } from '../../../features/domains/retiring.ts';
-import { readBody } from '../../../features/inputs/body.ts';
+import { validateBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import type { ApiAnswer } from '../../../loop/core.ts';
 import {
@@ -45,7 +45,7 @@ import {
   type FreshnessContext,
   memberOf,
   readState,
-  runCommand,
+  runAuthorizedCommand,
   withFreshness,
 } from '../../requests/handler.ts';
 import { bandwidthLimitShape, type MoveParts, runVolumeMove } from './move-volume.ts';
@@ -59,14 +59,14 @@ const drainBody = z.strictObject({
   bytesPerSecond: bandwidthLimitShape,
 });
 
-export function planDrain(
+export function beginHostDrain(
   request: ApiRequest<MoveParts & FreshnessContext & WhatIfContext>,
 ): PlannedOperation<ApiAnswer<DrainResult>, MoveProgressLine | DrainedLine> {
   const {
     withData = false,
     timeoutMs = DEFAULT_WAIT_TIMEOUT_MS,
     bytesPerSecond,
-  } = readBody(drainBody, request.body ?? {});
+  } = validateBody(drainBody, request.body ?? {});
   if (bytesPerSecond !== undefined && !withData)
     throw new ApiError('BAD_REQUEST', 'a bandwidth limit only applies to moving volumes: add `--with-data`');
   const host = readState(request, (state) =>
@@ -80,7 +80,7 @@ export function planDrain(
     shortfall: ({ data }) =>
       data.converged || timeoutMs === 0
         ? null
-        : failure('TIMED_OUT', `${name} is not empty yet: ${describeRemainder(data)}`),
+        : failure('TIMED_OUT', `${name} is not empty yet: ${describeDrainRemainder(data)}`),
     async run(report, cancelled) {
       if (withData)
         await prefixed(
@@ -89,7 +89,7 @@ export function planDrain(
         );
       if (host.availability !== 'drain')
         await prefixed(`${name} was not drained`, warn(request, id, report, cancelled));
-      const answer = await runCommand<HostInfo>(request, {
+      const answer = await runAuthorizedCommand<HostInfo>(request, {
         command: 'setAvailability',
         host: id,
         availability: 'drain',
@@ -144,7 +144,7 @@ async function moveData(
     const moved = await runVolumeMove(request, { volume: next.name, bytesPerSecond }, report, cancelled);
     report({ message: `moved ${next.name} to ${moved.host}, with ${next.usedBy.join(', ')}` });
   }
-  for (const volume of readState(request, (state) => idleVolumesAt(state, host)))
+  for (const volume of readState(request, (state) => scaledDownVolumesAt(state, host)))
     await moveIdle(request, { host, volume, bytesPerSecond }, report, cancelled);
   for (const note of readState(request, (state) => describeDataLeftBehind(state, host))) report({ note });
 }
@@ -214,7 +214,7 @@ export async function waitUntilDrained(
     const left = look(waitedMs);
     const converged = isDrainComplete(left);
     if (converged || waitedMs >= timeoutMs) return { ...left, converged, waitedMs };
-    report({ progress: remainderLines(left, host) });
+    report({ progress: drainRemainderLines(left, host) });
     await delay(LOOK_MS, cancelled);
     cancelled.throwIfAborted();
   }

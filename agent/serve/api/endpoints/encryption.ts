@@ -4,7 +4,7 @@ import type { ListedNetwork } from '../../../../protocol/base/contract/encryptio
 import type { State } from '../../../../protocol/base/state.ts';
 import { hasTooOldHost } from '../../../../protocol/membership/verdict/level.ts';
 import {
-  ENCRYPTION_NAME,
+  ENCRYPTION_OBJECT_NAME,
   encryptionType as setting,
 } from '../../../../protocol/model/objects/types/encryption.ts';
 import { encryptionProgress } from '../../../../protocol/network/overlay/changeover.ts';
@@ -12,8 +12,8 @@ import { networksToEncrypt } from '../../../../protocol/network/overlay/needs-en
 import { encryptionInfo } from '../../../../protocol/views/queries/encryption.ts';
 import { meshNetworksOf, swarmNetworks } from '../../../../protocol/views/swarm/networks.ts';
 import { until } from '../../../base/waiting.ts';
-import { readBody } from '../../../features/inputs/body.ts';
-import { type ApiHandlers, readState, runCommand } from '../../requests/handler.ts';
+import { validateBody } from '../../../features/inputs/body.ts';
+import { type ApiHandlers, readState, runAuthorizedCommand } from '../../requests/handler.ts';
 
 /** An agent finds WireGuard within 4 s of its installation, and needs as long after a join. */
 const FIND_MS = 6_000;
@@ -28,13 +28,13 @@ export const encryptionEndpoints = {
   'GET /networks': async (request) => ({ data: readState(request, listNetworks) }),
   'GET /networks/encryption': async (request) => ({ data: readState(request, encryptionInfo) }),
   'POST /networks/encryption': async (request) => {
-    const value = readBody(body, request.body);
+    const value = validateBody(body, request.body);
     if (value.isOn)
       await until(() => !readState(request, lacksPrograms), { everyMs: LOOK_MS, forMs: FIND_MS });
-    const answer = await runCommand(request, {
+    const answer = await runAuthorizedCommand(request, {
       command: 'putObject',
       type: setting.type,
-      name: ENCRYPTION_NAME,
+      name: ENCRYPTION_OBJECT_NAME,
       value,
     });
     return { ...answer, data: readState(request, encryptionInfo) };

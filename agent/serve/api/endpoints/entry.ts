@@ -3,7 +3,7 @@
  * once.
  */
 
-import { faultLines } from '../../../../protocol/base/formats/domains.ts';
+import { domainFaultLines } from '../../../../protocol/base/formats/domains.ts';
 import { hostName, liveHosts } from '../../../../protocol/membership/verdict/view.ts';
 import { countVirtualIps } from '../../../../protocol/views/queries/addresses.ts';
 import { ingressTests } from '../../../../protocol/views/queries/entry.ts';
@@ -31,7 +31,7 @@ export const ingressCheckEndpoints = {
       name: loop.read((state) => hostName(state, one.host)),
       faults: 'answer' in one ? one.answer : [`nothing was checked: ${one.reason}`],
     }));
-    const faults = [...faultLines(reported), ...faultLines(tried).map((line) => `from ${line}`)];
+    const faults = [...domainFaultLines(reported), ...domainFaultLines(tried).map((line) => `from ${line}`)];
     return { data: { names: names.length, ports: ports.length, addresses, hosts: hosts.length, faults } };
   },
 } satisfies Partial<ApiHandlers<AskContext & { domains: DomainsRuntime }>>;

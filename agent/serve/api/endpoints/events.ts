@@ -6,35 +6,35 @@ import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { findHost, findService, findStack, isFailure } from '../../../../protocol/model/services/find.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { MAX_TIMER_MS } from '../../../base/waiting.ts';
-import { type EventsContext, gatherEvents } from '../../../features/gather/events.ts';
+import { type EventsContext, gatherMeshEvents } from '../../../features/gather/events.ts';
 import { type ApiRequest, memberOf, readState } from '../../requests/handler.ts';
-import { openLines } from '../../requests/lines.ts';
-import { wholeNumber } from '../../requests/query.ts';
+import { openJsonLines } from '../../requests/lines.ts';
+import { wholeNumberParam } from '../../requests/query.ts';
 
 type Test = (event: MeshEvent) => boolean;
 
-export async function streamEvents(
+export async function streamMeshEvents(
   request: ApiRequest<EventsContext>,
   response: ServerResponse,
 ): Promise<void> {
   const member = memberOf(request);
   const { query } = request;
   const isFollowing = query.get('follow') === 'true';
-  const untilMs = wholeNumber(query, 'untilMs') ?? Number.POSITIVE_INFINITY;
+  const untilMs = wholeNumberParam(query, 'untilMs') ?? Number.POSITIVE_INFINITY;
   const userTest: Test = ({ user }) => !query.has('user') || user === query.get('user');
   const tests = [serviceTest(request, member), hostTest(request, member), userTest];
   const options = {
     follow: isFollowing,
-    sinceMs: wholeNumber(query, 'sinceMs') ?? (isFollowing ? Date.now() : 0),
+    sinceMs: wholeNumberParam(query, 'sinceMs') ?? (isFollowing ? Date.now() : 0),
     untilMs,
     matches: (event: MeshEvent) => tests.every((test) => test(event)),
   };
-  const lines = openLines(response);
+  const lines = openJsonLines(response);
   const over = new AbortController();
   const leftMs = untilMs - Date.now();
   const timer = leftMs < MAX_TIMER_MS ? setTimeout(() => over.abort(), Math.max(0, leftMs)) : undefined;
   const signal = isFollowing ? AbortSignal.any([lines.gone, over.signal]) : lines.gone;
-  await gatherEvents(member, options, signal, lines.write);
+  await gatherMeshEvents(member, options, signal, lines.write);
   clearTimeout(timer);
   lines.end();
 }

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { remoteExec } from '../../../between/calls/exec.ts';
 import type { ExecSession } from '../../../drivers/engine/engine.ts';
-import { readBody } from '../../../features/inputs/body.ts';
+import { validateBody } from '../../../features/inputs/body.ts';
 import type { ApiRequest } from '../../requests/handler.ts';
 import { beginTaskSession, type SessionContext } from '../session.ts';
 
@@ -22,7 +22,7 @@ const execBody = z.strictObject({
 });
 
 export function beginExec(request: ApiRequest<SessionContext>): Promise<ExecSession> {
-  const { target, ...options } = readBody(execBody, request.body);
+  const { target, ...options } = validateBody(execBody, request.body);
   return beginTaskSession(request, target, {
     here: (engine, container) => engine.exec(container, options),
     there: (stream, container, peer) => remoteExec(stream, container, options, peer),

@@ -13,16 +13,16 @@ import { askStandbyTimes } from '../../../data/standby/ask.ts';
 import { failOverByHand } from '../../../data/standby/fail-over.ts';
 import type { StandbyContext } from '../../../data/standby/open.ts';
 import { askVolumes } from '../../../data/volumes/call-volumes.ts';
-import { readBody } from '../../../features/inputs/body.ts';
+import { validateBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { refuseWorker } from '../../../features/inputs/worker.ts';
+import { refuseOnWorker } from '../../../features/inputs/worker.ts';
 import type { ApiAnswer } from '../../../loop/core.ts';
 import {
   type ApiHandlers,
   type ApiRequest,
   memberOf,
   readState,
-  runCommand,
+  runAuthorizedCommand,
 } from '../../requests/handler.ts';
 
 const LOOK_MS = 5_000;
@@ -36,7 +36,7 @@ export const failoverEndpoints = {
     data: readState(request, (state) => failoverProgress(state, stackIn(request))),
   }),
   'GET /failovers/:stack/plan': async (request) => {
-    const { action, to } = readBody(planQuery, Object.fromEntries(request.query));
+    const { action, to } = validateBody(planQuery, Object.fromEntries(request.query));
     const stack = stackIn(request);
     if (action === 'keep')
       return { data: orFail(readState(request, (state) => planKeepFailover(state, stack))) };
@@ -45,9 +45,10 @@ export const failoverEndpoints = {
     return { data: (await planStart(request, to)).plan };
   },
   'POST /failovers/:stack': async (request) => {
-    const { action, to, force = false } = readBody(failoverBody, request.body);
-    refuseWorker(memberOf(request));
-    if (action === 'keep') return runCommand(request, { command: 'keepFailover', stack: stackIn(request) });
+    const { action, to, force = false } = validateBody(failoverBody, request.body);
+    refuseOnWorker(memberOf(request));
+    if (action === 'keep')
+      return runAuthorizedCommand(request, { command: 'keepFailover', stack: stackIn(request) });
     return action === 'undo' ? undo(request, force) : start(request, to, force);
   },
 } satisfies Partial<ApiHandlers<StandbyContext>>;
@@ -71,7 +72,7 @@ async function start(
   for (const { volume, host, isResume } of steps) {
     // The volume may be there already: a failover takes along all volumes that were copied in the same pause.
     const isThere = readState(request, (state) => volumeHome(state, volume) === host);
-    if (isResume) last = await runCommand(request, { command: 'useVolume', volume, host, isThere });
+    if (isResume) last = await runAuthorizedCommand(request, { command: 'useVolume', volume, host, isThere });
     else if (!isThere)
       last = await failOverByHand(memberOf(request), {
         command: 'takeOver',
@@ -99,5 +100,5 @@ async function undo(
     throw new ApiError('UNREACHABLE', `the host of ${names[0]} does not answer: try again when it is back`);
   const missing = names.find((name) => !asked.answer.some((found) => found.name === name));
   if (missing) throw new ApiError('NOT_FOUND', `${missing} is missing on its host: is its disk mounted?`);
-  return runCommand(request, { command: 'undoFailover', stack, isForced });
+  return runAuthorizedCommand(request, { command: 'undoFailover', stack, isForced });
 }

@@ -2,30 +2,30 @@
 
 import { z } from 'zod';
 import { FILE_KINDS, type FileKind, type StoredFile } from '../../../../protocol/base/contract/files.ts';
-import { newestVersion } from '../../../../protocol/model/objects/files/versions.ts';
+import { newestFileVersion } from '../../../../protocol/model/objects/files/versions.ts';
 import { notFound } from '../../../../protocol/model/services/find.ts';
 import { exposedSecretWarnings } from '../../../../protocol/views/queries/exposed.ts';
 import { listStoredFiles } from '../../../../protocol/views/queries/files.ts';
 import { swarmFiles } from '../../../../protocol/views/swarm/files.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
-import type { LoginCheck, RegistryLogin } from '../../../drivers/engine/contract.ts';
+import type { RegistryLogin, RegistryLoginResult } from '../../../drivers/engine/contract.ts';
 import type { Engine } from '../../../drivers/engine/engine.ts';
-import { labelsBodyShape, readBody } from '../../../features/inputs/body.ts';
-import { decodeFileInput, fileBody, toBackupFile } from '../../../features/inputs/file-input.ts';
+import { labelsBodyShape, validateBody } from '../../../features/inputs/body.ts';
+import { decodeFileInput, fileInputShape, toFileInBackup } from '../../../features/inputs/file-input.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import {
   type ApiHandlers,
   type ApiRequest,
   memberOf,
   readState,
-  runCommand,
+  runAuthorizedCommand,
 } from '../../requests/handler.ts';
 import { rolloutOptionsIn } from '../../requests/query.ts';
 
 type Parts = { engine: Pick<Engine, 'checkLogin'> };
 
-const setBody = fileBody.extend({ stack: z.string().nullable().optional() });
+const setBody = fileInputShape.extend({ stack: z.string().nullable().optional() });
 
 const labelsBody = z.strictObject({ labels: labelsBodyShape });
 
@@ -35,7 +35,7 @@ const loginBody = z.strictObject({
   password: z.string().min(1),
 });
 
-async function checked(request: ApiRequest<Parts>, login: RegistryLogin): Promise<LoginCheck> {
+async function checked(request: ApiRequest<Parts>, login: RegistryLogin): Promise<RegistryLoginResult> {
   try {
     return await memberOf(request).engine.checkLogin(login);
   } catch (error) {
@@ -52,7 +52,7 @@ function kindIn({ params }: ApiRequest): FileKind {
   );
 }
 
-export const fileEndpoints = {
+export const configAndSecretEndpoints = {
   'GET /files/:kind': async (request) => {
     const kind = kindIn(request);
     return readState(request, (state) => ({
@@ -63,8 +63,8 @@ export const fileEndpoints = {
   'GET /configs/:name': async (request) => ({
     data: readState(request, (state) => {
       const name = request.params['name'] ?? '';
-      const newest = newestVersion(state.table, 'config', name);
-      const content = newest && toBackupFile(state, newest, false).content;
+      const newest = newestFileVersion(state.table, 'config', name);
+      const content = newest && toFileInBackup(state, newest, false).content;
       return (
         content ??
         orFail<never>(
@@ -78,8 +78,8 @@ export const fileEndpoints = {
     }),
   }),
   'POST /files': (request) => {
-    const { stack = null, ...file } = readBody(setBody, request.body);
-    return runCommand(request, {
+    const { stack = null, ...file } = validateBody(setBody, request.body);
+    return runAuthorizedCommand(request, {
       command: 'setFile',
       file: decodeFileInput(file),
       stack,
@@ -87,14 +87,14 @@ export const fileEndpoints = {
     });
   },
   'POST /files/:kind/:name/labels': (request) => {
-    const { labels } = readBody(labelsBody, request.body);
+    const { labels } = validateBody(labelsBody, request.body);
     const [kind, name] = [kindIn(request), request.params['name'] ?? ''];
     if (kind !== 'config' && kind !== 'secret') throw new ApiError('BAD_REQUEST', `a ${kind} has no labels`);
     const held = readState(request, (state) => swarmFiles(state, kind)).find(
       ({ Spec }) => Spec.Name === name,
     );
     if (!held) throw new ApiError('NOT_FOUND', `no such ${kind}: ${name}`);
-    return runCommand(request, {
+    return runAuthorizedCommand(request, {
       command: 'editFile',
       kind,
       name,
@@ -104,7 +104,7 @@ export const fileEndpoints = {
     });
   },
   'POST /logins': async (request) => {
-    const { registry, ...login } = readBody(loginBody, request.body);
+    const { registry, ...login } = validateBody(loginBody, request.body);
     const { unchecked, identitytoken } = await checked(request, { registry, ...login });
     const text = JSON.stringify(identitytoken ? { identitytoken } : login);
     const file = {
@@ -113,9 +113,13 @@ export const fileEndpoints = {
       bytes: new Uint8Array(Buffer.from(text)),
       isFolder: false,
     } as const;
-    const answer = await runCommand<StoredFile>(request, { command: 'setFile', file, stack: null });
+    const answer = await runAuthorizedCommand<StoredFile>(request, { command: 'setFile', file, stack: null });
     return { ...answer, data: { ...answer.data, unchecked: unchecked ?? null } };
   },
   'DELETE /files/:kind/:name': (request) =>
-    runCommand(request, { command: 'removeFile', kind: kindIn(request), name: request.params['name'] ?? '' }),
+    runAuthorizedCommand(request, {
+      command: 'removeFile',
+      kind: kindIn(request),
+      name: request.params['name'] ?? '',
+    }),
 } satisfies Partial<ApiHandlers<Parts>>;

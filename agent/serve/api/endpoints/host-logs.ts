@@ -18,8 +18,8 @@ import {
 import { joinLogPieces } from '../../../features/gather/whole-lines.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import { type ApiRequest, memberOf, readState } from '../../requests/handler.ts';
-import { openLines } from '../../requests/lines.ts';
-import { wholeNumber } from '../../requests/query.ts';
+import { openJsonLines } from '../../requests/lines.ts';
+import { wholeNumberParam } from '../../requests/query.ts';
 
 type LogRequest = ApiRequest<AskContext & ProxyLogContext>;
 
@@ -28,14 +28,14 @@ export async function streamHostLogs(request: LogRequest, response: ServerRespon
   const wanted = {
     proxy: query.get('proxy') === 'true',
     follow: query.get('follow') === 'true',
-    tail: wholeNumber(query, 'tail'),
-    sinceMs: wholeNumber(query, 'sinceMs'),
+    tail: wholeNumberParam(query, 'tail'),
+    sinceMs: wholeNumberParam(query, 'sinceMs'),
   };
   const gone = new AbortController();
   response.once('close', () => gone.abort());
   const { host, log } = await open(request, wanted, gone.signal);
   const task = wanted.proxy ? 'proxy' : 'agent';
-  const lines = openLines(response);
+  const lines = openJsonLines(response);
   const interrupt = (why: string) =>
     lines.write({ error: failure('UNREACHABLE', `the log of ${host} was interrupted: ${why}`) });
   try {

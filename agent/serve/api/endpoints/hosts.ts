@@ -2,14 +2,14 @@
 
 import { z } from 'zod';
 import type { ApiRoutes } from '../../../../protocol/base/contract/api.ts';
-import { demotionTexts } from '../../../../protocol/membership/verdict/demoted.ts';
+import { demotedKeyWarnings } from '../../../../protocol/membership/verdict/demoted.ts';
 import { tooOldHostWarnings } from '../../../../protocol/membership/verdict/level.ts';
 import { findHost, isFailure } from '../../../../protocol/model/services/find.ts';
 import { hostInfo, listHosts } from '../../../../protocol/views/queries/hosts.ts';
 import { offlineDomainWarnings } from '../../../features/domains/retiring.ts';
-import { readBody } from '../../../features/inputs/body.ts';
+import { validateBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { type ApiHandlers, memberOf, readState, runCommand } from '../../requests/handler.ts';
+import { type ApiHandlers, memberOf, readState, runAuthorizedCommand } from '../../requests/handler.ts';
 
 const availabilityBody = z.strictObject({ availability: z.enum(['active', 'pause', 'drain']) });
 const shutdownBody = z.strictObject({ isPowerOff: z.boolean().default(false) });
@@ -22,7 +22,7 @@ export const hostEndpoints = {
   'GET /hosts': async (request) =>
     readState(request, (state) => ({
       data: listHosts(state),
-      warnings: [...tooOldHostWarnings(state), ...demotionTexts(state)],
+      warnings: [...tooOldHostWarnings(state), ...demotedKeyWarnings(state)],
     })),
   'GET /hosts/:host': async (request) => ({
     data: readState(request, (state) =>
@@ -30,16 +30,21 @@ export const hostEndpoints = {
     ),
   }),
   'POST /hosts/:host/availability': (request) =>
-    runCommand(request, {
+    runAuthorizedCommand(request, {
       command: 'setAvailability',
       host: request.params['host'] ?? '',
-      ...readBody(availabilityBody, request.body),
+      ...validateBody(availabilityBody, request.body),
     }),
   'POST /shutdown': (request) =>
-    runCommand(request, { command: 'shutDown', ...readBody(shutdownBody, request.body ?? {}) }),
+    runAuthorizedCommand(request, { command: 'shutDown', ...validateBody(shutdownBody, request.body ?? {}) }),
   'POST /hosts/:host/labels': (request) => {
-    const { set = {}, remove = [] } = readBody(labelsBody, request.body);
-    return runCommand(request, { command: 'setHostLabels', host: request.params['host'] ?? '', set, remove });
+    const { set = {}, remove = [] } = validateBody(labelsBody, request.body);
+    return runAuthorizedCommand(request, {
+      command: 'setHostLabels',
+      host: request.params['host'] ?? '',
+      set,
+      remove,
+    });
   },
   'DELETE /hosts/:host': async (request) => {
     const host = request.params['host'] ?? '';
@@ -48,7 +53,7 @@ export const hostEndpoints = {
     const going = [...new Set(found.flatMap((one) => (isFailure(one) ? [] : one)))];
     // The look-up comes first, since the removal deletes the hosts' records.
     const { warnings } = await offlineDomainWarnings(memberOf(request), going);
-    const answer = await runCommand<ApiRoutes['DELETE /hosts/:host']['out']>(request, {
+    const answer = await runAuthorizedCommand<ApiRoutes['DELETE /hosts/:host']['out']>(request, {
       command: 'removeHost',
       host,
       others,

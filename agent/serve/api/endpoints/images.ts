@@ -12,18 +12,18 @@ import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { checkSpec } from '../../../../protocol/model/services/check.ts';
 import { serviceNamed } from '../../../../protocol/model/services/find.ts';
 import { listAutoUpdates } from '../../../../protocol/views/queries/auto-updates.ts';
-import { matchingHosts } from '../../../../protocol/views/queries/platforms.ts';
+import { hostsMeetingConstraints } from '../../../../protocol/views/queries/platforms.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
 import { askHosts, hostsNotLeft } from '../../../between/calls/ask-hosts.ts';
-import { isAccessDenied } from '../../../drivers/engine/docker/registry-login.ts';
+import { isRegistryDenial } from '../../../drivers/engine/docker/registry-login.ts';
 import type { Engine, ExecSession } from '../../../drivers/engine/engine.ts';
-import { findEmulated, type PlatformsContext } from '../../../features/gather/platforms.ts';
-import { remoteImages } from '../../../features/images/call-images.ts';
+import { findEmulatedPlatforms, type PlatformsContext } from '../../../features/gather/platforms.ts';
+import { remoteImageListOrPrune } from '../../../features/images/call-images.ts';
 import type { ImageManager } from '../../../features/images/open.ts';
 import { loadImageArchive } from '../../../features/images/take.ts';
 import type { ImageUploads } from '../../../features/images/uploads/open.ts';
-import { readBody } from '../../../features/inputs/body.ts';
+import { validateBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import { type ApiHandlers, type ApiRequest, memberOf, readState } from '../../requests/handler.ts';
 
@@ -45,7 +45,7 @@ function engineDown(error: unknown): never {
 async function onAllHosts(member: Parts, isPruned: boolean): Promise<ImageList> {
   const asked = await askHosts(member, hostsNotLeft(member), isPruned ? PRUNE_MS : LIST_MS, {
     here: isPruned ? member.images.prune : member.images.list,
-    there: (stream, peer) => remoteImages(stream, peer, isPruned),
+    there: (stream, peer) => remoteImageListOrPrune(stream, peer, isPruned),
   });
   const named = member.loop
     .read((state) => asked.map((one) => ({ ...one, host: hostName(state, one.host) })))
@@ -66,7 +66,7 @@ async function fitOf(
   { services, platform }: z.infer<typeof fitBody>,
 ): Promise<BuildPlatforms> {
   const specs = services.map(checkSpec).flatMap((checked) => ('spec' in checked ? checked.spec : []));
-  const emulated = await findEmulated(member, specs);
+  const emulated = await findEmulatedPlatforms(member, specs);
   return member.loop.read((state) => {
     const faults = specs.map((spec) => {
       const images = platform ? { [spec.TaskTemplate.ContainerSpec.Image]: [platform] } : {};
@@ -74,7 +74,9 @@ async function fitOf(
       return architectureFault(state, wanted, { images, ...emulated });
     });
     const ofEach = specs
-      .map((spec) => matchingHosts(state, spec).flatMap((host) => (host.arch ? platformOf(host) : [])))
+      .map((spec) =>
+        hostsMeetingConstraints(state, spec).flatMap((host) => (host.arch ? platformOf(host) : [])),
+      )
       .filter(({ length }) => length > 0);
     const shared = ofEach.flat().filter((one) => ofEach.every((others) => others.includes(one)));
     const counted = [...Map.groupBy(shared.sort(), (one) => one)].sort(([, a], [, b]) => b.length - a.length);
@@ -98,18 +100,18 @@ function uploadsFor(request: ApiRequest<Parts>, image: string): ImageUploads | n
 
 async function isPullDenied(engine: Engine, image: string): Promise<boolean> {
   const found = await engine.readTag({ image, need: 'always' });
-  return found !== null && 'why' in found && isAccessDenied(found.why);
+  return found !== null && 'why' in found && isRegistryDenial(found.why);
 }
 
 export const imageEndpoints = {
   'POST /images/fit': async (request) => ({
-    data: await fitOf(memberOf(request), readBody(fitBody, request.body)),
+    data: await fitOf(memberOf(request), validateBody(fitBody, request.body)),
   }),
   'GET /images': async (request) => ({ data: await onAllHosts(memberOf(request), false) }),
   'GET /image-updates': async (request) => ({ data: readState(request, listAutoUpdates) }),
   'POST /images/prune': async (request) => ({ data: await onAllHosts(memberOf(request), true) }),
   'POST /images/:image/built': async (request) => {
-    const { tag, from } = readBody(built, request.body);
+    const { tag, from } = validateBody(built, request.body);
     const image = request.params['image'] ?? '';
     await memberOf(request).images.built(image, tag, from).catch(engineDown);
     return { data: { image } };
@@ -140,7 +142,7 @@ export const imageEndpoints = {
 const wanted = z.strictObject({ image: z.string().min(1).max(500) });
 
 export async function beginImageUpload(request: ApiRequest<Parts>): Promise<ExecSession> {
-  const { image } = readBody(wanted, request.body);
+  const { image } = validateBody(wanted, request.body);
   const { engine } = memberOf(request);
   const uploads = uploadsFor(request, image);
   return uploads

@@ -6,9 +6,9 @@
 import type { ApiRouteWith } from '../../../../protocol/base/contract/routes.ts';
 import type { PlannedOperation } from '../../../between/operations/registry.ts';
 import type { CloneStepContext } from '../../../data/clone/steps.ts';
-import { beginRestore } from '../../../data/mesh-backup/restore.ts';
+import { beginStateRestore } from '../../../data/mesh-backup/restore.ts';
 import { beginReplaceCompose } from '../../../data/replace-compose/begin.ts';
-import type { ReplaceContext } from '../../../data/replace-compose/journal.ts';
+import type { ComposeReplaceContext } from '../../../data/replace-compose/journal.ts';
 import { beginRepositoryListing } from '../../../data/restore/list.ts';
 import { beginMeshRestore } from '../../../data/restore/mesh.ts';
 import { beginStackRestore } from '../../../data/restore/stack.ts';
@@ -20,25 +20,25 @@ import {
   type ApiHandlers,
   type ApiRequest,
   type FreshnessContext,
+  localApiFor,
   memberOf,
-  ownRoutes,
 } from '../../requests/handler.ts';
-import { accessEndpoints } from './access.ts';
+import { accessRuleEndpoints } from './access.ts';
 import { beginAttach } from './attach.ts';
 import { stateBackupEndpoints } from './backup.ts';
-import { backupEndpoints, planBackupRun, planMeshBackupSetup, planReleaseBackup } from './backups.ts';
-import { beginClone, beginDrill, cloneEndpoints } from './clones.ts';
-import { beginCopy } from './copy.ts';
+import { backupEndpoints, beginBackupRun, beginPreReleaseBackup, handleMeshBackupSetup } from './backups.ts';
+import { beginClone, beginDrill, drillEndpoints } from './clones.ts';
+import { beginContainerCopy } from './copy.ts';
 import { domainEndpoints } from './domains.ts';
-import { downEndpoints } from './down.ts';
-import { planDrain } from './drain.ts';
+import { composeDownEndpoints } from './down.ts';
+import { beginHostDrain } from './drain.ts';
 import { encryptionEndpoints } from './encryption.ts';
 import { ingressCheckEndpoints } from './entry.ts';
-import { streamEvents } from './events.ts';
+import { streamMeshEvents } from './events.ts';
 import { beginExec } from './exec.ts';
-import { fileEndpoints } from './files.ts';
-import { beginForward } from './forward.ts';
-import { historyEndpoints } from './history.ts';
+import { configAndSecretEndpoints } from './files.ts';
+import { beginPortForward } from './forward.ts';
+import { usageHistoryEndpoints } from './history.ts';
 import { streamHostLogs } from './host-logs.ts';
 import { hostEndpoints } from './hosts.ts';
 import { beginImageUpload, imageEndpoints } from './images.ts';
@@ -47,10 +47,15 @@ import { jobEndpoints } from './jobs.ts';
 import { bindSourceEndpoints } from './local-files.ts';
 import { streamLogs } from './logs.ts';
 import { membershipEndpoints } from './membership.ts';
-import { beginVolumeMove, lostMoveMessage, type MoveParts, planVolumeMove } from './move-volume.ts';
+import {
+  beginMoveOperation,
+  beginMoveSession,
+  interruptedMoveMessage,
+  type MoveParts,
+} from './move-volume.ts';
 import { dnsEndpoints } from './names.ts';
 import { networkCheckEndpoints } from './network.ts';
-import { notifyEndpoints } from './notify.ts';
+import { alertEndpoints } from './notify.ts';
 import { operationEndpoints, streamOperation } from './operations.ts';
 import { serviceEndpoints } from './services.ts';
 import { stackEndpoints } from './stacks.ts';
@@ -59,17 +64,17 @@ import { statusEndpoints } from './status.ts';
 import { taskEndpoints } from './tasks.ts';
 import { usageEndpoints } from './usage.ts';
 import { userEndpoints } from './users.ts';
-import { beginVolumeData } from './volume-data.ts';
+import { beginVolumeDataSession } from './volume-data.ts';
 import { volumeEndpoints } from './volumes.ts';
 import { whatIfEndpoints } from './whatif.ts';
-import { zoneEndpoints } from './zones.ts';
+import { dnsZoneEndpoints } from './zones.ts';
 
 export const API_HANDLERS = {
   ...membershipEndpoints,
   ...inviteEndpoints,
   ...stateBackupEndpoints,
   ...backupEndpoints,
-  ...cloneEndpoints,
+  ...drillEndpoints,
   ...hostEndpoints,
   ...serviceEndpoints,
   ...bindSourceEndpoints,
@@ -77,21 +82,21 @@ export const API_HANDLERS = {
   ...jobEndpoints,
   ...dnsEndpoints,
   ...usageEndpoints,
-  ...historyEndpoints,
+  ...usageHistoryEndpoints,
   ...networkCheckEndpoints,
   ...encryptionEndpoints,
   ...volumeEndpoints,
   ...imageEndpoints,
-  ...fileEndpoints,
+  ...configAndSecretEndpoints,
   ...domainEndpoints,
-  ...zoneEndpoints,
-  ...accessEndpoints,
+  ...dnsZoneEndpoints,
+  ...accessRuleEndpoints,
   ...userEndpoints,
   ...ingressCheckEndpoints,
   ...whatIfEndpoints,
-  ...notifyEndpoints,
+  ...alertEndpoints,
   ...stackEndpoints,
-  ...downEndpoints,
+  ...composeDownEndpoints,
   ...statusEndpoints,
   ...operationEndpoints,
 } satisfies ApiHandlers<never>;
@@ -107,34 +112,34 @@ type OwnParts = PartsOf<ValueOf<typeof API_HANDLERS>>;
 export const STREAM_HANDLERS = {
   'GET /services/:service/logs': streamLogs,
   'GET /host-logs': streamHostLogs,
-  'GET /events': streamEvents,
+  'GET /events': streamMeshEvents,
   'GET /state': streamState,
   'GET /operations/:operation': streamOperation,
 } satisfies Record<ApiRouteWith<{ kind: 'stream' }>, unknown>;
 
-type OperationParts = OwnParts & FreshnessContext & CloneStepContext & MoveParts & ReplaceContext;
+type OperationParts = OwnParts & FreshnessContext & CloneStepContext & MoveParts & ComposeReplaceContext;
 type Operated = (request: ApiRequest<OperationParts>) => PlannedOperation<ApiAnswer<unknown>, object>;
 
 /** Endpoints that check a request and return its operation. */
 export const OPERATION_HANDLERS = {
   'POST /deploy/replace-compose': (request) => beginReplaceCompose(memberOf(request), request),
   'POST /repository/restore': (request) =>
-    beginMeshRestore(memberOf(request), request, ownRoutes(API_HANDLERS, request)),
+    beginMeshRestore(memberOf(request), request, localApiFor(API_HANDLERS, request)),
   'POST /repository/list': (request) => beginRepositoryListing(memberOf(request), request),
-  'POST /restore': (request) => beginRestore(request, ownRoutes(API_HANDLERS, request)),
+  'POST /restore': (request) => beginStateRestore(request, localApiFor(API_HANDLERS, request)),
   'POST /stacks/:stack/restore': (request) =>
-    beginStackRestore(memberOf(request), request, ownRoutes(API_HANDLERS, request)),
+    beginStackRestore(memberOf(request), request, localApiFor(API_HANDLERS, request)),
   'POST /volumes/:volume/restore': (request) => beginVolumeRestore(memberOf(request), request),
-  'POST /run': (request) => beginOneOffRun(memberOf(request), request, ownRoutes(API_HANDLERS, request)),
+  'POST /run': (request) => beginOneOffRun(memberOf(request), request, localApiFor(API_HANDLERS, request)),
   'POST /run/:service/resume': (request) =>
-    resumeOneOffRun(memberOf(request), request, ownRoutes(API_HANDLERS, request)),
-  'POST /backups': planMeshBackupSetup,
-  'POST /backups/:name/run': planBackupRun,
-  'POST /backups/:name/before-release': planReleaseBackup,
+    resumeOneOffRun(memberOf(request), request, localApiFor(API_HANDLERS, request)),
+  'POST /backups': handleMeshBackupSetup,
+  'POST /backups/:name/run': beginBackupRun,
+  'POST /backups/:name/before-release': beginPreReleaseBackup,
   'POST /stacks/:stack/clone': beginClone,
   'POST /stacks/:stack/drill': beginDrill,
-  'POST /hosts/:host/drain': planDrain,
-  'POST /volumes/:volume/move': planVolumeMove,
+  'POST /hosts/:host/drain': beginHostDrain,
+  'POST /volumes/:volume/move': beginMoveOperation,
 } satisfies Record<ApiRouteWith<{ kind: 'operation' }>, Operated>;
 
 interface Upgraded {
@@ -146,7 +151,7 @@ interface Upgraded {
 /**
  * Endpoints that upgrade the connection to a two-way stream: exec, copy, and transfers of volumes and images.
  */
-export const UPGRADE_HANDLERS = {
+export const HTTP_UPGRADE_HANDLERS = {
   'POST /exec': {
     begin: beginExec,
     lost: (why) => `the connection to the command was lost (${why}): it may still be running`,
@@ -155,12 +160,12 @@ export const UPGRADE_HANDLERS = {
     begin: beginAttach,
     lost: (why) => `the connection to the command was lost (${why})`,
   },
-  'POST /forward': { begin: beginForward, lost: (why) => `a connection to the task was lost (${why})` },
-  'POST /copy': { begin: beginCopy, lost: (why) => `copying stopped: ${why}` },
-  'POST /volume-move': { begin: beginVolumeMove, lost: lostMoveMessage },
+  'POST /forward': { begin: beginPortForward, lost: (why) => `a connection to the task was lost (${why})` },
+  'POST /copy': { begin: beginContainerCopy, lost: (why) => `copying stopped: ${why}` },
+  'POST /volume-move': { begin: beginMoveSession, lost: interruptedMoveMessage },
   'POST /image-data': { begin: beginImageUpload, lost: (why) => `the image was not sent: ${why}` },
-  'POST /volume-data': { begin: beginVolumeData, lost: (why) => `copying stopped: ${why}` },
+  'POST /volume-data': { begin: beginVolumeDataSession, lost: (why) => `copying stopped: ${why}` },
 } satisfies Record<ApiRouteWith<{ kind: 'upgrade' }>, Upgraded>;
 
 export type ApiParts = OperationParts &
-  PartsOf<ValueOf<typeof STREAM_HANDLERS> | ValueOf<typeof UPGRADE_HANDLERS>['begin']>;
+  PartsOf<ValueOf<typeof STREAM_HANDLERS> | ValueOf<typeof HTTP_UPGRADE_HANDLERS>['begin']>;

@@ -10,14 +10,14 @@ import { decodeAndVerifyInvite } from '../../../../protocol/rows/trust/invite.ts
 import { ApiError } from '../../../base/api-error.ts';
 import type { Identity } from '../../../base/keys/keys.ts';
 import { createVerifier, sha256 } from '../../../base/keys/node-crypto.ts';
-import { readBody } from '../../../features/inputs/body.ts';
+import { validateBody } from '../../../features/inputs/body.ts';
 import { dialInvitedHost, type InvitedDialContext } from '../../../features/joining/invited.ts';
 import {
   type ApiHandlers,
   type ApiRequest,
   memberOf,
   readState,
-  runCommand,
+  runAuthorizedCommand,
 } from '../../requests/handler.ts';
 
 type Parts = InvitedDialContext & { identity: Pick<Identity, 'mesh'> };
@@ -49,9 +49,9 @@ function named(request: ApiRequest<Parts>, given: string): string | InviteRecord
 export const inviteEndpoints = {
   'POST /invite': async (request) => {
     const member = memberOf(request);
-    const { dial, ...limits } = readBody(inviteBody, request.body ?? {});
+    const { dial, ...limits } = validateBody(inviteBody, request.body ?? {});
     const { text, note } = request.host.invite(limits);
-    const { data } = await runCommand<{ notes?: string[] }>(request, {
+    const { data } = await runAuthorizedCommand<{ notes?: string[] }>(request, {
       command: 'recordInvite',
       invite: note,
     });
@@ -60,8 +60,8 @@ export const inviteEndpoints = {
   },
   'GET /invites': async (request) => ({ data: readState(request, listInvites) }),
   'POST /invites/remove': (request) => {
-    const given = readBody(removeBody, request.body).invites;
-    return runCommand(request, {
+    const given = validateBody(removeBody, request.body).invites;
+    return runAuthorizedCommand(request, {
       command: 'removeInvites',
       invites: given.map((one) => named(request, one)),
     });

@@ -5,7 +5,7 @@ import { findService } from '../../../../protocol/model/services/find.ts';
 import { jobInfo, listJobs } from '../../../../protocol/views/queries/jobs.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { type ApiHandlers, readState, runCommand } from '../../requests/handler.ts';
+import { type ApiHandlers, readState, runAuthorizedCommand } from '../../requests/handler.ts';
 
 function namedJob(state: State, name: string): JobInfo {
   const service = orFail(findService(state, name));
@@ -23,5 +23,5 @@ export const jobEndpoints = {
     data: readState(request, (state) => namedJob(state, request.params['service'] ?? '')),
   }),
   'POST /jobs/:service/run': (request) =>
-    runCommand(request, { command: 'runJob', service: request.params['service'] ?? '' }),
+    runAuthorizedCommand(request, { command: 'runJob', service: request.params['service'] ?? '' }),
 } satisfies Partial<ApiHandlers>;

@@ -3,22 +3,22 @@
 import { stat } from 'node:fs/promises';
 import { z } from 'zod';
 import type { ClientBindSource } from '../../../../protocol/base/contract/local-files.ts';
-import { isWithin } from '../../../../protocol/base/formats/folder.ts';
+import { isPathWithin } from '../../../../protocol/base/formats/folder.ts';
 import { fileIdentity } from '../../../../protocol/base/formats/local-files.ts';
 import { restrictedUser } from '../../../../protocol/base/formats/rights.ts';
-import { liveFolderStatus } from '../../../../protocol/control/commands/deploy/live-folders.ts';
+import { directMountStatus } from '../../../../protocol/control/commands/deploy/live-folders.ts';
 import {
   type ComparedLocalFile,
   checkLocalFiles,
 } from '../../../../protocol/control/commands/deploy/local-files.ts';
 import { isVolumeName } from '../../../../protocol/rows/records/volume.ts';
 import { hostsNotLeft } from '../../../between/calls/ask-hosts.ts';
-import { presentFilesCall } from '../../../data/volumes/call-files.ts';
+import { existingPathsCall } from '../../../data/volumes/call-files.ts';
 import { askVolumes, type VolumeContext } from '../../../data/volumes/call-volumes.ts';
-import { findVolumes } from '../../../data/volumes/find.ts';
-import { hasEscapingSymlink, isMountable } from '../../../drivers/files/project-path.ts';
-import { readBody } from '../../../features/inputs/body.ts';
-import { deployBody, projectFolderShape } from '../../../features/inputs/deploy-body.ts';
+import { gatherVolumeFindings } from '../../../data/volumes/find.ts';
+import { canMountDirectly, hasEscapingSymlink } from '../../../drivers/files/project-path.ts';
+import { validateBody } from '../../../features/inputs/body.ts';
+import { deployBodyShape, projectFolderShape } from '../../../features/inputs/deploy-body.ts';
 import { decodeFileInput } from '../../../features/inputs/file-input.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import { type ApiHandlers, authorize, memberOf, readState } from '../../requests/handler.ts';
@@ -33,7 +33,7 @@ const localFile = z.strictObject({
   inode: z.string(),
   builtInto: z.array(z.string()).optional(),
 });
-const localBody = deployBody.required({ stack: true }).extend({ local: z.array(localFile) });
+const localBody = deployBodyShape.required({ stack: true }).extend({ local: z.array(localFile) });
 const foldersBody = z.strictObject({ folders: z.array(projectFolderShape) });
 
 const isHere = async ({ path, inode }: Pick<ClientBindSource, 'path' | 'inode'>): Promise<boolean> =>
@@ -41,7 +41,7 @@ const isHere = async ({ path, inode }: Pick<ClientBindSource, 'path' | 'inode'>)
 
 export const bindSourceEndpoints = {
   'POST /deploy/local-files': async (request) => {
-    const { local: named, files = [], ...rest } = readBody(localBody, request.body);
+    const { local: named, files = [], ...rest } = validateBody(localBody, request.body);
     const wanted = authorize(request, {
       command: 'deploy' as const,
       ...rest,
@@ -55,7 +55,7 @@ export const bindSourceEndpoints = {
     if (local.length === 0) return { data: { notes: [] } };
     const member = memberOf(request);
     const [volumes, whole, inner] = await Promise.all([
-      findVolumes(member, wanted),
+      gatherVolumeFindings(member, wanted),
       compare(member, local),
       compareInside(member, granted ?? [], valid),
     ]);
@@ -66,14 +66,14 @@ export const bindSourceEndpoints = {
     return { data: { notes } };
   },
   'POST /deploy/live-folders': async (request) => {
-    const { folders } = readBody(foldersBody, request.body);
+    const { folders } = validateBody(foldersBody, request.body);
     if (request.caller.right !== 'admin') return { data: [] };
     const found = await Promise.all(folders.map(isHere));
     const here = folders.filter((_, at) => found[at]);
     const engine = readState(request, ({ local }) => local.engine) ?? {};
     const data = here.map((folder) => ({
-      ...readState(request, (state) => liveFolderStatus(state, folder)),
-      needsCopy: !isMountable(folder.path, engine) || hasEscapingSymlink(folder.path),
+      ...readState(request, (state) => directMountStatus(state, folder)),
+      needsCopy: !canMountDirectly(folder.path, engine) || hasEscapingSymlink(folder.path),
     }));
     return { data };
   },
@@ -87,11 +87,11 @@ async function compareInside(
 ): Promise<ComparedLocalFile[]> {
   const files = local.filter(
     ({ path, isFile }) =>
-      isFile && !folders.includes(path) && folders.some((folder) => isWithin(path, folder)),
+      isFile && !folders.includes(path) && folders.some((folder) => isPathWithin(path, folder)),
   );
   if (files.length === 0) return [];
   const paths = files.map(({ path }) => path);
-  const asked = await presentFilesCall.ask(member, hostsNotLeft(member), LOOK_MS, { folders, paths });
+  const asked = await existingPathsCall.ask(member, hostsNotLeft(member), LOOK_MS, { folders, paths });
   return files.map((file) => ({
     ...file,
     filled: asked.flatMap((one) => ('answer' in one && one.answer.includes(file.path) ? one.host : [])),

@@ -12,8 +12,8 @@ import type { LogsContext } from '../../../features/gather/log-reader.ts';
 import { selectTasks, type TaskSelection } from '../../../features/gather/targets.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import { type ApiRequest, memberOf } from '../../requests/handler.ts';
-import { openLines } from '../../requests/lines.ts';
-import { wholeNumber } from '../../requests/query.ts';
+import { openJsonLines } from '../../requests/lines.ts';
+import { wholeNumberParam } from '../../requests/query.ts';
 
 export async function streamLogs(request: ApiRequest<LogsContext>, response: ServerResponse): Promise<void> {
   const member = memberOf(request);
@@ -29,11 +29,11 @@ export async function streamLogs(request: ApiRequest<LogsContext>, response: Ser
     previous: query.get('previous') === 'true',
     latest: query.get('latest') === 'true',
     run: query.get('run') ?? undefined,
-    tail: wholeNumber(query, 'tail'),
-    sinceMs: wholeNumber(query, 'sinceMs'),
+    tail: wholeNumberParam(query, 'tail'),
+    sinceMs: wholeNumberParam(query, 'sinceMs'),
   };
   orFail(find());
-  const lines = openLines(response);
+  const lines = openJsonLines(response);
   const findAgain = (): TaskSelection[] | null => {
     const chosen = find();
     return isFailure(chosen) ? null : chosen;

@@ -6,13 +6,13 @@ import { onlyWorkersWarnings } from '../../../../protocol/control/commands/hosts
 import { describeDataLeftBehind } from '../../../../protocol/control/commands/volumes/retire.ts';
 import { liveHosts } from '../../../../protocol/membership/verdict/view.ts';
 import { offlineDomainWarnings } from '../../../features/domains/retiring.ts';
-import { readBody } from '../../../features/inputs/body.ts';
+import { validateBody } from '../../../features/inputs/body.ts';
 import {
   type ApiHandlers,
   type ApiRequest,
   memberOf,
   readState,
-  runCommand,
+  runAuthorizedCommand,
 } from '../../requests/handler.ts';
 
 const entryBody = z.strictObject({
@@ -34,10 +34,10 @@ async function checkLeave(request: ApiRequest): Promise<{ losses: string[]; warn
 export const membershipEndpoints = {
   'GET /ping': async ({ host, caller: { user } }) => ({ data: { ...host.ping(), user } }),
   'POST /init': async ({ host, body }) => ({
-    data: await host.init(undefined, readBody(initBody, body ?? {})),
+    data: await host.init(undefined, validateBody(initBody, body ?? {})),
   }),
   'POST /join': async ({ host, body }) => {
-    const { invite, ...options } = readBody(joinBody, body);
+    const { invite, ...options } = validateBody(joinBody, body);
     return { data: await host.join(invite, options) };
   },
   'GET /leave': async (request) => {
@@ -46,9 +46,9 @@ export const membershipEndpoints = {
     return { data: { losses, isLast } };
   },
   'POST /leave': async (request) => {
-    const { keep = false, force = false } = readBody(leaveBody, request.body ?? {});
+    const { keep = false, force = false } = validateBody(leaveBody, request.body ?? {});
     const warnings = request.host.member ? (await checkLeave(request)).warnings : [];
-    const farewell = () => runCommand<{ left: true }>(request, { command: 'leave', force });
+    const farewell = () => runAuthorizedCommand<{ left: true }>(request, { command: 'leave', force });
     // `leave` returns null if the host has already left. That counts as success.
     const answer = await request.host.leave(keep, farewell);
     return answer

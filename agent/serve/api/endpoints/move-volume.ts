@@ -3,12 +3,12 @@
 import { z } from 'zod';
 import { volumeSetOf } from '../../../../protocol/auction/standby/sets.ts';
 import type { VolumeInfo } from '../../../../protocol/base/contract/api.ts';
-import type { MoveProgressLine, RestartingTasks } from '../../../../protocol/base/contract/moves.ts';
+import type { MoveProgressLine, WithRestartingTasks } from '../../../../protocol/base/contract/moves.ts';
 import {
   anonymousDataLines,
   describeMoveProgress,
   isNoSpaceError,
-  MIN_MOVE_BYTES_PER_SECOND,
+  MIN_MOVE_BANDWIDTH,
   partialMoveMessage,
 } from '../../../../protocol/base/words/moves.ts';
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
@@ -20,18 +20,18 @@ import { until } from '../../../base/waiting.ts';
 import { CallRefused } from '../../../between/calls/opening.ts';
 import { errorToFailure, type OnProgress } from '../../../between/operations/operation.ts';
 import type { PlannedOperation } from '../../../between/operations/registry.ts';
-import { asExecSession, formatAsByteCount, remoteMove } from '../../../data/move/call-move.ts';
+import { asExecSession, formatAsByteCount, remoteVolumeMove } from '../../../data/move/call-move.ts';
 import { type MoveRequest, type MoveSession, moveVolume } from '../../../data/move/move.ts';
 import type { MoveContext } from '../../../data/move/way.ts';
 import type { StandbyContext } from '../../../data/standby/open.ts';
 import { tasksFollowingVolumes } from '../../../data/volumes/users.ts';
 import type { ExecSession } from '../../../drivers/engine/engine.ts';
-import { readBody } from '../../../features/inputs/body.ts';
+import { validateBody } from '../../../features/inputs/body.ts';
 import type { ApiAnswer } from '../../../loop/core.ts';
 import { type ApiRequest, memberOf, readState } from '../../requests/handler.ts';
 import { beginRemoteSession } from '../session.ts';
 import { volumeHost } from './volume-data.ts';
-import { withLiveDetails } from './volumes.ts';
+import { withLiveVolumeDetails } from './volumes.ts';
 
 export type MoveParts = MoveContext & StandbyContext;
 
@@ -40,23 +40,23 @@ const LOOK_MS = 50;
 const NEWS_MS = 30_000;
 const LAST_WORD_MS = 1_000;
 
-export const bandwidthLimitShape = z.int().min(MIN_MOVE_BYTES_PER_SECOND).optional();
+export const bandwidthLimitShape = z.int().min(MIN_MOVE_BANDWIDTH).optional();
 const targetBody = z.strictObject({ to: z.string().min(1).optional(), bytesPerSecond: bandwidthLimitShape });
 const moveBody = targetBody.extend({
   volume: z.string().refine(isVolumeName, 'this is not a valid volume name'),
 });
 
-export const lostMoveMessage = (why: string): string =>
+export const interruptedMoveMessage = (why: string): string =>
   `the data stays on its current host, unless all files had already been copied: ${why}`;
 
-export const beginVolumeMove = async (request: ApiRequest<MoveParts>): Promise<ExecSession> =>
-  asExecSession(await beginMove(request, readBody(moveBody, request.body)), formatAsByteCount);
+export const beginMoveSession = async (request: ApiRequest<MoveParts>): Promise<ExecSession> =>
+  asExecSession(await beginMove(request, validateBody(moveBody, request.body)), formatAsByteCount);
 
-export function planVolumeMove(
+export function beginMoveOperation(
   request: ApiRequest<MoveParts>,
-): PlannedOperation<ApiAnswer<VolumeInfo & RestartingTasks>, MoveProgressLine> {
+): PlannedOperation<ApiAnswer<VolumeInfo & WithRestartingTasks>, MoveProgressLine> {
   const volume = request.params['volume'] ?? '';
-  const { to, bytesPerSecond } = readBody(targetBody, request.body ?? {});
+  const { to, bytesPerSecond } = validateBody(targetBody, request.body ?? {});
   readState(request, (state) => volumeHost(state, volume, 'read'));
   return {
     title: `move ${volume}${to === undefined ? '' : ` to ${to}`}`,
@@ -66,7 +66,7 @@ export function planVolumeMove(
         tasksFollowingVolumes(state, [volume, ...volumeSetOf(state, volume).volumes]),
       );
       const moved = await runVolumeMove(request, { volume, to, bytesPerSecond }, report, cancelled);
-      const [data = moved] = await withLiveDetails(request, [moved]);
+      const [data = moved] = await withLiveVolumeDetails(request, [moved]);
       return { data: { ...data, restarting } };
     },
   };
@@ -86,7 +86,7 @@ async function beginMove(request: ApiRequest<MoveParts>, options: MoveRequest): 
   const asker = { by: member.identity.host, caller: request.caller.name };
   if (hostId !== asker.by)
     return beginRemoteSession(member, place, (stream, peer) =>
-      remoteMove(stream, peer, { ...options, caller: asker.caller }),
+      remoteVolumeMove(stream, peer, { ...options, caller: asker.caller }),
     );
   return moveVolume(member, options, asker).catch((error) => {
     throw new ApiError(error instanceof CallRefused ? error.code : 'NOT_RUNNING', firstLineOf(error));

@@ -6,41 +6,44 @@ import type { HostId } from '../../../../protocol/base/identity.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { slowWireGuardWarning, WIREGUARD_PORT } from '../../../../protocol/base/words/encryption.ts';
 import { overusedInviteWarnings } from '../../../../protocol/control/invites/list.ts';
-import { disputeTexts } from '../../../../protocol/gossip/removed.ts';
-import { demotionTexts } from '../../../../protocol/membership/verdict/demoted.ts';
+import { removalDisputeTexts } from '../../../../protocol/gossip/removed.ts';
+import { demotedKeyWarnings } from '../../../../protocol/membership/verdict/demoted.ts';
 import { discoveryWarning } from '../../../../protocol/membership/verdict/discovery.ts';
 import { tooOldHostWarnings } from '../../../../protocol/membership/verdict/level.ts';
 import { reachabilityBetween } from '../../../../protocol/membership/verdict/reachability.ts';
 import { blockedUdpWarning } from '../../../../protocol/membership/verdict/unheard.ts';
 import { hostName, hostState, knownHosts } from '../../../../protocol/membership/verdict/view.ts';
 import { blockLeasesOf } from '../../../../protocol/model/leases.ts';
-import { oldProxyText } from '../../../../protocol/network/domains/old-proxy.ts';
+import { oldProxyFaultWithFix } from '../../../../protocol/network/domains/old-proxy.ts';
 import {
   cannotEncryptText,
   encryptionProgress,
   hostEncryption,
 } from '../../../../protocol/network/overlay/changeover.ts';
 import { networksToEncrypt } from '../../../../protocol/network/overlay/needs-encryption.ts';
-import { unencryptedText } from '../../../../protocol/network/overlay/unencrypted.ts';
-import { noCallBackProblem, secondNatSiteProblem } from '../../../../protocol/views/problems/behind-nat.ts';
+import { unencryptedInternetWarning } from '../../../../protocol/network/overlay/unencrypted.ts';
+import {
+  noInboundConnectProblem,
+  secondNatSiteProblem,
+} from '../../../../protocol/views/problems/behind-nat.ts';
 import { unmetEncryptionText } from '../../../../protocol/views/queries/encryption.ts';
 import { exposedSecretWarnings } from '../../../../protocol/views/queries/exposed.ts';
 import { errorText } from '../../../base/system/error-text.ts';
 import { VXLAN_PORT } from '../../../base/system/link-names.ts';
 import type { AskContext } from '../../../between/calls/ask-hosts.ts';
-import { type CheckupContext, remoteCheckup } from '../../../between/calls/checkup.ts';
+import { type NetworkCheckupContext, remoteNetworkCheckup } from '../../../between/calls/checkup.ts';
 import { calledHostOf, openCallTo } from '../../../between/calls/reach.ts';
 import { withHostTimeout } from '../../../between/calls/timeouts.ts';
 import {
-  type CheckupTarget,
-  checkupTargetOf,
+  type CheckupPeer,
+  checkupPeerOf,
   type HostReachResult,
   type NetworkCheckup,
   openNetworkCheckup,
 } from '../../../drivers/network/checkup.ts';
 import { type ApiHandlers, memberOf } from '../../requests/handler.ts';
 
-type Parts = AskContext & Pick<CheckupContext, 'engine' | 'network' | 'firewall'>;
+type Parts = AskContext & Pick<NetworkCheckupContext, 'engine' | 'network' | 'firewall'>;
 
 /** Timeout for each step of the check on one host. The answer names the hosts that timed out. */
 const PART_MS = 5_000;
@@ -64,10 +67,12 @@ async function examine(member: Parts): Promise<NetworkCheckInfo> {
   const parts = await Promise.all(hosts.map((host) => open(member, host, over.signal)));
   try {
     const targets = member.loop.read((state) =>
-      parts.flatMap(({ host, checkup }) => checkupTargetOf(state, host, checkup?.echo?.port ?? null) ?? []),
+      parts.flatMap(({ host, checkup }) => checkupPeerOf(state, host, checkup?.echo?.port ?? null) ?? []),
     );
     await Promise.all(parts.map((part) => tryAll(member, part, targets)));
-    parts.find(({ host }) => host === member.identity.host)?.faults.push(...member.loop.read(disputeTexts));
+    parts
+      .find(({ host }) => host === member.identity.host)
+      ?.faults.push(...member.loop.read(removalDisputeTexts));
     return member.loop.read((state) => infoOf(state, parts));
   } finally {
     for (const { checkup } of parts) checkup?.close();
@@ -82,7 +87,7 @@ async function open(member: Parts, host: HostId, signal: AbortSignal): Promise<P
       host === member.identity.host
         ? openNetworkCheckup(member.network, member.firewall, member.engine.faults?.())
         : openCallTo(member, host, signal).then((stream) =>
-            remoteCheckup(stream, calledHostOf(member, host)),
+            remoteNetworkCheckup(stream, calledHostOf(member, host)),
           );
     part.checkup = await withHostTimeout(member, host, PART_MS, () => opening);
     part.faults = [...part.checkup.faults];
@@ -92,7 +97,7 @@ async function open(member: Parts, host: HostId, signal: AbortSignal): Promise<P
   return part;
 }
 
-async function tryAll(member: Parts, part: Part, targets: CheckupTarget[]): Promise<void> {
+async function tryAll(member: Parts, part: Part, targets: CheckupPeer[]): Promise<void> {
   const { host: own, checkup } = part;
   if (!checkup) return;
   try {
@@ -131,12 +136,12 @@ function infoOf(state: State, parts: Part[]): NetworkCheckInfo {
     pairs: parts.flatMap(({ host, reached }) => reached.map((one) => pairOf(state, host, one))),
     advice: [
       ...exposedSecretWarnings(state),
-      ...demotionTexts(state),
+      ...demotedKeyWarnings(state),
       blockedUdpWarning(state),
       discoveryWarning(state),
-      unencryptedText(state),
+      unencryptedInternetWarning(state),
       slowHostsText(state),
-      oldProxyText(state),
+      oldProxyFaultWithFix(state),
       ...overusedInviteWarnings(state),
       ...tooOldHostWarnings(state),
       ...parts.map((part) => slowPathText(state, part)),
@@ -159,7 +164,7 @@ function encryptionFaults(state: State, host: HostId): string[] {
 }
 
 function natFaults(state: State, host: HostId): string[] {
-  const found = noCallBackProblem(state, host) ?? secondNatSiteProblem(state, host);
+  const found = noInboundConnectProblem(state, host) ?? secondNatSiteProblem(state, host);
   return found ? [`${found.text}: ${found.cause}`] : [];
 }
 

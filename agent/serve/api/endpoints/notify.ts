@@ -8,11 +8,11 @@ import {
   type AlertTarget,
   MAX_ALERT_PAUSE_MS,
 } from '../../../../protocol/base/contract/notify.ts';
-import { FILE_NAME_PATTERN } from '../../../../protocol/base/formats/files.ts';
+import { STORED_FILE_NAME_PATTERN } from '../../../../protocol/base/formats/files.ts';
 import { sameValue } from '../../../../protocol/base/wire/same.ts';
 import { withFixAdvice } from '../../../../protocol/base/words/fixes.ts';
 import {
-  alertTargetWarnings,
+  alertsReachNobodyWarnings,
   listAlertTargets,
   newAlertTargetNotes,
 } from '../../../../protocol/control/duties/list-targets.ts';
@@ -25,14 +25,19 @@ import { alertTargetType } from '../../../../protocol/model/objects/types/target
 import { notFound } from '../../../../protocol/model/services/find.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { ApiError } from '../../../base/api-error.ts';
-import { parseAlertTarget, targetWarnings } from '../../../drivers/notify/target.ts';
-import { readBody } from '../../../features/inputs/body.ts';
+import { alertTargetWarnings, parseAlertTarget } from '../../../drivers/notify/target.ts';
+import { validateBody } from '../../../features/inputs/body.ts';
 import type { ApiAnswer } from '../../../loop/core.ts';
-import { type ApiHandlers, type ApiRequest, readState, runCommand } from '../../requests/handler.ts';
+import {
+  type ApiHandlers,
+  type ApiRequest,
+  readState,
+  runAuthorizedCommand,
+} from '../../requests/handler.ts';
 
 /** People write the secret address in place of the name, so this message does not repeat the input. */
 const NO_NAME = `this is not a valid target name: ${PLAIN_NAME_RULE.advice}`;
-const name = z.string().regex(FILE_NAME_PATTERN, NO_NAME);
+const name = z.string().regex(STORED_FILE_NAME_PATTERN, NO_NAME);
 const names = z.array(name).min(1).max(100).optional();
 const addBody = z.strictObject({
   url: z.string().max(2_000),
@@ -112,50 +117,50 @@ const testMessage = (host: string, name: string): AlertMessage => ({
   ],
 });
 
-export const notifyEndpoints = {
+export const alertEndpoints = {
   'GET /alerts': async (request) =>
     readState(request, (state) => ({
       data: listProblems(state)
         .map(withFixAdvice)
         .sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical')),
-      warnings: alertTargetWarnings(state),
+      warnings: alertsReachNobodyWarnings(state),
     })),
   'POST /alerts/mute': (request) =>
-    runCommand(request, { command: 'mute', ...readBody(muteBody, request.body) }),
+    runAuthorizedCommand(request, { command: 'mute', ...validateBody(muteBody, request.body) }),
   'GET /notify': async (request) => ({ data: readState(request, listAlertTargets) }),
   'POST /notify': async (request) => {
-    const { name: given, ...rest } = readBody(addBody, request.body);
+    const { name: given, ...rest } = validateBody(addBody, request.body);
     const value = parseAlertTarget(rest);
     if ('why' in value) throw new ApiError('BAD_REQUEST', value.why);
     refuseExposed(request, value);
     const name = given ?? defaultName(request, value);
     const replaced = heldTargets(request).some((one) => one.name === name);
-    const answer = await runCommand(request, {
+    const answer = await runAuthorizedCommand(request, {
       command: 'putObject',
       type: alertTargetType.type,
       name,
       value,
     });
     const notes = [
-      ...targetWarnings(value),
+      ...alertTargetWarnings(value),
       ...readState(request, (state) => newAlertTargetNotes(state, name)),
     ];
     return { ...answer, data: { name, kind: value.kind, replaced, notes } };
   },
   'DELETE /notify/:name': async (request) => {
     const { name = '' } = request.params;
-    if (!FILE_NAME_PATTERN.test(name)) throw new ApiError('BAD_REQUEST', NO_NAME);
-    const answer = await runCommand<{ removed: string }>(request, {
+    if (!STORED_FILE_NAME_PATTERN.test(name)) throw new ApiError('BAD_REQUEST', NO_NAME);
+    const answer = await runAuthorizedCommand<{ removed: string }>(request, {
       command: 'removeObject',
       type: alertTargetType.type,
       name,
     });
     if (readState(request, (state) => alertPauseEndOf(state, name)) > 0)
-      await runCommand(request, { command: 'removeObject', type: alertPauseType.type, name });
+      await runAuthorizedCommand(request, { command: 'removeObject', type: alertPauseType.type, name });
     return answer;
   },
   'POST /notify/test': async (request) => {
-    const targets = chosen(request, readBody(testBody, request.body ?? {}).names);
+    const targets = chosen(request, validateBody(testBody, request.body ?? {}).names);
     const { deliverAlert: deliver } = await import('../../../drivers/notify/deliver.ts');
     const results = targets.map(async ({ name, value }) => {
       const result = await deliver(value, testMessage(request.host.name, name));
@@ -164,7 +169,7 @@ export const notifyEndpoints = {
     return { data: await Promise.all(results) };
   },
   'POST /notify/pause': async (request) => {
-    const { names: wanted, forMs } = readBody(pauseBody, request.body);
+    const { names: wanted, forMs } = validateBody(pauseBody, request.body);
     const targets = chosen(request, wanted);
     const watcher = targets.find(({ value }) => value.kind === 'watcher');
     if (wanted && watcher)
@@ -182,7 +187,7 @@ export const notifyEndpoints = {
     const until = Date.now() + forMs;
     let answer: ApiAnswer<unknown> = { data: null };
     for (const name of names)
-      answer = await runCommand(request, {
+      answer = await runAuthorizedCommand(request, {
         command: 'putObject',
         type: alertPauseType.type,
         name,

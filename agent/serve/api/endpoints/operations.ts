@@ -2,7 +2,7 @@
 import type { ServerResponse } from 'node:http';
 import type { OperationRegistry } from '../../../between/operations/registry.ts';
 import { type ApiHandlers, type ApiRequest, memberOf } from '../../requests/handler.ts';
-import { openLines } from '../../requests/lines.ts';
+import { openJsonLines } from '../../requests/lines.ts';
 
 type Parts = { operations: OperationRegistry };
 
@@ -21,7 +21,7 @@ export async function streamOperation(
   id = idIn(request),
 ): Promise<void> {
   const follow = memberOf(request).operations.follow(id);
-  const lines = openLines(response);
+  const lines = openJsonLines(response);
   await follow(lines.write, lines.gone);
   lines.end();
 }

@@ -3,7 +3,7 @@ import type { ServerResponse } from 'node:http';
 import type { Core } from '../../../loop/core.ts';
 import { type ApiRequest, type FreshnessContext, memberOf, withFreshness } from '../../requests/handler.ts';
 import type { AgentHost } from '../../requests/host.ts';
-import { openLines } from '../../requests/lines.ts';
+import { openJsonLines } from '../../requests/lines.ts';
 import { createStateFeed, type StateFeed } from '../state-feed.ts';
 
 /** A host that leaves its mesh and joins one again is a new member, and gets a new feed. */
@@ -22,7 +22,7 @@ export async function streamState(
   const member = memberOf(request);
   const feed = feeds.get(member) ?? feedOf(request.host, member);
   feeds.set(member, feed);
-  const lines = openLines(response);
+  const lines = openJsonLines(response);
   await feed.follow(lines);
   lines.end();
 }

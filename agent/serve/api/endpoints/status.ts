@@ -4,9 +4,9 @@ import { z } from 'zod';
 import { withFixAdvice } from '../../../../protocol/base/words/fixes.ts';
 import { findStack } from '../../../../protocol/model/services/find.ts';
 import { overallStatus } from '../../../../protocol/views/overview/status.ts';
-import { readBody } from '../../../features/inputs/body.ts';
+import { validateBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { type ApiHandlers, readState, runCommand } from '../../requests/handler.ts';
+import { type ApiHandlers, readState, runAuthorizedCommand } from '../../requests/handler.ts';
 
 const name = z.string().min(1).max(600);
 const dismissBody = z.strictObject({ name, stack: name.optional(), isDismissed: z.boolean() });
@@ -21,5 +21,5 @@ export const statusEndpoints = {
     }),
   }),
   'POST /status/dismiss': (request) =>
-    runCommand(request, { command: 'dismiss', ...readBody(dismissBody, request.body) }),
+    runAuthorizedCommand(request, { command: 'dismiss', ...validateBody(dismissBody, request.body) }),
 } satisfies Partial<ApiHandlers>;

@@ -21,10 +21,10 @@ import { stackDetail } from '../../../../protocol/views/queries/stacks.ts';
 import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
 import { placementInfo } from '../../../../protocol/views/queries/why.ts';
 import { askStoppingTasks } from '../../../between/calls/old-tasks.ts';
-import { type ActivityContext, withActivity } from '../../../features/gather/activity.ts';
-import { findTaskTarget } from '../../../features/gather/containers.ts';
+import { type ProgressGatherContext, withStartProgress } from '../../../features/gather/activity.ts';
+import { findServiceOrSlot } from '../../../features/gather/containers.ts';
 import { searchEndedTasks } from '../../../features/gather/ended.ts';
-import { isTaskSelected, resolveTargetName, selectTasks } from '../../../features/gather/targets.ts';
+import { isTaskSelected, resolveTaskSelector, selectTasks } from '../../../features/gather/targets.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import { type ApiHandlers, memberOf, readState } from '../../requests/handler.ts';
 import { handleTaskRestart } from '../restart-task.ts';
@@ -50,7 +50,7 @@ export const taskEndpoints = {
         readState(request, ({ services }) => services.get(serviceId)?.stack),
       );
     return {
-      data: tasks.flatMap((task) => (isShown(task) ? withActivity(memberOf(request), [task]) : task)),
+      data: tasks.flatMap((task) => (isShown(task) ? withStartProgress(memberOf(request), [task]) : task)),
     };
   },
   'POST /tasks/:task/restart': async (request) => ({ data: await handleTaskRestart(request) }),
@@ -73,7 +73,7 @@ export const taskEndpoints = {
   'GET /why/:target': async (request) => ({
     data: readState(request, (state) => why(state, request.params['target'] ?? '')),
   }),
-} satisfies Partial<ApiHandlers<ActivityContext>>;
+} satisfies Partial<ApiHandlers<ProgressGatherContext>>;
 
 export function listTasks(
   state: State,
@@ -96,7 +96,7 @@ export function listTasks(
 
 function targets(state: State, names: string): ApiRoutes['GET /targets/:names']['out'] {
   return names.split(',').map((name) => {
-    const { kind, chosen } = orFail(resolveTargetName(state, name));
+    const { kind, chosen } = orFail(resolveTaskSelector(state, name));
     return { name, kind, services: chosen.map(({ service }) => ({ id: service.id, name: service.name })) };
   });
 }
@@ -124,7 +124,7 @@ function inspect(state: State, name: string): ApiRoutes['GET /inspect/:name']['o
 }
 
 function why(state: State, target: string): ApiRoutes['GET /why/:target']['out'] {
-  const [found, services] = [findTaskTarget(state, target), findServiceOrStack(state, target)];
+  const [found, services] = [findServiceOrSlot(state, target), findServiceOrStack(state, target)];
   if (isFailure(found) && !isFailure(services)) return withFixes(state, services, null);
   const { service, slot } = orFail(found);
   return withFixes(state, [service], slot);

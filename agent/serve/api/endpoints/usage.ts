@@ -13,10 +13,10 @@ import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { domainsOf } from '../../../../protocol/network/domains/routes.ts';
 import { hostInfo } from '../../../../protocol/views/queries/hosts.ts';
 import { type AskContext, type HostAnswer, hostsNotLeft } from '../../../between/calls/ask-hosts.ts';
-import { usageCall } from '../../../between/calls/usage.ts';
+import { containerUsageCall } from '../../../between/calls/usage.ts';
 import type { ContainerUsage, Engine } from '../../../drivers/engine/engine.ts';
 import {
-  addTotals,
+  addRequestTotals,
   type RequestCounter,
   type RequestTotals,
   requestTotalsCall,
@@ -32,7 +32,7 @@ export const usageEndpoints = {
     const hosts = hostsNotLeft(member);
     const names = member.loop.read(domainsOf).map(({ name }) => name);
     const [asked, counted] = await Promise.all([
-      usageCall.ask(member, hosts, GATHER_MS, {}),
+      containerUsageCall.ask(member, hosts, GATHER_MS, {}),
       requestTotalsCall.ask(member, names.length > 0 ? hosts : [], GATHER_MS, {}),
     ]);
     const usage = member.loop.read((state) => usageOf(state, hosts, asked));
@@ -44,7 +44,8 @@ export const usageEndpoints = {
 
 function requestsOf(names: string[], counted: HostAnswer<RequestTotals[]>[]): UsageInfo['domains'] {
   const sums = new Map<string, RequestTotals>();
-  for (const one of counted.flatMap((asked) => ('answer' in asked ? asked.answer : []))) addTotals(sums, one);
+  for (const one of counted.flatMap((asked) => ('answer' in asked ? asked.answer : [])))
+    addRequestTotals(sums, one);
   return names.map((domain) => {
     const { all = 0, failed = 0, ms = 0 } = sums.get(domain) ?? {};
     return { domain, requests: all, failed, meanMs: all > 0 ? Math.round(ms / all) : null };

@@ -4,16 +4,16 @@ import { z } from 'zod';
 import { RIGHTS } from '../../../../protocol/base/contract/rights.ts';
 import { GRANT_KINDS } from '../../../../protocol/base/contract/users.ts';
 import { isoText } from '../../../../protocol/base/time.ts';
-import { admittedUsers } from '../../../../protocol/control/users/admitted.ts';
+import { usersAllowedNow } from '../../../../protocol/control/users/admitted.ts';
 import { listGrants } from '../../../../protocol/control/users/grants.ts';
 import { MAX_STACK_GRANTS } from '../../../../protocol/model/objects/types/stack-grants.ts';
 import { MAX_USER_SCOPES } from '../../../../protocol/model/objects/types/user.ts';
 import { knownUsers } from '../../../../protocol/model/objects/users.ts';
-import { readBody } from '../../../features/inputs/body.ts';
+import { validateBody } from '../../../features/inputs/body.ts';
 import { lifetimeShape } from '../../../features/inputs/deploy-body.ts';
-import { fingerprintOf } from '../../../features/users/account.ts';
+import { sshKeyFingerprint } from '../../../features/users/account.ts';
 import { askAdmittedUsers, type SshAccountContext } from '../../../features/users/hosts.ts';
-import { type ApiHandlers, memberOf, readState, runCommand } from '../../requests/handler.ts';
+import { type ApiHandlers, memberOf, readState, runAuthorizedCommand } from '../../requests/handler.ts';
 
 const names = (most: number) => z.array(z.string().max(most)).max(MAX_USER_SCOPES).optional();
 const userBody = z.strictObject({
@@ -41,7 +41,7 @@ export const userEndpoints = {
     const { open, unconfirmed, notes } = await askAdmittedUsers(memberOf(request));
     const users = readState(request, knownUsers).map(({ keys, until, stamp: _, ...user }) => ({
       ...user,
-      fingerprints: keys.map(fingerprintOf),
+      fingerprints: keys.map(sshKeyFingerprint),
       expiresAt: until === null ? null : isoText(until),
       hosts: open.flatMap(({ host, stamps }) => (Object.hasOwn(stamps, user.name) ? host : [])),
     }));
@@ -53,9 +53,9 @@ export const userEndpoints = {
     };
   },
   'POST /users': async (request) => {
-    const added = readBody(userBody, request.body);
+    const added = validateBody(userBody, request.body);
     const { name } = added;
-    const { data, ...kept } = await runCommand<{ isNew: boolean; notes: string[] }>(request, {
+    const { data, ...kept } = await runAuthorizedCommand<{ isNew: boolean; notes: string[] }>(request, {
       command: 'addUser',
       added,
     });
@@ -72,7 +72,7 @@ export const userEndpoints = {
   },
   'DELETE /users/:name': async (request) => {
     const name = request.params['name'] ?? '';
-    const answer = await runCommand(request, { command: 'removeUser', name });
+    const answer = await runAuthorizedCommand(request, { command: 'removeUser', name });
     const { unconfirmed } = await askAdmittedUsers(
       memberOf(request),
       (stamps) => !Object.hasOwn(stamps, name),
@@ -81,10 +81,14 @@ export const userEndpoints = {
   },
   'POST /users/:name': async (request) => {
     const name = request.params['name'] ?? '';
-    const update = readBody(updateBody, request.body);
-    const answer = await runCommand<{ notes: string[] }>(request, { command: 'updateUser', name, update });
+    const update = validateBody(updateBody, request.body);
+    const answer = await runAuthorizedCommand<{ notes: string[] }>(request, {
+      command: 'updateUser',
+      name,
+      update,
+    });
     // No host admits an expired user, so none has a stamp for it.
-    const stamp = readState(request, admittedUsers).find((one) => one.name === name)?.stamp;
+    const stamp = readState(request, usersAllowedNow).find((one) => one.name === name)?.stamp;
     const { unconfirmed } = await askAdmittedUsers(memberOf(request), (stamps) => stamps[name] === stamp);
     return { ...answer, data: { name, unconfirmed, notes: answer.data.notes } };
   },
@@ -92,7 +96,7 @@ export const userEndpoints = {
     data: readState(request, (state) => listGrants(state, request.query.get('stack'))),
   }),
   'POST /grants': async (request) =>
-    runCommand(request, { command: 'grant', ...readBody(grantBody, request.body) }),
+    runAuthorizedCommand(request, { command: 'grant', ...validateBody(grantBody, request.body) }),
   'POST /grants/revoke': async (request) =>
-    runCommand(request, { command: 'revoke', ...readBody(grantBody, request.body) }),
+    runAuthorizedCommand(request, { command: 'revoke', ...validateBody(grantBody, request.body) }),
 } satisfies Partial<ApiHandlers<SshAccountContext>>;

@@ -6,10 +6,10 @@ import { onceHealthyClaim } from '../../../../protocol/auction/slots/slots.ts';
 import type { RestartedTask } from '../../../../protocol/base/contract/sessions.ts';
 import type { HostId } from '../../../../protocol/base/identity.ts';
 import type { State } from '../../../../protocol/base/state.ts';
-import { refuseAnonymous } from '../../../../protocol/control/commands/volumes/volumes.ts';
+import { refuseAnonymousVolume } from '../../../../protocol/control/commands/volumes/volumes.ts';
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { findHost, notFound } from '../../../../protocol/model/services/find.ts';
-import { refuseHandover, refuseStalled } from '../../../../protocol/model/volumes/handover.ts';
+import { refuseHandover, refuseStalledRestoreHost } from '../../../../protocol/model/volumes/handover.ts';
 import { copyHostsOf, homeWithData } from '../../../../protocol/model/volumes/home.ts';
 import { isOnEachHost } from '../../../../protocol/model/volumes/known.ts';
 import { lostHostName } from '../../../../protocol/model/volumes/lost.ts';
@@ -21,14 +21,14 @@ import { firstLineOf } from '../../../base/system/error-text.ts';
 import { openClientBulkSession } from '../../../between/bulk/client.ts';
 import type { AskContext } from '../../../between/calls/ask-hosts.ts';
 import type { SnapshotContext } from '../../../data/mirror/snapshot.ts';
-import { openVolumeSession, type VolumeRequest } from '../../../data/tar/call-data.ts';
+import { openVolumeSession, type VolumeDataRequest } from '../../../data/tar/call-data.ts';
 import type { VolumeArrivals } from '../../../data/volumes/arrivals.ts';
 import { slotsWithVolume, tasksToRestart } from '../../../data/volumes/users.ts';
 import type { ExecOutput, ExecSession } from '../../../drivers/engine/engine.ts';
-import { readBody } from '../../../features/inputs/body.ts';
+import { validateBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { refuseWorker } from '../../../features/inputs/worker.ts';
-import { type ApiRequest, memberOf, readState, runCommand } from '../../requests/handler.ts';
+import { refuseOnWorker } from '../../../features/inputs/worker.ts';
+import { type ApiRequest, memberOf, readState, runAuthorizedCommand } from '../../requests/handler.ts';
 import { beginRemoteSession } from '../session.ts';
 
 type Parts = AskContext & SnapshotContext & { engine: VolumeArrivals };
@@ -41,18 +41,18 @@ const dataBody = z.strictObject({
   after: z.string().min(1).optional(),
 });
 
-export async function beginVolumeData(request: ApiRequest<Parts>): Promise<ExecSession> {
-  const { volume, action, host, before, after } = readBody(dataBody, request.body);
+export async function beginVolumeDataSession(request: ApiRequest<Parts>): Promise<ExecSession> {
+  const { volume, action, host, before, after } = validateBody(dataBody, request.body);
   const found = readState(request, (state) => {
     const hostId = orFail(host === undefined ? volumeHost(state, volume, action) : findHost(state, host));
     const isHome = isOnEachHost(state, volume) || volumeInfo(state, volume).hostId === hostId;
-    if (action === 'write' && !isHome) orFail(refuseAnonymous(state, volume));
-    if (action === 'write') orFail(refuseStalled(state, volume, hostId));
+    if (action === 'write' && !isHome) orFail(refuseAnonymousVolume(state, volume));
+    if (action === 'write') orFail(refuseStalledRestoreHost(state, volume, hostId));
     return { hostId, name: hostName(state, hostId), isHome, role: state.identity.role };
   });
   const becomesHome = action === 'write' && !found.isHome;
   if (becomesHome) {
-    refuseWorker(memberOf(request));
+    refuseOnWorker(memberOf(request));
     orFail(readState(request, (state) => refuseHandover(state, volume, found.hostId)));
   }
   const commands =
@@ -79,7 +79,7 @@ export async function beginVolumeData(request: ApiRequest<Parts>): Promise<ExecS
         becomesHome ||
         (found.role === 'operator' && readState(request, (state) => beganEmpty(state, volume)));
       if (code === 0 && isChosen)
-        await runCommand(request, {
+        await runAuthorizedCommand(request, {
           command: 'useVolume',
           volume,
           host: found.hostId,
@@ -89,8 +89,8 @@ export async function beginVolumeData(request: ApiRequest<Parts>): Promise<ExecS
       // A tar does not tell the moment of its data. The files are in place, so a refusal must not fail the
       // restore.
       if (code === 0 && found.role === 'operator')
-        await runCommand(request, { command: 'volumeRestored', volume, since: 0 })
-          .then(() => runCommand(request, { command: 'renewBackups', restored: [volume] }))
+        await runAuthorizedCommand(request, { command: 'volumeRestored', volume, since: 0 })
+          .then(() => runAuthorizedCommand(request, { command: 'renewBackups', restored: [volume] }))
           .catch(() => undefined);
       return code;
     },
@@ -119,7 +119,7 @@ function taskWith(state: State, volume: string, host: HostId): string {
 }
 
 /** Finds the host that has the volume's data. A new volume is written on this host. */
-export function volumeHost(state: State, volume: string, action: VolumeRequest['action']): HostId {
+export function volumeHost(state: State, volume: string, action: VolumeDataRequest['action']): HostId {
   const { hostId, copies } = volumeInfo(state, volume);
   const used = copies.filter(({ isUsed }) => isUsed);
   if (used.length > 1) {
@@ -146,7 +146,7 @@ export function volumeHost(state: State, volume: string, action: VolumeRequest['
 function beginAt(
   request: ApiRequest<Parts>,
   { hostId, name }: { hostId: HostId; name: string },
-  options: VolumeRequest,
+  options: VolumeDataRequest,
 ): Promise<ExecSession> {
   const member = memberOf(request);
   if (hostId !== member.identity.host)

@@ -19,30 +19,30 @@ import { isFailingOver } from '../../../../protocol/model/volumes/volume-failove
 import { listVolumes, volumeInfo } from '../../../../protocol/views/queries/volumes.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import type { HostAnswer } from '../../../between/calls/ask-hosts.ts';
-import { type PartialsContext, withPartialMoves } from '../../../data/move/call-partial.ts';
+import { type PartialMovesContext, withPartialMoves } from '../../../data/move/call-partial.ts';
 import { removeAllPartialMoves, removeNamedPartialMove } from '../../../data/move/remove-partial.ts';
 import { askStandbyTimes, withStandbySizes, withStandbyTimes } from '../../../data/standby/ask.ts';
 import { failOverByHand } from '../../../data/standby/fail-over.ts';
 import type { StandbyContext } from '../../../data/standby/open.ts';
 import { removeStandbys, standbysToRemove } from '../../../data/standby/remove.ts';
-import { acceptFolder } from '../../../data/volumes/call-folders.ts';
-import { askVolumes, type FoundVolume, removeVolumeCall } from '../../../data/volumes/call-volumes.ts';
-import { olderCopyNotes, refuseUnsafeRemoval } from '../../../data/volumes/remove.ts';
+import { acceptReplacedFolder } from '../../../data/volumes/call-folders.ts';
+import { askVolumes, type ReportedVolume, removeVolumeCall } from '../../../data/volumes/call-volumes.ts';
+import { olderCopyNotes, refuseUnsafeVolumeRemoval } from '../../../data/volumes/remove.ts';
 import { tasksFollowingVolumes } from '../../../data/volumes/users.ts';
-import { readBody } from '../../../features/inputs/body.ts';
+import { validateBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { refuseWorker } from '../../../features/inputs/worker.ts';
+import { refuseOnWorker } from '../../../features/inputs/worker.ts';
 import type { ApiAnswer } from '../../../loop/core.ts';
 import {
   type ApiHandlers,
   type ApiRequest,
   memberOf,
   readState,
-  runCommand,
+  runAuthorizedCommand,
 } from '../../requests/handler.ts';
 import { failoverEndpoints } from './failovers.ts';
 
-export type VolumeParts = StandbyContext & PartialsContext;
+export type VolumeParts = StandbyContext & PartialMovesContext;
 type Accepted = ApiRoutes['POST /volumes/:volume/accept']['out'];
 type Reverted = ApiRoutes['POST /volumes/:volume/revert']['out'];
 
@@ -56,16 +56,16 @@ const nameIn = (request: ApiRequest): string => request.params['volume'] ?? '';
 export const volumeEndpoints = {
   ...failoverEndpoints,
   'GET /volumes': async (request) => ({
-    data: await withLiveDetails(request, readState(request, listVolumes)),
+    data: await withLiveVolumeDetails(request, readState(request, listVolumes)),
   }),
   'GET /volumes/:volume': async (request) => {
-    const [volume] = await withLiveDetails(request, [knownVolume(request)]);
+    const [volume] = await withLiveVolumeDetails(request, [knownVolume(request)]);
     return { data: volume! };
   },
   'DELETE /volumes/:volume': async (request) => {
     const volume = knownVolume(request);
     // Refuse on a worker: it could delete its own copy, but may not record the deletion.
-    refuseWorker(memberOf(request));
+    refuseOnWorker(memberOf(request));
     const partial = await removeNamedPartialMove(memberOf(request), request, volume);
     if (partial) return { data: partial };
     const standbys = standbysToRemove(volume, request.query.get('host'));
@@ -73,7 +73,8 @@ export const volumeEndpoints = {
     const copies = isOnlyStandby ? [] : copiesToRemove(request, volume);
     const hosts = volume.copies.map(({ hostId }) => hostId);
     const asked = await look(memberOf(request), hosts, [volume.name]);
-    if (!isOnlyStandby) readState(request, (state) => refuseUnsafeRemoval(state, volume, copies, asked));
+    if (!isOnlyStandby)
+      readState(request, (state) => refuseUnsafeVolumeRemoval(state, volume, copies, asked));
     // Standbys go first: one that outlives its volume is kept as a volume of its own.
     const gone = await removeStandbys(memberOf(request), volume, standbys, asked);
     if (isOnlyStandby && gone.hosts.length === 0) throw new ApiError('UNREACHABLE', gone.notes.join());
@@ -83,7 +84,7 @@ export const volumeEndpoints = {
     // The copy in use goes last. Otherwise a failure in between would leave tasks with an older one.
     for (const { hostId } of copies.toSorted((a, b) => Number(a.isUsed) - Number(b.isUsed))) {
       await removeVolumeCall.give(memberOf(request), hostId, { volume: volume.name }, volume.name);
-      kept = await runCommand(request, { command: 'endVolume', volume: volume.name, host: hostId });
+      kept = await runAuthorizedCommand(request, { command: 'endVolume', volume: volume.name, host: hostId });
     }
     const devices = asked.flatMap((one) =>
       'answer' in one ? one.answer.flatMap(({ device }) => device ?? []) : [],
@@ -98,7 +99,7 @@ export const volumeEndpoints = {
     return { ...kept, data: { removed: volume.name, hosts: [...emptied], notes } };
   },
   'POST /volumes/:volume/use': async (request) => {
-    const { host: name, isShared, force } = readBody(useBody, request.body);
+    const { host: name, isShared, force } = validateBody(useBody, request.body);
     const volume = nameIn(request);
     const host = orFail(readState(request, (state) => findHost(state, name)));
     if (readState(request, (state) => hasStandby(state, volume, host)))
@@ -129,28 +130,31 @@ export const volumeEndpoints = {
     decide(request, {
       command: 'forgetVolume',
       volume: knownVolume(request).name,
-      ...readBody(hostBody.partial(), request.body),
+      ...validateBody(hostBody.partial(), request.body),
     }),
   'POST /volumes/:volume/accept': async (request) => {
     const [volume, name] = [nameIn(request), request.query.get('host')];
     if (!isBindPath(volume) && name !== null)
       throw new ApiError('BAD_REQUEST', `${volume} is not the path of a bind mount: omit --host`);
-    if (!isBindPath(volume)) return runCommand(request, { command: 'acceptTakeover', volume });
+    if (!isBindPath(volume)) return runAuthorizedCommand(request, { command: 'acceptTakeover', volume });
     const path = cleanPath(volume);
     if (name === null && readState(request, (state) => abandonedWritesOf(state, path)).length > 0) {
-      const answer = await runCommand<Accepted>(request, { command: 'acceptTakeover', volume: path });
+      const answer = await runAuthorizedCommand<Accepted>(request, {
+        command: 'acceptTakeover',
+        volume: path,
+      });
       return { ...answer, data: { ...answer.data, isLoss: true } };
     }
-    refuseWorker(memberOf(request));
+    refuseOnWorker(memberOf(request));
     const host = name === null ? null : orFail(readState(request, (state) => findHost(state, name)));
-    return { data: { notes: await acceptFolder(memberOf(request), path, host) } };
+    return { data: { notes: await acceptReplacedFolder(memberOf(request), path, host) } };
   },
   'POST /volumes/:volume/revert': async (request) => {
-    const { name, copies, revert } = (await withLiveDetails(request, [knownVolume(request)]))[0]!;
+    const { name, copies, revert } = (await withLiveVolumeDetails(request, [knownVolume(request)]))[0]!;
     if (copies.some(({ isUsed, isMissing }) => isUsed && isMissing))
       throw new ApiError('NOT_FOUND', `${name} is missing on its host: is its disk mounted?`);
     const restarting = readState(request, (state) => tasksFollowingVolumes(state, revert?.volumes ?? []));
-    const answer = await runCommand<Reverted>(request, { command: 'revertVolume', volume: name });
+    const answer = await runAuthorizedCommand<Reverted>(request, { command: 'revertVolume', volume: name });
     return { ...answer, data: { ...answer.data, restarting } };
   },
 } satisfies Partial<ApiHandlers<VolumeParts>>;
@@ -170,7 +174,7 @@ async function failOver(
   volume: string,
   host: HostId,
 ): ReturnType<typeof decide> {
-  refuseWorker(memberOf(request));
+  refuseOnWorker(memberOf(request));
   const { name: caller, user } = request.caller;
   const answer = await failOverByHand(memberOf(request), { command: 'takeOver', volume, host, caller, user });
   return { ...answer, data: { ...readState(request, (state) => volumeInfo(state, volume)), ...answer.data } };
@@ -183,7 +187,7 @@ async function decide(
   notes: string[] = [],
 ): Promise<ApiAnswer<VolumeInfo & { notes: string[] }>> {
   const goingBack = beforeChange(request, options.volume);
-  const answer = await runCommand<null>(request, options);
+  const answer = await runAuthorizedCommand<null>(request, options);
   const volume = readState(request, (state) => volumeInfo(state, options.volume));
   return { ...answer, data: { ...volume, notes: [...notes, ...goingBack()] } };
 }
@@ -212,14 +216,14 @@ const look = (
   hosts: HostId[],
   names: string[],
   isMeasured = false,
-): Promise<HostAnswer<FoundVolume[]>[]> =>
+): Promise<HostAnswer<ReportedVolume[]>[]> =>
   askVolumes(member, hosts, isMeasured ? MEASURE_MS : LOOK_MS, names, { isMeasured });
 
 /**
  * Marks the copies that their hosts have lost, and adds the times of standbys, and sizes if the client asks
  * for them. Hosts that do not answer add nothing.
  */
-export async function withLiveDetails(
+export async function withLiveVolumeDetails(
   request: ApiRequest<VolumeParts>,
   listed: VolumeInfo[],
 ): Promise<VolumeInfo[]> {
@@ -264,7 +268,7 @@ export async function refuseUndeletableVolume(
   const hosts = new Set([...volume.copies, ...standbys].map(({ hostId }) => hostId));
   const asked = await look(memberOf(request), [...hosts], [name]);
   readState(request, (state) =>
-    refuseUnsafeRemoval(state, { ...volume, usedBy: [], services: [] }, copies, asked),
+    refuseUnsafeVolumeRemoval(state, { ...volume, usedBy: [], services: [] }, copies, asked),
   );
   const silent = standbys.find(({ hostId }) => asked.some((one) => one.host === hostId && 'reason' in one));
   if (silent)

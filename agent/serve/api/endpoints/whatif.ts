@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { whatIfScenarios } from '../../../../protocol/control/whatif/answer.ts';
 import { askWhatIf, type WhatIfContext } from '../../../data/standby/whatif.ts';
-import { readBody } from '../../../features/inputs/body.ts';
+import { validateBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import { type ApiHandlers, memberOf, readState } from '../../requests/handler.ts';
 
@@ -11,7 +11,7 @@ const whatIfBody = z.strictObject({ lose: hostNames, drain: hostNames });
 
 export const whatIfEndpoints = {
   'POST /whatif': async (request) => {
-    const { lose = [], drain = [] } = readBody(whatIfBody, request.body ?? {});
+    const { lose = [], drain = [] } = validateBody(whatIfBody, request.body ?? {});
     const questions = orFail(readState(request, (state) => whatIfScenarios(state, lose, drain)));
     return { data: await askWhatIf(memberOf(request), questions) };
   },

@@ -1,21 +1,25 @@
 /** Endpoints for DNS zones. No answer contains a key. */
 
 import { z } from 'zod';
-import { domainNameFault, isWildcard, normalizeDomain } from '../../../../protocol/base/formats/route.ts';
+import {
+  domainNameFault,
+  isWildcardDomain,
+  normalizeDomain,
+} from '../../../../protocol/base/formats/route.ts';
 import { objectsExposedToRemoved } from '../../../../protocol/model/objects/exposed.ts';
 import { loadObject as readObject } from '../../../../protocol/model/objects/store.ts';
-import { publicZoneType, zoneCheckRequestType } from '../../../../protocol/model/objects/types/dns-zone.ts';
+import { publicZoneType, zoneRereadRequestType } from '../../../../protocol/model/objects/types/dns-zone.ts';
 import { publicZoneOf } from '../../../../protocol/network/domains/zones/zone.ts';
-import { listZones, zoneLimitFaults } from '../../../../protocol/views/queries/zones.ts';
+import { listPublicZones, zoneLimitFaults } from '../../../../protocol/views/queries/zones.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
-import { readBody } from '../../../features/inputs/body.ts';
+import { validateBody } from '../../../features/inputs/body.ts';
 import {
   type ApiHandlers,
   type ApiRequest,
   memberOf,
   readState,
-  runCommand,
+  runAuthorizedCommand,
 } from '../../requests/handler.ts';
 
 const TTL = 'write the TTL in seconds, from 1 to 3600';
@@ -36,19 +40,19 @@ const refuse = (error: unknown): never => {
 
 /** Makes the duty read the zone at once. */
 const check = (request: ApiRequest, name: string) =>
-  runCommand(request, {
+  runAuthorizedCommand(request, {
     command: 'putObject',
-    type: zoneCheckRequestType.type,
+    type: zoneRereadRequestType.type,
     name,
     value: { at: Date.now() },
   });
 
-export const zoneEndpoints = {
-  'GET /zones': async (request) => ({ data: readState(request, listZones) }),
+export const dnsZoneEndpoints = {
+  'GET /zones': async (request) => ({ data: readState(request, listPublicZones) }),
   'POST /zones': async (request) => {
-    const given = readBody(addBody, request.body);
+    const given = validateBody(addBody, request.body);
     const name = normalizeDomain(given.zone);
-    if (domainNameFault(name) !== null || isWildcard(name))
+    if (domainNameFault(name) !== null || isWildcardDomain(name))
       refuse('write the name of the zone, such as example.com, with xn-- for non-ASCII characters');
     const { verifyNewZone: triedZone } = await import('../../../features/domains/zones/add.ts');
     const value = await triedZone(name, given).catch(refuse);
@@ -60,7 +64,7 @@ export const zoneEndpoints = {
       refuse(
         `${readers} had access to this key before being removed from the mesh: revoke the key, and use a new one`,
       );
-    const answer = await runCommand(request, {
+    const answer = await runAuthorizedCommand(request, {
       command: 'putObject',
       type: publicZoneType.type,
       name,
@@ -73,15 +77,15 @@ export const zoneEndpoints = {
   'DELETE /zones/:zone': async (request) => {
     const name = normalizeDomain(request.params['zone'] ?? '');
     const remove = (type: string) =>
-      runCommand<{ removed: string }>(request, { command: 'removeObject', type, name });
+      runAuthorizedCommand<{ removed: string }>(request, { command: 'removeObject', type, name });
     const answer = await remove(publicZoneType.type);
-    if (readState(request, (state) => readObject(state, zoneCheckRequestType, name)))
-      await remove(zoneCheckRequestType.type);
+    if (readState(request, (state) => readObject(state, zoneRereadRequestType, name)))
+      await remove(zoneRereadRequestType.type);
     return answer;
   },
   'POST /domains/:name/take': async (request) => {
     const name = normalizeDomain(request.params['name'] ?? '');
-    const { replace } = readBody(takeBody, request.body ?? {});
+    const { replace } = validateBody(takeBody, request.body ?? {});
     const { takeOverDnsRecords: takeName } = await import('../../../features/domains/zones/take.ts');
     const data = await takeName(memberOf(request), name, replace).catch(refuse);
     const zone = readState(request, (state) => publicZoneOf(state, name));

@@ -4,7 +4,7 @@
  */
 
 import { isIP } from 'node:net';
-import { addressIn, ipBlockOf } from '../../../../protocol/base/addresses/range.ts';
+import { addressInBlock, ipBlockOf } from '../../../../protocol/base/addresses/range.ts';
 import { SERVICE_NAME_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { GuestContainerChange } from '../../../../protocol/control/commands/services/guests.ts';
 import { leasedBlocks } from '../../../../protocol/model/leases.ts';
@@ -14,16 +14,16 @@ import { guestAt } from '../../../../protocol/network/overlay/guests.ts';
 import { secondaryResolver } from '../../../../protocol/network/overlay/spare-resolver.ts';
 import { type SwarmNetwork, swarmNetworks } from '../../../../protocol/views/swarm/networks.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
-import { DUMMY_CONTAINER } from '../../../drivers/engine/docker/create.ts';
+import { DUMMY_LINK_TARGET } from '../../../drivers/engine/docker/create.ts';
 import { parseJsonLossless, passToEngine, sendToEngine } from '../engine.ts';
-import { locateObject } from '../fleet/locate.ts';
+import { locateEngineObject } from '../fleet/locate.ts';
 import { assignedMeshAddress, bridgeEndpoint, type NetworkEndpoint } from '../fleet/networks.ts';
 import { DockerError, type DockerHandler, type DockerRequest } from '../handler.ts';
 import { readJsonBody } from '../input.ts';
 import { readSwarm, swarmCommand } from '../swarm/core.ts';
-import { isEngineNetwork, meshNetwork } from '../swarm/networks.ts';
-import { inGuestQueue, inspectLocal, localCaller } from './own-engine.ts';
-import { configureGuests, resetGuestDns } from './wiring.ts';
+import { isEngineNetwork, namedOverlayNetwork } from '../swarm/networks.ts';
+import { inGuestQueue, inspectLocalContainer, localEngineCaller } from './own-engine.ts';
+import { configureGuestNetworking, resetGuestDns } from './wiring.ts';
 
 const SHORT_ID = 12;
 
@@ -76,8 +76,8 @@ async function setGuest(
  */
 const placeAt = (request: DockerRequest, address: string) =>
   readSwarm(request, (state) => {
-    const Links = namesMaskedFromDocker(state, { stack: null }).map((name) => `${DUMMY_CONTAINER}:${name}`);
-    const own = addressIn(ipBlockOf(address) ?? 0, 1);
+    const Links = namesMaskedFromDocker(state, { stack: null }).map((name) => `${DUMMY_LINK_TARGET}:${name}`);
+    const own = addressInBlock(ipBlockOf(address) ?? 0, 1);
     const GwPriority = guestAt(state, address)?.isEnclosed ? -1 : 1;
     return {
       bridge: state.network.up?.name ?? '',
@@ -160,7 +160,7 @@ async function createOn(
 ): Promise<object> {
   const EndpointsConfig = Object.fromEntries(endpoints.filter(([name]) => name === first));
   const made = await sendToEngine<{ Id: string }>(
-    localCaller(request),
+    localEngineCaller(request),
     'POST',
     `/containers/create?${request.query}`,
     {
@@ -174,7 +174,7 @@ async function createOn(
         await tellNetwork(request, network, 'connect', { Container: made.Id, EndpointConfig });
     return made;
   } catch (error) {
-    await sendToEngine(localCaller(request), 'DELETE', `/containers/${made.Id}?v=1`);
+    await sendToEngine(localEngineCaller(request), 'DELETE', `/containers/${made.Id}?v=1`);
     throw error;
   }
 }
@@ -185,16 +185,21 @@ const tellNetwork = (
   action: string,
   body: object,
 ): Promise<unknown> =>
-  sendToEngine(localCaller(request), 'POST', `/networks/${encodeURIComponent(network)}/${action}`, body);
+  sendToEngine(
+    localEngineCaller(request),
+    'POST',
+    `/networks/${encodeURIComponent(network)}/${action}`,
+    body,
+  );
 
 /** Finds the container that the body names, and its guest if it is one. */
 async function subjectOf(request: DockerRequest) {
   const { Container } = Object(await readJsonBody(request));
   if (typeof Container !== 'string' || Container === '')
     throw new DockerError(400, 'Container: expected the name or id of a container');
-  const { host, name } = await locateObject(request, 'containers', Container);
+  const { host, name } = await locateEngineObject(request, 'containers', Container);
   checkOwnHost(request, host.name);
-  const container = await inspectLocal(request, name);
+  const container = await inspectLocalContainer(request, name);
   const service = container.Config?.Labels?.[SERVICE_NAME_LABEL];
   if (service !== undefined)
     throw new DockerError(
@@ -208,7 +213,7 @@ async function subjectOf(request: DockerRequest) {
 }
 
 export const connectToNetwork: DockerHandler = async (request) => {
-  const network = await meshNetwork(request);
+  const network = await namedOverlayNetwork(request);
   if (!network) return passToEngine(request);
   const { EndpointConfig } = Object(await readJsonBody(request));
   checkAttachable(network, EndpointConfig);
@@ -223,7 +228,7 @@ export const connectToNetwork: DockerHandler = async (request) => {
     await withAddress(request, { networks, names, resolvers: [] }, ({ bridge, endpoint }) =>
       tellNetwork(request, bridge, 'connect', { Container: container.Id, EndpointConfig: endpoint }),
     );
-  await configureGuests(request, container.Id).catch((error) => {
+  await configureGuestNetworking(request, container.Id).catch((error) => {
     throw new DockerError(
       500,
       `${name} is on ${network.Name}, but may be missing its routes and DNS names: ${oneLineOf(error)}`,
@@ -233,7 +238,7 @@ export const connectToNetwork: DockerHandler = async (request) => {
 };
 
 export const disconnectFromNetwork: DockerHandler = async (request) => {
-  const network = await meshNetwork(request);
+  const network = await namedOverlayNetwork(request);
   if (!network) return passToEngine(request);
   const { container, guest, name } = await subjectOf(request);
   if (!guest?.networks.includes(network.Name))

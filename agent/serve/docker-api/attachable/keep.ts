@@ -7,7 +7,7 @@ import { oneLineOf } from '../../../base/system/error-text.ts';
 import type { Log } from '../../../base/system/log.ts';
 import { everySeconds } from '../../../base/system/periodic.ts';
 import { containersByAddress, inGuestQueue, type LocalEngine } from './own-engine.ts';
-import { configureGuests } from './wiring.ts';
+import { configureGuestNetworking } from './wiring.ts';
 
 const LOOK_EVERY_S = 2;
 
@@ -21,11 +21,11 @@ async function look(local: LocalEngine): Promise<void> {
         await new Promise((done) => member.loop.command({ command: 'setGuest', address, guest: null }, done));
     return containers;
   });
-  await configureGuests(local, undefined, listed);
+  await configureGuestNetworking(local, undefined, listed);
 }
 
 /** Runs until the returned function is called. A host without guests asks its engine nothing. */
-export function watchGuests({ log, ...local }: LocalEngine & { log: Log }): () => void {
+export function watchGuestContainers({ log, ...local }: LocalEngine & { log: Log }): () => void {
   let isLooking = false;
   let told = '';
   return everySeconds(LOOK_EVERY_S, async () => {

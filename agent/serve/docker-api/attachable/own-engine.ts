@@ -15,7 +15,7 @@ export interface PlainContainer extends NetworkedContainer {
 const CALL_MS = 60_000;
 
 /** A client that goes away does not end the call. Otherwise a container could be left half attached. */
-export const localCaller = ({ engine, version = NEWEST_DOCKER_API }: LocalEngine): EngineCaller => ({
+export const localEngineCaller = ({ engine, version = NEWEST_DOCKER_API }: LocalEngine): EngineCaller => ({
   engine,
   version,
   gone: AbortSignal.timeout(CALL_MS),
@@ -25,12 +25,15 @@ export const localCaller = ({ engine, version = NEWEST_DOCKER_API }: LocalEngine
 export async function containersByAddress(
   local: LocalEngine,
 ): Promise<Map<string | undefined, PlainContainer>> {
-  const all = await askEngine<PlainContainer[]>(localCaller(local), '/containers/json?all=1');
+  const all = await askEngine<PlainContainer[]>(localEngineCaller(local), '/containers/json?all=1');
   return new Map(all.map((container) => [assignedMeshAddress(container), container]));
 }
 
-export const inspectLocal = (local: LocalEngine, name: string): Promise<PlainContainer & { Name: string }> =>
-  askEngine(localCaller(local), `/containers/${encodeURIComponent(name)}/json`);
+export const inspectLocalContainer = (
+  local: LocalEngine,
+  name: string,
+): Promise<PlainContainer & { Name: string }> =>
+  askEngine(localEngineCaller(local), `/containers/${encodeURIComponent(name)}/json`);
 
 /**
  * Changes guests one after the other. Otherwise a guest whose container is still being created would count as

@@ -3,8 +3,8 @@
 import { SERVICE_ID_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { passToEngine } from '../engine.ts';
 import { queryFleetContainers } from '../fleet/list.ts';
-import { endpointsOf } from '../fleet/networks.ts';
-import { proxyToOwner } from '../fleet/routes.ts';
+import { networkEndpointsOf } from '../fleet/networks.ts';
+import { proxyToOwningEngine } from '../fleet/routes.ts';
 import {
   DockerError,
   type DockerHandler,
@@ -14,10 +14,10 @@ import {
   forReaders,
 } from '../handler.ts';
 import { swarmCommand } from '../swarm/core.ts';
-import { meshNetwork } from '../swarm/networks.ts';
+import { namedOverlayNetwork } from '../swarm/networks.ts';
 import { withShortTimeout } from '../system.ts';
 import { connectToNetwork, disconnectFromNetwork, handleContainerCreate } from './attach.ts';
-import { configureGuests } from './wiring.ts';
+import { configureGuestNetworking } from './wiring.ts';
 
 /**
  * Lists the running containers on a network. The list is empty while no engine answers, since stacks can be
@@ -31,11 +31,11 @@ function containersOn(request: DockerRequest, id: string) {
 const nameOf = ({ Names }: { Names: string[] }): string => Names[0]?.slice(1) ?? '';
 
 const inspect: DockerHandler = async (request) => {
-  const network = await meshNetwork(request);
+  const network = await namedOverlayNetwork(request);
   if (!network) return passToEngine(request);
   const members = (await containersOn(request, network.Id)).map((container) => {
     const { EndpointID, MacAddress, IPAddress, IPPrefixLen } =
-      new Map(endpointsOf(container)).get(network.Name) ?? {};
+      new Map(networkEndpointsOf(container)).get(network.Name) ?? {};
     const IPv4Address = IPAddress ? `${IPAddress}/${IPPrefixLen}` : '';
     return [container.Id, { Name: nameOf(container), EndpointID, MacAddress, IPv4Address, IPv6Address: '' }];
   });
@@ -43,7 +43,7 @@ const inspect: DockerHandler = async (request) => {
 };
 
 const remove: DockerHandler = async (request) => {
-  const network = await meshNetwork(request);
+  const network = await namedOverlayNetwork(request);
   if (!network) return passToEngine(request);
   const members = network.Attachable ? await containersOn(request, network.Id) : [];
   const guests = members.filter(({ Labels }) => Labels?.[SERVICE_ID_LABEL] === undefined).map(nameOf);
@@ -60,9 +60,9 @@ const remove: DockerHandler = async (request) => {
 const starting =
   (action: string): DockerHandler =>
   async (request) => {
-    await proxyToOwner('containers', action)(request);
+    await proxyToOwningEngine('containers', action)(request);
     if (request.onlyHost === null || request.onlyHost === request.host.name)
-      await configureGuests(request).catch(() => undefined);
+      await configureGuestNetworking(request).catch(() => undefined);
   };
 
 export const ATTACHABLE_ROUTES: DockerRoutes = {

@@ -4,16 +4,21 @@
  * resolvers were fixed.
  */
 
-import { addressIn, ipBlockOf, rangeCidr } from '../../../../protocol/base/addresses/range.ts';
+import { addressInBlock, ipBlockOf, rangeCidr } from '../../../../protocol/base/addresses/range.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { blockLeasesOf } from '../../../../protocol/model/leases.ts';
 import { namesVisibleToGuest } from '../../../../protocol/network/dns/guests.ts';
 import { ownGuests } from '../../../../protocol/network/overlay/guests.ts';
 import { execTool } from '../../../base/system/tools.ts';
-import { dnsRedirectRules, LOAD_RULES_COMMAND } from '../../../drivers/engine/docker/host-names.ts';
+import { dnsRedirectRules, LOAD_DNS_REDIRECT_COMMAND } from '../../../drivers/engine/docker/host-names.ts';
 import { nftDeleteTable } from '../../../drivers/network/nft-text.ts';
 import { bridgeEndpoint } from '../fleet/networks.ts';
-import { containersByAddress, inspectLocal, type LocalEngine, type PlainContainer } from './own-engine.ts';
+import {
+  containersByAddress,
+  inspectLocalContainer,
+  type LocalEngine,
+  type PlainContainer,
+} from './own-engine.ts';
 
 const TABLE = 'shoal_guest';
 /** The smallest subnet around the virtual IPs. */
@@ -42,7 +47,7 @@ const wired = new Map<string, string>();
  * Wires each guest that has started or whose names have changed, or `only` the container with this id. Throws
  * the first fault.
  */
-export async function configureGuests(
+export async function configureGuestNetworking(
   local: LocalEngine,
   only?: string,
   listed?: Map<string | undefined, PlainContainer>,
@@ -56,18 +61,18 @@ export async function configureGuests(
       const endpoint = container && bridgeEndpoint(container)?.[1].EndpointID;
       const key = JSON.stringify([endpoint, wiring]);
       if (!endpoint || (only ?? container.Id) !== container.Id || wired.get(wiring.address) === key) return;
-      await wire(await inspectLocal(local, container.Id), wiring);
+      await wire(await inspectLocalContainer(local, container.Id), wiring);
       wired.set(wiring.address, key);
     }),
   );
 }
 
 async function wire(container: PlainContainer, { address, range, names }: Wiring): Promise<void> {
-  const gateway = addressIn(ipBlockOf(address) ?? 0, 1);
+  const gateway = addressInBlock(ipBlockOf(address) ?? 0, 1);
   const routes = [range, VIRTUAL_IPS].map((subnet) => `route replace ${subnet} via ${gateway}\n`);
   await inside(container, ['ip', '-batch', '-'], routes.join(''));
   if (!container.HostConfig?.Dns?.includes(gateway))
-    await inside(container, ['sh', '-c', LOAD_RULES_COMMAND], dnsRedirectRules(TABLE, names, gateway));
+    await inside(container, ['sh', '-c', LOAD_DNS_REDIRECT_COMMAND], dnsRedirectRules(TABLE, names, gateway));
 }
 
 /** Gives the names back to Docker's resolver. The routes end with the interface. */

@@ -2,10 +2,10 @@
 import type { z } from 'zod';
 import { oneLineOf } from '../../../base/system/error-text.ts';
 import { delay } from '../../../base/waiting.ts';
-import { type DialEngine, NoDocker } from '../../../drivers/engine/docker/dial.ts';
+import { type DialEngine, EngineNotDocker } from '../../../drivers/engine/docker/dial.ts';
 import { askEngine } from '../engine.ts';
 import { DockerError, type DockerRequest } from '../handler.ts';
-import { flagOf } from '../input.ts';
+import { queryFlag } from '../input.ts';
 import {
   ENGINE_LATE_TEXT,
   ENGINE_TIMEOUT_MS,
@@ -21,7 +21,7 @@ const ANSWER_MS = 10_000;
 const MEASURE_MS = 120_000;
 
 /** Returns the answer to `GET path`. The answer is validated, since other hosts may send anything. */
-export type EngineQuery = <T>(host: HostEngine, path: string, form: z.ZodType<T>) => Promise<T>;
+export type FleetQuery = <T>(host: HostEngine, path: string, form: z.ZodType<T>) => Promise<T>;
 
 /**
  * Makes the function that asks engines and skips the late ones. A late engine is skipped only after another
@@ -30,8 +30,8 @@ export type EngineQuery = <T>(host: HostEngine, path: string, form: z.ZodType<T>
  * it. This host's engine is always awaited once it has answered its ping: `docker compose` must not act on a
  * list without the local containers.
  */
-export function createEngineQuery(request: DockerRequest): EngineQuery {
-  const isMeasuring = flagOf(request, 'size');
+export function createFleetQuery(request: DockerRequest): FleetQuery {
+  const isMeasuring = queryFlag(request, 'size');
   const longestMs = isMeasuring ? MEASURE_MS : ANSWER_MS;
   const [reached, answered] = [new Set<HostEngine>(), new Set<HostEngine>()];
   const [anyAnswer, anyFind] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
@@ -64,7 +64,7 @@ export function createEngineQuery(request: DockerRequest): EngineQuery {
       anyFind.resolve();
       return answer;
     } catch (error) {
-      if (isNotFound(error)) anyAnswer.resolve();
+      if (isDockerNotFound(error)) anyAnswer.resolve();
       throw over.signal.aborted ? over.signal.reason : error;
     } finally {
       clearTimeout(timer);
@@ -73,13 +73,14 @@ export function createEngineQuery(request: DockerRequest): EngineQuery {
   };
 }
 
-export const isNotFound = (error: unknown): boolean => error instanceof DockerError && error.status === 404;
+export const isDockerNotFound = (error: unknown): boolean =>
+  error instanceof DockerError && error.status === 404;
 
 /**
  * Says why a host's containers are missing. A host without Docker has no containers, so it gets no warning.
  */
 export function hostEngineWarnings({ name }: HostEngine, error: unknown): string[] {
-  if (error instanceof NoDocker) return [];
+  if (error instanceof EngineNotDocker) return [];
   const why = oneLineOf(error);
   return [why.startsWith(`host ${name} `) ? why : `host ${name} cannot be queried: ${why}`];
 }

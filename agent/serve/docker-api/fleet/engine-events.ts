@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import { settledWithin } from '../../../base/waiting.ts';
 import { lineSplitter } from '../../../drivers/engine/lines.ts';
-import { openResponse } from '../engine.ts';
+import { openEngineResponse } from '../engine.ts';
 import type { DockerRequest } from '../handler.ts';
 import { hostEngineWarnings } from './ask.ts';
 import { type HostEngine, visibleEngines } from './engines.ts';
@@ -70,7 +70,10 @@ async function follow(
   const over = new AbortController();
   const gone = AbortSignal.any([request.gone, over.signal]);
   try {
-    const answer = await openResponse({ ...request, engine: host.dial, gone }, `/events?${follower.query}`);
+    const answer = await openEngineResponse(
+      { ...request, engine: host.dial, gone },
+      `/events?${follower.query}`,
+    );
     follower.isMissing = false;
     const lines = lineSplitter(MAX_EVENT_BYTES);
     for await (const chunk of answer)

@@ -8,8 +8,8 @@ import { timeoutError } from '../../../base/waiting.ts';
 import { hostsNotLeft } from '../../../between/calls/ask-hosts.ts';
 import { dialRemoteDocker } from '../../../between/calls/docker.ts';
 import { CallRefused } from '../../../between/calls/opening.ts';
-import { type CallerContext, calledHostOf, openCallTo } from '../../../between/calls/reach.ts';
-import { type DialEngine, NoDocker } from '../../../drivers/engine/docker/dial.ts';
+import { calledHostOf, openCallTo, type PeerCallContext } from '../../../between/calls/reach.ts';
+import { type DialEngine, EngineNotDocker } from '../../../drivers/engine/docker/dial.ts';
 import type { CallStream } from '../../../drivers/mesh/mesh.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import { memberOf } from '../../requests/handler.ts';
@@ -73,14 +73,14 @@ export function restrictToHost(request: DockerRequest, wanted: string): DockerRe
   return { ...request, onlyHost: name, engine: id === member.identity.host ? request.engine : dial };
 }
 
-const whyAway = ({ loop }: CallerContext, id: HostId): string | undefined =>
+const whyAway = ({ loop }: PeerCallContext, id: HostId): string | undefined =>
   AWAY[loop.read((state) => hostState(state, id))];
 
 /**
  * Aborts the stream when its host is away. The connection to a stalled agent stays open, so a client would
  * wait for ever.
  */
-function endWhenAway(member: CallerContext, id: HostId, stream: CallStream): void {
+function endWhenAway(member: PeerCallContext, id: HostId, stream: CallStream): void {
   let wasAway = false;
   const timer = setInterval(() => {
     const away = whyAway(member, id);
@@ -90,7 +90,7 @@ function endWhenAway(member: CallerContext, id: HostId, stream: CallStream): voi
   }, WATCH_MS).unref();
 }
 
-function remoteEngine(member: CallerContext, id: HostId): HostEngine {
+function remoteEngine(member: PeerCallContext, id: HostId): HostEngine {
   const peer = calledHostOf(member, id);
   const unreachable = (why: string): Error =>
     new DockerError(502, `host ${peer.name} cannot be queried: ${why}`);
@@ -105,7 +105,7 @@ function remoteEngine(member: CallerContext, id: HostId): HostEngine {
       return await dialRemoteDocker(stream, peer);
     } catch (error) {
       if (error instanceof CallRefused && error.code === 'NOT_FOUND')
-        throw new NoDocker(`host ${peer.name} has no Docker`);
+        throw new EngineNotDocker(`host ${peer.name} has no Docker`);
       if (!late.signal.aborted) throw unreachable(oneLineOf(error));
       markEngineLate(id);
       throw unreachable(ENGINE_LATE_TEXT);

@@ -3,7 +3,7 @@ import type { SwarmEvent } from '../../../../protocol/views/swarm/events.ts';
 import { settledWithin } from '../../../base/waiting.ts';
 import type { ResponseStream } from '../../requests/lines.ts';
 import { DockerError, type DockerRequest } from '../handler.ts';
-import { type Filters, filtersOf, hasLabels, queryTimeMs } from '../input.ts';
+import { type DockerFilters, dockerFiltersOf, matchesLabelFilter, queryTimeMs } from '../input.ts';
 import { openDockerStream } from '../streams.ts';
 import { streamSwarmEvents } from '../swarm/events.ts';
 import { EVENTS_END_GRACE_MS, followEngineEvents } from './engine-events.ts';
@@ -14,7 +14,7 @@ const SORT_MS = 500;
 const MAX_SORTED = 10_000;
 
 export async function streamDockerEvents(request: DockerRequest): Promise<void> {
-  const filters = filtersOf(request);
+  const filters = dockerFiltersOf(request);
   const [sinceMs, untilMs] = [queryTimeMs(request, 'since'), queryTimeMs(request, 'until')];
   const endMs = untilMs ?? Number.POSITIVE_INFINITY;
   if ((sinceMs ?? 0) > endMs) throw new DockerError(400, '`since` time cannot be after `until` time');
@@ -87,7 +87,7 @@ const OBJECTS = [
 ];
 
 /** Applies Docker's filters to an event of the mesh. Engines apply them to their own events. */
-function matches({ Type, Action, Actor, scope }: SwarmEvent, filters: Filters): boolean {
+function matches({ Type, Action, Actor, scope }: SwarmEvent, filters: DockerFilters): boolean {
   const allows = (filter: string, value: string): boolean => filters[filter]?.includes(value) ?? true;
   const isMeant = (start: string): boolean =>
     [Actor.ID, Actor.Attributes['name']].some((word) => word?.startsWith(start));
@@ -95,7 +95,7 @@ function matches({ Type, Action, Actor, scope }: SwarmEvent, filters: Filters): 
     allows('type', Type) &&
     allows('event', Action) &&
     allows('scope', scope) &&
-    hasLabels(Actor.Attributes, filters['label']) &&
+    matchesLabelFilter(Actor.Attributes, filters['label']) &&
     OBJECTS.every((kind) => !filters[kind] || (kind === Type && filters[kind].some(isMeant)))
   );
 }

@@ -2,10 +2,10 @@
 import { z } from 'zod';
 import { askEngine, passToEngine } from '../engine.ts';
 import type { DockerReply, DockerRequest } from '../handler.ts';
-import { type Filters, filtersOf, flagOf } from '../input.ts';
-import { createEngineQuery, type EngineQuery, hostEngineWarnings } from './ask.ts';
+import { type DockerFilters, dockerFiltersOf, queryFlag } from '../input.ts';
+import { createFleetQuery, type FleetQuery, hostEngineWarnings } from './ask.ts';
 import { type HostEngine, visibleEngines } from './engines.ts';
-import { cacheContainerHost, locateObject } from './locate.ts';
+import { cacheContainerHost, locateEngineObject } from './locate.ts';
 import { isOnAnyNetwork, type NetworkedContainer, withOverlayNetworks } from './networks.ts';
 
 const names = z.array(z.string()).catch([]);
@@ -30,7 +30,7 @@ export async function listContainers(request: DockerRequest): Promise<DockerRepl
 export async function queryFleetContainers(
   request: DockerRequest,
 ): Promise<(Container & NetworkedContainer)[]> {
-  const { network, ...filters } = filtersOf(request);
+  const { network, ...filters } = dockerFiltersOf(request);
   const query = new URLSearchParams(request.query);
   if (network) query.set('filters', JSON.stringify(filters));
   if (network && limitOf(request)) {
@@ -49,9 +49,9 @@ export async function queryFleetContainers(
 
 async function listOfAll(request: DockerRequest): Promise<Container[]> {
   const hosts = visibleEngines(request);
-  const { node, before, since, ...filters } = filtersOf(request);
+  const { node, before, since, ...filters } = dockerFiltersOf(request);
   const bounds = await boundsOf(request, { before, since });
-  const ask = createEngineQuery(request);
+  const ask = createFleetQuery(request);
   const answers = await Promise.allSettled(hosts.map((host) => listOf(request, ask, host, filters, bounds)));
   const lists = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
   const errors = answers.map((answer) => (answer.status === 'rejected' ? answer.reason : null));
@@ -88,11 +88,11 @@ interface Bound {
   seconds: number;
 }
 
-function boundsOf(request: DockerRequest, filters: Filters): Promise<Bound[]> {
+function boundsOf(request: DockerRequest, filters: DockerFilters): Promise<Bound[]> {
   const boundOf = async (filter: string, wanted: string): Promise<Bound> => {
-    const { host, name } = await locateObject(request, 'containers', wanted);
+    const { host, name } = await locateEngineObject(request, 'containers', wanted);
     const path = `/containers/${encodeURIComponent(name)}/json`;
-    const { Created } = await createEngineQuery(request)(host, path, z.object({ Created: z.string() }));
+    const { Created } = await createFleetQuery(request)(host, path, z.object({ Created: z.string() }));
     return { filter, host, name, seconds: Math.floor(Date.parse(Created) / 1000) };
   };
   return Promise.all(
@@ -102,9 +102,9 @@ function boundsOf(request: DockerRequest, filters: Filters): Promise<Bound[]> {
 
 async function listOf(
   request: DockerRequest,
-  ask: EngineQuery,
+  ask: FleetQuery,
   host: HostEngine,
-  filters: Filters,
+  filters: DockerFilters,
   bounds: Bound[],
 ): Promise<HostList> {
   const own = bounds.filter((bound) => bound.host.id === host.id);
@@ -116,7 +116,7 @@ async function listOf(
     query.delete('limit');
     query.set('all', '1');
   }
-  const isWhole = flagOf(request, 'all') && !limitOf(request) && Object.keys(wanted).length === 0;
+  const isWhole = queryFlag(request, 'all') && !limitOf(request) && Object.keys(wanted).length === 0;
   const [found, all = found] = await Promise.all([
     ask(host, `/containers/json?${query}`, listed),
     isWhole ? undefined : ask(host, '/containers/json?all=1', listed),

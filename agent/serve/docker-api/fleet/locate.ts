@@ -2,13 +2,13 @@
 import { z } from 'zod';
 import { settledWithin } from '../../../base/waiting.ts';
 import { DockerError, type DockerRequest } from '../handler.ts';
-import { createEngineQuery, hostEngineWarnings, isNotFound } from './ask.ts';
+import { createFleetQuery, hostEngineWarnings, isDockerNotFound } from './ask.ts';
 import { type HostEngine, visibleEngines } from './engines.ts';
 
 const NOUNS = { containers: 'container', exec: 'exec instance' };
 export type EngineObjectKind = keyof typeof NOUNS;
 
-export interface EngineLocation {
+export interface EngineObjectLocation {
   host: HostEngine;
   /** name or id by which that host's engine knows the object */
   name: string;
@@ -41,11 +41,11 @@ export function cacheContainerHost(id: string, host: HostEngine): void {
  * `wanted` is `HOST/NAME`, a name, an id or an id prefix. For a name, a container of this host takes
  * precedence.
  */
-export async function locateObject(
+export async function locateEngineObject(
   request: DockerRequest,
   kind: EngineObjectKind,
   wanted: string,
-): Promise<EngineLocation> {
+): Promise<EngineObjectLocation> {
   const hosts = visibleEngines(request);
   const [, prefix, rest] = /^\/?([^/]+)\/(.+)$/.exec(wanted) ?? [];
   const named = hosts.filter((host) => host.name === prefix);
@@ -73,7 +73,7 @@ async function search(
   const matches = new Map<string, Match>();
   const warnings: string[] = [];
   const isOwn = ({ id }: HostEngine): boolean => id === request.host.member?.identity.host;
-  const ask = createEngineQuery(request);
+  const ask = createFleetQuery(request);
   let isOwnSilent = false;
   const certain = Promise.withResolvers<HostEngine>();
   async function look(host: HostEngine): Promise<void> {
@@ -83,7 +83,7 @@ async function search(
       matches.set(found.Id, { ...found, host });
       if (found.Name === `/${name}` ? isOwn(host) : name.length >= SHORT_ID) certain.resolve(host);
     } catch (error) {
-      const missing = isNotFound(error) ? [] : hostEngineWarnings(host, error);
+      const missing = isDockerNotFound(error) ? [] : hostEngineWarnings(host, error);
       warnings.push(...missing);
       isOwnSilent ||= isOwn(host) && missing.length > 0;
     }

@@ -33,13 +33,14 @@ export interface NetworkedContainer {
 /** Names that `network/bridge.ts` gives. */
 const BRIDGE = /^shoal(-[\d.]+)?$/;
 
-export const endpointsOf = (container: NetworkedContainer): [name: string, endpoint: NetworkEndpoint][] =>
-  Object.entries(container.NetworkSettings?.Networks ?? {});
+export const networkEndpointsOf = (
+  container: NetworkedContainer,
+): [name: string, endpoint: NetworkEndpoint][] => Object.entries(container.NetworkSettings?.Networks ?? {});
 
 export const bridgeEndpoint = (
   container: NetworkedContainer,
 ): [name: string, endpoint: NetworkEndpoint] | undefined =>
-  endpointsOf(container).find(([name]) => BRIDGE.test(name));
+  networkEndpointsOf(container).find(([name]) => BRIDGE.test(name));
 
 /** The address that the mesh has chosen. A container keeps it while it is stopped. */
 export const assignedMeshAddress = (container: NetworkedContainer): string | undefined =>
@@ -72,7 +73,7 @@ export function withOverlayNetworks<T extends NetworkedContainer>({ host }: Dock
   const [first] = overlays;
   if (!first) return container;
   const Networks = Object.fromEntries([
-    ...endpointsOf(container).filter(([name]) => name !== bridge),
+    ...networkEndpointsOf(container).filter(([name]) => name !== bridge),
     ...overlays,
   ]);
   const { HostConfig, NetworkSettings } = container;
@@ -85,6 +86,6 @@ export function withOverlayNetworks<T extends NetworkedContainer>({ host }: Dock
 
 /** Applies Docker's filter `network`: a name, or the beginning of an id. */
 export const isOnAnyNetwork = (container: NetworkedContainer, wanted: readonly string[]): boolean =>
-  endpointsOf(container).some(([name, endpoint]) =>
+  networkEndpointsOf(container).some(([name, endpoint]) =>
     wanted.some((one) => one === name || endpoint?.NetworkID?.startsWith(one)),
   );

@@ -6,15 +6,15 @@ import { askEngineLossless, passToEngine } from '../engine.ts';
 import { type DockerHandler, type DockerRoutes, forAdmins, forReaders } from '../handler.ts';
 import { streamDockerEvents } from './events.ts';
 import { listContainers } from './list.ts';
-import { type EngineObjectKind, locateObject } from './locate.ts';
+import { type EngineObjectKind, locateEngineObject } from './locate.ts';
 import { type NetworkedContainer, withOverlayNetworks } from './networks.ts';
 
 /** `end`: the fixed part of the path after the name */
-export const proxyToOwner =
+export const proxyToOwningEngine =
   (kind: EngineObjectKind, end = ''): DockerHandler =>
   async (request) => {
     const { wanted = '', action } = request.params;
-    const { host, name } = await locateObject(request, kind, wanted);
+    const { host, name } = await locateEngineObject(request, kind, wanted);
     const rest = action === undefined ? end : `${end}/${encodeURIComponent(action)}`;
     return passToEngine({
       ...request,
@@ -24,7 +24,7 @@ export const proxyToOwner =
   };
 
 const inspect: DockerHandler = async (request) => {
-  const { host, name } = await locateObject(request, 'containers', request.params['wanted'] ?? '');
+  const { host, name } = await locateEngineObject(request, 'containers', request.params['wanted'] ?? '');
   const path = `/containers/${encodeURIComponent(name)}/json${request.query.size > 0 ? `?${request.query}` : ''}`;
   return {
     body: withOverlayNetworks(
@@ -36,7 +36,11 @@ const inspect: DockerHandler = async (request) => {
 
 /** The image is made on the container's host. */
 const commit: DockerHandler = async (request) => {
-  const { host, name } = await locateObject(request, 'containers', request.query.get('container') ?? '');
+  const { host, name } = await locateEngineObject(
+    request,
+    'containers',
+    request.query.get('container') ?? '',
+  );
   request.query.set('container', name);
   return passToEngine({ ...request, engine: host.dial });
 };
@@ -45,12 +49,14 @@ export const FLEET_ROUTES: DockerRoutes = {
   'GET /events': forReaders(streamDockerEvents),
   'GET /containers/json': forReaders(listContainers),
   'GET /containers/*wanted/json': forReaders(inspect),
-  'GET /containers/*wanted/logs': forReaders(proxyToOwner('containers', '/logs')),
-  'GET /containers/*wanted/stats': forReaders(proxyToOwner('containers', '/stats')),
-  'GET /containers/*wanted/attach/ws': forAdmins(proxyToOwner('containers', '/attach/ws')),
-  'DELETE /containers/*wanted/checkpoints/:action': forAdmins(proxyToOwner('containers', '/checkpoints')),
-  'DELETE /containers/*wanted': forAdmins(proxyToOwner('containers')),
-  '* /containers/*wanted/:action': forAdmins(proxyToOwner('containers')),
-  '* /exec/:wanted/:action': forAdmins(proxyToOwner('exec')),
+  'GET /containers/*wanted/logs': forReaders(proxyToOwningEngine('containers', '/logs')),
+  'GET /containers/*wanted/stats': forReaders(proxyToOwningEngine('containers', '/stats')),
+  'GET /containers/*wanted/attach/ws': forAdmins(proxyToOwningEngine('containers', '/attach/ws')),
+  'DELETE /containers/*wanted/checkpoints/:action': forAdmins(
+    proxyToOwningEngine('containers', '/checkpoints'),
+  ),
+  'DELETE /containers/*wanted': forAdmins(proxyToOwningEngine('containers')),
+  '* /containers/*wanted/:action': forAdmins(proxyToOwningEngine('containers')),
+  '* /exec/:wanted/:action': forAdmins(proxyToOwningEngine('exec')),
   'POST /commit': forAdmins(commit),
 };

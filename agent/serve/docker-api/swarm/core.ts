@@ -6,13 +6,13 @@ import type { State } from '../../../../protocol/base/state.ts';
 import { isFailure } from '../../../../protocol/model/services/find.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import type { Core } from '../../../loop/core.ts';
-import { runCommand } from '../../requests/handler.ts';
+import { runAuthorizedCommand } from '../../requests/handler.ts';
 import { DockerError, type DockerParts, type DockerRequest } from '../handler.ts';
 
 const NO_MEMBER =
   'This node is not a swarm manager. Use "docker swarm init" or "docker swarm join" to connect this node to swarm and try again.';
 
-export function swarmMember({ host }: DockerRequest): Core & DockerParts {
+export function requireSwarmMember({ host }: DockerRequest): Core & DockerParts {
   if (host.member) return host.member;
   throw new DockerError(503, host.notice ?? NO_MEMBER);
 }
@@ -30,13 +30,13 @@ export function orSwarmError<T>(result: T | Failure): T {
 
 /** Reads the state. Throws if the query returns a failure. */
 export const readSwarm = <T>(request: DockerRequest, query: (state: State) => T | Failure): T =>
-  orSwarmError(swarmMember(request).loop.read(query));
+  orSwarmError(requireSwarmMember(request).loop.read(query));
 
 /** Runs a command, and waits until it is stored. */
 export async function swarmCommand<T>(request: DockerRequest, wanted: Command): Promise<T> {
-  swarmMember(request);
+  requireSwarmMember(request);
   try {
-    return (await runCommand<T>(request, wanted)).data;
+    return (await runAuthorizedCommand<T>(request, wanted)).data;
   } catch (error) {
     throw error instanceof ApiError ? toSwarmError(error.failure) : error;
   }

@@ -1,6 +1,6 @@
 /** The events of services, nodes, configs, secrets and networks, from all hosts. */
 import { type SwarmEvent, swarmEvent } from '../../../../protocol/views/swarm/events.ts';
-import { gatherEvents } from '../../../features/gather/events.ts';
+import { gatherMeshEvents } from '../../../features/gather/events.ts';
 import type { DockerRequest } from '../handler.ts';
 
 /** Timeout for a host's past events. */
@@ -24,7 +24,7 @@ export async function streamSwarmEvents(
   if (!member) return;
   const follow = untilMs > Date.now();
   const query = { follow, sinceMs: Math.max(0, Math.floor(sinceMs)), untilMs, matches: () => true };
-  await gatherEvents(member, query, follow ? signal : AbortSignal.timeout(GATHER_MS), async (line) => {
+  await gatherMeshEvents(member, query, follow ? signal : AbortSignal.timeout(GATHER_MS), async (line) => {
     const event = 'id' in line && member.loop.read((state) => swarmEvent(state, line));
     if (event) await write(event);
   });

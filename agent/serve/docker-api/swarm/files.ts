@@ -3,23 +3,30 @@
 import { z } from 'zod';
 import { object, optional, ShapeError, text, type Validator } from '../../../../protocol/base/wire/shape.ts';
 import { readFileContent } from '../../../../protocol/model/objects/files/content.ts';
-import { newestVersion } from '../../../../protocol/model/objects/files/versions.ts';
+import { newestFileVersion } from '../../../../protocol/model/objects/files/versions.ts';
 import { labelsShape } from '../../../../protocol/model/objects/types/shapes.ts';
 import { listStoredFiles } from '../../../../protocol/views/queries/files.ts';
-import { FILE_BODY_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
+import { CONFIG_SECRET_BODY_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
 import { type SwarmFile, type SwarmFileKind, swarmFiles } from '../../../../protocol/views/swarm/files.ts';
 import { isFileOverwritten } from '../../../../protocol/views/swarm/lost-edits.ts';
 import {
   findSwarmObject,
   inUseFailure,
   nameTaken,
-  STALE_VERSION_FAILURE,
+  OUT_OF_SEQUENCE_FAILURE,
   swarmIdFromName,
 } from '../../../../protocol/views/swarm/objects.ts';
 import { DockerError, type DockerRequest, type DockerRoutes, forAdmins } from '../handler.ts';
-import { filtersOf } from '../input.ts';
+import { dockerFiltersOf } from '../input.ts';
 import { orSwarmError, readSwarm, swarmCommand, toSwarmError } from './core.ts';
-import { COMMON_FILTERS, checkedBody, idParam, matchesExact, matchesFilters, versionParam } from './input.ts';
+import {
+  COMMON_FILTERS,
+  idParam,
+  matchesExact,
+  matchesFilters,
+  objectVersionParam,
+  readCheckedSwarmBody,
+} from './input.ts';
 
 /** Docker skips the line breaks that the `base64` command writes. */
 const data: Validator<Uint8Array> = (value, path) => {
@@ -39,26 +46,26 @@ function routesOf(kind: SwarmFileKind): DockerRoutes {
 
   /** Returns the name of the file. */
   async function store(request: DockerRequest, held?: SwarmFile): Promise<string> {
-    const given = await checkedBody(
+    const given = await readCheckedSwarmBody(
       request,
-      FILE_BODY_KEYS[kind],
+      CONFIG_SECRET_BODY_KEYS[kind],
       fileSpec,
       `this is not supported, since shoal stores the Data of a ${kind} unchanged`,
     );
     const { Name: name = held?.Spec.Name ?? '', Labels: labels = {}, Data: bytes = null } = given;
     if (held && name !== held.Spec.Name)
       throw new DockerError(400, `a ${kind} cannot be renamed: create another one`);
-    const version = held ? versionParam(request, kind) : null;
+    const version = held ? objectVersionParam(request, kind) : null;
     const edit = { command: 'editFile', kind, name, labels, bytes, version } as const;
     await swarmCommand(request, edit);
     if (readSwarm(request, (state) => isFileOverwritten(state, edit)))
-      throw toSwarmError(held ? STALE_VERSION_FAILURE : nameTaken(kind, name));
+      throw toSwarmError(held ? OUT_OF_SEQUENCE_FAILURE : nameTaken(kind, name));
     return name;
   }
 
   return {
     [`GET /${kind}s`]: forAdmins((request) => {
-      const filters = filtersOf(request, [...COMMON_FILTERS, 'names']);
+      const filters = dockerFiltersOf(request, [...COMMON_FILTERS, 'names']);
       const files = all(request).filter(
         ({ ID, Spec }) =>
           matchesFilters(filters, ID, Spec.Name, Spec.Labels) && matchesExact(Spec.Name, filters.names),
@@ -92,7 +99,7 @@ function routesOf(kind: SwarmFileKind): DockerRoutes {
  */
 function withData(request: DockerRequest, file: SwarmFile): object {
   const content = readSwarm(request, (state) =>
-    readFileContent(state, newestVersion(state.table, 'config', file.Spec.Name)?.id ?? ''),
+    readFileContent(state, newestFileVersion(state.table, 'config', file.Spec.Name)?.id ?? ''),
   );
   if (!content || content.isFolder) return file;
   return { ...file, Spec: { ...file.Spec, Data: Buffer.from(content.bytes).toString('base64') } };

@@ -5,7 +5,7 @@ import { noOpSwarmSettings } from '../../../../protocol/views/swarm/cluster.ts';
 import { askEngine } from '../engine.ts';
 import { type DockerRequest, type DockerRoutes, forReaders } from '../handler.ts';
 import { withShortTimeout } from '../system.ts';
-import { readSwarm, swarmMember } from './core.ts';
+import { readSwarm, requireSwarmMember } from './core.ts';
 import { allNodes } from './nodes.ts';
 import { swarmClusterInfo } from './settings.ts';
 
@@ -19,7 +19,7 @@ const INACTIVE = {
 
 function swarmInfo(request: DockerRequest): object {
   const nodes = allNodes(request);
-  const NodeID = swarmMember(request).identity.host;
+  const NodeID = requireSwarmMember(request).identity.host;
   const RemoteManagers = nodes.flatMap(({ ID, ManagerStatus }) =>
     ManagerStatus ? { NodeID: ID, Addr: ManagerStatus.Addr } : [],
   );

@@ -1,13 +1,13 @@
 /** Reads the common parts of Swarm requests: bodies, versions, and filters by id, name and label. */
 
 import { ShapeError, type Validator } from '../../../../protocol/base/wire/shape.ts';
-import { isObject } from '../../../../protocol/model/services/parts.ts';
+import { isPlainObject } from '../../../../protocol/model/services/parts.ts';
 import { unsupportedKeyFault } from '../../../../protocol/model/services/unapplied.ts';
 import { type DockerBodyKeys, dropUnknownKeys } from '../../../../protocol/views/swarm/api-keys.ts';
 import { fromGoJson } from '../../../../protocol/views/swarm/go-json.ts';
 import type { Labels } from '../../../../protocol/views/swarm/objects.ts';
 import { DockerError, type DockerRequest } from '../handler.ts';
-import { type Filters, hasLabels, readJsonBody } from '../input.ts';
+import { type DockerFilters, matchesLabelFilter, readJsonBody } from '../input.ts';
 
 /** Reads the body without the keys that Docker ignores, and adds their paths to `ignored`. */
 export async function readSwarmBody(
@@ -16,7 +16,7 @@ export async function readSwarmBody(
   ignored: string[] = [],
 ): Promise<Record<string, unknown>> {
   const body = dropUnknownKeys(fromGoJson((await readJsonBody(request)) ?? {}), keys, ignored);
-  if (isObject(body)) return body;
+  if (isPlainObject(body)) return body;
   throw new DockerError(400, 'request body: expected a JSON object');
 }
 
@@ -24,7 +24,7 @@ export async function readSwarmBody(
  * Checks the body, and refuses by name any of Docker's `keys` that `check` does not read. `advice` follows
  * that name.
  */
-export async function checkedBody<T>(
+export async function readCheckedSwarmBody<T>(
   request: DockerRequest,
   keys: DockerBodyKeys,
   check: Validator<T>,
@@ -43,7 +43,7 @@ export async function checkedBody<T>(
 
 export const idParam = ({ params }: DockerRequest): string => params['id'] ?? '';
 
-export function versionParam({ query }: DockerRequest, kind: string): number {
+export function objectVersionParam({ query }: DockerRequest, kind: string): number {
   const text = query.get('version') ?? '';
   if (/^\d+$/.test(text)) return Number(text);
   throw new DockerError(
@@ -61,9 +61,11 @@ export const matchesPrefix = (value: string, wanted: string[] | undefined): bool
 export const COMMON_FILTERS = ['id', 'name', 'label'] as const;
 
 export const matchesFilters = (
-  filters: Filters<(typeof COMMON_FILTERS)[number]>,
+  filters: DockerFilters<(typeof COMMON_FILTERS)[number]>,
   id: string,
   name: string,
   labels: Labels | undefined,
 ): boolean =>
-  matchesPrefix(id, filters.id) && matchesPrefix(name, filters.name) && hasLabels(labels, filters.label);
+  matchesPrefix(id, filters.id) &&
+  matchesPrefix(name, filters.name) &&
+  matchesLabelFilter(labels, filters.label);

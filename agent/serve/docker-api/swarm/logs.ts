@@ -4,28 +4,28 @@ import { slotOf } from '../../../../protocol/base/slot.ts';
 import { taskId } from '../../../../protocol/base/task-id.ts';
 import type { Service } from '../../../../protocol/model/services/read.ts';
 import type { SwarmTask } from '../../../../protocol/views/swarm/tasks.ts';
-import { followLogs, readServiceLog } from '../../../features/gather/follow-logs.ts';
+import { followServiceLog, readServiceLog } from '../../../features/gather/follow-logs.ts';
 import type { LogQuery } from '../../../features/gather/log-reader.ts';
 import { DockerError, type DockerRequest, type DockerRoutes, forReaders } from '../handler.ts';
-import { flagOf, queryTimeMs } from '../input.ts';
+import { queryFlag, queryTimeMs } from '../input.ts';
 import { dockerStreamFrame, openDockerStream, outputContentType } from '../streams.ts';
-import { swarmMember } from './core.ts';
+import { requireSwarmMember } from './core.ts';
 import { namedService } from './services.ts';
 import { namedTask } from './tasks.ts';
 
 async function stream(request: DockerRequest, service: Service, task?: SwarmTask): Promise<void> {
-  if (!flagOf(request, 'stdout') && !flagOf(request, 'stderr'))
+  if (!queryFlag(request, 'stdout') && !queryFlag(request, 'stderr'))
     throw new DockerError(400, 'Bad parameters: you must choose at least one stream');
-  const member = swarmMember(request);
+  const member = requireSwarmMember(request);
   const query = logQueryOf(request, task);
   const hasTerminal = service.spec.TaskTemplate.ContainerSpec['TTY'] === true;
   const out = openDockerStream(request, outputContentType(request, hasTerminal));
   const write = async (line: LogLine): Promise<void> => {
     const kind = line.stream === 'stdout' ? 'stdout' : 'stderr';
     const text = textOf(request, service, line);
-    if (flagOf(request, kind)) await out.write(hasTerminal ? text : dockerStreamFrame(kind, text));
+    if (queryFlag(request, kind)) await out.write(hasTerminal ? text : dockerStreamFrame(kind, text));
   };
-  if (query.follow) await followLogs(member, service.id, query, request.gone, write);
+  if (query.follow) await followServiceLog(member, service.id, query, request.gone, write);
   else for await (const line of readServiceLog(member, service.id, query, request.gone)) await write(line);
   out.end();
 }
@@ -40,7 +40,7 @@ function logQueryOf(request: DockerRequest, task: SwarmTask | undefined): LogQue
     hostId: task?.NodeID ?? null,
     taskId: task?.ID,
     withIds: true,
-    follow: flagOf(request, 'follow'),
+    follow: queryFlag(request, 'follow'),
     untilEnd: false,
     previous: false,
     tail: Number(tail) >= 0 ? Number(tail) : undefined,
@@ -58,8 +58,8 @@ function textOf(request: DockerRequest, { id }: Service, given: LogLine): string
   const task = ids?.task ?? taskId(slotOf(id, 0));
   const details = `com.docker.swarm.node.id=${ids?.host},com.docker.swarm.service.id=${id},com.docker.swarm.task.id=${task}`;
   const parts = [
-    ...(flagOf(request, 'timestamps') ? [at ?? new Date().toISOString()] : []),
-    ...(flagOf(request, 'details') ? [details] : []),
+    ...(queryFlag(request, 'timestamps') ? [at ?? new Date().toISOString()] : []),
+    ...(queryFlag(request, 'details') ? [details] : []),
     stream === 'shoal' ? `shoal: ${line}` : line,
   ];
   return `${parts.join(' ')}${isPartial ? '' : '\n'}`;

@@ -6,7 +6,7 @@ import {
   type AddressRange,
   BLOCK_PREFIX_BITS,
   isPrivateRange,
-  parseRange,
+  parseAddressRange,
   RANGE_PREFIX_LIMITS,
 } from '../../../../protocol/base/addresses/range.ts';
 import type { JoinResult } from '../../../../protocol/base/contract/api.ts';
@@ -19,7 +19,7 @@ import {
   text,
   type Validator,
 } from '../../../../protocol/base/wire/shape.ts';
-import { INIT_BODY_KEYS, JOIN_BODY_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
+import { SWARM_INIT_BODY_KEYS, SWARM_JOIN_BODY_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
 import { meshAddressRange } from '../../../../protocol/views/swarm/cluster.ts';
 import { errorText } from '../../../base/system/error-text.ts';
 import { VXLAN_PORT } from '../../../base/system/link-names.ts';
@@ -30,13 +30,13 @@ import {
   type DockerRoutes,
   forAdmins,
 } from '../handler.ts';
-import { flagOf } from '../input.ts';
+import { queryFlag } from '../input.ts';
 import { readSwarm, swarmCommand } from './core.ts';
-import { checkedBody } from './input.ts';
+import { readCheckedSwarmBody } from './input.ts';
 import { availabilityShape } from './nodes.ts';
 import {
   clusterSpecShape,
-  NO_SUCH_SETTING,
+  NO_SUCH_SETTING_TEXT,
   onlyValueShape,
   storeSwarmSettings,
   swarmClusterInfo,
@@ -60,7 +60,7 @@ const ownAddress: Validator<string> = (value, path) => {
 
 const addressPool: Validator<AddressRange | undefined> = (value, path) => {
   const pools = list(text())(value, path);
-  const range = parseRange(pools[0] ?? '');
+  const range = parseAddressRange(pools[0] ?? '');
   if (pools.length === 0 || (pools.length === 1 && range && isPrivateRange(range))) return range;
   throw new ShapeError(
     `${path}: use one private IPv4 range of /${RANGE_PREFIX_LIMITS.min} to /${RANGE_PREFIX_LIMITS.max}, such as 10.208.0.0/12`,
@@ -108,11 +108,11 @@ async function enter(
 
 async function init(request: DockerRequest): Promise<DockerReply> {
   const { host } = request;
-  const { ForceNewCluster, Availability, DefaultAddrPool, Spec } = await checkedBody(
+  const { ForceNewCluster, Availability, DefaultAddrPool, Spec } = await readCheckedSwarmBody(
     request,
-    INIT_BODY_KEYS,
+    SWARM_INIT_BODY_KEYS,
     initBody,
-    NO_SUCH_SETTING,
+    NO_SUCH_SETTING_TEXT,
   );
   // Swarm needs `ForceNewCluster` after it has lost its quorum. The mesh has no quorum, so nothing changes.
   if (ForceNewCluster && host.member) return { body: host.member.identity.host };
@@ -127,7 +127,12 @@ async function init(request: DockerRequest): Promise<DockerReply> {
 }
 
 async function join(request: DockerRequest): Promise<DockerReply> {
-  const { JoinToken, Availability } = await checkedBody(request, JOIN_BODY_KEYS, joinBody, NO_SUCH_SETTING);
+  const { JoinToken, Availability } = await readCheckedSwarmBody(
+    request,
+    SWARM_JOIN_BODY_KEYS,
+    joinBody,
+    NO_SUCH_SETTING_TEXT,
+  );
   await enter(request, () => request.host.join(JoinToken), Availability);
   return {};
 }
@@ -135,7 +140,7 @@ async function join(request: DockerRequest): Promise<DockerReply> {
 async function leave(request: DockerRequest): Promise<DockerReply> {
   if (!request.host.member) throw new DockerError(503, 'This node is not part of a swarm');
   await request.host.leave(false, () =>
-    swarmCommand(request, { command: 'leave', force: flagOf(request, 'force') }).catch((error) => {
+    swarmCommand(request, { command: 'leave', force: queryFlag(request, 'force') }).catch((error) => {
       throw new DockerError(503, errorText(error).replace('shoal leave', 'docker swarm leave'));
     }),
   );

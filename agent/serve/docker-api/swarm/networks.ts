@@ -36,22 +36,29 @@ import {
   forAdmins,
   forReaders,
 } from '../handler.ts';
-import { filtersOf, hasLabels } from '../input.ts';
+import { dockerFiltersOf, matchesLabelFilter } from '../input.ts';
 import { withShortTimeout } from '../system.ts';
 import { orSwarmError, readSwarm, swarmCommand } from './core.ts';
-import { COMMON_FILTERS, checkedBody, idParam, matchesExact, matchesPrefix, readSwarmBody } from './input.ts';
+import {
+  COMMON_FILTERS,
+  idParam,
+  matchesExact,
+  matchesPrefix,
+  readCheckedSwarmBody,
+  readSwarmBody,
+} from './input.ts';
 import { allServices } from './services.ts';
 
 async function list(request: DockerRequest): Promise<DockerReply | undefined> {
   if (!request.host.member) return passToEngine(request);
-  const filters = filtersOf(request, [...COMMON_FILTERS, 'driver', 'scope', 'type', 'dangling']);
+  const filters = dockerFiltersOf(request, [...COMMON_FILTERS, 'driver', 'scope', 'type', 'dangling']);
   const used = new Set(allServices(request).flatMap(meshNetworksOf));
   const own = readSwarm(request, swarmNetworks).filter(
     ({ Id, Name, Driver, Scope, Labels }) =>
       matchesPrefix(Id, filters.id) &&
       // Names match in any part. Scripts ask for a whole name by `^NAME$`.
       (filters.name?.some((part) => `^${Name}$`.includes(part)) ?? true) &&
-      hasLabels(Labels, filters.label) &&
+      matchesLabelFilter(Labels, filters.label) &&
       matchesExact(Driver, filters.driver) &&
       matchesExact(Scope, filters.scope) &&
       matchesExact('custom', filters.type) &&
@@ -79,7 +86,7 @@ const localNetworks = (request: DockerRequest, query = new URLSearchParams()): P
  * Finds the overlay network that the path names. A network name on the engine takes precedence over an id
  * prefix.
  */
-export async function meshNetwork(request: DockerRequest): Promise<SwarmNetwork | undefined> {
+export async function namedOverlayNetwork(request: DockerRequest): Promise<SwarmNetwork | undefined> {
   const wanted = idParam(request);
   const scope = request.query.get('scope');
   const found = request.host.member?.loop.read((state) => findSwarmNetwork(state, wanted));
@@ -158,7 +165,7 @@ async function create(request: DockerRequest): Promise<DockerReply | undefined> 
     Attachable = false,
     IPAM,
     Options: given,
-  } = await checkedBody(request, NETWORK_BODY_KEYS, networkSpec, ONE_KIND);
+  } = await readCheckedSwarmBody(request, NETWORK_BODY_KEYS, networkSpec, ONE_KIND);
   // `--opt encrypted` sends an empty value, which the checked body may leave out.
   const { encrypted } = Object(Options);
   const options = { ...given, ...(typeof encrypted === 'string' && { encrypted }) };

@@ -5,12 +5,19 @@ import { labelsShape } from '../../../../protocol/model/objects/types/shapes.ts'
 import { isOwnEditOverwritten } from '../../../../protocol/rows/records/overwritten.ts';
 import { NODE_BODY_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
 import { type SwarmNode, swarmNodes } from '../../../../protocol/views/swarm/nodes.ts';
-import { findSwarmObject, STALE_VERSION_FAILURE } from '../../../../protocol/views/swarm/objects.ts';
+import { findSwarmObject, OUT_OF_SEQUENCE_FAILURE } from '../../../../protocol/views/swarm/objects.ts';
 import { DockerError, type DockerRequest, type DockerRoutes, forAdmins, forReaders } from '../handler.ts';
-import { filtersOf, flagOf, hasLabels } from '../input.ts';
+import { dockerFiltersOf, matchesLabelFilter, queryFlag } from '../input.ts';
 import { cachedByState, cachedListReply } from './cache.ts';
 import { orSwarmError, readSwarm, swarmCommand, toSwarmError } from './core.ts';
-import { COMMON_FILTERS, checkedBody, idParam, matchesExact, matchesFilters, versionParam } from './input.ts';
+import {
+  COMMON_FILTERS,
+  idParam,
+  matchesExact,
+  matchesFilters,
+  objectVersionParam,
+  readCheckedSwarmBody,
+} from './input.ts';
 
 const listed = cachedByState(swarmNodes);
 
@@ -33,23 +40,23 @@ const nodeSpec = object({
 
 export const NODE_ROUTES: DockerRoutes = {
   'GET /nodes': forReaders((request) => {
-    const filters = filtersOf(request, [...COMMON_FILTERS, 'node.label', 'role', 'membership']);
+    const filters = dockerFiltersOf(request, [...COMMON_FILTERS, 'node.label', 'role', 'membership']);
     const isWanted = ({ ID, Spec, Description }: SwarmNode): boolean =>
       matchesFilters(filters, ID, Description.Hostname, Description.Engine.Labels) &&
-      hasLabels(Spec.Labels, filters['node.label']) &&
+      matchesLabelFilter(Spec.Labels, filters['node.label']) &&
       matchesExact(Spec.Role, filters.role) &&
       matchesExact('accepted', filters.membership);
     return cachedListReply(allNodes(request).filter(isWanted));
   }),
   'GET /nodes/:id': forReaders((request) => ({ body: namedNode(request) })),
   'POST /nodes/:id/update': forAdmins(async (request) => {
-    const { Labels = {}, ...rest } = await checkedBody(
+    const { Labels = {}, ...rest } = await readCheckedSwarmBody(
       request,
       NODE_BODY_KEYS,
       nodeSpec,
       'only Name, Labels, Role and Availability can be set on a node',
     );
-    const version = versionParam(request, 'node');
+    const version = objectVersionParam(request, 'node');
     const host = namedNode(request).ID;
     const changed = await swarmCommand<string[]>(request, {
       command: 'editHost',
@@ -58,12 +65,12 @@ export const NODE_ROUTES: DockerRoutes = {
       version,
     });
     if (readSwarm(request, (state) => isOwnEditOverwritten(state, 'node', host, changed)))
-      throw toSwarmError(STALE_VERSION_FAILURE);
+      throw toSwarmError(OUT_OF_SEQUENCE_FAILURE);
     return {};
   }),
   'DELETE /nodes/:id': forAdmins(async (request) => {
     const { ID, Status } = namedNode(request);
-    const force = flagOf(request, 'force');
+    const force = queryFlag(request, 'force');
     if (Status.State !== 'down' && !force)
       throw new DockerError(
         400,

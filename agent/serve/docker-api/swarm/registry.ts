@@ -2,14 +2,14 @@
 
 import { z } from 'zod';
 import {
-  familiarImage,
+  familiarImageName,
   imageNameFault,
   imageRegistry,
 } from '../../../../protocol/base/formats/image-name.ts';
 import type { StoredFileContent } from '../../../../protocol/model/objects/files/content.ts';
 import type { TagLookup, TagLookups } from '../../../../protocol/views/queries/tags.ts';
 import { dockerClientTagQuery } from '../../../../protocol/views/queries/tags.ts';
-import { isAccessDenied } from '../../../drivers/engine/docker/registry-login.ts';
+import { isRegistryDenial } from '../../../drivers/engine/docker/registry-login.ts';
 import type { Core } from '../../../loop/core.ts';
 import { passToEngine } from '../engine.ts';
 import { DockerError, type DockerRequest, type DockerRoutes, forAdmins } from '../handler.ts';
@@ -38,7 +38,7 @@ export function registryLoginFiles(request: DockerRequest, image: string): Store
   if (!login) return [];
   const bytes = new TextEncoder().encode(JSON.stringify(login));
   return [
-    { kind: 'login', name: imageRegistry(familiarImage(image)) ?? 'docker.io', bytes, isFolder: false },
+    { kind: 'login', name: imageRegistry(familiarImageName(image)) ?? 'docker.io', bytes, isFolder: false },
   ];
 }
 
@@ -61,8 +61,8 @@ function noteLookup(member: Core, image: string, found: TagLookup): void {
  * bare tag, which looks like `--no-resolve-image`.
  */
 export function takeFailedTagLookup(member: Core, image: string): TagLookups | undefined {
-  const found = failures.get(member)?.get(familiarImage(image));
-  failures.get(member)?.delete(familiarImage(image));
+  const found = failures.get(member)?.get(familiarImageName(image));
+  failures.get(member)?.delete(familiarImageName(image));
   return found && { [image]: found };
 }
 
@@ -80,9 +80,9 @@ export const REGISTRY_ROUTES: DockerRoutes = {
     const query = member.loop.read((state) => dockerClientTagQuery(state, image));
     const found = await member.engine.readTag(query, registryLoginIn(request));
     if (!found) return passToEngine(request);
-    noteLookup(member, familiarImage(image), found);
+    noteLookup(member, familiarImageName(image), found);
     if ('why' in found)
-      throw new DockerError(isAccessDenied(found.why) ? 403 : 500, `${image}: ${found.why}`);
+      throw new DockerError(isRegistryDenial(found.why) ? 403 : 500, `${image}: ${found.why}`);
     return { body: found.description ?? { Descriptor: { digest: found.digest }, Platforms: [] } };
   }),
 };

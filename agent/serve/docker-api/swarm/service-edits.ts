@@ -3,21 +3,21 @@
 import { randomBytes } from 'node:crypto';
 import type { DeployResult } from '../../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { digestOf, familiarImage, withoutDigest } from '../../../../protocol/base/formats/image-name.ts';
+import { digestOf, familiarImageName, withoutDigest } from '../../../../protocol/base/formats/image-name.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { anonymousMountNote } from '../../../../protocol/base/words/anonymous-note.ts';
-import type { ServiceEdit } from '../../../../protocol/control/commands/deploy/edit-service.ts';
-import { refuseLostFiles } from '../../../../protocol/control/guards/lost-files.ts';
+import type { ServiceEditBase } from '../../../../protocol/control/commands/deploy/edit-service.ts';
+import { refuseLostFileVersions } from '../../../../protocol/control/guards/lost-files.ts';
 import { specImage } from '../../../../protocol/model/services/image.ts';
 import { previousSpecOf } from '../../../../protocol/model/services/last-edit.ts';
 import type { Service } from '../../../../protocol/model/services/read.ts';
 import { isServiceOverwritten } from '../../../../protocol/model/services/rows.ts';
 import { SERVICE_BODY_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
-import { mergeClientSpec, parseClientSpec } from '../../../../protocol/views/swarm/given-spec.ts';
-import { STALE_VERSION_FAILURE } from '../../../../protocol/views/swarm/objects.ts';
-import { findVolumes } from '../../../data/volumes/find.ts';
-import { withAnonymousNotes } from '../../../features/gather/anonymous-notes.ts';
-import { findPlatforms } from '../../../features/gather/platforms.ts';
+import { mergeDockerClientSpec, parseDockerClientSpec } from '../../../../protocol/views/swarm/given-spec.ts';
+import { OUT_OF_SEQUENCE_FAILURE } from '../../../../protocol/views/swarm/objects.ts';
+import { gatherVolumeFindings } from '../../../data/volumes/find.ts';
+import { withAnonymousVolumeNotes } from '../../../features/gather/anonymous-notes.ts';
+import { findImagePlatforms } from '../../../features/gather/platforms.ts';
 import { resolveImageTags } from '../../../features/gather/tags.ts';
 import {
   DockerError,
@@ -26,8 +26,8 @@ import {
   type DockerRoutes,
   forAdmins,
 } from '../handler.ts';
-import { readSwarm, swarmCommand, swarmMember, toSwarmError } from './core.ts';
-import { readSwarmBody, versionParam } from './input.ts';
+import { readSwarm, requireSwarmMember, swarmCommand, toSwarmError } from './core.ts';
+import { objectVersionParam, readSwarmBody } from './input.ts';
 import { registryLoginFiles, registryLoginIn, takeFailedTagLookup } from './registry.ts';
 import { namedService } from './services.ts';
 
@@ -50,7 +50,7 @@ async function create(request: DockerRequest): Promise<DockerReply> {
   const body = { Name: `service-${randomBytes(4).toString('hex')}`, ...given };
   const { id, findings } = await store(
     request,
-    readSwarm(request, (state) => parseClientSpec(state, body)),
+    readSwarm(request, (state) => parseDockerClientSpec(state, body)),
     'new',
   );
   const Warnings = [...warnings, ...warningsOf(findings)];
@@ -59,7 +59,7 @@ async function create(request: DockerRequest): Promise<DockerReply> {
 
 async function update(request: DockerRequest): Promise<DockerReply> {
   const { body, warnings } = await serviceBody(request);
-  const version = versionParam(request, 'service');
+  const version = objectVersionParam(request, 'service');
   const held = namedService(request);
   if (held.conflict !== null)
     throw new DockerError(
@@ -76,7 +76,7 @@ async function update(request: DockerRequest): Promise<DockerReply> {
   // The neighbours have confirmed the change. A neighbour may have accepted a later change meanwhile, and the
   // client must be told.
   if (readSwarm(request, (state) => isServiceOverwritten(state, held.id, changed)))
-    throw toSwarmError(STALE_VERSION_FAILURE);
+    throw toSwarmError(OUT_OF_SEQUENCE_FAILURE);
   const Warnings = [...warnings, ...warningsOf(findings)];
   return { body: { Warnings: Warnings.length > 0 ? Warnings : null } };
 }
@@ -88,13 +88,16 @@ const warningsOf = (findings: DeployResult['findings'] = []): string[] =>
 function previousSpec(request: DockerRequest, held: Service): ServiceSpec {
   const before = readSwarm(request, (state) => previousSpecOf(state, held));
   if (!before) throw new DockerError(400, `service ${held.name} does not have a previous spec`);
-  return readSwarm(request, (state) => refuseLostFiles(state, before) ?? { ...before, Name: held.name });
+  return readSwarm(
+    request,
+    (state) => refuseLostFileVersions(state, before) ?? { ...before, Name: held.name },
+  );
 }
 
 function changedSpec(request: DockerRequest, held: Service, body: Record<string, unknown>): ServiceSpec {
-  const given = readSwarm(request, (state) => parseClientSpec(state, { Name: held.name, ...body }));
+  const given = readSwarm(request, (state) => parseDockerClientSpec(state, { Name: held.name, ...body }));
   if (given.Name !== held.name) throw new DockerError(501, 'renaming services is not supported');
-  return readSwarm(request, (state) => mergeClientSpec(state, held.spec, given, request.version));
+  return readSwarm(request, (state) => mergeDockerClientSpec(state, held.spec, given, request.version));
 }
 
 /**
@@ -103,25 +106,25 @@ function changedSpec(request: DockerRequest, held: Service, body: Record<string,
  */
 const dropsDigest = (held: ServiceSpec, spec: ServiceSpec): boolean =>
   digestOf(specImage(held)) !== null &&
-  familiarImage(withoutDigest(specImage(held))) === familiarImage(specImage(spec));
+  familiarImageName(withoutDigest(specImage(held))) === familiarImageName(specImage(spec));
 
 async function store(
   request: DockerRequest,
   spec: ServiceSpec,
-  edit: ServiceEdit,
+  edit: ServiceEditBase,
   asksRegistry = false,
 ): Promise<DeployResult> {
-  const member = swarmMember(request);
+  const member = requireSwarmMember(request);
   const files = registryLoginFiles(request, specImage(spec));
   const wanted = { command: 'deploy', stack: null, services: [spec], files, edit } satisfies Command;
   const failed = edit === 'new' || edit.isRollback ? undefined : takeFailedTagLookup(member, specImage(spec));
   const [volumes, tags] = await Promise.all([
-    findVolumes(member, wanted),
+    gatherVolumeFindings(member, wanted),
     failed ?? (asksRegistry ? resolveImageTags(member, wanted, registryLoginIn(request)) : {}),
   ]);
-  const platforms = await findPlatforms(member, wanted, tags);
+  const platforms = await findImagePlatforms(member, wanted, tags);
   const [stored] = await swarmCommand<[DeployResult]>(request, { ...wanted, volumes, tags, platforms });
-  const [result = stored] = await withAnonymousNotes(member, [spec], [stored], anonymousMountNote);
+  const [result = stored] = await withAnonymousVolumeNotes(member, [spec], [stored], anonymousMountNote);
   return result;
 }
 

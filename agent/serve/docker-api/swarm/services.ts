@@ -5,7 +5,7 @@ import { findSwarmObject } from '../../../../protocol/views/swarm/objects.ts';
 import { swarmService } from '../../../../protocol/views/swarm/services.ts';
 import { withDefaults } from '../../../../protocol/views/swarm/shown-spec.ts';
 import { type DockerRequest, type DockerRoutes, forAdmins, forReaders } from '../handler.ts';
-import { filtersOf, flagOf } from '../input.ts';
+import { dockerFiltersOf, queryFlag } from '../input.ts';
 import { cachedByState, cachedListReply } from './cache.ts';
 import { orSwarmError, readSwarm, swarmCommand } from './core.ts';
 import { COMMON_FILTERS, idParam, matchesExact, matchesFilters } from './input.ts';
@@ -32,21 +32,23 @@ export const namedService = (request: DockerRequest, wanted = idParam(request)):
 
 export const SERVICE_ROUTES: DockerRoutes = {
   'GET /services': forReaders((request) => {
-    const filters = filtersOf(request, [...COMMON_FILTERS, 'mode', 'runtime']);
+    const filters = dockerFiltersOf(request, [...COMMON_FILTERS, 'mode', 'runtime']);
     const services = allServices(request).filter(
       ({ id, name, spec }) =>
         matchesFilters(filters, id, name, spec.Labels) &&
         matchesExact(modeOf(spec), filters.mode) &&
         matchesExact('container', filters.runtime),
     );
-    const show = flagOf(request, 'status') ? counted : plain;
+    const show = queryFlag(request, 'status') ? counted : plain;
     return cachedListReply(readSwarm(request, (state) => services.map((service) => show(state, service))));
   }),
   'GET /services/:id': forReaders((request) =>
     readSwarm(request, (state) => {
       const shown = plain(state, namedService(request));
       return {
-        body: flagOf(request, 'insertDefaults') ? { ...shown, Spec: withDefaults(state, shown.Spec) } : shown,
+        body: queryFlag(request, 'insertDefaults')
+          ? { ...shown, Spec: withDefaults(state, shown.Spec) }
+          : shown,
       };
     }),
   ),

@@ -18,11 +18,11 @@ import { MAX_ROW_NAME } from '../../../../protocol/rows/records/row.ts';
 import type { HostRole } from '../../../../protocol/rows/trust/certificate.ts';
 import { SWARM_BODY_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
 import {
-  type ClusterSpec,
   clusterSpecToLabels,
+  type SwarmClusterSpec,
   swarmCluster,
 } from '../../../../protocol/views/swarm/cluster.ts';
-import { type Labels, STALE_VERSION_FAILURE } from '../../../../protocol/views/swarm/objects.ts';
+import { type Labels, OUT_OF_SEQUENCE_FAILURE } from '../../../../protocol/views/swarm/objects.ts';
 import { VXLAN_PORT } from '../../../base/system/link-names.ts';
 import type { Core } from '../../../loop/core.ts';
 import type { AgentHost } from '../../requests/host.ts';
@@ -34,11 +34,12 @@ import {
   forAdmins,
   forReaders,
 } from '../handler.ts';
-import { flagOf } from '../input.ts';
-import { readSwarm, swarmCommand, swarmMember, toSwarmError } from './core.ts';
-import { checkedBody, versionParam } from './input.ts';
+import { queryFlag } from '../input.ts';
+import { readSwarm, requireSwarmMember, swarmCommand, toSwarmError } from './core.ts';
+import { objectVersionParam, readCheckedSwarmBody } from './input.ts';
 
-export const NO_SUCH_SETTING = "a mesh has no such setting; `shoal agent --help` lists each host's settings";
+export const NO_SUCH_SETTING_TEXT =
+  "a mesh has no such setting; `shoal agent --help` lists each host's settings";
 const NOT_LOCKED = 'a mesh is never locked, so it has no unlock key';
 
 /** Accepts only this value, so that any other value is refused with the name of its key. */
@@ -91,7 +92,7 @@ export const swarmClusterInfo = (request: DockerRequest) => ({
 
 export async function storeSwarmSettings(
   request: DockerRequest,
-  spec: ClusterSpec,
+  spec: SwarmClusterSpec,
   version: number,
   rotated: HostRole[],
 ): Promise<void> {
@@ -102,15 +103,15 @@ export async function storeSwarmSettings(
     version,
   });
   if (readSwarm(request, (state) => isOwnEditOverwritten(state, 'node', state.identity.mesh, changed)))
-    throw toSwarmError(STALE_VERSION_FAILURE);
+    throw toSwarmError(OUT_OF_SEQUENCE_FAILURE);
 }
 
 async function update(request: DockerRequest): Promise<DockerReply> {
-  const spec = await checkedBody(request, SWARM_BODY_KEYS, clusterSpecShape, NO_SUCH_SETTING);
-  if (flagOf(request, 'rotateManagerUnlockKey')) throw new DockerError(400, NOT_LOCKED);
-  await storeSwarmSettings(request, spec, versionParam(request, 'swarm'), [
-    ...(flagOf(request, 'rotateWorkerToken') ? (['worker'] as const) : []),
-    ...(flagOf(request, 'rotateManagerToken') ? (['operator'] as const) : []),
+  const spec = await readCheckedSwarmBody(request, SWARM_BODY_KEYS, clusterSpecShape, NO_SUCH_SETTING_TEXT);
+  if (queryFlag(request, 'rotateManagerUnlockKey')) throw new DockerError(400, NOT_LOCKED);
+  await storeSwarmSettings(request, spec, objectVersionParam(request, 'swarm'), [
+    ...(queryFlag(request, 'rotateWorkerToken') ? (['worker'] as const) : []),
+    ...(queryFlag(request, 'rotateManagerToken') ? (['operator'] as const) : []),
   ]);
   return {};
 }
@@ -126,7 +127,7 @@ const tokens = new WeakMap<
 >();
 
 async function joinToken(request: DockerRequest, role: HostRole): Promise<string> {
-  const member = swarmMember(request);
+  const member = requireSwarmMember(request);
   // Containers get no token: socket proxies allow every GET, and rotating a leaked token does not remove a
   // host that has joined.
   if (request.isMounted || request.caller.right !== 'admin') return '';
@@ -153,7 +154,7 @@ export const SWARM_SETTINGS_ROUTES: DockerRoutes = {
   }),
   'POST /swarm/update': forAdmins(update),
   'GET /swarm/unlockkey': forAdmins((request) => {
-    swarmMember(request);
+    requireSwarmMember(request);
     return { body: { UnlockKey: '' } };
   }),
   'POST /swarm/unlock': forAdmins(() => {

@@ -15,7 +15,7 @@ import {
   type DockerRoutes,
   forReaders,
 } from '../handler.ts';
-import { filtersOf, hasLabels } from '../input.ts';
+import { dockerFiltersOf, matchesLabelFilter } from '../input.ts';
 import { cachedByState, cachedListReply } from './cache.ts';
 import { readSwarm } from './core.ts';
 import { COMMON_FILTERS, idParam, matchesExact, matchesPrefix } from './input.ts';
@@ -30,7 +30,7 @@ const STATE =
   /^(new|pending|assigned|accepted|preparing|ready|starting|running|complete|shutdown|failed|rejected|remove|orphaned)$/;
 
 function list(request: DockerRequest): DockerReply {
-  const filters = filtersOf(request, [
+  const filters = dockerFiltersOf(request, [
     ...COMMON_FILTERS,
     'service',
     'node',
@@ -46,7 +46,7 @@ function list(request: DockerRequest): DockerReply {
   const services = allServices(request).filter(
     ({ id, spec }) =>
       matchesExact(id, named) &&
-      hasLabels(spec.Labels, filters.label) &&
+      matchesLabelFilter(spec.Labels, filters.label) &&
       matchesExact('container', filters.runtime),
   );
   const isWanted = ({ task, name, isUpToDate }: ListedSwarmTask): boolean =>

@@ -2,7 +2,7 @@
  * Takes the backup that an update needs first, and shows the command that restores such a backup (rule G14).
  */
 import type { RestoreOffer } from '../../../../protocol/base/contract/backups.ts';
-import type { ServiceChange } from '../../../../protocol/base/contract/spec.ts';
+import type { ServiceSpecPatch } from '../../../../protocol/base/contract/spec.ts';
 import { sendAfterBackup } from '../../../base/words/backup-first.ts';
 import { call, mesh, stream } from '../connection/index.ts';
 import { Command } from '../parts/index.ts';
@@ -22,7 +22,7 @@ const backUp = (name: string): Promise<void> =>
     ),
   );
 
-export const updateService = (id: string, body: ServiceChange) =>
+export const updateService = (id: string, body: ServiceSpecPatch) =>
   sendAfterBackup(
     () => call('POST /services/:service/update', { params: { service: id }, body }),
     () => backUp(mesh.value?.services.find((one) => one.id === id)?.stack ?? ''),

@@ -21,7 +21,7 @@ import {
   type WaitSnapshot,
 } from '../../../../protocol/base/wait/waiting.ts';
 import { fixText, mergeFixLists } from '../../../../protocol/base/words/fixes.ts';
-import { hasChange } from '../../../../protocol/base/words/older.ts';
+import { hasChangeOfKind } from '../../../../protocol/base/words/older.ts';
 import { tasksStoppedMessage } from '../../../../protocol/base/words/stopped.ts';
 import { endNotes } from '../../../base/words/end-notes.ts';
 import { doneText, shortfallOf, warningsOf } from '../../../base/words/end-words.ts';
@@ -119,7 +119,7 @@ export function followAll(
     title,
     notesOf({ ...answer, data: { notes: results.flatMap(({ notes = [] }) => notes) } }),
   );
-  void (results.some((one) => hasChange(one, 'stopped'))
+  void (results.some((one) => hasChangeOfKind(one, 'stopped'))
     ? followStop(results, show)
     : follow(results, show, scope, 0));
 }

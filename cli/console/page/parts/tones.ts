@@ -7,9 +7,9 @@ import type {
   TaskInfo,
   TaskState,
 } from '../../../../protocol/base/contract/api.ts';
-import type { AddressHealth } from '../../../../protocol/base/contract/status.ts';
+import type { DomainOrPortHealth } from '../../../../protocol/base/contract/status.ts';
 import { autoscaleSuffix } from '../../../../protocol/base/words/autoscale.ts';
-import { isFailedResult } from '../../../../protocol/base/words/job-words.ts';
+import { isFailedJobResult } from '../../../../protocol/base/words/job-words.ts';
 import { SHUTDOWN_STATE_WORDS } from '../../../../protocol/base/words/shutdown.ts';
 import { strainText } from '../../../../protocol/base/words/strain.ts';
 
@@ -29,7 +29,7 @@ export const TASK_TONES: Record<TaskState, Tone> = {
   lost: 'bad',
 };
 
-export const HEALTH_TONES: Record<AddressHealth['health'], Tone> = {
+export const HEALTH_TONES: Record<DomainOrPortHealth['health'], Tone> = {
   serving: 'ok',
   'at-risk': 'warn',
   failing: 'bad',
@@ -71,7 +71,7 @@ function scheduleTone(
   tasks: readonly TaskInfo[],
 ): [Tone, string] {
   if (desired > 0) return jobTone(desired, tasks);
-  if (isFailedResult(lastResult)) return ['bad', 'last run has failed'];
+  if (isFailedJobResult(lastResult)) return ['bad', 'last run has failed'];
   if (!nextRun) return ['idle', 'no run is scheduled'];
   return ['idle', lastResult ? 'scheduled, last run succeeded' : 'scheduled, no run yet'];
 }

@@ -12,29 +12,34 @@ import { cleanPath, isLibLookalikePath, isSystemPath } from '../../../base/forma
 import { DATA_FOLDERS_LABEL, ONE_OFF_LABEL } from '../../../base/formats/labels.ts';
 import { hasTemplate } from '../../../base/formats/templates.ts';
 import type { HostId } from '../../../base/identity.ts';
-import type { Deploy } from '../../../base/input.ts';
+import type { DeployCommand } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { refuseUntilUpgraded, SINCE_0_8 } from '../../../membership/verdict/level.ts';
 import { knownHosts } from '../../../membership/verdict/view.ts';
 import { unmetConstraint } from '../../../model/services/constraints/parse.ts';
-import { dataFoldersOf } from '../../../model/services/data-folders.ts';
+import { systemPathsListedAsData } from '../../../model/services/data-folders.ts';
 import { serviceNamed } from '../../../model/services/find.ts';
 import { bindsPath, checkedMountsOf } from '../../../model/services/options/mounts.ts';
 import { isGlobal, isOneOff, replicasOf } from '../../../model/services/read.ts';
-import { writersFoldersReadBy } from '../../../model/services/read-folders.ts';
+import { followedWriterFolders } from '../../../model/services/read-folders.ts';
 import { readPathListLabel } from '../../../model/services/shared-folders.ts';
 import { withSpecLabels } from '../../../model/services/write.ts';
 import { isDatabasePath } from '../../../model/volumes/anonymous.ts';
 import { dataLikeSystemPaths } from '../../../model/volumes/folders.ts';
 import { volumeHome, writeHome } from '../../../model/volumes/home.ts';
 import { isLostHomeMarker } from '../../../model/volumes/lost.ts';
-import { isOfSource, replicaVolumeName, volumeSources, volumeUsers } from '../../../model/volumes/of-slot.ts';
+import {
+  isVolumeOfSource,
+  replicaVolumeName,
+  servicesUsingVolume,
+  volumeSources,
+} from '../../../model/volumes/of-slot.ts';
 import { hostsWithData, specsChangedBy, type VolumeFindings } from '../../../model/volumes/search.ts';
 import { isDeployerBarred } from './defaults.ts';
 
 interface Deciding {
   state: State;
-  command: Deploy;
+  command: DeployCommand;
   /** the services of the deploy, as they were given */
   specs: ServiceSpec[];
 }
@@ -43,7 +48,7 @@ interface Deciding {
  * Returns the deploy with the data folders' label on each service, and with volume findings adjusted so that
  * no task moves to another host.
  */
-export function withDataFolders(state: State, command: Deploy): Deploy | Failure {
+export function withDataFolders(state: State, command: DeployCommand): DeployCommand | Failure {
   const specs = specsChangedBy(state, command);
   // The deploy itself says what is wrong with a specification.
   if (specs.length < command.services.length) return command;
@@ -54,7 +59,7 @@ export function withDataFolders(state: State, command: Deploy): Deploy | Failure
   }
   const tooEarly = refuseUntilUpgraded(state, SINCE_0_8, 'keeping data in a system path');
   const asksForMore = (spec: ServiceSpec): boolean =>
-    dataFoldersOf(spec).some((path) => !heldFoldersOf(state, spec).includes(path));
+    systemPathsListedAsData(spec).some((path) => !heldFoldersOf(state, spec).includes(path));
   if (tooEarly && specs.some(asksForMore)) return tooEarly;
   const deciding = { state, command, specs };
   const lists = specs.map((spec) => {
@@ -77,7 +82,7 @@ function withList(spec: ServiceSpec, paths: string[]): ServiceSpec {
  */
 function heldFoldersOf(state: State, { Name, Labels }: ServiceSpec): string[] {
   const held = serviceNamed(state, Labels?.[ONE_OFF_LABEL] ?? Name);
-  return [held?.spec, held?.next?.spec].flatMap((spec) => (spec ? dataFoldersOf(spec) : []));
+  return [held?.spec, held?.next?.spec].flatMap((spec) => (spec ? systemPathsListedAsData(spec) : []));
 }
 
 function newFoldersOf(deciding: Deciding, spec: ServiceSpec): string[] {
@@ -88,7 +93,7 @@ function newFoldersOf(deciding: Deciding, spec: ServiceSpec): string[] {
     returnsToData(deciding, path, spec) || hostsFor(deciding, path, spec).length > 0;
   // A global service has its own files on each host, so only the paths that its label lists count.
   const paths = dataLikeSystemPaths(spec).filter(
-    (path) => !isGlobal(spec) || dataFoldersOf(spec).includes(path),
+    (path) => !isGlobal(spec) || systemPathsListedAsData(spec).includes(path),
   );
   return paths.filter((path) => holdsData(deciding, path) && isPlaceable(path));
 }
@@ -98,10 +103,10 @@ function newFoldersOf(deciding: Deciding, spec: ServiceSpec): string[] {
  * refused.
  */
 function returnsToData({ state, command }: Deciding, path: string, spec: ServiceSpec): boolean {
-  const isMarked = dataFoldersOf(spec).includes(path);
+  const isMarked = systemPathsListedAsData(spec).includes(path);
   if (isMarked && command.exact) return true;
   const home = volumeHome(state, path);
-  const isOnlyUser = !serviceNamed(state, spec.Name) && volumeUsers(state, path).length === 0;
+  const isOnlyUser = !serviceNamed(state, spec.Name) && servicesUsingVolume(state, path).length === 0;
   const runsElsewhere = hostsMounting(state, path).some((host) => host !== home);
   return home !== null && (isMarked || isOnlyUser) && !runsElsewhere;
 }
@@ -111,7 +116,7 @@ function returnsToData({ state, command }: Deciding, path: string, spec: Service
  * writers in an update.
  */
 function holdsData({ state, command, specs }: Deciding, path: string): boolean {
-  if (volumeHome(state, path) !== null || specs.some((spec) => dataFoldersOf(spec).includes(path)))
+  if (volumeHome(state, path) !== null || specs.some((spec) => systemPathsListedAsData(spec).includes(path)))
     return true;
   // A restore reproduces the earlier state, and a one-off command decides nothing for its service.
   if (command.exact || specs.some((spec) => isOneOff({ spec }))) return false;
@@ -126,7 +131,7 @@ function holdsData({ state, command, specs }: Deciding, path: string): boolean {
   return isOfProject || isOfDatabase || isLibLookalikePath(path) || isNewFolder;
 }
 
-const isEmptyEverywhere = ({ volumes }: Deploy, path: string): boolean =>
+const isEmptyEverywhere = ({ volumes }: DeployCommand, path: string): boolean =>
   Boolean(volumes?.found[path]?.length && hostsWithData(volumes, path).length === 0);
 
 /**
@@ -135,7 +140,7 @@ const isEmptyEverywhere = ({ volumes }: Deploy, path: string): boolean =>
  */
 function hostsFor(deciding: Deciding, path: string, joining?: ServiceSpec): HostId[] {
   const { state, specs } = deciding;
-  const isVolume = joining !== undefined && volumeUsers(state, path).length > 0;
+  const isVolume = joining !== undefined && servicesUsingVolume(state, path).length > 0;
   const others = [...state.services.values()]
     .filter(({ ownName }) => !specs.some(({ Name }) => Name === ownName))
     .map(({ spec }) => spec);
@@ -161,7 +166,7 @@ function hostsFor(deciding: Deciding, path: string, joining?: ServiceSpec): Host
 
 /** True if services that exist have no task now, so that nothing tells which host's files they have used. */
 function isAmbiguous({ state, command }: Deciding, path: string, users: ServiceSpec[]): boolean {
-  const isMarked = users.some((spec) => dataFoldersOf(spec).includes(path));
+  const isMarked = users.some((spec) => systemPathsListedAsData(spec).includes(path));
   const wasUsed = users.some(({ Name }) => {
     const held = serviceNamed(state, Name);
     return held && bindsPath(held.spec, path);
@@ -179,7 +184,7 @@ function hostsOfData(deciding: Deciding, spec: ServiceSpec): HostId[] {
   );
   const homes = [
     ...volumes,
-    ...writersFoldersReadBy(spec),
+    ...followedWriterFolders(spec),
     ...heldFoldersOf(state, spec).filter((path) => bindsPath(spec, path)),
   ].flatMap((name) => volumeHome(state, name) ?? []);
   const coming = dataLikeSystemPaths(spec)
@@ -196,7 +201,7 @@ function findingsFor(deciding: Deciding, volumes: VolumeFindings, listed: string
   const { state, command } = deciding;
   const found = Object.entries(volumes.found).flatMap(([name, hosts]): [string, HostId[]][] => {
     if (!isSystemPath(name)) return [[name, hosts]];
-    if (!listed.some((path) => isOfSource(path, name))) return [];
+    if (!listed.some((path) => isVolumeOfSource(path, name))) return [];
     const running = hostsMounting(state, name);
     if (running.length > 0)
       return [[name, running.filter((host) => hosts.includes(host) || volumes.silent.includes(host))]];
@@ -211,8 +216,8 @@ function findingsFor(deciding: Deciding, volumes: VolumeFindings, listed: string
  * Call this before a deploy is written. The function that it returns makes the host of the running tasks the
  * home of each newly listed path. The usual choice would prefer the deploying host.
  */
-export function prepareFolderHomes(state: State, { services, volumes }: Deploy): () => void {
-  const paths = new Set(services.filter((spec) => !isGlobal(spec)).flatMap(dataFoldersOf));
+export function prepareFolderHomes(state: State, { services, volumes }: DeployCommand): () => void {
+  const paths = new Set(services.filter((spec) => !isGlobal(spec)).flatMap(systemPathsListedAsData));
   const homes = [...paths]
     .filter((path) => volumeHome(state, path) === null)
     .map((path) => ({ path, hosts: hostsMounting(state, path) }));

@@ -11,20 +11,20 @@ import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { DONE_ON_EXIT_LABEL, RUN_ONCE_LABEL, RUN_POLICY_LABEL } from '../../../base/formats/labels.ts';
 import { restrictedUser } from '../../../base/formats/rights.ts';
 import { DATA_RESET_PATTERN } from '../../../base/formats/word-lists.ts';
-import type { Deploy } from '../../../base/input.ts';
+import type { DeployCommand } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { sameValue } from '../../../base/wire/same.ts';
 import {
-  deriveKeptDefaults,
-  describeKeptDefaults,
-  KEPT_DEFAULTS_GROUP,
-  remainingDefaults,
+  deriveLegacyDefaults,
+  describeLegacyDefaults,
+  LEGACY_DEFAULTS_GROUP,
+  remainingLegacyDefaults,
 } from '../../../model/services/kept-defaults.ts';
 import { asksRestartAlways } from '../../../model/services/parts.ts';
 import { type Service, shortName } from '../../../model/services/read.ts';
 import { withSpecLabels, writeGroup } from '../../../model/services/write.ts';
-import { folderPlansOf, hasNonSystemBind } from '../../../model/volumes/folders.ts';
-import { cannotOverlap, usesHostNetOrDevice } from '../../../model/volumes/replacement.ts';
+import { bindMountPlansOf, hasNonSystemBind } from '../../../model/volumes/folders.ts';
+import { cannotRunSideBySide, usesHostNetOrDevice } from '../../../model/volumes/replacement.ts';
 import { addNotes } from '../../notes/findings.ts';
 import { latestSpec } from '../../users/grants.ts';
 import { whyAdminOnly } from '../../users/host-access.ts';
@@ -44,21 +44,26 @@ function seemsToReset(action: string, runs: LegacyDefaults['runs']): boolean {
   return DATA_RESET_PATTERN.test(action) || (runs !== 'repeated' && DATA_RESET_PATTERN.test(words));
 }
 
-export function isDeployerBarred(state: State, command: Deploy, held: Service | undefined): boolean {
+export function isDeployerBarred(state: State, command: DeployCommand, held: Service | undefined): boolean {
   const user = restrictedUser(command.user);
   return Boolean(user && held && whyAdminOnly(state, user, held));
 }
 
-function keptOf(state: State, { checkout = {} }: Deploy, held: Service, given: ServiceSpec): LegacyDefaults {
-  if (held.kept) return remainingDefaults(held.kept, given);
-  const former = deriveKeptDefaults(held.spec, {
+function keptOf(
+  state: State,
+  { checkout = {} }: DeployCommand,
+  held: Service,
+  given: ServiceSpec,
+): LegacyDefaults {
+  if (held.kept) return remainingLegacyDefaults(held.kept, given);
+  const former = deriveLegacyDefaults(held.spec, {
     isRepeatable: isAwaitedJob(state, held) && hasNonSystemBind(held.spec),
     action: actionOf(held),
-    written: folderPlansOf(given).flatMap(({ path }) => checkout[path] ?? []),
-    mustStopFirst: isAnyJob(state, held) || cannotOverlap(held) || usesHostNetOrDevice(held),
+    written: bindMountPlansOf(given).flatMap(({ path }) => checkout[path] ?? []),
+    mustStopFirst: isAnyJob(state, held) || cannotRunSideBySide(held) || usesHostNetOrDevice(held),
     isListening: runningClaims(state, held).some(({ body }) => body.listening),
   });
-  return remainingDefaults(former, given);
+  return remainingLegacyDefaults(former, given);
 }
 
 /**
@@ -68,7 +73,7 @@ function keptOf(state: State, { checkout = {} }: Deploy, held: Service, given: S
  */
 export function decideRerun(
   state: State,
-  command: Deploy,
+  command: DeployCommand,
   held: Service,
   spec: ServiceSpec,
 ): 'yes' | 'no' | 'braked' | 'barred' {
@@ -92,9 +97,9 @@ export function decideRerun(
  * deploy may not change how the service restarts. Only a file that asks for restarts removes the label, or a
  * finished import would begin to loop.
  */
-export function withStoredRestartLabel(
+export function withStoredDoneOnExit(
   state: State,
-  command: Deploy,
+  command: DeployCommand,
   held: Service | undefined,
   given: ServiceSpec,
 ): ServiceSpec {
@@ -106,7 +111,7 @@ export function withStoredRestartLabel(
   return isKept ? withSpecLabels(given, { [DONE_ON_EXIT_LABEL]: stored }) : given;
 }
 
-function keptAfter(state: State, command: Deploy, held: Service | undefined, given: ServiceSpec) {
+function keptAfter(state: State, command: DeployCommand, held: Service | undefined, given: ServiceSpec) {
   // A backup made by 0.5 has no `keptDefaults`, so its services count as stored by 0.5.
   if (command.exact && command.stack === null) return command.keptDefaults?.[given.Name];
   if (!held) return {};
@@ -118,9 +123,9 @@ function keptAfter(state: State, command: Deploy, held: Service | undefined, giv
  * Stores which older defaults a service keeps, and adds a note for each new one. `given` is the specification
  * as the client has sent it.
  */
-export function storeKeptDefaults(
+export function storeLegacyDefaults(
   state: State,
-  command: Deploy,
+  command: DeployCommand,
   held: Service | undefined,
   given: ServiceSpec,
   result: DeployResult,
@@ -129,8 +134,8 @@ export function storeKeptDefaults(
   const kept = keptAfter(state, command, held, given);
   const before = held?.kept;
   if (!kept || sameValue(kept, before)) return;
-  writeGroup(state, result.id, KEPT_DEFAULTS_GROUP, kept);
-  const told = describeKeptDefaults(result.service, before);
-  const news = describeKeptDefaults(result.service, kept).filter((text) => !told.includes(text));
+  writeGroup(state, result.id, LEGACY_DEFAULTS_GROUP, kept);
+  const told = describeLegacyDefaults(result.service, before);
+  const news = describeLegacyDefaults(result.service, kept).filter((text) => !told.includes(text));
   addNotes(result, 'kept-default', news);
 }

@@ -5,9 +5,9 @@ import { runningClaims } from '../../../auction/slots/slots.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import { RUN_POLICY_LABEL } from '../../../base/formats/labels.ts';
 import { isStoppedAndRemoved } from '../../../base/formats/stop.ts';
-import type { Deploy } from '../../../base/input.ts';
+import type { DeployCommand } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
-import { changesVersion } from '../../../base/wait/standing.ts';
+import { groupsChangeGeneration } from '../../../base/wait/standing.ts';
 import { sameValue } from '../../../base/wire/same.ts';
 import { isImageOfTag, isImmutableImage, specImage, withImage } from '../../../model/services/image.ts';
 import type { Service } from '../../../model/services/read.ts';
@@ -19,11 +19,16 @@ import { needsRemount } from './live-folders.ts';
 
 const WORDS = { rerun: 'runs again', restart: 'has data and restarts' };
 
-const isAskedFor = ({ renew, named }: Deploy, held: Service): boolean =>
+const isAskedFor = ({ renew, named }: DeployCommand, held: Service): boolean =>
   Boolean(renew) && (named?.includes(held.ownName) ?? true);
 
 /** Returns the reason for new containers that no difference between the specifications explains. */
-function whyRenewed(state: State, command: Deploy, held: Service, { spec }: ChangeStep): string | undefined {
+function whyRenewed(
+  state: State,
+  command: DeployCommand,
+  held: Service,
+  { spec }: ChangeStep,
+): string | undefined {
   if (spec.TaskTemplate.ForceUpdate === held.spec.TaskTemplate.ForceUpdate) return undefined;
   if (isAskedFor(command, held)) return 'the command asks for new containers';
   if (isStoppedAndRemoved(held.spec)) return 'its containers were removed';
@@ -49,7 +54,7 @@ function isOnlyMovedTag(state: State, held: Service, { spec, writtenImage }: Cha
  * Call this before the change is written. The function that it returns takes the results, which begin with
  * those of `steps`.
  */
-export function prepareDeployEffects(state: State, command: Deploy, steps: readonly ChangeStep[]) {
+export function prepareDeployEffects(state: State, command: DeployCommand, steps: readonly ChangeStep[]) {
   const found = steps.map((step) => {
     const { held, spec } = step;
     const kind = held && rerunOrRestartEffect(state, held, spec);
@@ -61,7 +66,7 @@ export function prepareDeployEffects(state: State, command: Deploy, steps: reado
     for (const [at, result] of results.entries()) {
       const held = state.services.get(result.id);
       const resumes = result.changeList?.some(({ kind }) => kind === 'resumed');
-      if (!held || !(resumes || changesVersion(result.changed))) continue;
+      if (!held || !(resumes || groupsChangeGeneration(result.changed))) continue;
       const own = found[at];
       const kind = own ? own.kind : rerunOrRestartEffect(state, held);
       if (!kind) continue;

@@ -10,27 +10,27 @@ import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { deleteObject, loadObject, loadObjects, saveObject } from '../../../model/objects/store.ts';
 import {
-  type CreatedVolumes,
-  createdVolumesType,
   MAX_CREATED_VOLUMES,
+  type StackVolumesAndExpiry,
+  stackVolumesAndExpiryType,
 } from '../../../model/objects/types/stack-volumes.ts';
 import { scheduleNow } from '../../../model/schedules/ticks.ts';
 import { isOneOff } from '../../../model/services/parts.ts';
-import { foundVolumes, isNewVolume, ownLocalVolumesOf } from '../../../model/volumes/fresh.ts';
-import { isOfSource } from '../../../model/volumes/of-slot.ts';
+import { isNewVolume, plainNamedVolumesOf, unrecordedVolumesFound } from '../../../model/volumes/fresh.ts';
+import { isVolumeOfSource } from '../../../model/volumes/of-slot.ts';
 import { specsChangedBy } from '../../../model/volumes/search.ts';
 import { utcMinuteText } from '../../../views/queries/domains.ts';
 import { stackServices } from '../../../views/queries/stacks.ts';
 import { addNotes } from '../../notes/findings.ts';
 
-const NONE: CreatedVolumes = { volumes: [], expiry: null };
+const NONE: StackVolumesAndExpiry = { volumes: [], expiry: null };
 
 /** Returns how long the stack lives from now on; null: for ever. */
 function lifetimeOf(
   state: State,
   command: Command,
   stack: string,
-  { expiry }: CreatedVolumes,
+  { expiry }: StackVolumesAndExpiry,
 ): number | null {
   if (command.command !== 'deploy') return expiry?.forMs ?? null;
   if (command.expiresMs !== undefined) return command.expiresMs;
@@ -39,10 +39,14 @@ function lifetimeOf(
 }
 
 /** The record holds at most `MAX_CREATED_VOLUMES`. Further volumes are never deleted automatically. */
-export function storeStackVolumes(state: State, stack: string, { volumes, expiry }: CreatedVolumes): void {
+export function storeCreatedVolumes(
+  state: State,
+  stack: string,
+  { volumes, expiry }: StackVolumesAndExpiry,
+): void {
   const value = { volumes: volumes.slice(0, MAX_CREATED_VOLUMES), expiry };
-  if (value.volumes.length === 0 && !value.expiry) deleteObject(state, createdVolumesType, stack);
-  else saveObject(state, createdVolumesType, stack, value);
+  if (value.volumes.length === 0 && !value.expiry) deleteObject(state, stackVolumesAndExpiryType, stack);
+  else saveObject(state, stackVolumesAndExpiryType, stack, value);
 }
 
 /**
@@ -50,16 +54,16 @@ export function storeStackVolumes(state: State, stack: string, { volumes, expiry
  * it, and that stack no longer expires.
  */
 function keepStackOf(state: State, volume: string): void {
-  for (const { name, value } of loadObjects(state, createdVolumesType))
-    if (value?.volumes.some((source) => isOfSource(source, volume)))
-      storeStackVolumes(state, name, {
-        volumes: value.volumes.filter((source) => !isOfSource(source, volume)),
+  for (const { name, value } of loadObjects(state, stackVolumesAndExpiryType))
+    if (value?.volumes.some((source) => isVolumeOfSource(source, volume)))
+      storeCreatedVolumes(state, name, {
+        volumes: value.volumes.filter((source) => !isVolumeOfSource(source, volume)),
         expiry: null,
       });
 }
 
 /** Call this before a command. Returns the function that writes the record afterwards. */
-export function prepareStackVolumes(state: State, command: Command): (answer: unknown) => void {
+export function prepareCreatedVolumesRecord(state: State, command: Command): (answer: unknown) => void {
   if (command.command === 'useVolume') return () => keepStackOf(state, command.volume);
   const isDeploy = command.command === 'deploy';
   const findings =
@@ -71,23 +75,23 @@ export function prepareStackVolumes(state: State, command: Command): (answer: un
   );
   const records = [...stacks].flatMap(([stack, own]) => {
     if (stack === undefined) return [];
-    const held = loadObject(state, createdVolumesType, stack) ?? NONE;
+    const held = loadObject(state, stackVolumesAndExpiryType, stack) ?? NONE;
     // A one-off command may create a volume of its stack, but renews no expiry.
     const renews = isDeploy && !own.every((spec) => isOneOff({ spec }));
     const forMs = renews ? lifetimeOf(state, command, stack, held) : (held.expiry?.forMs ?? null);
-    const created = forMs !== null || restrictedUser(command.user) ? own.flatMap(ownLocalVolumesOf) : [];
+    const created = forMs !== null || restrictedUser(command.user) ? own.flatMap(plainNamedVolumesOf) : [];
     // A volume that was created without the flag must not expire with a later stack of this name.
     const kept = forMs !== null && !held.expiry ? [] : held.volumes;
     const volumes = [
       ...new Set([...kept, ...created.filter((one) => isNewVolume(state, findings, one))]),
-    ].filter((source) => !foundVolumes(findings).some((name) => isOfSource(source, name)));
+    ].filter((source) => !unrecordedVolumesFound(findings).some((name) => isVolumeOfSource(source, name)));
     const expiry =
       renews && forMs !== null ? { at: scheduleNow(state) + forMs, forMs } : renews ? null : held.expiry;
     return { stack, held, renews, value: { volumes, expiry } };
   });
   return (answer) => {
     for (const { stack, held, renews, value } of records) {
-      storeStackVolumes(state, stack, value);
+      storeCreatedVolumes(state, stack, value);
       const [first] = renews && (value.expiry || held.expiry) ? (answer as DeployResult[]) : [];
       const note = value.expiry
         ? `${stack} and the volumes that it has created are deleted on ${utcMinuteText(value.expiry.at)}, unless it is deployed again; \`--expires never\` keeps it`

@@ -3,7 +3,7 @@
  * this host (rule D17).
  */
 
-import { registerService } from '../../../auction/start-order/dependency-status.ts';
+import { storeServiceWithDependencies } from '../../../auction/start-order/dependency-status.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import { slotOf } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
@@ -11,7 +11,7 @@ import { isGlobal, readService } from '../../../model/services/read.ts';
 import type { AdoptedAnonymousVolume } from '../../../model/volumes/compose-project.ts';
 import { recordAnonymousVolumes } from '../../../reconcile/containers/record-anonymous.ts';
 
-export function recordHandovers(
+export function adoptAnonymousVolumes(
   state: State,
   results: readonly DeployResult[],
   handovers: readonly AdoptedAnonymousVolume[] = [],
@@ -21,7 +21,7 @@ export function recordHandovers(
     const service = result && readService(state.table, result.id);
     if (!service) continue;
     // The record names the task, and that name comes from `state.services`.
-    registerService(state, service);
+    storeServiceWithDependencies(state, service);
     const slot = slotOf(service.id, isGlobal(service.spec) ? state.self : handover.replica);
     recordAnonymousVolumes(state, slot, service.generation, [handover]);
   }

@@ -3,14 +3,14 @@
  * command has set (rule D11).
  */
 
-import { jobKeepsOldFiles, specForNextRun, withCurrentFiles } from '../../../auction/jobs/job-files.ts';
+import { jobKeepsOldConfigs, specForNextRun, withCurrentConfigs } from '../../../auction/jobs/job-files.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { ONE_OFF_LABEL } from '../../../base/formats/labels.ts';
-import type { Deploy } from '../../../base/input.ts';
+import type { DeployCommand } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
-import { changesVersion } from '../../../base/wait/standing.ts';
+import { groupsChangeGeneration } from '../../../base/wait/standing.ts';
 import { fileUses, withFileVersions } from '../../../model/files/uses.ts';
-import { hasFileContent, readFileContent } from '../../../model/objects/files/content.ts';
+import { isSameFileContent, readFileContent } from '../../../model/objects/files/content.ts';
 import { readFileVersion } from '../../../model/objects/files/versions.ts';
 import { serviceNamed } from '../../../model/services/find.ts';
 import type { Service } from '../../../model/services/read.ts';
@@ -23,18 +23,18 @@ import { fileKey } from '../objects/new-files.ts';
  * A job keeps the versions of its files, unless it runs again for another reason. `complete` turns a
  * specification into what is stored.
  */
-export function chooseJobFileVersions<T extends ChangeStep>(
+export function chooseJobConfigVersions<T extends ChangeStep>(
   state: State,
-  command: Deploy,
+  command: DeployCommand,
   given: ServiceSpec,
   complete: (spec: ServiceSpec) => T,
 ): T {
   if (fileUses(given).length === 0) return complete(given);
   const held = serviceNamed(state, given.Name);
   if (!held) return complete(forFirstRun(state, command, given));
-  if (jobKeepsOldFiles(state, held)) {
+  if (jobKeepsOldConfigs(state, held)) {
     const kept = complete(withHeldFiles(state, command, held, given));
-    if (!changesVersion(groupsToWrite(state, held.id, kept.spec))) return kept;
+    if (!groupsChangeGeneration(groupsToWrite(state, held.id, kept.spec))) return kept;
   }
   return complete(specForNextRun(state, held, given));
 }
@@ -42,15 +42,17 @@ export function chooseJobFileVersions<T extends ChangeStep>(
 /**
  * `shoal run`, a clone and a restore copy a job's specification, which names the versions of its last run.
  */
-function forFirstRun(state: State, { exact }: Deploy, spec: ServiceSpec): ServiceSpec {
+function forFirstRun(state: State, { exact }: DeployCommand, spec: ServiceSpec): ServiceSpec {
   const original = serviceNamed(state, spec.Labels?.[ONE_OFF_LABEL] ?? '');
   if (original) return specForNextRun(state, original, spec);
-  return exact && !alwaysRestarts(spec) ? withCurrentFiles(state, spec, [...state.services.values()]) : spec;
+  return exact && !alwaysRestarts(spec)
+    ? withCurrentConfigs(state, spec, [...state.services.values()])
+    : spec;
 }
 
 function withHeldFiles(
   state: State,
-  { files = [], edit }: Deploy,
+  { files = [], edit }: DeployCommand,
   held: Service,
   spec: ServiceSpec,
 ): ServiceSpec {
@@ -61,7 +63,7 @@ function withHeldFiles(
     // An edit names another version only for a file that `docker stack deploy` has sent ahead, or in a
     // rollback.
     const isSet = !sent && !edit && readFileVersion(state.table, use.id)?.stack === null;
-    return isSet || hasFileContent(state, before.id, sent ?? readFileContent(state, use.id))
+    return isSet || isSameFileContent(state, before.id, sent ?? readFileContent(state, use.id))
       ? before.id
       : use.id;
   });

@@ -8,19 +8,19 @@ import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import type { DirectMount } from '../../../base/engine.ts';
 import { identityWithoutDevice } from '../../../base/formats/local-files.ts';
 import { restrictedUser } from '../../../base/formats/rights.ts';
-import type { Deploy } from '../../../base/input.ts';
+import type { DeployCommand } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { sameValue } from '../../../base/wire/same.ts';
 import { hostName } from '../../../membership/verdict/view.ts';
 import { fileUses } from '../../../model/files/uses.ts';
 import {
+  directMountPathOf,
+  directMountTasks,
   fileOriginsOf,
-  isMountCurrent,
-  liveMountPathOf,
-  liveMountTasks,
+  isDirectMountCurrent,
 } from '../../../model/objects/files/live-path.ts';
 import { clonedFrom } from '../../../model/services/options/clone.ts';
-import { type FileOrigin, ORIGINS_GROUP, storedFileOrigins } from '../../../model/services/origins.ts';
+import { FILE_ORIGINS_GROUP, type FileOrigin, storedFileOrigins } from '../../../model/services/origins.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { writeGroup } from '../../../model/services/write.ts';
 import { rowSizeFault } from '../../../rows/records/write.ts';
@@ -32,7 +32,7 @@ import { fileKey } from '../objects/new-files.ts';
  * Tells whether tasks mount `folder` itself rather than a copy. `folder` is a path of the client that this
  * host sees too.
  */
-export function liveFolderStatus(state: State, folder: CopiedPath): DirectMountStatus {
+export function directMountStatus(state: State, folder: CopiedPath): DirectMountStatus {
   const services = [...state.services.values()].filter(({ spec }) => clonedFrom(spec) === undefined);
   const users = services.flatMap((service) => {
     // The kind does not count, since a new private file turns a config into a secret.
@@ -41,10 +41,10 @@ export function liveFolderStatus(state: State, folder: CopiedPath): DirectMountS
   });
   const isSeenBy = (service: Service): boolean =>
     serviceTasks(state, service).every(({ hostId }) => !hostId || hostId === state.self) &&
-    liveMountTasks(state, service).every(({ paths }) =>
+    directMountTasks(state, service).every(({ paths }) =>
       paths.some(({ path, inode }) => path === folder.path && inode !== null),
     );
-  const live = users.filter(({ service, id }) => liveMountPathOf(state, service, id) === folder.path);
+  const live = users.filter(({ service, id }) => directMountPathOf(state, service, id) === folder.path);
   const isLive = live.length > 0;
   const isSeenByAll = isLive && users.every((user) => live.includes(user) && isSeenBy(user.service));
   return { folder, isLive, isSeenByAll };
@@ -54,7 +54,7 @@ export function liveFolderStatus(state: State, folder: CopiedPath): DirectMountS
  * Only an admin may choose paths. An unchanged file from elsewhere keeps its origin, so that its path is
  * still watched.
  */
-function originsAfter(state: State, command: Deploy, { held, spec }: ChangeStep): FileOrigin[] {
+function originsAfter(state: State, command: DeployCommand, { held, spec }: ChangeStep): FileOrigin[] {
   const { files = [], liveFolders = [], copiedPaths = [] } = restrictedUser(command.user) ? {} : command;
   const before = held ? fileOriginsOf(state.table, held) : [];
   return fileUses(spec).flatMap((use) => {
@@ -67,25 +67,31 @@ function originsAfter(state: State, command: Deploy, { held, spec }: ChangeStep)
   });
 }
 
-export function storeFileOrigins(state: State, command: Deploy, id: string, step: ChangeStep): void {
+export function storeFileOrigins(state: State, command: DeployCommand, id: string, step: ChangeStep): void {
   // Docker's clients send no files, and their rollback must leave the origins as `shoal rollback` does.
   if (command.edit) return;
   const before = step.held ? fileOriginsOf(state.table, step.held) : [];
   const value = originsAfter(state, command, step);
   if (sameValue(before, value)) return;
   const body = { writes: Number.MAX_SAFE_INTEGER, value };
-  while (rowSizeFault(state.config.tunables, ORIGINS_GROUP, body)) value.pop();
-  writeGroup(state, id, ORIGINS_GROUP, value);
+  while (rowSizeFault(state.config.tunables, FILE_ORIGINS_GROUP, body)) value.pop();
+  writeGroup(state, id, FILE_ORIGINS_GROUP, value);
 }
 
 /** True if a container has lost its path, as when the project has moved. */
-function hasLostPath(state: State, { liveFolders = [] }: Deploy, held: Service, spec: ServiceSpec): boolean {
-  const mounted = liveMountTasks(state, held).flatMap(({ paths }) => paths);
+function hasLostPath(
+  state: State,
+  { liveFolders = [] }: DeployCommand,
+  held: Service,
+  spec: ServiceSpec,
+): boolean {
+  const mounted = directMountTasks(state, held).flatMap(({ paths }) => paths);
   return liveFolders.some(({ key, path, inode }) => {
     const use = fileUses(spec).find((one) => fileKey(one) === key);
     return mounted.some(
       (live) =>
-        live.version === use?.id && !isMountCurrent(live, { path, inode: identityWithoutDevice(inode) }),
+        live.version === use?.id &&
+        !isDirectMountCurrent(live, { path, inode: identityWithoutDevice(inode) }),
     );
   });
 }
@@ -94,10 +100,10 @@ function hasLostPath(state: State, { liveFolders = [] }: Deploy, held: Service, 
  * True if the deploy switches between mounting a path of this host and mounting its copy, and a container
  * still has the old kind. Containers of 0.5 stay.
  */
-function switchesMount(state: State, command: Deploy, held: Service, spec: ServiceSpec): boolean {
+function switchesMount(state: State, command: DeployCommand, held: Service, spec: ServiceSpec): boolean {
   const { liveFolders = [], copiedPaths = [] } = command;
   const before = storedFileOrigins(state.table, held.id) ?? [];
-  const containers = liveMountTasks(state, held).map(({ work }) =>
+  const containers = directMountTasks(state, held).map(({ work }) =>
     state.local.containers.get(work.container),
   );
   return [...liveFolders, ...copiedPaths].some((named) => {
@@ -110,13 +116,18 @@ function switchesMount(state: State, command: Deploy, held: Service, spec: Servi
 }
 
 /** True if the containers must be replaced for their mounts, even if the files are equal. */
-export function needsRemount(state: State, command: Deploy, held: Service, spec: ServiceSpec): boolean {
+export function needsRemount(
+  state: State,
+  command: DeployCommand,
+  held: Service,
+  spec: ServiceSpec,
+): boolean {
   if (restrictedUser(command.user) || isDeployJob(state, held)) return false;
   return hasLostPath(state, command, held, spec) || switchesMount(state, command, held, spec);
 }
 
 /** Says when a path that was mounted so far becomes a copy. */
-export function bindToCopyNotes(state: State, command: Deploy, step: ChangeStep): string[] {
+export function bindToCopyNotes(state: State, command: DeployCommand, step: ChangeStep): string[] {
   const before = step.held && !command.edit ? fileOriginsOf(state.table, step.held) : [];
   const mounted = originsAfter(state, command, step).flatMap(({ name, isMounted }) =>
     isMounted ? name : [],

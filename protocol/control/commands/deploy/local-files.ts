@@ -8,9 +8,9 @@ import type { Failure } from '../../../base/contract/errors.ts';
 import type { ClientBindSource } from '../../../base/contract/local-files.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { isWithin } from '../../../base/formats/folder.ts';
+import { isPathWithin } from '../../../base/formats/folder.ts';
 import type { HostId } from '../../../base/identity.ts';
-import type { Deploy } from '../../../base/input.ts';
+import type { DeployCommand } from '../../../base/input.ts';
 import { slotIndex } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
 import { shortList } from '../../../base/text/few-of.ts';
@@ -21,7 +21,7 @@ import { isFailure } from '../../../model/services/find.ts';
 import { nextReleaseOf } from '../../../model/services/next-release.ts';
 import { hostRequirementsOf } from '../../../model/services/options/index.ts';
 import { isGlobal, readService, type Service } from '../../../model/services/read.ts';
-import { readOnlyBindsOf, writersFoldersReadBy } from '../../../model/services/read-folders.ts';
+import { followedWriterFolders, readOnlyBindsOf } from '../../../model/services/read-folders.ts';
 import { homeWithData, volumeExists, volumeHome } from '../../../model/volumes/home.ts';
 import { volumeSources } from '../../../model/volumes/of-slot.ts';
 import { applyPendingRelease } from '../../change/release.ts';
@@ -52,7 +52,7 @@ interface Use {
  */
 export function checkLocalFiles(
   before: State,
-  command: Deploy,
+  command: DeployCommand,
   files: readonly ComparedLocalFile[],
 ): string[] | Failure {
   const after = copyState(before);
@@ -91,7 +91,7 @@ function judge(use: Use, written: readonly string[]): Failure | string | null {
 
 /** Returns the host to which a service follows the writers of its folders. */
 const followedHome = ({ after, service }: Use): HostId | undefined =>
-  writersFoldersReadBy(service.spec).flatMap((path) => volumeHome(after, path) ?? [])[0];
+  followedWriterFolders(service.spec).flatMap((path) => volumeHome(after, path) ?? [])[0];
 
 /** Judges a path that a service reads on the host of a writer. */
 function besideWriter(use: Use, home: HostId): Failure | string | null {
@@ -119,12 +119,12 @@ function missingFiles(uses: readonly Use[], written: readonly string[]): Failure
   const held = before.services.get(service.id)?.spec;
   const copied = formerlyCopiedPaths(held, service.spec);
   const had = held ? readOnlyBindsOf(held).map(({ Source }) => Source) : [];
-  const followed = writersFoldersReadBy(service.spec);
+  const followed = followedWriterFolders(service.spec);
   const writers = followed.length > 0 ? followed : written;
   const isNeeded = (file: ComparedLocalFile, mount: string): boolean => {
-    if (!file.isFile || !isWithin(file.path, mount)) return false;
+    if (!file.isFile || !isPathWithin(file.path, mount)) return false;
     if (copied.includes(mount)) return true;
-    const isWritten = writers.some((folder) => isWithin(file.path, folder));
+    const isWritten = writers.some((folder) => isPathWithin(file.path, folder));
     return !had.includes(mount) && file.isOfProject && file.path !== mount && !isWritten;
   };
   for (const { Source: path } of readOnlyBindsOf(service.spec)) {

@@ -4,7 +4,7 @@ import type { Failure } from '../../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import { hasTemplate } from '../../../base/formats/templates.ts';
-import type { Deploy } from '../../../base/input.ts';
+import type { DeployCommand } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { backupSettingsOf } from '../../../model/services/backups.ts';
 import { declaredDependencies } from '../../../model/services/parts.ts';
@@ -16,7 +16,7 @@ import { stackServices } from '../../../views/queries/stacks.ts';
 import type { ChangeStep } from '../../guards/change.ts';
 
 /** Lists the deployed services that the file still has, although the command does not send them. */
-export function servicesLeftOut(state: State, { stack, alsoInFile, services }: Deploy): Service[] {
+export function servicesNotSent(state: State, { stack, alsoInFile, services }: DeployCommand): Service[] {
   if (stack === null || alsoInFile === undefined) return [];
   return stackServices(state, stack).filter(
     ({ ownName }) => alsoInFile.includes(ownName) && services.every(({ Name }) => Name !== ownName),
@@ -29,7 +29,7 @@ export function servicesLeftOut(state: State, { stack, alsoInFile, services }: D
  */
 export function shareVolumesAsInFile(
   state: State,
-  { sharedVolumes = [] }: Deploy,
+  { sharedVolumes = [] }: DeployCommand,
   specs: readonly ServiceSpec[],
 ): void {
   const mounted = specs.filter((spec) => !isGlobal(spec)).flatMap(volumeSources);
@@ -39,15 +39,15 @@ export function shareVolumesAsInFile(
   }
 }
 
-export function refusePartialDeploy(
+export function refuseHarmfulPartialDeploy(
   state: State,
-  command: Deploy,
+  command: DeployCommand,
   steps: readonly ChangeStep[],
 ): Failure | null {
   const { stack, alsoInFile, named } = command;
   if (alsoInFile === undefined && named === undefined) return null;
   if (stack === null) return failure('BAD_REQUEST', 'only a stack can be deployed in part: specify its name');
-  const kept = servicesLeftOut(state, command);
+  const kept = servicesNotSent(state, command);
   if (named === undefined || kept.length === 0) return null;
   return refuseNewBackup(state, stack, steps) ?? refuseStoppedDependency(steps, kept);
 }

@@ -5,7 +5,7 @@
 
 import { runningClaims } from '../../../auction/slots/slots.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { familiarImage, withoutDigest } from '../../../base/formats/image-name.ts';
+import { familiarImageName, withoutDigest } from '../../../base/formats/image-name.ts';
 import type { State } from '../../../base/state.ts';
 import { sameValue } from '../../../base/wire/same.ts';
 import { isImageOfTag, isImmutableImage, specImage, withImage } from '../../../model/services/image.ts';
@@ -42,7 +42,7 @@ export function pinImageDigest(
     const kept = former !== null && isImmutableImage(former) ? former : image;
     return { spec: withImage(spec, kept), pin: null, note: finding ? noteOf(spec, kept, finding) : null };
   }
-  const pinned = `${familiarImage(image)}@${finding.digest}`;
+  const pinned = `${familiarImageName(image)}@${finding.digest}`;
   if (held && former !== null && !isImmutableImage(former)) {
     const same = withImage(spec, former);
     const isOnlyPinned = sameValue(same.TaskTemplate, held.spec.TaskTemplate);
@@ -57,7 +57,7 @@ function noteOf(
   image: string,
   { why, isLocal }: { why: string; isLocal: boolean },
 ): string | null {
-  const tag = familiarImage(withoutDigest(image));
+  const tag = familiarImageName(withoutDigest(image));
   if (isImmutableImage(image)) return `${Name} keeps its current version of ${tag} (${why})`;
   return isLocal ? null : `${Name}: each host runs whichever version of ${tag} it has or can pull (${why})`;
 }

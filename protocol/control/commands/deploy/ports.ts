@@ -9,7 +9,7 @@ import { ingressPortsOf, portsOf } from '../../../model/services/read.ts';
  * Publishes a port only on the hosts of its tasks if it cannot open on every host: without the overlay
  * network, or without a fixed port number.
  */
-export function withPublishModes(state: State, spec: ServiceSpec): ServiceSpec {
+export function withHostPortFallback(state: State, spec: ServiceSpec): ServiceSpec {
   if (ingressPortsOf(spec).length === 0) return spec;
   const isFlat =
     isOnMeshNetwork(spec) &&

@@ -1,24 +1,28 @@
 /** Runs failed tasks again, and completes the results of commands that make releases. */
 
-import { hasSucceededOnce } from '../../../auction/jobs/once.ts';
-import { isStateful, rolledBackGeneration, wantedClaims } from '../../../auction/slots/rollout-rows.ts';
+import { isRunOnceJobDone } from '../../../auction/jobs/once.ts';
+import {
+  generationRolledBackTo,
+  isStateful,
+  wantedVersionClaims,
+} from '../../../auction/slots/rollout-rows.ts';
 import { slotsWhenStarted } from '../../../auction/slots/slots.ts';
-import { viewsOf } from '../../../auction/updates/watch.ts';
+import { slotViewsOf } from '../../../auction/updates/watch.ts';
 import type { DeployedService, DeployResult } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { DONE_ON_EXIT_LABEL, RUN_POLICY_LABEL } from '../../../base/formats/labels.ts';
 import { isStoppedAndRemoved } from '../../../base/formats/stop.ts';
-import type { Command, Deploy } from '../../../base/input.ts';
+import type { Command, DeployCommand } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import type { Hlc } from '../../../base/time.ts';
-import { changesVersion } from '../../../base/wait/standing.ts';
+import { groupsChangeGeneration } from '../../../base/wait/standing.ts';
 import { nextReleaseOf } from '../../../model/services/next-release.ts';
 import { latestReleaseId, readService, SERVICE_GROUPS, type Service } from '../../../model/services/read.ts';
 import { writeGroup } from '../../../model/services/write.ts';
 import { RENEW_ANONYMOUS_GROUP } from '../../../model/volumes/anonymous.ts';
-import { updateInfo } from '../../../views/queries/update.ts';
+import { updateProgressInfo } from '../../../views/queries/update.ts';
 import { chooseVolumeHomes } from '../../change/homes.ts';
-import { RELEASE_DROPPED } from '../../change/release.ts';
+import { RELEASE_DROPPED_TEXT } from '../../change/release.ts';
 import { hasFailedTask, withNewContainers } from '../../change/renewal.ts';
 import type { ChangeStep } from '../../guards/change.ts';
 import { addNotes } from '../../notes/findings.ts';
@@ -47,7 +51,8 @@ export function withFailedRerun(state: State, held: Service | undefined, spec: S
   if (!held) return spec;
   const slots = slotsWhenStarted(state, held);
   // Another try costs a task without data only a short pause (rule D8).
-  const isPutBack = slots.some((slot) => rolledBackGeneration(state, held, slot)) && !isStateful(state, held);
+  const isPutBack =
+    slots.some((slot) => generationRolledBackTo(state, held, slot)) && !isStateful(state, held);
   return hasFailedTask(state, held) || isPutBack ? withNewContainers(state, held, spec) : spec;
 }
 
@@ -57,24 +62,29 @@ export function withFailedRerun(state: State, held: Service | undefined, spec: S
 function mayFinishNow(state: State, held: Service, spec: ServiceSpec): boolean {
   if (held.spec.Labels?.[DONE_ON_EXIT_LABEL] || !spec.Labels?.[DONE_ON_EXIT_LABEL] || held.next?.spec)
     return false;
-  return updateInfo(state, held, viewsOf(state, held)).update === 'paused';
+  return updateProgressInfo(state, held, slotViewsOf(state, held)).update === 'paused';
 }
 
 /**
  * True if a task has finished for lack of `restart`, and the file now has that key. `always` changes nothing
  * in the task template.
  */
-function isRevived(state: State, { services }: Deploy, held: Service, spec: ServiceSpec): boolean {
+function isRevived(state: State, { services }: DeployCommand, held: Service, spec: ServiceSpec): boolean {
   if (!held.spec.Labels?.[DONE_ON_EXIT_LABEL] || spec.Labels?.[DONE_ON_EXIT_LABEL]) return false;
   if (!services.find(({ Name }) => Name === spec.Name)?.TaskTemplate.RestartPolicy) return false;
   return slotsWhenStarted(state, held).some((slot) =>
-    wantedClaims(state, held, slot).some(({ body }) => body.finished),
+    wantedVersionClaims(state, held, slot).some(({ body }) => body.finished),
   );
 }
 
 /** True if a deploy asks for new containers of a service, even if its specification is unchanged. */
-export function wantsNewContainers(state: State, command: Deploy, held: Service, spec: ServiceSpec): boolean {
-  if (hasSucceededOnce(state, held, spec)) return false;
+export function wantsNewContainers(
+  state: State,
+  command: DeployCommand,
+  held: Service,
+  spec: ServiceSpec,
+): boolean {
+  if (isRunOnceJobDone(state, held, spec)) return false;
   if (isStoppedAndRemoved(held.spec)) return true;
   const isNamed = command.named?.includes(spec.Name);
   if (command.renew && (isNamed ?? true)) return true;
@@ -105,7 +115,7 @@ const WHY_SKIPPED = {
  */
 export function noteSkippedJobs(
   state: State,
-  command: Deploy,
+  command: DeployCommand,
   steps: readonly ChangeStep[],
   results: DeployResult[],
 ): void {
@@ -114,7 +124,7 @@ export function noteSkippedJobs(
     if (!held) continue;
     const repeat = decideRerun(state, command, held, spec);
     if (repeat === 'yes' || repeat === 'no') continue;
-    if (changesVersion(changed) || !hasFinished(state, held)) continue;
+    if (groupsChangeGeneration(changed) || !hasFinished(state, held)) continue;
     const cause = spec.Labels?.[RUN_POLICY_LABEL] ? '' : ' for its bind mount';
     addNotes(results[at], 'skipped-job', [
       `${service} is not run again${cause}, since ${WHY_SKIPPED[repeat]}`,
@@ -124,7 +134,7 @@ export function noteSkippedJobs(
 
 /** True if all tasks of a service without a schedule have ended for good. */
 function hasFinished(state: State, service: Service): boolean {
-  const claims = slotsWhenStarted(state, service).map((slot) => wantedClaims(state, service, slot));
+  const claims = slotsWhenStarted(state, service).map((slot) => wantedVersionClaims(state, service, slot));
   const isOver = claims.every((ofSlot) => ofSlot.some(({ body }) => body.finished));
   return !service.schedule && claims.length > 0 && isOver;
 }
@@ -147,7 +157,7 @@ function completeResults(state: State, command: Command, answer: unknown): void 
     const after = readService(state.table, result.id);
     if (!after || result.result === 'removed') continue;
     result.release = latestReleaseId(after);
-    const isNew = result.result === 'created' || changesVersion(result.changed);
+    const isNew = result.result === 'created' || groupsChangeGeneration(result.changed);
     if (
       isNew &&
       command.command === 'deploy' &&
@@ -161,7 +171,7 @@ function completeResults(state: State, command: Command, answer: unknown): void 
       command.command !== 'deploy' &&
       !result.changeList?.some(({ kind }) => kind === 'dropped')
     )
-      addNotes(result, 'dropped-release', [`${result.service}: ${RELEASE_DROPPED}; deploy it again`]);
+      addNotes(result, 'dropped-release', [`${result.service}: ${RELEASE_DROPPED_TEXT}; deploy it again`]);
   }
 }
 

@@ -5,13 +5,13 @@
 
 import { runningClaims } from '../../../auction/slots/slots.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
-import type { DeployPlan } from '../../../base/contract/results.ts';
+import type { ServiceDeployPlan } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import { readDependsOn } from '../../../base/formats/depends-on.ts';
-import { isBindPath, isSystemPath, isWithin } from '../../../base/formats/folder.ts';
+import { isBindPath, isPathWithin, isSystemPath } from '../../../base/formats/folder.ts';
 import { DEPENDS_ON_LABEL } from '../../../base/formats/labels.ts';
-import type { Deploy } from '../../../base/input.ts';
+import type { DeployCommand } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { readIfValid } from '../../../base/wire/shape.ts';
 import { hostName } from '../../../membership/verdict/view.ts';
@@ -29,7 +29,7 @@ import { decideSharing, volumeSources } from '../../../model/volumes/of-slot.ts'
 import { specsChangedBy, type VolumeFindings } from '../../../model/volumes/search.ts';
 import { dryRunDeploy } from '../dry-run.ts';
 
-export type StackDeployCommand = Deploy & { stack: string };
+export type StackDeployCommand = DeployCommand & { stack: string };
 
 /** A Compose project on this host. */
 interface Project {
@@ -45,7 +45,7 @@ export interface ComposeReplacePlan {
   /** the project's containers, with the start order of the file added to their own */
   containers: ComposeContainer[];
   handovers: AdoptedAnonymousVolume[];
-  services: DeployPlan[];
+  services: ServiceDeployPlan[];
   notes: string[];
 }
 
@@ -56,7 +56,7 @@ interface Pair {
   replica: number;
 }
 
-export function planReplacement(
+export function planComposeReplace(
   state: State,
   given: StackDeployCommand,
   project: Project,
@@ -117,7 +117,9 @@ const scratchNotes = (containers: readonly ComposeContainer[], scratch: readonly
  */
 function checkoutOf(containers: readonly ComposeContainer[]): Record<string, string> {
   const paths = containers.flatMap(({ data, folder }) =>
-    data.map(({ source }) => source).filter((path) => folder && isSystemPath(path) && isWithin(path, folder)),
+    data
+      .map(({ source }) => source)
+      .filter((path) => folder && isSystemPath(path) && isPathWithin(path, folder)),
   );
   return Object.fromEntries(paths.map((path) => [path, path]));
 }
@@ -226,7 +228,7 @@ function runsAlready(state: State, { service, path }: AdoptedAnonymousVolume): s
 /** Names a task that would run nowhere, or away from its data. */
 function misplaced(
   state: State,
-  plan: DeployPlan,
+  plan: ServiceDeployPlan,
   pairs: Pair[],
   handovers: AdoptedAnonymousVolume[],
 ): string | null {

@@ -5,13 +5,17 @@
  */
 
 import type { PortConfig, ServiceSpec } from '../../../base/contract/spec.ts';
-import { familiarImage } from '../../../base/formats/image-name.ts';
-import { MESH_SOCKET_LABEL } from '../../../base/formats/labels.ts';
+import { familiarImageName } from '../../../base/formats/image-name.ts';
+import { MESH_DOCKER_SOCKET_LABEL } from '../../../base/formats/labels.ts';
 import { STACK_LABEL } from '../../../base/formats/spec.ts';
 import { readIfValid } from '../../../base/wire/shape.ts';
 import { fileMountPlans } from '../../../model/files/uses.ts';
 import { attachmentsOf, networksOf } from '../../../model/services/attachments.ts';
-import { chosenPortsOf, FIRST_CHOSEN_PORT, withPorts } from '../../../model/services/chosen-ports.ts';
+import {
+  autoAssignedPortsOf,
+  FIRST_AUTO_ASSIGNED_PORT,
+  withPorts,
+} from '../../../model/services/chosen-ports.ts';
 import { driverOf, mountsOption, type SpecMount } from '../../../model/services/options/mounts.ts';
 import { portsOf } from '../../../model/services/parts.ts';
 import { shortName } from '../../../model/services/read.ts';
@@ -39,8 +43,8 @@ const filesForm = (spec: ServiceSpec, areSecrets: boolean): string[] =>
   sorted(fileMountPlans(spec).filter(({ isSecret }) => isSecret === areSecrets));
 
 const OF_CONTAINER: Forms = {
-  Image: (spec) => familiarImage(containerOf(spec).Image),
-  Labels: (spec) => ({ ...containerOf(spec).Labels, [MESH_SOCKET_LABEL]: '' }),
+  Image: (spec) => familiarImageName(containerOf(spec).Image),
+  Labels: (spec) => ({ ...containerOf(spec).Labels, [MESH_DOCKER_SOCKET_LABEL]: '' }),
   Mounts: (spec) => {
     const given = containerOf(spec)['Mounts'];
     return readIfValid(mountsOption.check, given, '')?.map(mountForm) ?? given;
@@ -116,10 +120,10 @@ const engineChosenOf = (spec: ServiceSpec): PortConfig[] =>
 const meshChosenOf = (spec: ServiceSpec): PortConfig[] =>
   portsOf(spec).filter(
     (port) =>
-      chosenPortsOf(spec).includes(port) ||
+      autoAssignedPortsOf(spec).includes(port) ||
       (containerOf(spec)['Privileges'] &&
         port.PublishMode !== 'host' &&
-        (port.PublishedPort ?? 0) >= FIRST_CHOSEN_PORT),
+        (port.PublishedPort ?? 0) >= FIRST_AUTO_ASSIGNED_PORT),
   );
 
 const nameOf = ({ TargetPort, Protocol = 'tcp' }: PortConfig): string => `${TargetPort}/${Protocol}`;
@@ -136,7 +140,9 @@ export function withStoredPorts(
   // `docker stack deploy` always writes `Privileges`, so a service with them may have asked for the host
   // mode.
   const isSwitch = isOfOneStack(held, given) && !(isOfDocker && containerOf(held)['Privileges']);
-  const [wantedOf, keptOf] = isOfDocker ? [chosenPortsOf, engineChosenOf] : [engineChosenOf, meshChosenOf];
+  const [wantedOf, keptOf] = isOfDocker
+    ? [autoAssignedPortsOf, engineChosenOf]
+    : [engineChosenOf, meshChosenOf];
   const isGiven = (port: PortConfig): boolean =>
     portsOf(given).some(
       (one) => nameOf(one) === nameOf(port) && (one.PublishedPort ?? 0) === (port.PublishedPort ?? 0),
@@ -152,7 +158,9 @@ export function withStoredPorts(
   }
   if (kept.size === 0) return { spec: given, notes: [] };
   const Ports = portsOf(given).map((port) => kept.get(port) ?? port);
-  const chosen = [...chosenPortsOf(given), ...chosenPortsOf(held)].filter((port) => Ports.includes(port));
+  const chosen = [...autoAssignedPortsOf(given), ...autoAssignedPortsOf(held)].filter((port) =>
+    Ports.includes(port),
+  );
   const notes = [...kept.values()].map(
     (port) =>
       `${given.Name}: port ${nameOf(port)} stays ${port.PublishedPort ? `at ${port.PublishedPort} on every host` : 'on the hosts of its tasks'}, as it was first published (\`docker stack deploy\` and \`shoal deploy\` differ here); specify a host port to change that`,

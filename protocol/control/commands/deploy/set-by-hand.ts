@@ -3,23 +3,23 @@
 import type { State } from '../../../base/state.ts';
 import { fileUses } from '../../../model/files/uses.ts';
 import type { StoredFileContent } from '../../../model/objects/files/content.ts';
-import { newestVersion } from '../../../model/objects/files/versions.ts';
+import { newestFileVersion } from '../../../model/objects/files/versions.ts';
 import type { ChangeStep } from '../../guards/change.ts';
-import { fileKey, type PreparedFiles } from '../objects/new-files.ts';
+import { fileKey, type PreparedFileVersions } from '../objects/new-files.ts';
 
 /**
  * Returns the notes of each service, in the order of `steps`. Call this before the files of the deploy are
  * written.
  */
-export function overwrittenFileNotes(
+export function overwrittenByDeployNotes(
   { table }: State,
   files: readonly StoredFileContent[],
-  ids: PreparedFiles['ids'],
+  ids: PreparedFileVersions['ids'],
   steps: readonly ChangeStep[],
 ): string[][] {
   const specs = steps.map(({ spec }) => spec);
   const replaced = files.filter((file) => {
-    const held = newestVersion(table, file.kind, file.name);
+    const held = newestFileVersion(table, file.kind, file.name);
     return held?.stack === null && held.id !== ids.get(fileKey(file));
   });
   const firstUser = (file: StoredFileContent) =>

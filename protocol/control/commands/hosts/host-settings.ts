@@ -4,7 +4,7 @@ import { misplacedTasks } from '../../../auction/placement/misplaced.ts';
 import { taskName } from '../../../auction/slots/task-name.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { NODE_NAME_LABEL, PUBLIC_ADDRESS_LABEL, ROLE_LABEL } from '../../../base/formats/labels.ts';
+import { NODE_NAME_LABEL, NODE_ROLE_LABEL, PUBLIC_ADDRESS_LABEL } from '../../../base/formats/labels.ts';
 import { readPublicAddresses } from '../../../base/formats/public-address.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
@@ -15,10 +15,10 @@ import { findHost, isFailure } from '../../../model/services/find.ts';
 import { labelGroup } from '../../../rows/records/label.ts';
 import { isWorker } from '../../../rows/records/member.ts';
 import { MAX_LABEL_LENGTH } from '../../../rows/records/node.ts';
-import { rowSizeFault, writeAtStamp } from '../../../rows/records/write.ts';
+import { rowSizeFault, writeAtCommandStamp } from '../../../rows/records/write.ts';
 import { hostInfo } from '../../../views/queries/hosts.ts';
 import { type NodeSpec, nodeVersion, swarmRoleOf } from '../../../views/swarm/nodes.ts';
-import { type Labels, STALE_VERSION_FAILURE } from '../../../views/swarm/objects.ts';
+import { type Labels, OUT_OF_SEQUENCE_FAILURE } from '../../../views/swarm/objects.ts';
 import { type LabelChanges, prepareSiteChange } from './site-labels.ts';
 
 function onHost(state: State, name: string, write: (host: string) => void): unknown | Failure {
@@ -32,7 +32,9 @@ export const setAvailability = (
   state: State,
   { host, availability }: Extract<Command, { command: 'setAvailability' }>,
 ): unknown | Failure =>
-  onHost(state, host, (id) => writeAtStamp(state, 'node', id, 'availability', { value: availability }));
+  onHost(state, host, (id) =>
+    writeAtCommandStamp(state, 'node', id, 'availability', { value: availability }),
+  );
 
 export function labelHost(
   state: State,
@@ -78,7 +80,7 @@ function labelChanges(state: State, set: Labels, remove: string[]): LabelChanges
 }
 
 function writeLabels(state: State, id: string, changes: LabelChanges): void {
-  for (const [group, value] of changes) writeAtStamp(state, 'node', id, group, { value });
+  for (const [group, value] of changes) writeAtCommandStamp(state, 'node', id, group, { value });
 }
 
 /**
@@ -108,22 +110,22 @@ export function editHost(
   state: State,
   { host, spec, version }: Extract<Command, { command: 'editHost' }>,
 ): string[] | Failure {
-  if (version !== nodeVersion(state, host)) return STALE_VERSION_FAILURE;
+  if (version !== nodeVersion(state, host)) return OUT_OF_SEQUENCE_FAILURE;
   const fault = roleFault(state, host, spec.Role);
   if (fault) return failure('BAD_REQUEST', `${hostName(state, host)} ${fault}`);
   // Clients send the role back with every change. For a host that joined as a worker, that is no demotion.
   const isDemoted =
     spec.Role === 'worker' &&
-    (!isWorker(state.table, host) || labelsOf(state, host)[ROLE_LABEL] === 'worker');
+    (!isWorker(state.table, host) || labelsOf(state, host)[NODE_ROLE_LABEL] === 'worker');
   const changed = replaceLabels(state, host, {
     ...spec.Labels,
     ...(spec.Name && { [NODE_NAME_LABEL]: spec.Name }),
-    ...(isDemoted && { [ROLE_LABEL]: spec.Role }),
+    ...(isDemoted && { [NODE_ROLE_LABEL]: spec.Role }),
   });
   if (isFailure(changed)) return changed;
   if (changed.length > 0) emitEvent(state, { kind: 'host.labelled', host, by: state.self });
   if (spec.Availability === availabilityOf(state, host)) return changed;
-  writeAtStamp(state, 'node', host, 'availability', { value: spec.Availability });
+  writeAtCommandStamp(state, 'node', host, 'availability', { value: spec.Availability });
   return [...changed, 'availability'];
 }
 

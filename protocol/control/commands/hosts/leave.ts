@@ -7,7 +7,7 @@ import type { State } from '../../../base/state.ts';
 import { hostBody, hostName, liveHosts, presentHosts } from '../../../membership/verdict/view.ts';
 import { isWorker } from '../../../rows/records/member.ts';
 import { writeRow } from '../../../rows/records/write.ts';
-import { endedFailoverNotes } from '../../../views/risks/failover.ts';
+import { failoverLostOnLeaveNotes } from '../../../views/risks/failover.ts';
 
 const MAX_NAMED = 3;
 
@@ -24,7 +24,7 @@ export function leaveMesh(
       `${body.name} ${loss}; \`shoal backup\` keeps a copy, \`shoal leave --force\` leaves anyway`,
     );
   }
-  const notes = endedFailoverNotes(state, [state.self]);
+  const notes = failoverLostOnLeaveNotes(state, [state.self]);
   writeRow(state, 'host', state.self, 'self', { ...body, left: true, withdrawn });
   return notes.length > 0 ? { left: true, notes } : { left: true };
 }

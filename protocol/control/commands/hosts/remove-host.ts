@@ -16,8 +16,8 @@ import { hasUnattendedWriter } from '../../../model/volumes/handover.ts';
 import { writeHome } from '../../../model/volumes/home.ts';
 import { possibleDnsAddresses } from '../../../network/domains/retired.ts';
 import { hostRemovalBody } from '../../../rows/records/node.ts';
-import { writeAtStamp } from '../../../rows/records/write.ts';
-import { endedFailoverNotes } from '../../../views/risks/failover.ts';
+import { writeAtCommandStamp } from '../../../rows/records/write.ts';
+import { failoverLostOnLeaveNotes } from '../../../views/risks/failover.ts';
 import { refuseKeepingInvite, revokeInvitesOfHosts } from '../../invites/removal.ts';
 import { remoteVolumesAt } from '../volumes/volumes.ts';
 
@@ -47,7 +47,7 @@ export function removeHosts(
   const notes = [
     ...missingNotes(state, hosts),
     ...tooOldHostWarnings(state, tooOld),
-    ...endedFailoverNotes(state, hosts),
+    ...failoverLostOnLeaveNotes(state, hosts),
   ];
   notes.push(...revokeInvitesOfHosts(state, hosts, keepInvite));
   for (const host of hosts) notes.push(...removeOne(state, host));
@@ -77,7 +77,7 @@ function removeOne(state: State, host: HostId): string[] {
   revokeHostKey(state, host);
   // The host's own record goes, so this row keeps its name for messages about its volumes, and its addresses
   // (rule E27).
-  writeAtStamp(state, 'node', host, 'removed', {
+  writeAtCommandStamp(state, 'node', host, 'removed', {
     ...hostRemovalBody(state.table, host),
     value: name,
     addresses,

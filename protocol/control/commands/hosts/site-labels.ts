@@ -2,19 +2,19 @@
 
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { PUBLIC_ADDRESS_LABEL, SITE_LABEL } from '../../../base/formats/labels.ts';
+import { HOST_SITE_LABEL, PUBLIC_ADDRESS_LABEL } from '../../../base/formats/labels.ts';
 import { isPublicIpv4, readPublicAddresses } from '../../../base/formats/public-address.ts';
 import { SITE_NAME_PATTERN, SITE_NAME_SYNTAX } from '../../../base/formats/site-name.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
-import { SITES_NEED_ENCRYPTION, WIREGUARD_PORT } from '../../../base/words/encryption.ts';
+import { SITES_NEED_ENCRYPTION_TEXT, WIREGUARD_PORT } from '../../../base/words/encryption.ts';
 import { hostsBehindNat, ONE_NAT_SITE_MESSAGE } from '../../../membership/verdict/behind-nat.ts';
 import { publicIpOf, reachabilityBetween } from '../../../membership/verdict/reachability.ts';
 import { siteOf } from '../../../membership/verdict/sites.ts';
 import { hostBody, hostName, labelsOf, presentHosts } from '../../../membership/verdict/view.ts';
-import { ENCRYPTION_NAME } from '../../../model/objects/types/encryption.ts';
+import { ENCRYPTION_OBJECT_NAME } from '../../../model/objects/types/encryption.ts';
 import { listHostNames } from '../../../network/overlay/changeover.ts';
-import { isEncrypted } from '../../../network/overlay/encrypted.ts';
+import { isMeshEncryptionOn } from '../../../network/overlay/encrypted.ts';
 import { labelGroup } from '../../../rows/records/label.ts';
 import { setEncryption } from '../objects/encryption.ts';
 
@@ -24,13 +24,13 @@ export type LabelChanges = [group: string, value: string | undefined][];
 /** Refuses the changes, or turns encryption on if they need it. Returns notes for the operator. */
 export function prepareSiteChange(state: State, host: HostId, changes: LabelChanges): string[] | Failure {
   const changeOf = (key: string) => changes.findLast(([group]) => group === labelGroup(key));
-  const [newSite, newAddress] = [changeOf(SITE_LABEL), changeOf(PUBLIC_ADDRESS_LABEL)];
+  const [newSite, newAddress] = [changeOf(HOST_SITE_LABEL), changeOf(PUBLIC_ADDRESS_LABEL)];
   if (!newSite && !newAddress) return [];
   const site = newSite ? (newSite[1] ?? '') : siteOf(state, host);
   const address = newAddress ? newAddress[1] : labelsOf(state, host)[PUBLIC_ADDRESS_LABEL];
   const isGiven = newSite !== undefined && site !== '';
   if (isGiven && !SITE_NAME_PATTERN.test(site))
-    return failure('BAD_REQUEST', `label ${SITE_LABEL}: write ${SITE_NAME_SYNTAX}`);
+    return failure('BAD_REQUEST', `label ${HOST_SITE_LABEL}: write ${SITE_NAME_SYNTAX}`);
 
   const apart = isPublicWith(state, host, address)
     ? []
@@ -45,9 +45,9 @@ export function prepareSiteChange(state: State, host: HostId, changes: LabelChan
   const notes = lostTunnelNotes(state, host, site);
   if (apart.length > 0)
     notes.push(`${ONE_NAT_SITE_MESSAGE}: make the same change for ${listHostNames(state, apart)}`);
-  if (!isGiven || isEncrypted(state)) return notes;
-  const refusal = setEncryption(state, ENCRYPTION_NAME, { isOn: true });
-  if (refusal) return failure(refusal.code, `${SITES_NEED_ENCRYPTION}, but ${refusal.message}`);
+  if (!isGiven || isMeshEncryptionOn(state)) return notes;
+  const refusal = setEncryption(state, ENCRYPTION_OBJECT_NAME, { isOn: true });
+  if (refusal) return failure(refusal.code, `${SITES_NEED_ENCRYPTION_TEXT}, but ${refusal.message}`);
   return [...notes, `encryption is now on: open UDP ${WIREGUARD_PORT} on the hosts with public addresses`];
 }
 

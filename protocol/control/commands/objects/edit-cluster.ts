@@ -9,17 +9,17 @@ import { isFailure } from '../../../model/services/find.ts';
 import { labelKeyOfGroup } from '../../../rows/records/label.ts';
 import { meshSettingLabels } from '../../../views/swarm/cluster.ts';
 import { nodeVersion } from '../../../views/swarm/nodes.ts';
-import { STALE_VERSION_FAILURE } from '../../../views/swarm/objects.ts';
+import { OUT_OF_SEQUENCE_FAILURE } from '../../../views/swarm/objects.ts';
 import { rotateInvites } from '../../../views/swarm/rotation.ts';
 import { beginLabelEdit } from '../hosts/host-settings.ts';
 
 /** Returns the groups of the settings that have changed. */
-export function editCluster(
+export function editSwarmSettings(
   state: State,
   { labels, rotated, version }: Extract<Command, { command: 'editCluster' }>,
 ): string[] | Failure {
   const { mesh } = state.identity;
-  if (version !== nodeVersion(state, mesh)) return STALE_VERSION_FAILURE;
+  if (version !== nodeVersion(state, mesh)) return OUT_OF_SEQUENCE_FAILURE;
   const changes = beginLabelEdit(state, meshSettingLabels(state), labels);
   if (isFailure(changes)) return changes;
   for (const [group, value] of changes) {

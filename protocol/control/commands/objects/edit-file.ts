@@ -8,20 +8,21 @@ import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { sameValue } from '../../../base/wire/same.ts';
 import { fileChangedAt, fileDetailsOf, writeFileDetails } from '../../../model/objects/files/details.ts';
-import { newestVersion } from '../../../model/objects/files/versions.ts';
+import { newestFileVersion } from '../../../model/objects/files/versions.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import { rowSizeFault } from '../../../rows/records/write.ts';
-import { nameTaken, STALE_VERSION_FAILURE } from '../../../views/swarm/objects.ts';
-import { recordFileEvent, setFile } from './files.ts';
+import { nameTaken, OUT_OF_SEQUENCE_FAILURE } from '../../../views/swarm/objects.ts';
+import { recordConfigSecretEvent, setStoredFile } from './files.ts';
 
 export function editConfigOrSecret(
   state: State,
   { kind, name, bytes, labels, version }: Extract<Command, { command: 'editFile' }>,
 ): Failure | null {
   const { table } = state;
-  const held = newestVersion(table, kind, name);
+  const held = newestFileVersion(table, kind, name);
   if (version === null && held) return nameTaken(kind, name);
-  if (version !== null && (!held || fileChangedAt(table, held.id) !== version)) return STALE_VERSION_FAILURE;
+  if (version !== null && (!held || fileChangedAt(table, held.id) !== version))
+    return OUT_OF_SEQUENCE_FAILURE;
   const misfit = rowSizeFault(state.config.tunables, 'Labels', {
     writes: 1,
     value: { labels, createdAt: state.wall },
@@ -29,13 +30,13 @@ export function editConfigOrSecret(
   if (misfit) return failure('BAD_REQUEST', `${kind} ${name}: ${misfit}`);
   const result =
     bytes &&
-    setFile(state, { command: 'setFile', file: { kind, name, bytes, isFolder: false }, stack: null });
+    setStoredFile(state, { command: 'setFile', file: { kind, name, bytes, isFolder: false }, stack: null });
   if (isFailure(result)) return result;
-  const id = newestVersion(table, kind, name)?.id;
+  const id = newestFileVersion(table, kind, name)?.id;
   if (id === undefined)
     return failure('BAD_REQUEST', `${kind} ${name} is empty: give it Data of 1 byte or more`);
   const details = fileDetailsOf(table, id);
   writeFileDetails(state, id, { ...details, labels });
-  if (id === held?.id && !sameValue(labels, details.labels)) recordFileEvent(state, held, 'updated');
+  if (id === held?.id && !sameValue(labels, details.labels)) recordConfigSecretEvent(state, held, 'updated');
   return null;
 }

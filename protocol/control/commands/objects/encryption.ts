@@ -2,10 +2,10 @@
 
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { SITE_LABEL } from '../../../base/formats/labels.ts';
+import { HOST_SITE_LABEL } from '../../../base/formats/labels.ts';
 import type { State } from '../../../base/state.ts';
 import { shortList } from '../../../base/text/few-of.ts';
-import { SITES_NEED_ENCRYPTION } from '../../../base/words/encryption.ts';
+import { SITES_NEED_ENCRYPTION_TEXT } from '../../../base/words/encryption.ts';
 import { hostsWithConfirmedSite } from '../../../membership/verdict/behind-nat.ts';
 import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
 import { hasSites, siteOf } from '../../../membership/verdict/sites.ts';
@@ -18,12 +18,12 @@ import {
   listHostNames,
   whyMeshCannotEncrypt,
 } from '../../../network/overlay/changeover.ts';
-import { isEncrypted } from '../../../network/overlay/encrypted.ts';
+import { isMeshEncryptionOn } from '../../../network/overlay/encrypted.ts';
 import { networksToEncrypt } from '../../../network/overlay/needs-encryption.ts';
 
 /** `value` may come from a backup, so `put` checks its shape. */
 export function setEncryption(state: State, name: string, value: unknown): Failure | null {
-  const wasOn = isEncrypted(state);
+  const wasOn = isMeshEncryptionOn(state);
   const { isOn } = Object(value);
   const refusal =
     (isOn === true ? refuseOn(state) : wasOn ? refuseOff(state) : null) ??
@@ -49,7 +49,7 @@ function refuseOff(state: State): Failure | null {
   if (sited.length > 0)
     return failure(
       'BUSY',
-      `${SITES_NEED_ENCRYPTION}: if all hosts are on one network, first run \`shoal host label HOST --rm ${SITE_LABEL}\` for ${listHostNames(state, sited)}`,
+      `${SITES_NEED_ENCRYPTION_TEXT}: if all hosts are on one network, first run \`shoal host label HOST --rm ${HOST_SITE_LABEL}\` for ${listHostNames(state, sited)}`,
     );
   const networks = networksToEncrypt(state);
   if (networks.length === 0) return null;

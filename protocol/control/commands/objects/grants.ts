@@ -3,7 +3,7 @@
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { Grant, GrantResult } from '../../../base/contract/users.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { accessLabelOf } from '../../../base/formats/access.ts';
+import { domainAccessLabelOf } from '../../../base/formats/access.ts';
 import {
   AUTO_PORT,
   bareGrantName,
@@ -14,21 +14,21 @@ import {
   normalizeGrant,
   uniqueGrants,
 } from '../../../base/formats/grants.ts';
-import { ACCESS_LABEL } from '../../../base/formats/labels.ts';
+import { DOMAIN_ACCESS_LABEL } from '../../../base/formats/labels.ts';
 import { isStackOfUser, matchesStack } from '../../../base/formats/rights.ts';
 import { routeKey } from '../../../base/formats/route.ts';
 import { stackNameFault } from '../../../base/formats/stack-name.ts';
 import type { State } from '../../../base/state.ts';
 import { shortList } from '../../../base/text/few-of.ts';
 import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
-import { newestVersion } from '../../../model/objects/files/versions.ts';
+import { newestFileVersion } from '../../../model/objects/files/versions.ts';
 import { saveObject } from '../../../model/objects/store.ts';
 import { stackGrantsType } from '../../../model/objects/types/stack-grants.ts';
 import { knownUsers } from '../../../model/objects/users.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import { hasDomainRule } from '../../../network/domains/access/names.ts';
 import { consoleRoute } from '../../../network/domains/routes.ts';
-import { grantUsers, storedGrants } from '../../../views/queries/grants.ts';
+import { servicesUsingGrant, storedGrants } from '../../../views/queries/grants.ts';
 import { fallsToOpenRoute, newlyPublicPaths } from '../../guards/opened-paths.ts';
 import {
   adminOnlyHolder,
@@ -56,7 +56,7 @@ function readGrants(stack: string, typed: readonly Grant[]): Grant[] | Failure {
 }
 
 const strangersUsing = (state: State, stack: string, wanted: Grant): string[] =>
-  grantUsers(state, wanted).flatMap((one) => (matchesStack(stack, one.stack ?? '') ? [] : one.name));
+  servicesUsingGrant(state, wanted).flatMap((one) => (matchesStack(stack, one.stack ?? '') ? [] : one.name));
 
 /** Returns the rest of a sentence about what cannot be granted, or null. */
 function whyNot(state: State, stack: string, wanted: Grant): string | null {
@@ -82,7 +82,7 @@ function whyNot(state: State, stack: string, wanted: Grant): string | null {
 
 function notesOn(state: State, stack: string, given: Grant): string[] {
   const { kind, name } = given;
-  if ((kind === 'secret' || kind === 'config') && !newestVersion(state.table, kind, name))
+  if ((kind === 'secret' || kind === 'config') && !newestFileVersion(state.table, kind, name))
     return [`${grantText(given)} does not exist yet: \`shoal ${kind} set ${name} FILE\` creates it`];
   const others = isExclusiveGrant(given) ? [] : strangersUsing(state, stack, given);
   return others.length > 0
@@ -151,10 +151,10 @@ function openedBy(state: State, ended: readonly Grant[]): string[] | Failure {
     if (!keys.includes(routeKey(opened.former))) continue;
     const { path } = opened;
     const heir = opened.heir.spec;
-    if (fallsToOpenRoute(state, opened) && accessLabelOf(heir) === undefined)
+    if (fallsToOpenRoute(state, opened) && domainAccessLabelOf(heir) === undefined)
       return failure(
         'BAD_REQUEST',
-        `${path} is private, but without its grant ${heir.Name} would answer it for everybody: if you want that, first deploy ${heir.Name} with \`${ACCESS_LABEL}: public\``,
+        `${path} is private, but without its grant ${heir.Name} would answer it for everybody: if you want that, first deploy ${heir.Name} with \`${DOMAIN_ACCESS_LABEL}: public\``,
       );
     notes.push(`${heir.Name} now answers ${path} for everybody`);
   }

@@ -4,7 +4,7 @@ import type { NetworkInput } from '../../../base/contract/backup.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { ATTACHABLE_LABEL } from '../../../base/formats/labels.ts';
+import { ATTACHABLE_NETWORKS_LABEL } from '../../../base/formats/labels.ts';
 import type { State } from '../../../base/state.ts';
 import { asksForEncryption } from '../../../base/words/encryption.ts';
 import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
@@ -33,11 +33,14 @@ export function createMeshNetwork(state: State, wanted: NetworkInput): Failure |
  * Removes the networks that an operator has created from the service's label of attachable networks. Such a
  * network has that setting itself (rule A2).
  */
-export function trimAttachableLabel(state: State, spec: ServiceSpec): ServiceSpec {
-  const { [ATTACHABLE_LABEL]: given, ...others } = spec.Labels ?? {};
+export function withoutRedundantAttachable(state: State, spec: ServiceSpec): ServiceSpec {
+  const { [ATTACHABLE_NETWORKS_LABEL]: given, ...others } = spec.Labels ?? {};
   if (given === undefined) return spec;
   const rest = attachableNetworksOf(spec).filter((name) => !loadObject(state, networkType, name));
-  return { ...spec, Labels: rest.length > 0 ? { ...others, [ATTACHABLE_LABEL]: rest.join() } : others };
+  return {
+    ...spec,
+    Labels: rest.length > 0 ? { ...others, [ATTACHABLE_NETWORKS_LABEL]: rest.join() } : others,
+  };
 }
 
 export function removeMeshNetwork(state: State, name: string): Failure | null {

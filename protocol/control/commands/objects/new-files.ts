@@ -6,15 +6,19 @@
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { FileKind } from '../../../base/contract/files.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { MAX_BYTES_BY_FILE_KIND, MAX_STACK_FILE_BYTES } from '../../../base/formats/files.ts';
+import { MAX_BYTES_BY_FILE_KIND, MAX_STACK_FILES_TOTAL_BYTES } from '../../../base/formats/files.ts';
 import type { State } from '../../../base/state.ts';
 import {
-  hasFileContent,
+  isSameFileContent,
   type StoredFileContent,
   writeFileVersion,
 } from '../../../model/objects/files/content.ts';
-import { unneededVersions } from '../../../model/objects/files/needed.ts';
-import { allFileVersions, type FileVersion, newestVersion } from '../../../model/objects/files/versions.ts';
+import { unusedFileVersions } from '../../../model/objects/files/needed.ts';
+import {
+  allFileVersions,
+  type FileVersion,
+  newestFileVersion,
+} from '../../../model/objects/files/versions.ts';
 import { FILES_API_TYPES } from '../../../model/objects/index.ts';
 import { newStampId, removeService } from '../../../model/services/write.ts';
 
@@ -22,10 +26,10 @@ import { newStampId, removeService } from '../../../model/services/write.ts';
  * Limit on the total size of all file versions in the mesh. Hosts keep 32 MiB of rows from one host
  * (`config.ts`), so one host could write all files.
  */
-export const MAX_TOTAL_FILE_BYTES = 16 * 1024 * 1024;
+export const MAX_STORED_FILES_BYTES = 16 * 1024 * 1024;
 
 /** Versions for new content, which are not written yet. */
-export interface PreparedFiles {
+export interface PreparedFileVersions {
   /** by kind and name */
   ids: ReadonlyMap<string, string>;
   has(kind: FileKind, name: string): boolean;
@@ -35,19 +39,19 @@ export interface PreparedFiles {
 export const fileKey = ({ kind, name }: Pick<FileVersion, 'kind' | 'name'>): string => `${kind} ${name}`;
 
 /** Checks files and chooses the ids of their versions. Content that is there already keeps its version. */
-export function prepareFiles(
+export function prepareFileVersions(
   state: State,
   contents: readonly StoredFileContent[],
   stack: string | null,
-): PreparedFiles | Failure {
-  const unneeded = new Set(unneededVersions(state));
+): PreparedFileVersions | Failure {
+  const unneeded = new Set(unusedFileVersions(state));
   const ids = new Map<string, string>();
   const added: { id: string; content: StoredFileContent }[] = [];
   for (const content of contents) {
     const fault = ids.has(fileKey(content)) ? `${fileKey(content)} is given twice` : faultOf(content);
     if (fault !== null) return failure('BAD_REQUEST', fault);
-    const held = newestVersion(state.table, content.kind, content.name);
-    const isKept = held && !unneeded.has(held) && hasFileContent(state, held.id, content);
+    const held = newestFileVersion(state.table, content.kind, content.name);
+    const isKept = held && !unneeded.has(held) && isSameFileContent(state, held.id, content);
     const id = isKept ? held.id : newStampId(state);
     ids.set(fileKey(content), id);
     if (!isKept) added.push({ id, content });
@@ -65,7 +69,7 @@ export function prepareFiles(
   };
 }
 
-const MESH_FULL = `configs and secrets of all stacks are limited to ${inMb(MAX_TOTAL_FILE_BYTES)} in total: remove some, or put large files into an image or a volume`;
+const MESH_FULL = `configs and secrets of all stacks are limited to ${inMb(MAX_STORED_FILES_BYTES)} in total: remove some, or put large files into an image or a volume`;
 
 const sizeOf = (all: readonly { length: number }[]): number =>
   all.reduce((sum, { length }) => sum + length, 0);
@@ -89,15 +93,15 @@ function versionsInTheWay(
 ): FileVersion[] | null {
   const total = (found: readonly FileVersion[]): number => found.reduce((sum, { bytes }) => sum + bytes, 0);
   const all = total(allFileVersions(table)) + added;
-  if (all <= MAX_TOTAL_FILE_BYTES) return [];
-  return all - total([...unneeded]) <= MAX_TOTAL_FILE_BYTES ? [...unneeded] : null;
+  if (all <= MAX_STORED_FILES_BYTES) return [];
+  return all - total([...unneeded]) <= MAX_STORED_FILES_BYTES ? [...unneeded] : null;
 }
 
 /** Returns why the files that a stack is deployed with are too large together, or null. */
 function stackFault(contents: readonly StoredFileContent[], stack: string | null): string | null {
   const total = sizeOf(contents.map(({ bytes }) => bytes));
-  if (stack === null || total <= MAX_STACK_FILE_BYTES) return null;
-  return `the files of stack ${stack} have ${total} bytes in total, but the limit is ${MAX_STACK_FILE_BYTES}: put large ones into an image or a volume`;
+  if (stack === null || total <= MAX_STACK_FILES_TOTAL_BYTES) return null;
+  return `the files of stack ${stack} have ${total} bytes in total, but the limit is ${MAX_STACK_FILES_TOTAL_BYTES}: put large ones into an image or a volume`;
 }
 
 function inMb(bytes: number): string {

@@ -3,14 +3,14 @@
  * (rule C75). Otherwise a broker would get a new password while its clients keep the old one.
  */
 
-import { viewsOf } from '../../../auction/updates/watch.ts';
+import { slotViewsOf } from '../../../auction/updates/watch.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { State } from '../../../base/state.ts';
 import { fileUses } from '../../../model/files/uses.ts';
 import {
-  hasFileContent,
+  isSameFileContent,
   readFileContent,
   type StoredFileContent,
 } from '../../../model/objects/files/content.ts';
@@ -36,10 +36,10 @@ export function refuseSplitFileContent(
   );
   const behind = [...state.services.values()].flatMap((service) => {
     const version = servingAfterFailure(state, service);
-    if (!version || hasFileContent(state, idIn(version.task), file)) return [];
+    if (!version || isSameFileContent(state, idIn(version.task), file)) return [];
     const kept = readFileContent(state, idIn(version.task));
     const isShared = updated.some(
-      (other) => other !== service && hasFileContent(state, idIn(other.spec.TaskTemplate), kept),
+      (other) => other !== service && isSameFileContent(state, idIn(other.spec.TaskTemplate), kept),
     );
     return isShared ? { name: service.name, to: version.number } : [];
   });
@@ -59,6 +59,6 @@ function servingAfterFailure(state: State, service: Service): ServiceVersion | u
   if (updateFailure === undefined || isStopped(service)) return undefined;
   // The earlier version does not start again on data that the failed one has written.
   const serves =
-    !hasData || viewsOf(state, service).some(({ older }) => older.some(({ body }) => isHealthy(body)));
+    !hasData || slotViewsOf(state, service).some(({ older }) => older.some(({ body }) => isHealthy(body)));
   return serves ? service.fallback : undefined;
 }

@@ -4,9 +4,9 @@ import type { Failure } from '../../../base/contract/errors.ts';
 import type { User } from '../../../base/contract/rights.ts';
 import type { NewUser, UserUpdate } from '../../../base/contract/users.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { cleanPath, isWithin } from '../../../base/formats/folder.ts';
+import { cleanPath, isPathWithin } from '../../../base/formats/folder.ts';
 import { isStackOfUser } from '../../../base/formats/rights.ts';
-import { domainNameFault, isWildcard, normalizeDomain } from '../../../base/formats/route.ts';
+import { domainNameFault, isWildcardDomain, normalizeDomain } from '../../../base/formats/route.ts';
 import { readSshKeys } from '../../../base/formats/ssh-keys.ts';
 import { stackNameFault } from '../../../base/formats/stack-name.ts';
 import type { State } from '../../../base/state.ts';
@@ -40,7 +40,7 @@ function mountFault(state: State, path: string, all: readonly string[]): string 
     return 'use a path that starts with /, without a template';
   if (OF_SYSTEM.test(path))
     return 'this folder could grant root access: choose one such as /srv/shop/uploads';
-  const other = overlappingMount(state, path) ?? all.find((one) => one !== path && isWithin(path, one));
+  const other = overlappingMount(state, path) ?? all.find((one) => one !== path && isPathWithin(path, one));
   return other
     ? `${other} is mounted too, and a symbolic link in the outer folder could redirect the inner one: choose a separate folder`
     : null;
@@ -117,7 +117,7 @@ export function addUser(state: State, given: NewUser): { isNew: boolean; notes: 
   if (fault !== null) return failure('BAD_REQUEST', fault);
   const protectDomains = prepareUserDomainRules(state, user);
   if (typeof protectDomains !== 'function') return protectDomains;
-  const wildcards = domains.filter(isWildcard);
+  const wildcards = domains.filter(isWildcardDomain);
   const until = expiresMs === undefined ? null : scheduleNow(state) + expiresMs;
   const { name: _, ...rights } = user;
   const refusal = saveObject(state, userType, name, { ...rights, keys, until });

@@ -2,17 +2,17 @@
 
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import {
-  accessLabelOf,
   accessRuleText,
   allLabelKeys,
+  domainAccessLabelOf,
   ruleUnlessPublic,
   storedAccessRule,
 } from '../../../base/formats/access.ts';
-import { ACCESS_LABEL, ACCESS_RULE_LABEL, DOMAINS_LABEL } from '../../../base/formats/labels.ts';
+import { DOMAIN_ACCESS_LABEL, DOMAINS_LABEL, EFFECTIVE_ACCESS_LABEL } from '../../../base/formats/labels.ts';
 import type { State } from '../../../base/state.ts';
 import { maintainerOf } from '../../../model/objects/readers.ts';
-import { hasOrdinaryRouteLabel } from '../../../model/services/private.ts';
-import { routeLabelsFromFile } from '../../../model/services/routes.ts';
+import { hasUnprotectedRouteLabel } from '../../../model/services/private.ts';
+import { routeLabelsFromCompose } from '../../../model/services/routes.ts';
 import { beginCommandWrites, withSpecLabels } from '../../../model/services/write.ts';
 import { applyChange } from '../../change/apply.ts';
 
@@ -25,19 +25,19 @@ export function withEffectiveAccessRule(
   given: ServiceSpec,
   isRollback: boolean,
 ): ServiceSpec {
-  const written = accessLabelOf(isRollback ? held : given);
-  const kept = accessLabelOf(held) === undefined ? storedAccessRule(held) : undefined;
+  const written = domainAccessLabelOf(isRollback ? held : given);
+  const kept = domainAccessLabelOf(held) === undefined ? storedAccessRule(held) : undefined;
   const accessRule = ruleUnlessPublic(written ?? (isRollback ? undefined : storedAccessRule(given)) ?? kept);
   if (
     accessRule === undefined &&
-    !allLabelKeys(given).some((key) => key === ACCESS_LABEL || key === ACCESS_RULE_LABEL)
+    !allLabelKeys(given).some((key) => key === DOMAIN_ACCESS_LABEL || key === EFFECTIVE_ACCESS_LABEL)
   )
     return given;
   const routes =
     accessRule === undefined
       ? {}
-      : { [DOMAINS_LABEL]: [...new Set(routeLabelsFromFile(given))].join(', ') || undefined };
-  const moved = { ...routes, [ACCESS_LABEL]: written, [ACCESS_RULE_LABEL]: accessRule };
+      : { [DOMAINS_LABEL]: [...new Set(routeLabelsFromCompose(given))].join(', ') || undefined };
+  const moved = { ...routes, [DOMAIN_ACCESS_LABEL]: written, [EFFECTIVE_ACCESS_LABEL]: accessRule };
   const { ContainerSpec } = given.TaskTemplate;
   const Labels = Object.fromEntries(
     Object.entries(ContainerSpec.Labels ?? {}).filter(([key]) => !Object.hasOwn(moved, key)),
@@ -55,7 +55,7 @@ export function withEffectiveAccessRule(
  */
 export function hideProtectedRoutes(state: State): void {
   const open = [...state.services.values()].filter(
-    ({ id, spec }) => accessRuleText(spec) !== undefined && hasOrdinaryRouteLabel(state.table, id),
+    ({ id, spec }) => accessRuleText(spec) !== undefined && hasUnprotectedRouteLabel(state.table, id),
   );
   if (open.length === 0 || state.commands.readOnly !== null) return;
   if (maintainerOf(state) !== state.self) return;
@@ -64,7 +64,7 @@ export function hideProtectedRoutes(state: State): void {
     origin: 'label',
     services: open.map((held) => ({
       held,
-      spec: withSpecLabels(held.spec, { [ACCESS_RULE_LABEL]: accessRuleText(held.spec) }),
+      spec: withSpecLabels(held.spec, { [EFFECTIVE_ACCESS_LABEL]: accessRuleText(held.spec) }),
       part: 'labels',
     })),
   });

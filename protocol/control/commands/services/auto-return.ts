@@ -4,18 +4,18 @@ import {
   hasRolledBackSlot,
   isStateful,
   updateFailures,
-  wantedClaims,
+  wantedVersionClaims,
 } from '../../../auction/slots/rollout-rows.ts';
 import { desiredSlots } from '../../../auction/slots/slots.ts';
 import { hasEndedBadly } from '../../../auction/start-order/awaited.ts';
-import { obstacleToRollback, workingGeneration } from '../../../auction/updates/rollback.ts';
+import { lastGoodGeneration, obstacleToRollback } from '../../../auction/updates/rollback.ts';
 import { imageWithShortDigest } from '../../../base/formats/image-name.ts';
 import type { State } from '../../../base/state.ts';
-import { shorten } from '../../../base/text/shorten.ts';
+import { elideMiddle } from '../../../base/text/shorten.ts';
 import { hlcOfStamp } from '../../../base/time.ts';
 import { rollbackCause } from '../../../base/words/older.ts';
 import { hasJobModeOrIsAwaited, serviceImage } from '../../../model/autoupdate/sets.ts';
-import { isSameAutoRelease, operatorKeptGeneration } from '../../../model/services/auto-release.ts';
+import { isSameAutoUpdate, operatorKeptGeneration } from '../../../model/services/auto-release.ts';
 import { keptGenerations } from '../../../model/services/history.ts';
 import { droppedReleaseImage } from '../../../model/services/next-release.ts';
 import type { Service } from '../../../model/services/read.ts';
@@ -27,7 +27,7 @@ import { isRolloutComplete, type RollbackCause } from '../../../rows/records/rol
 import { tasksOfSlot } from '../../../views/queries/tasks.ts';
 import { applyChange } from '../../change/apply.ts';
 import type { ChangeStep } from '../../guards/change.ts';
-import { lastContainerStamp } from './auto-release.ts';
+import { containerSetupStamp } from './auto-release.ts';
 
 const isInPlace = ({ table }: State, { id, auto }: Service): boolean =>
   auto?.stamp === hlcOfStamp(currentGeneration(table, id));
@@ -42,11 +42,11 @@ export const canRollBackAutoUpdate = (state: State, service: Service): boolean =
 const because = (why: string): RollbackCause => ({ why, isOfRequests: false });
 
 /** Ends this service's part of an automatic update, if the update has failed or an operator has objected. */
-export function reviewAutoUpdate(state: State, service: Service): void {
+export function rollBackFailedAutoUpdate(state: State, service: Service): void {
   const { id, auto } = service;
   if (!auto) return;
   const all = [...state.services.values()].filter(
-    (one) => one.stack === service.stack && isSameAutoRelease(auto, one.auto),
+    (one) => one.stack === service.stack && isSameAutoUpdate(auto, one.auto),
   );
   const [failure] = all.flatMap((one) => failureOf(state, one, all) ?? []);
   if (isWaiting(service)) {
@@ -55,7 +55,7 @@ export function reviewAutoUpdate(state: State, service: Service): void {
       held: service,
       spec: service.spec,
       part: 'drop',
-      stamp: lastContainerStamp(state, service) + 1,
+      stamp: containerSetupStamp(state, service) + 1,
     };
     if (isOver) applyChange(state, { origin: 'automatic', services: [drop] });
     return;
@@ -64,7 +64,7 @@ export function reviewAutoUpdate(state: State, service: Service): void {
   if (hasJobModeOrIsAwaited(service, all) && !service.schedule && failureOf(state, service, all) === null)
     return;
   const kept = operatorKeptGeneration(state.table, id, auto);
-  const former = workingGeneration(state, service) ?? undefined;
+  const former = lastGoodGeneration(state, service) ?? undefined;
   if (kept !== undefined && hlcOfStamp(kept) < auto.stamp)
     goBack(state, service, kept, because('an operator turned off its automatic updates at the same time'));
   else if (droppedReleaseImage(state.table, id) === auto.image)
@@ -94,7 +94,7 @@ function failureOf(state: State, service: Service, all: readonly Service[]): Rol
 /** The update of a job is complete once its task has ended, with whatever exit code. */
 function failedRun(state: State, service: Service): RollbackCause | null {
   const slot = desiredSlots(state, service).find((one) =>
-    wantedClaims(state, service, one).some(({ body }) => hasEndedBadly(body)),
+    wantedVersionClaims(state, service, one).some(({ body }) => hasEndedBadly(body)),
   );
   const task = slot && tasksOfSlot(state, service, slot, true).find((one) => one.state === 'failed');
   return task ? because(`${task.name}: ${task.message ?? 'failed'}`) : null;
@@ -116,7 +116,7 @@ function isWithdrawn(state: State, service: Service): boolean {
   const { auto, next, spec } = service;
   if (!auto?.tried.some((digest) => auto.image.endsWith(digest))) return false;
   return (
-    lastContainerStamp(state, service) > auto.stamp &&
+    containerSetupStamp(state, service) > auto.stamp &&
     serviceImage({ spec: next?.spec ?? spec }) !== auto.image
   );
 }
@@ -126,5 +126,5 @@ function goBack(state: State, service: Service, to: Generation | undefined, caus
   if (serviceImage(service) !== service.auto?.image) return;
   if (cause.isOfRequests && isStateful(state, service)) return;
   if (to !== undefined && keptGenerations(state.table, service.id).includes(to))
-    writeRollback(state, service, to, { ...cause, why: shorten(cause.why, MAX_CLAIM_TEXT) });
+    writeRollback(state, service, to, { ...cause, why: elideMiddle(cause.why, MAX_CLAIM_TEXT) });
 }

@@ -1,7 +1,7 @@
 /** Stores `--allow-downtime` for the changes of a command, and for those that it finds pending. */
 
 import { hasDisruptionBudget } from '../../../auction/updates/disruption-budget.ts';
-import { viewsOf } from '../../../auction/updates/watch.ts';
+import { slotViewsOf } from '../../../auction/updates/watch.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import type { State } from '../../../base/state.ts';
 import { readService, SERVICE_GROUPS, type Service } from '../../../model/services/read.ts';
@@ -12,7 +12,7 @@ import { slotsWithTasks } from '../../../views/queries/tasks.ts';
 
 /** True if an update or scaling down has yet to stop a task. */
 function hasPendingStops(state: State, service: Service): boolean {
-  const views = viewsOf(state, service);
+  const views = slotViewsOf(state, service);
   if (service.next?.spec || views.some(({ older }) => older.length > 0)) return true;
   const wanted = new Set(views.map(({ slot }) => slot));
   const surplus = slotsWithTasks(state, service).filter((slot) => !wanted.has(slot));

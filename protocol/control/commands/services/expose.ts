@@ -4,20 +4,20 @@ import type { Failure } from '../../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import {
-  accessLabelOf,
   accessRuleText,
+  domainAccessLabelOf,
   PUBLIC_ACCESS,
   readProxyOptions,
   ruleUnlessPublic,
   serviceOrTaskLabel,
 } from '../../../base/formats/access.ts';
 import {
-  ACCESS_LABEL,
-  ACCESS_RULE_LABEL,
-  ADDED_OPTIONS_LABEL,
+  ADDED_PROXY_OPTIONS_LABEL,
   ADDED_ROUTES_LABEL,
-  DEFAULT_PORT_LABEL,
+  DEFAULT_ROUTE_PORT_LABEL,
+  DOMAIN_ACCESS_LABEL,
   DOMAINS_LABEL,
+  EFFECTIVE_ACCESS_LABEL,
 } from '../../../base/formats/labels.ts';
 import { type DomainRoute, HTTP_PORT, routeKey, routeText } from '../../../base/formats/route.ts';
 import { mayServeHttp } from '../../../base/formats/web-port.ts';
@@ -25,7 +25,7 @@ import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { findService, isFailure, notFound } from '../../../model/services/find.ts';
 import { portsOf, type Service } from '../../../model/services/read.ts';
-import { routesFromCommand, routesFromFile } from '../../../model/services/routes.ts';
+import { routesFromCommand, routesFromCompose } from '../../../model/services/routes.ts';
 import { withSpecLabels } from '../../../model/services/write.ts';
 import { explicitlyPublicRoutes, hasDomainRule } from '../../../network/domains/access/names.ts';
 import { stillProtectedNotes } from '../../../network/domains/access/notes.ts';
@@ -38,7 +38,7 @@ import { newlyPublicPaths } from '../../guards/opened-paths.ts';
 import { pathBypassNotes } from '../../notes/domains.ts';
 import { findingSubject, type NoteFields, noteFindings, toNoteFields } from '../../notes/findings.ts';
 import { openedPathNotes } from '../../users/opened-path-notes.ts';
-import { withDefaultPort } from '../deploy/default-port.ts';
+import { withDefaultRoutePort } from '../deploy/default-port.ts';
 
 const optionsText = (all: ReturnType<typeof readProxyOptions>): string | undefined =>
   all.map(({ option, route }) => `${option}=${route}`).join(', ') || undefined;
@@ -55,7 +55,7 @@ function withRoutes(
 ): ServiceSpec {
   const kept = routesFromCommand(spec).filter((route) => !isGone(route));
   const all = [
-    ...readProxyOptions(spec.Labels?.[ADDED_OPTIONS_LABEL]).filter(({ route }) =>
+    ...readProxyOptions(spec.Labels?.[ADDED_PROXY_OPTIONS_LABEL]).filter(({ route }) =>
       kept.some((one) => routeKey(one) === route),
     ),
     ...added.flatMap((one) =>
@@ -64,7 +64,7 @@ function withRoutes(
   ];
   return withSpecLabels(spec, {
     [ADDED_ROUTES_LABEL]: [...kept, ...added].map(routeText).join(', ') || undefined,
-    [ADDED_OPTIONS_LABEL]: optionsText(all),
+    [ADDED_PROXY_OPTIONS_LABEL]: optionsText(all),
   });
 }
 
@@ -74,11 +74,13 @@ function withAccess(held: ServiceSpec, spec: ServiceSpec, access: string | undef
   const chosen = accessRule === undefined ? routesFromCommand(spec).map(routeKey) : [];
   const open = access === undefined ? explicitlyPublicRoutes(held) : chosen;
   const options = [
-    ...readProxyOptions(spec.Labels?.[ADDED_OPTIONS_LABEL]).filter(({ option }) => option !== PUBLIC_ACCESS),
+    ...readProxyOptions(spec.Labels?.[ADDED_PROXY_OPTIONS_LABEL]).filter(
+      ({ option }) => option !== PUBLIC_ACCESS,
+    ),
     ...open.map((route) => ({ option: PUBLIC_ACCESS, route })),
   ];
-  const marked = withSpecLabels(spec, { [ADDED_OPTIONS_LABEL]: optionsText(options) });
-  return access === undefined ? marked : withSpecLabels(marked, { [ACCESS_RULE_LABEL]: accessRule });
+  const marked = withSpecLabels(spec, { [ADDED_PROXY_OPTIONS_LABEL]: optionsText(options) });
+  return access === undefined ? marked : withSpecLabels(marked, { [EFFECTIVE_ACCESS_LABEL]: accessRule });
 }
 
 const inFile = (route: DomainRoute, { name }: Service): Failure =>
@@ -93,7 +95,7 @@ const inFile = (route: DomainRoute, { name }: Service): Failure =>
 function foundPort(state: State, service: Service): number | undefined {
   const { spec } = service;
   const isNamed =
-    portsOf(spec).some(({ Protocol }) => Protocol !== 'udp') || spec.Labels?.[DEFAULT_PORT_LABEL];
+    portsOf(spec).some(({ Protocol }) => Protocol !== 'udp') || spec.Labels?.[DEFAULT_ROUTE_PORT_LABEL];
   const [port, ...others] = new Set(
     probedTasks(state, service).flatMap(({ claim }) => claim.body.listening ?? []),
   );
@@ -112,36 +114,36 @@ export function exposeService(
   const routes = given.map((route) => (port && open.includes(route) ? { ...route, port } : route));
   const ofPort = port ? [`${service.name} only listens on port ${port}, so requests go there`] : [];
   const keys = new Set(routes.map(routeKey));
-  const written = routesFromFile(service.spec).find((route) => keys.has(routeKey(route)));
+  const written = routesFromCompose(service.spec).find((route) => keys.has(routeKey(route)));
   if (written) return inFile(written, service);
   const isInFile =
-    serviceOrTaskLabel(service.spec, ACCESS_LABEL) ??
+    serviceOrTaskLabel(service.spec, DOMAIN_ACCESS_LABEL) ??
     service.spec.TaskTemplate.ContainerSpec.Labels?.[DOMAINS_LABEL];
   if (access !== undefined && isInFile !== undefined)
     return failure(
       'BAD_REQUEST',
-      `the compose file decides who can access ${service.name}: write \`${ACCESS_LABEL}: ${access}\` there, and deploy again`,
+      `the compose file decides who can access ${service.name}: write \`${DOMAIN_ACCESS_LABEL}: ${access}\` there, and deploy again`,
     );
   const routed = withRoutes(service.spec, (one) => keys.has(routeKey(one)), routes, options);
-  const spec = withDefaultPort(service.spec, withAccess(service.spec, routed, access));
+  const spec = withDefaultRoutePort(service.spec, withAccess(service.spec, routed, access));
   const part = ruleUnlessPublic(access) === undefined ? 'labels' : 'lock';
   const change = { origin: 'label', services: [{ held: service, spec, part }] } as const;
-  const isUnsaid = (access ?? accessRuleText(spec) ?? accessLabelOf(spec)) === undefined;
+  const isUnsaid = (access ?? accessRuleText(spec) ?? domainAccessLabelOf(spec)) === undefined;
   const openName = isUnsaid && newlyPublicDomain(state, { held: service, spec });
   if (openName)
     return failure(
       'BAD_REQUEST',
-      `${service.name} is private now, but ${openName} has no access rule: first run \`shoal access set RULE --domain '${openName}'\`, or deploy the service with the label \`${ACCESS_LABEL}: ${PUBLIC_ACCESS}\``,
+      `${service.name} is private now, but ${openName} has no access rule: first run \`shoal access set RULE --domain '${openName}'\`, or deploy the service with the label \`${DOMAIN_ACCESS_LABEL}: ${PUBLIC_ACCESS}\``,
       'access-rules',
     );
   const opened = openedPathNotes(state, newlyPublicPaths(state, change), false);
   const bypassed = pathBypassNotes(state, change);
   const applied = applyChange(state, change);
   if (isFailure(applied)) return applied;
-  const note = `the compose file also sets a domain for ${service.name}: write \`${ACCESS_LABEL}: ${access}\` there too, so that the domain is private wherever you deploy that file`;
+  const note = `the compose file also sets a domain for ${service.name}: write \`${DOMAIN_ACCESS_LABEL}: ${access}\` there too, so that the domain is private wherever you deploy that file`;
   const isOfFile =
     ruleUnlessPublic(access) !== undefined &&
-    routesFromFile(spec).some((route) => !hasDomainRule(state, route.name));
+    routesFromCompose(spec).some((route) => !hasDomainRule(state, route.name));
   const subject = findingSubject(service.name);
   const findings = [
     ...opened,
@@ -165,7 +167,7 @@ export function unexposeRoutes(
   for (const one of named) {
     const isCovered = (route: DomainRoute): boolean => covers(one, route);
     if (services.some(({ spec }) => routesFromCommand(spec).some(isCovered))) continue;
-    const holder = services.find(({ spec }) => routesFromFile(spec).some(isCovered));
+    const holder = services.find(({ spec }) => routesFromCompose(spec).some(isCovered));
     if (holder) return inFile(one, holder);
     const known = domainsOf(state).flatMap(({ routes }) => routes.map(routeKey));
     return notFound('domain', routeKey(one), new Set(known));

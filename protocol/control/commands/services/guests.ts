@@ -5,7 +5,7 @@ import { failure } from '../../../base/failures/errors.ts';
 import type { State } from '../../../base/state.ts';
 import { readIfValid } from '../../../base/wire/shape.ts';
 import { blockLeasesOf, blockOfHost } from '../../../model/leases.ts';
-import { guestAddressOwner, takeAddress } from '../../../network/overlay/address-owners.ts';
+import { allocateContainerIp, guestAddressOwner } from '../../../network/overlay/address-owners.ts';
 import { type GuestContainerRecord, leaseKind } from '../../../rows/records/lease.ts';
 import { rowSizeFault, writeRow } from '../../../rows/records/write.ts';
 
@@ -21,7 +21,8 @@ export function setGuestContainer(state: State, change: GuestContainerChange): {
   if (!own || blockOfHost(state, state.self) === undefined || state.network.up?.block !== own.block)
     return failure('BUSY', 'this host is not on the overlay network: `shoal doctor` says why');
   const address =
-    change.address ?? (change.guest && takeAddress(state, own.block, guestAddressOwner(change.guest)));
+    change.address ??
+    (change.guest && allocateContainerIp(state, own.block, guestAddressOwner(change.guest)));
   if (address === null)
     return failure(
       'BUSY',

@@ -10,7 +10,7 @@ import type { State } from '../../../base/state.ts';
 import { findService, findStack, isFailure } from '../../../model/services/find.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { moveRulesToDomains, rulesEndingWithService } from '../../../network/domains/access/kept.ts';
-import { commandDomains } from '../../../network/domains/routes.ts';
+import { domainsAddedByCommand } from '../../../network/domains/routes.ts';
 import { undeletableVolumes, volumesOrphanedBy } from '../../../views/queries/volumes.ts';
 import { applyChange } from '../../change/apply.ts';
 import { fallsWithinStack, newlyPublicPaths } from '../../guards/opened-paths.ts';
@@ -40,7 +40,7 @@ export function removeStack(state: State, stack: string, user?: User): { removed
 
 function lostDomains(service: Service) {
   const accessRule = accessRuleOf(service.spec)?.rule ?? null;
-  return commandDomains(service).map((domain) => ({ domain, accessRule }));
+  return domainsAddedByCommand(service).map((domain) => ({ domain, accessRule }));
 }
 
 function remove(state: State, services: Service[], user: User | undefined): RemovalResult | Failure {

@@ -5,7 +5,7 @@
 
 import type { ClaimWork } from '../../../auction/claims/work.ts';
 import { ownClaim } from '../../../auction/claims/write.ts';
-import { isWantedIn } from '../../../auction/slots/rollout-rows.ts';
+import { isWantedGeneration } from '../../../auction/slots/rollout-rows.ts';
 import { stoppedContainerRecord } from '../../../auction/slots/stopped-container.ts';
 import { taskName } from '../../../auction/slots/task-name.ts';
 import { disruptionBudget } from '../../../auction/updates/disruption-budget.ts';
@@ -54,7 +54,7 @@ export function restartLocalTask(
       `${name} is a scheduled task, which starts only once: after it has finished, \`shoal job run\` runs it again`,
     );
   // Skip containers of an older version: its specification is gone, so no replacement can be started.
-  const work = running.find(({ generation }) => isWantedIn(state, service, slot, generation));
+  const work = running.find(({ generation }) => isWantedGeneration(state, service, slot, generation));
   if (!work)
     return failure(
       'BUSY',

@@ -1,6 +1,6 @@
 /** Rolls one service back to an earlier version (rules C23, C51). */
 
-import { viewsOf } from '../../../auction/updates/watch.ts';
+import { slotViewsOf } from '../../../auction/updates/watch.ts';
 import type { DeployResult } from '../../../base/contract/api.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { User } from '../../../base/contract/rights.ts';
@@ -20,7 +20,7 @@ import type { Service } from '../../../model/services/read.ts';
 import { historyOf } from '../../../model/services/version-list.ts';
 import { isJobOrHasEnded } from '../../../views/queries/runs-once.ts';
 import { isVersionRolledBack } from '../../../views/queries/stacks.ts';
-import { updateInfo } from '../../../views/queries/update.ts';
+import { updateProgressInfo } from '../../../views/queries/update.ts';
 import { applyChange } from '../../change/apply.ts';
 import { addNotes } from '../../notes/findings.ts';
 import { unchangedResult } from './downtime.ts';
@@ -83,7 +83,7 @@ export function rollbackService(
 
 const isPendingRollback = (state: State, service: Service): boolean =>
   isRollback(state.table, service) &&
-  updateInfo(state, service, viewsOf(state, service)).heldBackBy !== undefined;
+  updateProgressInfo(state, service, slotViewsOf(state, service)).heldBackBy !== undefined;
 
 function returnTo(
   state: State,

@@ -16,7 +16,7 @@ import { RUN_NOW_GROUP } from '../../../model/services/schedule.ts';
 import { writeGroup } from '../../../model/services/write.ts';
 import { jobInfo } from '../../../views/queries/jobs.ts';
 
-export function runJob(state: State, given: string): JobRunReceipt | Failure {
+export function requestJobRun(state: State, given: string): JobRunReceipt | Failure {
   const service = findService(state, given);
   if (isFailure(service)) return service;
   const { id, name } = service;

@@ -3,27 +3,35 @@
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import { accessRuleText } from '../../../base/formats/access.ts';
-import { BUILD_SOURCES_LABEL } from '../../../base/formats/labels.ts';
+import { BUILD_CHECKSUM_LABEL } from '../../../base/formats/labels.ts';
 import { restrictedUser } from '../../../base/formats/rights.ts';
 import { IMAGE_LABEL } from '../../../base/formats/spec.ts';
 import type { Command } from '../../../base/input.ts';
 import { hashText } from '../../../base/random.ts';
 import type { State } from '../../../base/state.ts';
-import { shorten } from '../../../base/text/shorten.ts';
+import { elideMiddle } from '../../../base/text/shorten.ts';
 import { hostName } from '../../../membership/verdict/view.ts';
 import { deleteObject, loadObject, saveObject } from '../../../model/objects/store.ts';
 import { backedUpReleasesType } from '../../../model/objects/types/backed-up-releases.ts';
 import { type StoredDeploy, stackDeploysType } from '../../../model/objects/types/stack-deploys.ts';
-import { stackFileType } from '../../../model/objects/types/stack-file.ts';
+import { composeFileType } from '../../../model/objects/types/stack-file.ts';
 import { type ContainerSetup, listChanges } from '../../../model/services/changes.ts';
 import { findStack, isFailure } from '../../../model/services/find.ts';
 import { isOnlyForceUpdate, latestVersionNumber, withSetup } from '../../../model/services/history.ts';
-import { isObject } from '../../../model/services/parts.ts';
+import { isPlainObject } from '../../../model/services/parts.ts';
 import { hostPortsOf, portsOf, readService, type Service } from '../../../model/services/read.ts';
-import { releaseSettings, replacedSettings, withSettings } from '../../../model/services/release-settings.ts';
+import {
+  releaseSettings,
+  replacedReleaseSettings,
+  withReleaseSettings,
+} from '../../../model/services/release-settings.ts';
 import { withSpecLabels } from '../../../model/services/write.ts';
 import { failedServiceIds } from '../../../views/problems/deploys-to-undo.ts';
-import { changesOnlySettings, deploysOfLastFile, repairSeries } from '../../../views/queries/last-tries.ts';
+import {
+  deployKeptContainers,
+  deploysOfLastComposeFile,
+  deploysSinceFailure,
+} from '../../../views/queries/last-tries.ts';
 import { stackComposeFile, stackServices } from '../../../views/queries/stacks.ts';
 
 const KEPT = 10;
@@ -44,7 +52,10 @@ export function prepareDeployRecord(state: State, command: Command): (answer: un
       { held, number: latestVersionNumber(state, held.id) },
     ]),
   );
-  const failed = failedServiceIds(state, repairSeries(loadObject(state, stackDeploysType, stack) ?? []));
+  const failed = failedServiceIds(
+    state,
+    deploysSinceFailure(loadObject(state, stackDeploysType, stack) ?? []),
+  );
   return (answer) => {
     const services = (answer as DeployResult[]).flatMap((one) => entryOf(state, one, former.get(one.id)));
     // A deploy that only starts the stack must not hide the one before from a rollback.
@@ -69,7 +80,7 @@ function putDeploys(state: State, stack: string, deploys: readonly StoredDeploy[
     ...one,
     services: one.services.map((entry) => ({ ...entry, earlier: undefined })),
   }));
-  const series = repairSeries(deploys);
+  const series = deploysSinceFailure(deploys);
   const whole = deploys.map((one, at) =>
     one.sum === deploys.at(-1)?.sum || series.includes(one) ? one : brief[at]!,
   );
@@ -106,7 +117,7 @@ function settingsSum({ table }: State, held: Service): string {
 
 function hashOf(made: unknown): string {
   const inOrder = (_: string, value: unknown): unknown =>
-    isObject(value)
+    isPlainObject(value)
       ? Object.entries(value)
           .filter(([, one]) => one !== undefined)
           .sort(([a], [b]) => (a < b ? -1 : 1))
@@ -119,7 +130,7 @@ const madeBy = (spec: Service['spec']): ContainerSetup => ({
   hostPorts: hostPortsOf(spec),
 });
 const inBrief = (changes: readonly string[]): string[] =>
-  changes.slice(0, 12).map((one) => shorten(one, 200));
+  changes.slice(0, 12).map((one) => elideMiddle(one, 200));
 
 function entryOf(
   state: State,
@@ -145,16 +156,16 @@ function entryOf(
   // These labels describe the image, and are no changes of their own.
   const { Labels } = withSpecLabels(wanted, {
     [IMAGE_LABEL]: held.spec.Labels?.[IMAGE_LABEL],
-    [BUILD_SOURCES_LABEL]: held.spec.Labels?.[BUILD_SOURCES_LABEL],
+    [BUILD_CHECKSUM_LABEL]: held.spec.Labels?.[BUILD_CHECKSUM_LABEL],
   });
   const others = listChanges(held.spec, { ...wanted, Labels, TaskTemplate: held.spec.TaskTemplate });
   const versions = [number, after.next?.spec ? number + 1 : latestVersionNumber(state, id)];
   const rest = inBrief(others.map(({ text }) => text));
   const restKinds = others.slice(0, rest.length).map(({ kind }) => kind);
-  const returned = withSettings(withSetup(wanted, madeBy(held.spec)), releaseSettings(held.spec));
+  const returned = withReleaseSettings(withSetup(wanted, madeBy(held.spec)), releaseSettings(held.spec));
   const kept = listChanges(held.spec, returned).filter(({ kind }) => kind !== 'started');
   const earlier = {
-    settings: replacedSettings(held.spec, wanted),
+    settings: replacedReleaseSettings(held.spec, wanted),
     accessRule: accessRuleText(held.spec),
     wasBack: held.back !== undefined,
     kept: inBrief(kept.map(({ text }) => text)),
@@ -164,8 +175,8 @@ function entryOf(
 
 /** Returns a checksum that is equal for all attempts to deploy the last file. */
 function lastSum(state: State, stack: string): string | undefined {
-  const [first] = deploysOfLastFile(state, stack);
-  return first && changesOnlySettings(first) ? `${first.sum}.${first.number}` : first?.sum;
+  const [first] = deploysOfLastComposeFile(state, stack);
+  return first && deployKeptContainers(first) ? `${first.sum}.${first.number}` : first?.sum;
 }
 
 /**
@@ -184,12 +195,12 @@ function putFile(state: State, stack: string, text: string, deployer: string | u
     former: undefined,
     differing: undefined,
   };
-  const held = loadObject(state, stackFileType, stack);
-  const isSkipped = held?.sum === file.sum || deploysOfLastFile(state, stack)[0]?.isRepair;
+  const held = loadObject(state, composeFileType, stack);
+  const isSkipped = held?.sum === file.sum || deploysOfLastComposeFile(state, stack)[0]?.isRepair;
   const before = isSkipped ? held?.former : held;
   const former = before ? { ...before, former: undefined, differing: undefined } : undefined;
-  const fault = saveObject(state, stackFileType, stack, { ...file, former });
-  return fault && saveObject(state, stackFileType, stack, file);
+  const fault = saveObject(state, composeFileType, stack, { ...file, former });
+  return fault && saveObject(state, composeFileType, stack, file);
 }
 
 /**
@@ -213,13 +224,13 @@ export function recordStackRollback(
 
 /** Brings back the previous compose file, unless the deploy that was rolled back has stored no file. */
 function restoreFormerFile(state: State, stack: string): void {
-  const held = loadObject(state, stackFileType, stack);
+  const held = loadObject(state, composeFileType, stack);
   if (!held?.former || held.sum !== lastSum(state, stack)) return;
   const { services, sums } = held.former;
   const differing = stackServices(state, stack)
     .filter((one) => settingsSum(state, one) !== sums?.[services.indexOf(one.name)])
     .map(({ name }) => name);
-  saveObject(state, stackFileType, stack, {
+  saveObject(state, composeFileType, stack, {
     ...held.former,
     stamp: state.meta.hlc,
     former: undefined,
@@ -227,7 +238,7 @@ function restoreFormerFile(state: State, stack: string): void {
   });
 }
 
-export function storeStackFile(
+export function storeComposeFile(
   state: State,
   { stack, text, user }: Extract<Command, { command: 'storeStackFile' }>,
 ): { notes: string[] } | Failure {
@@ -236,7 +247,7 @@ export function storeStackFile(
   const held = stackComposeFile(state, stack);
   if (held.text === text && held.changed.length === 0) return { notes: [] };
   const fault = text !== null && putFile(state, stack, text, restrictedUser(user)?.name);
-  if (text === null || fault) deleteObject(state, stackFileType, stack);
+  if (text === null || fault) deleteObject(state, composeFileType, stack);
   const most = Math.floor(state.config.tunables.maxBodyBytes / 1024);
   return {
     notes: fault ? [`\`shoal stack config\` cannot show this file, since it is larger than ${most} KB`] : [],
@@ -247,6 +258,6 @@ export function storeStackFile(
 export function removeStackRecords(state: State, removed: readonly Service[]): void {
   for (const stack of new Set(removed.flatMap((one) => one.stack ?? [])))
     if (stackServices(state, stack).every((one) => removed.includes(one)))
-      for (const type of [stackDeploysType, stackFileType, backedUpReleasesType])
+      for (const type of [stackDeploysType, composeFileType, backedUpReleasesType])
         deleteObject(state, type, stack);
 }

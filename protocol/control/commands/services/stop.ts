@@ -11,7 +11,7 @@ import { STOP_MODES } from '../../../base/formats/stop.ts';
 import type { State } from '../../../base/state.ts';
 import { shortList } from '../../../base/text/few-of.ts';
 import { hostState, presentHosts, sortedNames } from '../../../membership/verdict/view.ts';
-import { changeFields, stopOrStartChange } from '../../../model/services/changes.ts';
+import { changeListFields, stopOrStartChange } from '../../../model/services/changes.ts';
 import { findServiceOrStack, isFailure } from '../../../model/services/find.ts';
 import {
   isOneOff,
@@ -23,7 +23,7 @@ import {
 } from '../../../model/services/read.ts';
 import { withSpecLabels } from '../../../model/services/write.ts';
 import { copyHostsOf } from '../../../model/volumes/home.ts';
-import { volumeDrivers, volumeUsers } from '../../../model/volumes/of-slot.ts';
+import { servicesUsingVolume, volumeDrivers } from '../../../model/volumes/of-slot.ts';
 import { serviceInfo } from '../../../views/queries/services.ts';
 import { updateOutcome } from '../../../views/queries/update-outcome.ts';
 import { applyChange } from '../../change/apply.ts';
@@ -97,7 +97,11 @@ function setStopped(
   const wanted = services.map((service): DeployedService => {
     const { id, name, spec } = service;
     const outcome = isChanged(service)
-      ? { result: 'updated' as const, changed: [STOPPED_GROUP], ...changeFields([stopOrStartChange(isStop)]) }
+      ? {
+          result: 'updated' as const,
+          changed: [STOPPED_GROUP],
+          ...changeListFields([stopOrStartChange(isStop)]),
+        }
       : { result: 'unchanged' as const, changed: [], changes: [] };
     return {
       spec,
@@ -160,7 +164,7 @@ function pruneNotes(state: State, services: readonly Service[]): string[] {
       !isBindPath(name) &&
       !made.includes(name) &&
       copyHostsOf(state, name).length > 0 &&
-      volumeUsers(state, name).every((user) => services.includes(user) || isStopped(user)),
+      servicesUsingVolume(state, name).every((user) => services.includes(user) || isStopped(user)),
   );
   if (volumes.length === 0) return [];
   const hosts = sortedNames(state, [...new Set(volumes.flatMap((name) => copyHostsOf(state, name)))]);

@@ -19,11 +19,11 @@ import {
 } from '../../../model/volumes/aside.ts';
 import { describeLostWrites, isFailoverUndoable, stackOfFailover } from '../../../model/volumes/failovers.ts';
 import { handoverWarnings, whyTwoWriters } from '../../../model/volumes/handover.ts';
-import { homeChosenAt, lastFailover } from '../../../model/volumes/home.ts';
-import { dataPointOf, partialRevertWarnings } from '../../../model/volumes/way-back.ts';
+import { homeChosenAt, lastFailoverStamp } from '../../../model/volumes/home.ts';
+import { partialRevertWarnings, setAsideOriginAndTime } from '../../../model/volumes/way-back.ts';
 import { lostJobWorkWarnings } from '../../../views/queries/lost-jobs.ts';
 import { failOverToSetAside, whyNotRevertible } from './aside.ts';
-import { stackLacksFailure } from './failover.ts';
+import { stackHasNoneRefusal } from './failover.ts';
 
 /** The failovers of volumes from one host count as one if they date its loss within this time. */
 const SAME_LOSS_MS = 60_000;
@@ -43,7 +43,7 @@ function leftBehind(state: State, failovers: FailoverWithAside[]): SetAsideVolum
     if (isGone || kind === 'restore' || !failovers.some(({ volume }) => volume === of)) return false;
     // The stamp is later than the failover if the clocks had been set back (rule R18).
     const latestAt = homeChosenAt(state, of) + state.config.tunables.maxClockSkewMs;
-    return kind === 'owner' || at <= Math.min(hlcWall(lastFailover(state, of)), latestAt);
+    return kind === 'owner' || at <= Math.min(hlcWall(lastFailoverStamp(state, of)), latestAt);
   });
 }
 
@@ -59,12 +59,12 @@ function writesIn(asides: readonly SetAsideVolume[], failovers: readonly Failove
 export function planKeepFailover(state: State, stack: string): FailoverPlan | Failure {
   const all = failoversOf(state, stack);
   if (all.length === 0)
-    return stackLacksFailure(state, stack, 'has not failed over, so there is nothing to keep');
+    return stackHasNoneRefusal(state, stack, 'has not failed over, so there is nothing to keep');
   const open = all.filter(isOpenFailover);
   // Keeping a later failover decides nothing about the writes that an earlier undo has set aside.
   const undone = all
     .filter(({ isUndo, aside }) => isUndo && aside?.isGone === false)
-    .filter(({ volume, stamp }) => stamp !== lastFailover(state, volume));
+    .filter(({ volume, stamp }) => stamp !== lastFailoverStamp(state, volume));
   const asides = leftBehind(state, all).filter(
     ({ name }) => !undone.some(({ aside }) => aside?.name === name),
   );
@@ -104,7 +104,7 @@ function formerData(state: State, stack: string): SetAsideVolume[] | Failure {
   const all = failoversOf(state, stack);
   const undoable = all.filter((one) => isFailoverUndoable(state, one));
   const last = undoable.find(isOpenFailover) ?? all[0];
-  if (!last) return stackLacksFailure(state, stack, 'has not failed over, so there is nothing to undo');
+  if (!last) return stackHasNoneRefusal(state, stack, 'has not failed over, so there is nothing to undo');
   if (!undoable.includes(last))
     return failure(
       'NOT_FOUND',
@@ -152,7 +152,7 @@ export function planUndoFailover(
     cost: [
       loss,
       ...partialRevertWarnings(state, asides),
-      ...lostJobWorkWarnings(state, asides.map(dataPointOf)),
+      ...lostJobWorkWarnings(state, asides.map(setAsideOriginAndTime)),
     ].join('; '),
     danger: why === null ? null : forcedFailoverWarning(state, why, host),
     volumes: names.map((name) => ({ name, host: there })),

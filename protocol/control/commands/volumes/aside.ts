@@ -3,14 +3,14 @@
  * back to it (rule F10).
  */
 
-import { whyCannotRunAll } from '../../../auction/placement/volume-users.ts';
+import { whyCannotRunVolumeTasks } from '../../../auction/placement/volume-users.ts';
 import { doesFenceHold, writeFailovers } from '../../../auction/standby/fail-over.ts';
 import { recordVolumeRewinds } from '../../../auction/standby/older-data.ts';
 import { volumeSetOf } from '../../../auction/standby/sets.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { State } from '../../../base/state.ts';
-import { formatUtc, saveFirstAdvice } from '../../../base/words/volume-info.ts';
+import { formatUtc, saveBeforeDeleteAdvice } from '../../../base/words/volume-info.ts';
 import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
 import {
   hostArgument,
@@ -33,17 +33,21 @@ import { isFencedAgainst, seesLiveMajority } from '../../../model/volumes/fenced
 import { handoverWarnings, repairOrRemoveAdvice, whyTwoWriters } from '../../../model/volumes/handover.ts';
 import { isCopySuperseded, volumeExists, volumeHome } from '../../../model/volumes/home.ts';
 import { isOnEachHost } from '../../../model/volumes/known.ts';
-import { volumeUsers } from '../../../model/volumes/of-slot.ts';
+import { servicesUsingVolume } from '../../../model/volumes/of-slot.ts';
 import { failoverAdvice, isLostHost, standbyRow } from '../../../model/volumes/standbys.ts';
 import { mustInstallStandby } from '../../../model/volumes/volume-failover.ts';
-import { dataPointOf, partialRevertWarnings, setAsideWith } from '../../../model/volumes/way-back.ts';
+import {
+  partialRevertWarnings,
+  setAsideOriginAndTime,
+  volumesSetAsideWith,
+} from '../../../model/volumes/way-back.ts';
 import { volumeRowId } from '../../../rows/records/volume.ts';
 import { writeRow } from '../../../rows/records/write.ts';
 import { lostJobWorkWarnings } from '../../../views/queries/lost-jobs.ts';
 import { requestFreshBackups } from './renew-backups.ts';
 
 /** `name`: a volume that has failed over or lost writes, or the set-aside volume of its former primary. */
-export function acceptFailover(state: State, name: string): { notes: string[] } | Failure {
+export function acceptVolumeFailover(state: State, name: string): { notes: string[] } | Failure {
   const open = openVolumeFailovers(state).filter(({ volume, aside }) => [volume, aside?.name].includes(name));
   const lost = abandonedWritesOf(state, name);
   if (open.length + lost.length === 0)
@@ -55,11 +59,13 @@ export function acceptFailover(state: State, name: string): { notes: string[] } 
   closeAbandonedWrites(state, name);
   const notes = open.map(({ aside, from }) =>
     aside
-      ? `${aside.name} uses disk space on ${from}, and ${saveFirstAdvice(aside.name, from)}`
+      ? `${aside.name} uses disk space on ${from}, and ${saveBeforeDeleteAdvice(aside.name, from)}`
       : `if ${from} returns, its data is set aside, and you get an alert if it has later writes`,
   );
   for (const { keptIn, host } of lost)
-    notes.push(`${keptIn} on ${hostName(state, host)} ${saveFirstAdvice(keptIn, hostArgument(state, host))}`);
+    notes.push(
+      `${keptIn} on ${hostName(state, host)} ${saveBeforeDeleteAdvice(keptIn, hostArgument(state, host))}`,
+    );
   return { notes };
 }
 
@@ -70,7 +76,7 @@ export function whyNotRevertible(
 ): string | null {
   const there = hostName(state, host);
   if (hostState(state, host) !== 'alive') return `${there}, which has ${name}, is ${hostState(state, host)}`;
-  const [user] = volumeUsers(state, name);
+  const [user] = servicesUsingVolume(state, name);
   if (user) return `${user.name} uses ${name}: remove that service first`;
   if (isOnEachHost(state, of)) return `each host has its own ${of}: ${copyBackAdvice(name, of, there)}`;
   const home = volumeHome(state, of);
@@ -83,7 +89,7 @@ export function whyNotRevertible(
   );
   if (apart !== undefined)
     return `the tasks of ${of} also need ${apart}: run \`shoal volume move ${apart} --to ${hostArgument(state, host)}\` first`;
-  return whyCannotRunAll(state, host, users);
+  return whyCannotRunVolumeTasks(state, host, users);
 }
 
 /**
@@ -107,14 +113,14 @@ export function revertToSetAside(
       `${name} is not a volume that this version of shoal has set aside: ${advice}`,
     );
   }
-  const all = setAsideWith(state, first);
+  const all = volumesSetAsideWith(state, first);
   const [why] = all.flatMap((one) => whyNotRevertible(state, all, one) ?? []);
   if (why !== undefined) return failure('BUSY', why);
   const notes = [
     `the data with the writes since ${formatUtc(first.at)} is now set aside as a separate volume, which \`shoal volume ls\` shows`,
     ...new Set(all.flatMap(({ of, host }) => handoverWarnings(state, [of], host))),
     ...partialRevertWarnings(state, all),
-    ...lostJobWorkWarnings(state, all.map(dataPointOf)),
+    ...lostJobWorkWarnings(state, all.map(setAsideOriginAndTime)),
   ];
   const volumes = all.map(({ of }) => of).sort();
   const refusal = refuseTwoWriters(state, all);
@@ -165,7 +171,7 @@ export function failOverToSetAside(
 
 function failOverWith(state: State, all: readonly SetAsideVolume[]): void {
   const { host } = all[0]!;
-  recordVolumeRewinds(state, all.map(dataPointOf));
+  recordVolumeRewinds(state, all.map(setAsideOriginAndTime));
   const volumes = all.map(({ of }) => of);
   requestFreshBackups(state, volumes);
   closeFailoversOf(state, volumes);
@@ -186,7 +192,7 @@ function failOverWith(state: State, all: readonly SetAsideVolume[]): void {
   const taken = all.map((one) => {
     const fromAside = one.name;
     const how = doesFenceHold(state, one.of, host) ? { fromAside, awaitsLease: true } : { fromAside };
-    return { ...dataPointOf(one), until: state.wall, how };
+    return { ...setAsideOriginAndTime(one), until: state.wall, how };
   });
   writeFailovers(state, host, taken);
 }

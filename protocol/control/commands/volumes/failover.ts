@@ -10,7 +10,7 @@ import {
   whyForceIsNeeded,
 } from '../../../auction/standby/fail-over.ts';
 import { volumesWithStandby } from '../../../auction/standby/info.ts';
-import { hasLease } from '../../../auction/standby/lease.ts';
+import { hasVolumeLease } from '../../../auction/standby/lease.ts';
 import { type VolumeSet, volumeSetsOf } from '../../../auction/standby/sets.ts';
 import { standbyAgeMs } from '../../../auction/standby/standby-host.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
@@ -27,7 +27,7 @@ import { fenceSuccessors, seesLiveMajority } from '../../../model/volumes/fenced
 import { handoverWriteRisk } from '../../../model/volumes/handover.ts';
 import { volumeHome } from '../../../model/volumes/home.ts';
 import { knownVolumeNames } from '../../../model/volumes/known.ts';
-import { isVolumeUsedBy, volumeUsers } from '../../../model/volumes/of-slot.ts';
+import { isVolumeUsedBy, servicesUsingVolume } from '../../../model/volumes/of-slot.ts';
 import {
   bestStandby,
   type KnownStandby,
@@ -67,7 +67,7 @@ const isPrimaryAway = (state: State, volume: string): boolean =>
  * they reach.
  */
 function isPaused(state: State, volume: string): boolean {
-  if (volumeHome(state, volume) === state.self) return !hasLease(state, volume);
+  if (volumeHome(state, volume) === state.self) return !hasVolumeLease(state, volume);
   const isHeirAway = fenceSuccessors(state, volume).some((host) => !liveHosts(state).includes(host));
   return isHeirAway && !isPrimaryAway(state, volume) && !seesLiveMajority(state);
 }
@@ -162,7 +162,7 @@ function notesOf(state: State, stack: string, steps: FailoverStep[]): string[] {
   const left = others.filter((volume) => isPrimaryAway(state, volume));
   const current = others.filter((volume) => !left.includes(volume));
   const awaited = left.filter((volume) =>
-    volumeUsers(state, volume).some((one) => isVolumeUsedBy(state, one, volume)),
+    servicesUsingVolume(state, volume).some((one) => isVolumeUsedBy(state, one, volume)),
   );
   if (awaited.length > 0) notes.push(`the tasks that use ${awaited.join(', ')} go on waiting for their data`);
   if (current.length > 0)
@@ -184,7 +184,7 @@ export function planFailover(
   if (isFailure(wanted)) return wanted;
   const copied = volumesWithStandby(state).filter((volume) => failoverArgOfVolume(state, volume) === stack);
   if (copied.length === 0)
-    return stackLacksFailure(
+    return stackHasNoneRefusal(
       state,
       stack,
       'has no standby copies: `shoal backups` shows whether it has a backup',
@@ -211,7 +211,7 @@ export function planFailover(
 }
 
 /** Says that a stack `lacks` something, or that there is no such stack. */
-export function stackLacksFailure(state: State, stack: string, lacks: string): Failure {
+export function stackHasNoneRefusal(state: State, stack: string, lacks: string): Failure {
   const names = distinct([...state.services.values()].map(failoverArgOfService));
   return names.includes(stack) ? failure('NOT_FOUND', `${stack} ${lacks}`) : notFound('stack', stack, names);
 }

@@ -3,14 +3,14 @@
 import {
   candidatesOf,
   emptyCandidate,
-  taskRequest,
+  singleTaskRequest,
   whyDataElsewhere,
 } from '../../../auction/candidates/candidates.ts';
-import { bestOf } from '../../../auction/placement/rank.ts';
+import { bestCandidate } from '../../../auction/placement/rank.ts';
 import {
   tasksMovingWith,
   tasksTiedToVolume,
-  whyCannotRunAll,
+  whyCannotRunVolumeTasks,
 } from '../../../auction/placement/volume-users.ts';
 import { whyNoVolumeLease } from '../../../auction/standby/fence.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
@@ -19,7 +19,7 @@ import { isBindPath } from '../../../base/formats/folder.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
-import { saveFirstAdvice } from '../../../base/words/volume-info.ts';
+import { saveBeforeDeleteAdvice } from '../../../base/words/volume-info.ts';
 import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
 import { confirmedSiteOf } from '../../../membership/verdict/sites.ts';
 import { hostName, hostState, liveHosts } from '../../../membership/verdict/view.ts';
@@ -29,14 +29,14 @@ import { anonymousBlockingDrain } from '../../../model/volumes/anonymous.ts';
 import { closeFailoversOf } from '../../../model/volumes/aside.ts';
 import {
   isCopySuperseded,
-  mayHaveOwnWrites,
+  mayCopyHaveDiverged,
   volumeExists,
   volumeHome,
   writeHome,
 } from '../../../model/volumes/home.ts';
 import { refuseUnmovable } from '../../../model/volumes/movable.ts';
 import { mustInstallStandby } from '../../../model/volumes/volume-failover.ts';
-import { refuseAnonymous } from './volumes.ts';
+import { refuseAnonymousVolume } from './volumes.ts';
 
 /** Volumes that move together, since their tasks need all of them. */
 export interface VolumeMove {
@@ -59,12 +59,12 @@ export function checkVolumeMove(state: State, volume: string, to: HostId): Volum
     );
   if (to === self) return failure('BAD_REQUEST', `${volume} is already on ${target}`);
   if (hostState(state, to) !== 'alive') return failure('UNREACHABLE', `${target} is ${hostState(state, to)}`);
-  const anonymous = refuseAnonymous(state, volume);
+  const anonymous = refuseAnonymousVolume(state, volume);
   if (anonymous) return anonymous;
   const users = tasksMovingWith(state, volume);
   const volumes = [...new Set([volume, ...users.flatMap(({ names }) => names)])];
   const [database] = users.flatMap(({ slot }) => anonymousBlockingDrain(state, slot));
-  const unmovable = database && refuseAnonymous(state, database.volume);
+  const unmovable = database && refuseAnonymousVolume(state, database.volume);
   if (unmovable) return unmovable;
   const folders = volumes.filter(isBindPath);
   const tied = refuseUnmovable(state, folders, [self, to]);
@@ -85,14 +85,14 @@ export function checkVolumeMove(state: State, volume: string, to: HostId): Volum
   const candidate = emptyCandidate(state, to);
   if (candidate.drained) return failure('BAD_REQUEST', `${target} is drained`);
   if (candidate.paused) return failure('BAD_REQUEST', `${target} is paused`);
-  const why = whyCannotRunAll(state, to, users, folders);
+  const why = whyCannotRunVolumeTasks(state, to, users, folders);
   if (why !== null) return failure('BAD_REQUEST', why);
   // Only the target can tell whether a folder has been renamed to make room.
-  const kept = volumes.find((name) => !isBindPath(name) && mayHaveOwnWrites(state, name, to));
+  const kept = volumes.find((name) => !isBindPath(name) && mayCopyHaveDiverged(state, name, to));
   if (kept !== undefined)
     return failure(
       'BAD_REQUEST',
-      `${target} has another copy of ${kept}, which ${saveFirstAdvice(kept, hostArgForCopy(state, kept, to))}`,
+      `${target} has another copy of ${kept}, which ${saveBeforeDeleteAdvice(kept, hostArgForCopy(state, kept, to))}`,
     );
   return { volumes, filled: volumes.filter((name) => volumeExists(state, name)) };
 }
@@ -107,9 +107,9 @@ export function bestMoveTarget(state: State, volume: string): HostId | Failure {
   const allowed = near.length > 0 ? near : able;
   // A host refuses to replace a folder with writes of its own (rule D20).
   const volumes = [volume, ...tasksMovingWith(state, volume).flatMap(({ names }) => names)];
-  const free = allowed.filter(({ host }) => !volumes.some((name) => mayHaveOwnWrites(state, name, host)));
+  const free = allowed.filter(({ host }) => !volumes.some((name) => mayCopyHaveDiverged(state, name, host)));
   const takers = free.length > 0 ? free : allowed;
-  const best = user ? bestOf(takers, taskRequest(user.service, user.slot), hosts) : takers[0];
+  const best = user ? bestCandidate(takers, singleTaskRequest(user.service, user.slot), hosts) : takers[0];
   if (best) return best.host;
   const others = liveHosts(state).filter((host) => host !== state.self);
   const refusals = others.map((host) => checkVolumeMove(state, volume, host)).filter(isFailure);
@@ -151,7 +151,7 @@ export function moveVolumes(
  * True while this host starts a container whose data has moved away. The source of a move keeps its volumes
  * frozen until then.
  */
-export const startsTaskWithoutData = (state: State): boolean =>
+export const isStartingOnMovedData = (state: State): boolean =>
   [...state.local.work.values()].some(
     ({ phase, slot }) => phase === 'starting' && whyDataElsewhere(state, state.self, slot) !== null,
   );

@@ -13,7 +13,7 @@ import type { Failure } from '../../../base/contract/errors.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { isBindPath, isWithin } from '../../../base/formats/folder.ts';
+import { isBindPath, isPathWithin } from '../../../base/formats/folder.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
 import { hostName, liveHosts } from '../../../membership/verdict/view.ts';
@@ -26,7 +26,7 @@ import { refuseHandover } from '../../../model/volumes/handover.ts';
 import { copyHostsOf, volumeExists, volumeHome, writeHome } from '../../../model/volumes/home.ts';
 import { isOnEachHost } from '../../../model/volumes/known.ts';
 import { isLostHomeMarker } from '../../../model/volumes/lost.ts';
-import { volumeUsers } from '../../../model/volumes/of-slot.ts';
+import { servicesUsingVolume } from '../../../model/volumes/of-slot.ts';
 import { failoverAdvice, isLostHost } from '../../../model/volumes/standbys.ts';
 import { copyState } from '../copy-state.ts';
 import { executeCommand } from '../execute.ts';
@@ -146,7 +146,7 @@ const isRecorded = (
 ): boolean =>
   restored
     .map(({ name }) => name)
-    .filter((name) => name === volume || (isBindPath(name) && isWithin(volume, name)))
+    .filter((name) => name === volume || (isBindPath(name) && isPathWithin(volume, name)))
     .some((name) => volumeHome(state, name) === host || copyHostsOf(state, name).includes(host));
 
 /**
@@ -243,7 +243,7 @@ function whyNowhere(state: State, volume: string): string {
   const suiting = allowedRestoreHosts(state, volume).map((host) => hostName(state, host));
   if (suiting.length > 0)
     return `${volume} can only be restored on ${suiting.sort().join(' or ')}, which cannot read the backup: give it access to the repository, or let the tasks run on a host that has it`;
-  const constraints = volumeUsers(state, volume).flatMap(
+  const constraints = servicesUsingVolume(state, volume).flatMap(
     ({ spec }) => spec.TaskTemplate.Placement?.Constraints ?? [],
   );
   const wanted = constraints.length > 0 ? `, meets ${[...new Set(constraints)].join(', ')},` : '';

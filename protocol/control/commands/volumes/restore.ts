@@ -3,8 +3,8 @@
  * finished jobs (rule D36).
  */
 
-import { writeSuccessClaim } from '../../../auction/jobs/finished.ts';
-import { wantedClaims } from '../../../auction/slots/rollout-rows.ts';
+import { writeJobSuccessClaim } from '../../../auction/jobs/finished.ts';
+import { wantedVersionClaims } from '../../../auction/slots/rollout-rows.ts';
 import { specifiedSlots } from '../../../auction/slots/slots.ts';
 import { recordVolumeRewinds } from '../../../auction/standby/older-data.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
@@ -39,7 +39,10 @@ export function recordRestore(state: State, restored: Extract<Command, { command
  * Call this in the batch that creates the services. Otherwise both would start on one volume, as services of
  * one file.
  */
-export function restoreSuccessions(state: State, succeeds: Readonly<Record<string, string[]>> = {}): void {
+export function restoreWriterSuccessions(
+  state: State,
+  succeeds: Readonly<Record<string, string[]>> = {},
+): void {
   for (const [name, former] of Object.entries(succeeds)) {
     const id = serviceIdOf(state.table, name);
     const ids = former.flatMap((other) => serviceIdOf(state.table, other) ?? []);
@@ -69,7 +72,7 @@ export function settleRestoredJobs(
 function recordFinished(state: State, job: Service, endedAt: number | undefined): void {
   writeLostWork(state, job, []);
   for (const slot of specifiedSlots(state, job)) {
-    if (wantedClaims(state, job, slot).some(({ body }) => body.finished)) continue;
-    writeSuccessClaim(state, job, slot, endedAt);
+    if (wantedVersionClaims(state, job, slot).some(({ body }) => body.finished)) continue;
+    writeJobSuccessClaim(state, job, slot, endedAt);
   }
 }

@@ -9,31 +9,31 @@ import type { HostId } from '../../../base/identity.ts';
 import { slotOf } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
 import { shellQuote } from '../../../base/text/shell-word.ts';
-import { saveFirstAdvice } from '../../../base/words/volume-info.ts';
+import { saveBeforeDeleteAdvice } from '../../../base/words/volume-info.ts';
 import { confirmedSiteOf } from '../../../membership/verdict/sites.ts';
 import { hostArgument, hostName, presentHosts } from '../../../membership/verdict/view.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { volumesHomedAt } from '../../../model/volumes/advice.ts';
-import { mayHaveOwnWrites, volumeHome } from '../../../model/volumes/home.ts';
+import { mayCopyHaveDiverged, volumeHome } from '../../../model/volumes/home.ts';
 import { isOnEachHost, knownVolumeNames } from '../../../model/volumes/known.ts';
 import {
   anonymousUseOf,
-  isOfSource,
   isRemoteVolume,
+  isVolumeOfSource,
   isVolumeUsedBy,
   otherReplicaVolumes,
+  servicesUsingVolume,
   slotVolumes,
   volumeSources,
-  volumeUsers,
 } from '../../../model/volumes/of-slot.ts';
 
 /**
  * Lists the host's volumes that belong to a service but that no task uses, because the service was scaled
  * down.
  */
-export const idleVolumesAt = (state: State, host: HostId): string[] =>
+export const scaledDownVolumesAt = (state: State, host: HostId): string[] =>
   volumesHomedAt(state, host).filter((volume) => {
-    const users = volumeUsers(state, volume);
+    const users = servicesUsingVolume(state, volume);
     const isUsed = users.some((service) => isVolumeUsedBy(state, service, volume));
     return users.length > 0 && !isUsed && !anonymousUseOf(state, volume);
   });
@@ -52,9 +52,9 @@ export function hostForIdleVolume(state: State, volume: string, from: HostId): H
   const volumes = new Set([volume]);
   // The loop also visits volumes that are added meanwhile.
   for (const name of volumes)
-    for (const service of volumeUsers(state, name))
+    for (const service of servicesUsingVolume(state, name))
       for (const other of mountedWith(state, service, name)) volumes.add(other);
-  const users = [...new Set([...volumes].flatMap((name) => volumeUsers(state, name)))];
+  const users = [...new Set([...volumes].flatMap((name) => servicesUsingVolume(state, name)))];
   const homes = [...volumes].flatMap((name) => volumeHome(state, name) ?? []).filter((home) => home !== from);
   const able = candidatesOf(state)
     .filter(({ host, drained, paused }) => host !== from && !drained && !paused)
@@ -64,7 +64,7 @@ export function hostForIdleVolume(state: State, volume: string, from: HostId): H
   const hosts = (near.length > 0 ? near : able).map(({ host }) => host);
   const sources = users
     .flatMap(({ spec }) => volumeSources(spec))
-    .filter((source) => isOfSource(source, volume));
+    .filter((source) => isVolumeOfSource(source, volume));
   const ofReplicas = sources.flatMap((source) => [source, ...otherReplicaVolumes(state, source)]);
   return hosts.find((host) => !ofReplicas.some((name) => volumeHome(state, name) === host)) ?? hosts[0];
 }
@@ -83,8 +83,10 @@ export function describeDataLeftBehind(state: State, host: HostId): string[] {
     return `the data of ${what} stays on ${hostName(state, host)}: ${move}save it with \`shoal volume backup ${word} > FILE\``;
   });
   const unused = knownVolumeNames(state)
-    .filter((volume) => mayHaveOwnWrites(state, volume, host))
+    .filter((volume) => mayCopyHaveDiverged(state, volume, host))
     .filter((volume) => !isRemoteVolume(state, volume) && !isOnEachHost(state, volume))
-    .map((volume) => `the unused copy of ${volume} ${saveFirstAdvice(volume, hostArgument(state, host))}`);
+    .map(
+      (volume) => `the unused copy of ${volume} ${saveBeforeDeleteAdvice(volume, hostArgument(state, host))}`,
+    );
   return [...inUse, ...unused];
 }

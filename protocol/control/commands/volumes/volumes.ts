@@ -8,18 +8,18 @@ import { failure } from '../../../base/failures/errors.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
-import { saveFirstAdvice } from '../../../base/words/volume-info.ts';
+import { saveBeforeDeleteAdvice } from '../../../base/words/volume-info.ts';
 import { hostName, hostState } from '../../../membership/verdict/view.ts';
 import { findHost, isFailure, notFound } from '../../../model/services/find.ts';
 import { closeAbandonedWrites, recordAbandonedCopy } from '../../../model/volumes/abandoned.ts';
-import { hostArgForCopy, isHostGone, nextCopyHost } from '../../../model/volumes/advice.ts';
+import { fallbackCopyHost, hostArgForCopy, isHostGone } from '../../../model/volumes/advice.ts';
 import { closeFailoversOf } from '../../../model/volumes/aside.ts';
 import {
   copiesOf,
   copyHostsOf,
   giveUpCopy,
   homeWithData,
-  mayHaveOwnWrites,
+  mayCopyHaveDiverged,
   volumeHome,
   writeHome,
   writeSharedFlag,
@@ -36,7 +36,7 @@ import { isVolumeName, volumeNameOfRowId } from '../../../rows/records/volume.ts
 type CommandOf<C extends Command['command']> = Extract<Command, { command: C }>;
 
 /** Tasks do not follow an anonymous volume to another host, nor return to a former one (rule D19). */
-export function refuseAnonymous(state: State, volume: string): Failure | null {
+export function refuseAnonymousVolume(state: State, volume: string): Failure | null {
   const use = anonymousUseOf(state, volume);
   if (!use) return null;
   const advice = `mount it with \`data:${use.path}\`, and write \`data: {external: true, name: ${volume}}\` under the top-level volumes`;
@@ -55,7 +55,7 @@ export function useVolumeCopy(
   if (isFailure(host)) return host;
   if (!isVolumeName(volume)) return failure('BAD_REQUEST', `'${volume}' is not a valid volume name`);
   const isRejoined = isThere && holders(state, volume).every((one) => isHostGone(state, one));
-  const anonymous = isRejoined ? null : refuseAnonymous(state, volume);
+  const anonymous = isRejoined ? null : refuseAnonymousVolume(state, volume);
   if (anonymous) return anonymous;
   // A repeated command would end the failover, and start the task on an older copy or an empty volume there.
   if (isFailingOver(state, volume, host))
@@ -117,8 +117,8 @@ export function forgetVolumeCopy(
   const standing = hostState(state, host);
   if (!isRemovedHost(state.table, host) && standing !== 'failed' && standing !== 'left') {
     const known = hostName(state, host);
-    const advice = mayHaveOwnWrites(state, volume, host)
-      ? `, and ${saveFirstAdvice(volume, hostArgForCopy(state, volume, host))}`
+    const advice = mayCopyHaveDiverged(state, volume, host)
+      ? `, and ${saveBeforeDeleteAdvice(volume, hostArgForCopy(state, volume, host))}`
       : `: \`shoal volume rm ${volume} --host ${known}\` deletes it`;
     return failure('BAD_REQUEST', `${known} is ${standing}, so its copy is not lost${advice}`);
   }
@@ -126,7 +126,7 @@ export function forgetVolumeCopy(
   if (advice !== null) return failure('BUSY', `${volume} does not need to start empty: ${advice}`);
   if (host === volumeHome(state, volume)) {
     recordAbandonedCopy(state, volume);
-    noteSwitch(state, volume, nextCopyHost(state, volume, host));
+    noteSwitch(state, volume, fallbackCopyHost(state, volume, host));
     // A host that is out of the mesh never answers again, so its copy must not take this one's place.
     const unreachable = copyHostsOf(state, volume).filter((one) => one !== host && isHostGone(state, one));
     for (const other of unreachable) giveUpCopy(state, volume, other);

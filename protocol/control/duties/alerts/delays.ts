@@ -61,7 +61,7 @@ export const needsMajorityToResolve = (
  * True if a problem that is not listed any more may only be hidden: its host is away, or its service is
  * trying again.
  */
-export function mayStillPersist(state: State, incident: Incident, member: IncidentProblem): boolean {
+export function mayProblemBeHidden(state: State, incident: Incident, member: IncidentProblem): boolean {
   if (isSubjectRemoved(state, member)) return false;
   if (needsMajorityToResolve(state, incident, member) && !seesLiveMajority(state)) return true;
   const id = problemSubjectId(member);

@@ -14,7 +14,7 @@ export const rootCauseKey = ({ key, causedBy }: Problem): string => causedBy ?? 
 export const isCausedByStoppedUpdate = (problem: Problem, cause: Problem): boolean =>
   causalRoleOf(cause) === 'update' && problem.key === `tasks:${problemSubjectId(cause)}`;
 
-export interface IncidentGroup {
+export interface CausesAndEffects {
   causes: Problem[];
   effects: Problem[];
 }
@@ -25,8 +25,8 @@ function rankOf(problem: Problem): number {
   return problem.subject.type === 'service' ? 3 : 4;
 }
 
-export function groupIntoIncidents(problems: readonly Problem[]): IncidentGroup[] {
-  const groups: IncidentGroup[] = [];
+export function groupIntoIncidents(problems: readonly Problem[]): CausesAndEffects[] {
+  const groups: CausesAndEffects[] = [];
   for (const problem of problems.toSorted((a, b) => rankOf(a) - rankOf(b))) {
     const caused = groups.find(({ causes }) =>
       causes.some((cause) => rootCauseKey(cause) === problem.causedBy),

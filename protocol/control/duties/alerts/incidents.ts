@@ -8,21 +8,21 @@ import { withoutRedundantFixes } from '../../../base/formats/problem-groups.ts';
 import { causalRoleOf, problemSubjectId } from '../../../base/formats/problem-kinds.ts';
 import { hashText } from '../../../base/random.ts';
 import type { State } from '../../../base/state.ts';
-import { shorten } from '../../../base/text/shorten.ts';
+import { elideMiddle } from '../../../base/text/shorten.ts';
 import { problemOutageLines } from '../../../base/words/address-health.ts';
-import { hasCommand } from '../../../base/words/fixes.ts';
+import { fixHasCommand } from '../../../base/words/fixes.ts';
 import { hostName, liveHosts, presentHosts } from '../../../membership/verdict/view.ts';
 import { areTasksMoving } from '../../../views/problems/host-failed.ts';
 import {
   alertsOnEachReturn,
   FLAPPING_MS,
   isSubjectRemoved,
-  mayStillPersist,
+  mayProblemBeHidden,
   RESOLVE_AFTER_MS,
 } from './delays.ts';
 import {
+  type CausesAndEffects,
   groupIntoIncidents,
-  type IncidentGroup,
   isCausedByStoppedUpdate,
   isEffect,
   rootCauseKey,
@@ -88,7 +88,7 @@ export function nextAlertJournal(
   );
   for (const incident of open) followUp(look, incident);
   const groups = groupIntoIncidents(fresh);
-  const dueWithin = (ms: number): IncidentGroup[] =>
+  const dueWithin = (ms: number): CausesAndEffects[] =>
     groups.filter(({ causes, effects }) =>
       [...causes, ...effects].some((problem) => isDueForAlert(state, sightings, problem, ms)),
     );
@@ -114,7 +114,7 @@ function problemOf({ sightings }: Look, member: IncidentProblem): Problem | unde
 const presentIn = (look: Look, { members }: Incident): Problem[] =>
   members.flatMap((member) => problemOf(look, member) ?? []);
 
-const line = (text: string): string => shorten(text, MAX_ALERT_LINE);
+const line = (text: string): string => elideMiddle(text, MAX_ALERT_LINE);
 
 const aboutOf = ({ key, kind, severity, subject, text, command }: Omit<Problem, 'cause' | 'done'>) => ({
   key,
@@ -180,7 +180,7 @@ function followUp(look: Look, incident: Incident): void {
     const isTakenOver = !problem && sightings.troubles.has(member.key);
     const mayFlap =
       (incident.isFlapping || (member.isCause && isHealing)) && !isSubjectRemoved(state, member);
-    if (problem || (!isTakenOver && mayStillPersist(state, incident, member)))
+    if (problem || (!isTakenOver && mayProblemBeHidden(state, incident, member)))
       sightings.calmSince.delete(calmKey);
     else if (isCalm(look, calmKey, mayFlap)) member.isOver = true;
     if (member.isOver) sightings.wasGone.delete(calmKey);
@@ -246,7 +246,7 @@ function end(look: Look, incident: Incident): void {
   if (over.length > 0) tell(look, incident, 'resolved', over);
 }
 
-function begin(look: Look, { causes, effects }: IncidentGroup): void {
+function begin(look: Look, { causes, effects }: CausesAndEffects): void {
   const { state, journal, wall } = look;
   const [first] = causes;
   if (!first) return;
@@ -281,7 +281,7 @@ function begin(look: Look, { causes, effects }: IncidentGroup): void {
 /** A message has the fixes up to the first command. A command that would be cut short is left out. */
 function fittingFixes(fixes: readonly Fix[]): Fix[] {
   return fixes
-    .slice(0, fixes.findIndex(hasCommand) + 1 || 1)
+    .slice(0, fixes.findIndex(fixHasCommand) + 1 || 1)
     .filter(({ command }) => command === null || line(command) === command)
     .map(({ command, does, loses }) => ({ command, does: line(does), loses: loses && line(loses) }));
 }

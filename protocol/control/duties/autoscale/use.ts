@@ -10,14 +10,14 @@ import type { State } from '../../../base/state.ts';
 import { nanosToMs } from '../../../base/time.ts';
 import { conditionOf } from '../../../membership/verdict/condition.ts';
 import { hostState, presentHosts } from '../../../membership/verdict/view.ts';
-import { isAddedReplica } from '../../../model/services/autoscale.ts';
+import { isAutoscaledReplica } from '../../../model/services/autoscale.ts';
 import type { Service } from '../../../model/services/read.ts';
 import type { AutoscaleReport } from '../../../reconcile/containers/used-cpu.ts';
 import { isHealthy } from '../../../rows/records/claim.ts';
 import { claimAgeMs } from '../../../views/queries/update.ts';
 
 /** The report of each host that has answered. */
-export type LoadReports = Record<HostId, AutoscaleReport>;
+export type AutoscaleReports = Record<HostId, AutoscaleReport>;
 
 /** The figures show the effect of a new replica once it has served for two measurements. */
 const SETTLE_MS = 30_000;
@@ -26,7 +26,7 @@ const SATURATED_MILLE = 900;
 
 const sum = (amounts: readonly number[]): number => amounts.reduce((all, one) => all + one, 0);
 
-function replicaIn(state: State, slot: Slot, reports: LoadReports) {
+function replicaIn(state: State, slot: Slot, reports: AutoscaleReports) {
   const claim = onceHealthyClaim(state, slot);
   const report = claim && reports[claim.row.origin];
   return { claim, report, rate: report?.replicas[claim?.body.containerId ?? ''] };
@@ -36,7 +36,7 @@ function replicaIn(state: State, slot: Slot, reports: LoadReports) {
  * Returns the cores that the service uses for its work; null while that is not known. A young replica counts
  * with no more than the mean of the older ones, and one without a figure with that mean.
  */
-export function coresForScaleUp(state: State, service: Service, reports: LoadReports): number | null {
+export function coresForScaleUp(state: State, service: Service, reports: AutoscaleReports): number | null {
   const startPeriodMs = nanosToMs(service.spec.TaskTemplate.ContainerSpec.Healthcheck?.StartPeriod);
   const warmUpMs = Math.max(state.config.tunables.autoscaleWarmUpMs, startPeriodMs);
   const warm: number[] = [];
@@ -54,7 +54,7 @@ export function coresForScaleUp(state: State, service: Service, reports: LoadRep
 }
 
 /** True if a replica's host is saturated, and has been for so long that no start-up explains it. */
-export const hasStarvedReplica = (state: State, service: Service, reports: LoadReports): boolean =>
+export const hasStarvedReplica = (state: State, service: Service, reports: AutoscaleReports): boolean =>
   service.slots.some((slot) => {
     const { claim, report } = replicaIn(state, slot, reports);
     if (!claim || !report || report.cpuMille < SATURATED_MILLE) return false;
@@ -62,14 +62,14 @@ export const hasStarvedReplica = (state: State, service: Service, reports: LoadR
   });
 
 const lacksHost = (state: State, service: Service, slot: Slot): boolean =>
-  isAddedReplica(service, slot) && state.openSlots.get(slot)?.expected === null;
+  isAutoscaledReplica(service, slot) && state.openSlots.get(slot)?.expected === null;
 
 /**
  * Returns the cores that all replicas use together; null if there is any doubt that this shows the whole
  * demand. An added replica that no host has room for counts with the mean of the others. Otherwise it would
  * keep the service from ever shrinking.
  */
-export function coresForScaleDown(state: State, service: Service, reports: LoadReports): number | null {
+export function coresForScaleDown(state: State, service: Service, reports: AutoscaleReports): number | null {
   const isAway = (host: HostId): boolean => hostState(state, host) !== 'alive' || !reports[host];
   if (presentHosts(state).some(isAway)) return null;
   const placed = service.slots.filter((slot) => !lacksHost(state, service, slot));

@@ -1,7 +1,7 @@
 /** One host turns the problems of the mesh into messages. It calls nobody: `delivery.ts` sends them. */
 import { hasTooOldHost, hostSeesTooOldMember } from '../../../membership/verdict/level.ts';
 import type { DutySubject } from '../../../rows/records/duty.ts';
-import { meshIfAlerting } from '../../../views/problems/targets.ts';
+import { meshSubjectIfAlerting } from '../../../views/problems/targets.ts';
 import { nextAlertJournal } from '../alerts/incidents.ts';
 import { ALERT_JOURNAL, type AlertJournal } from '../alerts/journal.ts';
 import { createProblemSightings, observeProblems, type ProblemSightings } from '../alerts/sightings.ts';
@@ -11,7 +11,7 @@ export const alertsDuty: Duty<DutySubject, AlertJournal, never, never, ProblemSi
   ...ALERT_JOURNAL,
   timeoutMs: 0,
   longestPauseMs: 0,
-  subjects: meshIfAlerting,
+  subjects: meshSubjectIfAlerting,
   // A host of the previous release may not report that a member is too old.
   isAble: (state, _, host) => !hasTooOldHost(state) || hostSeesTooOldMember(state, host),
   isForEachSide: true,

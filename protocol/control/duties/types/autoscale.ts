@@ -4,16 +4,16 @@
  */
 
 import { candidatesOf } from '../../../auction/candidates/candidates.ts';
-import { whyNotMoveTarget } from '../../../auction/placement/balance.ts';
-import { nominateAmong, reserveOpenSlots } from '../../../auction/placement/nominate.ts';
+import { whyNoRebalanceTo } from '../../../auction/placement/balance.ts';
+import { bookOpenSlotsOnWinners, nominateAmong } from '../../../auction/placement/nominate.ts';
 import { isSlotFallingBack } from '../../../auction/slots/rollout-rows.ts';
-import { viewsOf } from '../../../auction/updates/watch.ts';
+import { slotViewsOf } from '../../../auction/updates/watch.ts';
 import type { AutoscaleInfo } from '../../../base/contract/services.ts';
 import type { HostId } from '../../../base/identity.ts';
 import { slotOf } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
 import { shortList } from '../../../base/text/few-of.ts';
-import { shorten } from '../../../base/text/shorten.ts';
+import { elideMiddle } from '../../../base/text/shorten.ts';
 import type { Millis } from '../../../base/time.ts';
 import { describeScaling, describeScalingCause } from '../../../base/words/autoscale.ts';
 import { meshLevel, SINCE_0_8 } from '../../../membership/verdict/level.ts';
@@ -24,16 +24,21 @@ import { beginCommandWrites } from '../../../model/services/write.ts';
 import type { DutySubject } from '../../../rows/records/duty.ts';
 import {
   AUTOSCALE_MEMORY,
-  findUnmetDemand,
-  MAX_UNMET_DEMANDS,
+  findUnmetScaleUp,
+  MAX_UNMET_SCALE_UPS,
   MAX_UNMET_TEXT_LENGTH,
-  type UnmetDemand,
+  type UnmetScaleUp,
 } from '../../../views/problems/cannot-grow.ts';
 import { MESH_SUBJECT } from '../../../views/problems/targets.ts';
-import { updateInfo } from '../../../views/queries/update.ts';
+import { updateProgressInfo } from '../../../views/queries/update.ts';
 import { writeAutoscaleCount } from '../../change/count.ts';
 import { whyNotAutoscalable } from '../../guards/autoscale.ts';
-import { coresForScaleDown, coresForScaleUp, hasStarvedReplica, type LoadReports } from '../autoscale/use.ts';
+import {
+  type AutoscaleReports,
+  coresForScaleDown,
+  coresForScaleUp,
+  hasStarvedReplica,
+} from '../autoscale/use.ts';
 import type { Duty } from '../duty.ts';
 
 /** Agents measure their containers at the same interval. */
@@ -67,8 +72,8 @@ interface Notes {
 
 /** What the services of one round share. */
 interface Round {
-  reports: LoadReports;
-  unmet: readonly UnmetDemand[];
+  reports: AutoscaleReports;
+  unmet: readonly UnmetScaleUp[];
   /** Only one service grows in a round, since the next one must see what room is left. */
   hasGrown: boolean;
 }
@@ -76,7 +81,7 @@ interface Round {
 const isAutoscaled = (service: Service): service is Autoscaled =>
   service.autoscale !== undefined && service.autoscale.min > 0 && !isStopped(service);
 
-export const autoscaleDuty: Duty<DutySubject, UnmetDemand[], HostId[], LoadReports, Notes> = {
+export const autoscaleDuty: Duty<DutySubject, UnmetScaleUp[], HostId[], AutoscaleReports, Notes> = {
   ...AUTOSCALE_MEMORY,
   timeoutMs: MAX_GAP_MS,
   longestPauseMs: EVERY_MS,
@@ -98,14 +103,14 @@ export const autoscaleDuty: Duty<DutySubject, UnmetDemand[], HostId[], LoadRepor
     const round: Round = { reports, unmet: memory ?? [], hasGrown: false };
     const before = notes.watches;
     notes.watches = new Map();
-    const unmet: UnmetDemand[] = [];
+    const unmet: UnmetScaleUp[] = [];
     for (const service of state.services.values()) {
       if (!isAutoscaled(service) || whyNotAutoscalable(service.spec) !== null) continue;
       const { count } = service.autoscale;
       const held = before.get(service.id);
       const watch = held?.count === count ? held : { count };
       notes.watches.set(service.id, watch);
-      const { update } = updateInfo(state, service, viewsOf(state, service));
+      const { update } = updateProgressInfo(state, service, slotViewsOf(state, service));
       shrinkIfCalm(
         state,
         service,
@@ -116,7 +121,7 @@ export const autoscaleDuty: Duty<DutySubject, UnmetDemand[], HostId[], LoadRepor
       const lack = growIfBusy(state, service, watch, use, round);
       if (lack) unmet.push(lack);
     }
-    return unmet.length === 0 && !memory ? null : unmet.slice(0, MAX_UNMET_DEMANDS);
+    return unmet.length === 0 && !memory ? null : unmet.slice(0, MAX_UNMET_SCALE_UPS);
   },
 };
 
@@ -141,7 +146,7 @@ function shrinkIfCalm(state: State, service: Autoscaled, watch: Watch, use: numb
 }
 
 /** Starved replicas cannot show how much more they need, so their service grows one by one. */
-function neededCount(state: State, service: Autoscaled, use: number, reports: LoadReports): number {
+function neededCount(state: State, service: Autoscaled, use: number, reports: AutoscaleReports): number {
   const { count, cpus } = service.autoscale;
   if (use > BUSY * cpus * count) return Math.ceil(use / cpus);
   return use > WORKING * cpus * count && hasStarvedReplica(state, service, reports) ? count + 1 : count;
@@ -157,9 +162,9 @@ function growIfBusy(
   watch: Watch,
   use: number | null,
   round: Round,
-): UnmetDemand | undefined {
+): UnmetScaleUp | undefined {
   const { count, max, cpus } = service.autoscale;
-  const known = findUnmetDemand(round.unmet, service);
+  const known = findUnmetScaleUp(round.unmet, service);
   const needed = use === null ? count : neededCount(state, service, use, round.reports);
   if (use === null || needed === count) {
     watch.shortSince = undefined;
@@ -174,7 +179,7 @@ function growIfBusy(
   }
   watch.shortSince ??= state.now;
   if (known || state.now - watch.shortSince < UNMET_MS) return known;
-  return { service: service.id, count, max, why: room.why && shorten(room.why, MAX_UNMET_TEXT_LENGTH) };
+  return { service: service.id, count, max, why: room.why && elideMiddle(room.why, MAX_UNMET_TEXT_LENGTH) };
 }
 
 function scale(
@@ -208,13 +213,13 @@ function roomForReplicas(
   state: State,
   service: Service,
   wanted: number,
-  reports: LoadReports,
+  reports: AutoscaleReports,
 ): { count: number; why: string | null } {
   const hosts = candidatesOf(state).flatMap((host) => {
     const report = reports[host.host];
     return report ? { ...host, idleNanoCpus: report.idleNanoCpus, headroomBytes: report.headroomBytes } : [];
   });
-  reserveOpenSlots(state, hosts, new Set());
+  bookOpenSlotsOnWinners(state, hosts, new Set());
   const grown = { ...service, slots: numberedSlots(service.id, wanted) };
   let count = service.slots.length;
   for (const slot of grown.slots.slice(count)) {
@@ -225,7 +230,7 @@ function roomForReplicas(
     if (!winner || lacksMemory || winner.idleNanoCpus < 0) {
       const reasons = before.map(
         (host) =>
-          `${hostName(state, host.host)}: ${whyNotMoveTarget(host, item) ?? 'its stack runs at another site'}`,
+          `${hostName(state, host.host)}: ${whyNoRebalanceTo(host, item) ?? 'its stack runs at another site'}`,
       );
       return { count, why: shortList(reasons.sort(), MAX_NAMED_HOSTS) };
     }

@@ -4,7 +4,7 @@
  */
 
 import { shortList } from '../../../base/text/few-of.ts';
-import { shorten } from '../../../base/text/shorten.ts';
+import { elideMiddle } from '../../../base/text/shorten.ts';
 import { formatUtc } from '../../../base/words/volume-info.ts';
 import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
 import { whyBackupsPaused } from '../../../model/objects/mesh-backup.ts';
@@ -116,7 +116,7 @@ export const backupDuty: Duty<BackupPlan, BackupMemory, BackupAction, BackupResu
         ...figures,
         at,
         tookMs,
-        warning: warning && shorten(warning, MAX_DUTY_ERROR_LENGTH),
+        warning: warning && elideMiddle(warning, MAX_DUTY_ERROR_LENGTH),
         deleted: deleted.slice(-MAX_DELETED_BACKUPS).map(withMoment),
       },
       warnings: !isScheduled ? memory.warnings : warning === null ? 0 : memory.warnings + 1,

@@ -7,7 +7,7 @@ import { hostState, presentHosts } from '../../../membership/verdict/view.ts';
 import { clonedFrom } from '../../../model/services/options/clone.ts';
 import { copiesOf, volumeHome } from '../../../model/volumes/home.ts';
 import { knownVolumeNames } from '../../../model/volumes/known.ts';
-import { volumeUsers } from '../../../model/volumes/of-slot.ts';
+import { servicesUsingVolume } from '../../../model/volumes/of-slot.ts';
 import { isLostHost } from '../../../model/volumes/standbys.ts';
 import type { DutySubject } from '../../../rows/records/duty.ts';
 import { drillStackName } from '../../../views/clone/drills.ts';
@@ -26,7 +26,7 @@ const stackOfVolume = (name: string): string => name.split('_')[0] ?? '';
 const isLeft = (state: State, volume: string): boolean =>
   (volumeHome(state, volume) !== null ||
     copiesOf(state, volume).some(({ row }) => !isLostHost(state, row.group))) &&
-  volumeUsers(state, volume).length === 0;
+  servicesUsingVolume(state, volume).length === 0;
 
 /** Lists the stacks whose drill has services or volumes. */
 function drilledStacks(state: State): DutySubject[] {

@@ -16,9 +16,9 @@ import { isOperator } from '../../../model/objects/readers.ts';
 import { deleteObject, loadObject, loadObjects } from '../../../model/objects/store.ts';
 import { stackGrantsType } from '../../../model/objects/types/stack-grants.ts';
 import {
-  type CreatedVolumes,
-  createdVolumesType,
   MAX_CREATED_VOLUMES,
+  type StackVolumesAndExpiry,
+  stackVolumesAndExpiryType,
 } from '../../../model/objects/types/stack-volumes.ts';
 import { scheduleNow } from '../../../model/schedules/ticks.ts';
 import type { Service } from '../../../model/services/read.ts';
@@ -28,14 +28,14 @@ import { knownVolumeNames } from '../../../model/volumes/known.ts';
 import {
   anonymousUseOf,
   replicaVolumeName,
+  servicesUsingVolume,
   volumeSources,
-  volumeUsers,
 } from '../../../model/volumes/of-slot.ts';
 import type { DutySubject } from '../../../rows/records/duty.ts';
 import { EXPIRY_NOTICE_MS } from '../../../views/problems/stack-expires.ts';
 import { utcMinuteText } from '../../../views/queries/domains.ts';
 import { stackServices } from '../../../views/queries/stacks.ts';
-import { storeStackVolumes } from '../../commands/deploy/expiry.ts';
+import { storeCreatedVolumes } from '../../commands/deploy/expiry.ts';
 import { removeStack } from '../../commands/services/remove.ts';
 import type { Duty } from '../duty.ts';
 
@@ -43,7 +43,7 @@ const EVERY_MS = 5_000;
 /** Time for the rows of a deploy, and of a host that has come back, which may have renewed the stack. */
 const CATCH_UP_MS = 30_000;
 
-type Recorded = DutySubject & CreatedVolumes & { stamp: Hlc };
+type Recorded = DutySubject & StackVolumesAndExpiry & { stamp: Hlc };
 /** `of`: the time of expiry that was announced; `since`: when that happened */
 const shape = object({ of: integer(), since: integer() });
 
@@ -59,7 +59,7 @@ function trueVolumes(state: State, { name: stack, volumes, expiry }: Recorded): 
     .filter((source) => {
       const recorded = recordedVolumes(state, source);
       const users = [
-        ...[replicaVolumeName(source, 1), ...recorded].flatMap((name) => volumeUsers(state, name)),
+        ...[replicaVolumeName(source, 1), ...recorded].flatMap((name) => servicesUsingVolume(state, name)),
         ...[...state.services.values()].filter(
           ({ next }) => next?.spec && volumeSources(next.spec).includes(source),
         ),
@@ -83,7 +83,7 @@ export const stackExpiryDuty: Duty<
   timeoutMs: 600_000,
   longestPauseMs: 600_000,
   subjects: (state) =>
-    loadObjects(state, createdVolumesType).flatMap(({ name, id, stamp, value }) =>
+    loadObjects(state, stackVolumesAndExpiryType).flatMap(({ name, id, stamp, value }) =>
       value ? { name, id, stamp, ...value } : [],
     ),
   changesServices: true,
@@ -106,7 +106,7 @@ export const stackExpiryDuty: Duty<
     const due = isThere || volumes.length > 0 ? subject.expiry : null;
     if (isSettled && !sameValue([volumes, due], [subject.volumes, subject.expiry])) {
       beginCommandWrites(state);
-      storeStackVolumes(state, stack, { volumes, expiry: due });
+      storeCreatedVolumes(state, stack, { volumes, expiry: due });
       return null;
     }
     if (!due || now < due.at - EXPIRY_NOTICE_MS) return null;

@@ -5,11 +5,11 @@
 
 import { digestOf } from '../../../base/formats/image-name.ts';
 import type { State } from '../../../base/state.ts';
-import { shorten } from '../../../base/text/shorten.ts';
+import { elideMiddle } from '../../../base/text/shorten.ts';
 import type { Hlc } from '../../../base/time.ts';
 import { hostBody, hostName } from '../../../membership/verdict/view.ts';
 import {
-  IMAGE_CHECK_DUTY,
+  IMAGE_CHECK_MEMORY,
   imageCheckSubject,
   type LastImageCheck,
   MAX_CHECK_ERROR_LENGTH,
@@ -24,9 +24,9 @@ import { pendingReleaseBackup } from '../../../views/backups/before-release.ts';
 import { autoUpdateStatus } from '../../../views/queries/auto-updates.ts';
 import type { TagQuery } from '../../../views/queries/tags.ts';
 import {
-  lastContainerStamp,
+  containerSetupStamp,
   startAutoUpdate,
-  whyImageRefused,
+  whyAutoUpdateRefused,
 } from '../../commands/services/auto-release.ts';
 import type { Duty } from '../duty.ts';
 
@@ -57,7 +57,7 @@ export interface ImageCheckResult {
 const MIN_PAUSE_MS = 10_000;
 
 export const imageCheckDuty: Duty<Tag, LastImageCheck, ImageCheckAction, ImageCheckResult> = {
-  ...IMAGE_CHECK_DUTY,
+  ...IMAGE_CHECK_MEMORY,
   timeoutMs: 60_000,
   longestPauseMs: 600_000,
   subjects: (state) =>
@@ -88,7 +88,7 @@ export const imageCheckDuty: Duty<Tag, LastImageCheck, ImageCheckAction, ImageCh
     // The platforms of a known digest are not asked for, since Docker Hub would count that as a pull.
     const [digest = null, ...others] = new Set(members.map((one) => digestOf(serviceImage(one))));
     const known = memory?.digest ?? (others.length === 0 ? digest : null);
-    const read = Object.fromEntries(members.map((one) => [one.id, lastContainerStamp(state, one)]));
+    const read = Object.fromEntries(members.map((one) => [one.id, containerSetupStamp(state, one)]));
     const query: TagQuery = { image: tag, need: 'always', ...(known && { known }) };
     return { memory: memory ?? undefined, action: { query, read } };
   },
@@ -98,7 +98,7 @@ export const imageCheckDuty: Duty<Tag, LastImageCheck, ImageCheckAction, ImageCh
     const found = { image: `${subject.tag}@${last.digest}`, platforms: last.platforms };
     for (const set of subject.sets) {
       const { due } = autoUpdateStatus(state, set, last);
-      if (due && set.members.every((one) => read[one.id] === lastContainerStamp(state, one)))
+      if (due && set.members.every((one) => read[one.id] === containerSetupStamp(state, one)))
         startAutoUpdate(state, due, found);
     }
     return last;
@@ -109,7 +109,7 @@ function awaitedBackups(state: State, sets: readonly AutoUpdateSet[]): LastImage
   const backups = sets.flatMap(({ stack }) => {
     const pending = pendingReleaseBackup(state, stack);
     return stack && pending
-      ? { stack, error: pending.error && shorten(pending.error, MAX_CHECK_ERROR_LENGTH) }
+      ? { stack, error: pending.error && elideMiddle(pending.error, MAX_CHECK_ERROR_LENGTH) }
       : [];
   });
   return backups.length > 0 ? backups.slice(0, MAX_UNFIT_FOR_DIGEST) : undefined;
@@ -128,8 +128,8 @@ function noteCheck(
     listed.length <= MAX_PLATFORMS && listed.every(({ length }) => length <= 40) ? listed : [];
   const behind = sets.flatMap(({ members }) => members).filter((one) => !hasImageDigest(one, digest));
   const unfit = behind.flatMap((one) => {
-    const why = whyImageRefused(state, one, { image: `${tag}@${digest}`, platforms });
-    return why ? { id: one.id, why: shorten(why, MAX_CHECK_ERROR_LENGTH) } : [];
+    const why = whyAutoUpdateRefused(state, one, { image: `${tag}@${digest}`, platforms });
+    return why ? { id: one.id, why: elideMiddle(why, MAX_CHECK_ERROR_LENGTH) } : [];
   });
   const left = behind.filter((one) => whyDigestRefused(state, one, digest, same)).map(({ id }) => id);
   const at = Math.floor(state.wall);

@@ -4,10 +4,10 @@
  */
 
 import type { Service } from '../../../model/services/read.ts';
-import { canRollBackAutoUpdate, reviewAutoUpdate } from '../../commands/services/auto-return.ts';
+import { canRollBackAutoUpdate, rollBackFailedAutoUpdate } from '../../commands/services/auto-return.ts';
 import type { Duty } from '../duty.ts';
 
-export const imageRollbackDuty: Duty<Service, null, never, never> = {
+export const autoUpdateRollbackDuty: Duty<Service, null, never, never> = {
   type: 'image-return',
   shape: () => null,
   timeoutMs: 0,
@@ -16,7 +16,7 @@ export const imageRollbackDuty: Duty<Service, null, never, never> = {
     [...state.services.values()].filter((service) => canRollBackAutoUpdate(state, service)),
   newNotes: () => null,
   look(state, { subject }) {
-    reviewAutoUpdate(state, subject);
+    rollBackFailedAutoUpdate(state, subject);
     return null;
   },
 };

@@ -10,8 +10,8 @@ import { sameValue } from '../../../base/wire/same.ts';
 import { liveHosts } from '../../../membership/verdict/view.ts';
 import { hasObjectKey } from '../../../model/objects/keys.ts';
 import { loadObject } from '../../../model/objects/store.ts';
-import { zoneCheckRequestType } from '../../../model/objects/types/dns-zone.ts';
-import { type ReachedAddress, withRemovalRecorded } from '../../../network/domains/zones/addresses.ts';
+import { zoneRereadRequestType } from '../../../model/objects/types/dns-zone.ts';
+import { type ReachedPublicIp, withRemovalRecorded } from '../../../network/domains/zones/addresses.ts';
 import { dnsFitnessByAddress, publicAddressesOf } from '../../../network/domains/zones/hosts.ts';
 import {
   type PublicZonePlan,
@@ -23,10 +23,10 @@ import {
   type DnsRecord,
   ownershipQueries,
   type PublicDnsQuery,
-  toFoundRecords,
+  readRecordsAndOwnership,
 } from '../../../network/domains/zones/records.ts';
 import type { PublicZone, PublicZoneMemory, UnsealedZone } from '../../../network/domains/zones/zone.ts';
-import { domainsInZone, PUBLIC_DNS_DUTY, publicZones } from '../../../network/domains/zones/zone.ts';
+import { domainsInZone, PUBLIC_DNS_MEMORY, publicZones } from '../../../network/domains/zones/zone.ts';
 import type { Duty } from '../duty.ts';
 
 /** Pauses between two reads: while a verdict is open, while a host is missing, and at rest. */
@@ -50,7 +50,7 @@ export interface PublicDnsAction {
 export interface PublicDnsResult {
   /** in the order of `queries` */
   answers: DnsRecord[][][];
-  reached: ReachedAddress[];
+  reached: ReachedPublicIp[];
   /** the provider has refused a change, and still answers */
   refusal?: string | undefined;
 }
@@ -78,7 +78,7 @@ function pauseAfter({ verdicts, changes, memory }: PublicZonePlan): Millis {
 }
 
 export const publicDnsDuty: Duty<PublicZone, PublicZoneMemory, PublicDnsAction, PublicDnsResult, Notes> = {
-  ...PUBLIC_DNS_DUTY,
+  ...PUBLIC_DNS_MEMORY,
   timeoutMs: 60_000,
   longestPauseMs: 60_000,
   subjects: (state) => publicZones(state).filter(({ settings }) => !settings?.isCertificatesOnly),
@@ -89,7 +89,7 @@ export const publicDnsDuty: Duty<PublicZone, PublicZoneMemory, PublicDnsAction, 
     const { name, settings, objectId } = subject;
     if (!settings) return null;
     const fitness = dnsFitnessByAddress(state);
-    const asked = loadObject(state, zoneCheckRequestType, name);
+    const asked = loadObject(state, zoneRereadRequestType, name);
     const news = JSON.stringify([objectId, asked, domainsInZone(state, subject), [...fitness]]);
     const sinceMs = state.now - notes.readAt;
     const plan = news === notes.news && sinceMs < FRESH_MS ? notes.plan : null;
@@ -111,7 +111,9 @@ export const publicDnsDuty: Duty<PublicZone, PublicZoneMemory, PublicDnsAction, 
     );
     const lastRefusal = (action.changes.length > 0 ? refusal : memory?.refusal) ?? null;
     const before = { ttl: action.zone.ttl, refusal: lastRefusal, names: memory?.names ?? [], addresses };
-    const found = new Map(action.queries.map(([name], at) => [name, toFoundRecords(answers[at] ?? [])]));
+    const found = new Map(
+      action.queries.map(([name], at) => [name, readRecordsAndOwnership(answers[at] ?? [])]),
+    );
     const plan = planPublicZone(state, subject, before, found, { reached, silentSince: notes.silentSince });
     // No proxy runs without a domain, so a host's silence means nothing then.
     if (found.size === 0) notes.silentSince.clear();

@@ -4,19 +4,19 @@
  */
 
 import type { State } from '../../../base/state.ts';
-import { shorten } from '../../../base/text/shorten.ts';
+import { elideMiddle } from '../../../base/text/shorten.ts';
 import { clampToPast } from '../../../membership/verdict/past.ts';
 import { scheduleNow } from '../../../model/schedules/ticks.ts';
 import { type DutySubject, MAX_DUTY_ERROR_LENGTH } from '../../../rows/records/duty.ts';
 import { type BackupPlan, backupPlans } from '../../../views/backups/plans.ts';
 import {
   mayCreateRepository,
-  REPOSITORY_MEMORY,
-  type RepositoryMemory,
+  REPO_TEST_MEMORY,
   type RepositoryTestRecord,
-  repositorySubject,
+  type RepoTestMemory,
   repositoryTestHosts,
   repositoryTestStatus,
+  repoTestSubject,
 } from '../../../views/backups/repository-test.ts';
 import { backupDemand } from '../../../views/backups/status.ts';
 import type { Duty } from '../duty.ts';
@@ -40,18 +40,18 @@ const MAX_REMEMBERED_HOSTS = 200;
 const retryAt = (state: State, { at, tries }: RepositoryTestRecord): number =>
   clampToPast(state, at, scheduleNow(state)) + Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** (tries - 1));
 
-export const repositoryDuty: Duty<
+export const repoTestDuty: Duty<
   DutySubject & { plans: BackupPlan[] },
-  RepositoryMemory,
+  RepoTestMemory,
   RepoTestAction,
   RepoTestResult
 > = {
-  ...REPOSITORY_MEMORY,
+  ...REPO_TEST_MEMORY,
   timeoutMs: 600_000,
   longestPauseMs: FIRST_PAUSE_MS,
   subjects(state) {
-    const byAddress = Map.groupBy(backupPlans(state), (plan) => repositorySubject(plan).id);
-    return [...byAddress.values()].map((plans) => ({ ...repositorySubject(plans[0]!), plans }));
+    const byAddress = Map.groupBy(backupPlans(state), (plan) => repoTestSubject(plan).id);
+    return [...byAddress.values()].map((plans) => ({ ...repoTestSubject(plans[0]!), plans }));
   },
   newNotes: () => null,
 
@@ -83,7 +83,7 @@ export const repositoryDuty: Duty<
     if (error !== null)
       return {
         worked,
-        tried: [...others, { ...own, error: shorten(error, MAX_DUTY_ERROR_LENGTH), tries: tries + 1 }],
+        tried: [...others, { ...own, error: elideMiddle(error, MAX_DUTY_ERROR_LENGTH), tries: tries + 1 }],
       };
     return {
       worked: [...new Set([...worked, ...hosts])].slice(-MAX_REMEMBERED_HOSTS),

@@ -5,7 +5,7 @@
 
 import type { WhatIfReport } from '../../../base/contract/whatif.ts';
 import type { State } from '../../../base/state.ts';
-import { shorten } from '../../../base/text/shorten.ts';
+import { elideMiddle } from '../../../base/text/shorten.ts';
 import type { Millis } from '../../../base/time.ts';
 import { liveHosts, presentHosts } from '../../../membership/verdict/view.ts';
 import { hostAttributes } from '../../../model/services/constraints/describe.ts';
@@ -15,10 +15,10 @@ import type { DutySubject } from '../../../rows/records/duty.ts';
 import {
   MAX_SHORTAGE_TEXT_LENGTH,
   MAX_SHORTAGES,
-  type RoomShortage,
-  SHORTAGE_MEMORY,
+  SPARE_CAPACITY_MEMORY,
+  type SpareCapacityShortage,
 } from '../../../views/problems/no-room.ts';
-import { meshIfAlerting } from '../../../views/problems/targets.ts';
+import { meshSubjectIfAlerting } from '../../../views/problems/targets.ts';
 import type { WhatIfScenario } from '../../whatif/scenario.ts';
 import type { Duty } from '../duty.ts';
 
@@ -38,11 +38,17 @@ interface Notes {
   swept: { marks: string; at: Millis } | null;
 }
 
-export const spareCapacityDuty: Duty<DutySubject, RoomShortage[], WhatIfScenario[], WhatIfReport, Notes> = {
-  ...SHORTAGE_MEMORY,
+export const spareCapacityDuty: Duty<
+  DutySubject,
+  SpareCapacityShortage[],
+  WhatIfScenario[],
+  WhatIfReport,
+  Notes
+> = {
+  ...SPARE_CAPACITY_MEMORY,
   timeoutMs: 600_000,
   longestPauseMs: MAX_MS,
-  subjects: meshIfAlerting,
+  subjects: meshSubjectIfAlerting,
   newNotes: () => ({ marks: '', changedAt: 0, swept: null }),
   look(state, { memory, notes }) {
     const { now, table } = state;
@@ -60,8 +66,8 @@ export const spareCapacityDuty: Duty<DutySubject, RoomShortage[], WhatIfScenario
   finish(state, { memory, notes }, _questions, { cases }) {
     notes.swept = { marks: notes.marks, at: state.now };
     const services = new Map([...state.services.values()].map((one) => [one.name, one]));
-    const found = new Map<string, RoomShortage>();
-    const cut = (text: string): string => shorten(text, MAX_SHORTAGE_TEXT_LENGTH);
+    const found = new Map<string, SpareCapacityShortage>();
+    const cut = (text: string): string => elideMiddle(text, MAX_SHORTAGE_TEXT_LENGTH);
     for (const { lose, tasks } of cases) {
       for (const { service: name, task, outcome, why } of tasks) {
         const service = services.get(name);

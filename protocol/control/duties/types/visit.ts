@@ -6,17 +6,21 @@ import { loadObjects } from '../../../model/objects/store.ts';
 import { accessRuleType } from '../../../model/objects/types/access.ts';
 import { declaredRoutes } from '../../../model/services/routes.ts';
 import { consoleRoute } from '../../../network/domains/routes.ts';
-import { MAX_VISIT_FAULTS, TEST_VISIT_DUTY, type TestVisitMemory } from '../../../network/domains/visits.ts';
+import {
+  MAX_TEST_VISIT_FAULTS,
+  TEST_VISIT_MEMORY,
+  type TestVisitMemory,
+} from '../../../network/domains/visits.ts';
 import type { DutySubject } from '../../../rows/records/duty.ts';
 import {
-  type AddressTimeout,
+  type AuthServiceTest,
+  authServiceTests,
   type DomainToVisit,
-  domainVisitTargets,
+  domainsToTestVisit,
   hostsBehindTimeouts,
-  type SignInTarget,
-  signInTargets,
-  type VisitorVantage,
-  visitorVantage,
+  type TestVisitTimeout,
+  type TestVisitVantage,
+  testVisitVantage,
 } from '../../../views/queries/visits.ts';
 import type { Duty } from '../duty.ts';
 
@@ -27,21 +31,21 @@ const UNANSWERED_MS = 2_000;
 /** A domain must fail this often in a row, which gives DNS the time to drop a failed host. */
 const MIN_FAILURES = 4;
 
-export type DomainVisitAction =
-  { signIns: SignInTarget[] } | { names: DomainToVisit[]; vantage: VisitorVantage };
+export type TestVisitAction =
+  { signIns: AuthServiceTest[] } | { names: DomainToVisit[]; vantage: TestVisitVantage };
 
 /**
  * `fault` is null if all is well, and undefined if this host cannot tell. `isForAnyName`: a sign-in service
  * admits strangers at a made-up name too.
  */
-export type DomainVisitResult = {
+export type TestVisitResult = {
   name: string;
   fault: string | null | undefined;
   isForAnyName?: boolean;
   /** the fault will not pass by itself, so one try is enough */
   isLasting?: boolean;
   /** only if nothing but timeouts went wrong */
-  timeouts?: AddressTimeout[] | undefined;
+  timeouts?: TestVisitTimeout[] | undefined;
 }[];
 
 interface Notes {
@@ -53,14 +57,8 @@ interface Notes {
   failures: Map<string, number>;
 }
 
-export const domainVisitDuty: Duty<
-  DutySubject,
-  TestVisitMemory,
-  DomainVisitAction,
-  DomainVisitResult,
-  Notes
-> = {
-  ...TEST_VISIT_DUTY,
+export const testVisitDuty: Duty<DutySubject, TestVisitMemory, TestVisitAction, TestVisitResult, Notes> = {
+  ...TEST_VISIT_MEMORY,
   timeoutMs: 600_000,
   longestPauseMs: REST_MS,
   subjects(state) {
@@ -83,8 +81,10 @@ export const domainVisitDuty: Duty<
     notes.hosts = hosts;
     const isDue = state.now >= notes.dueAt;
     if (subject.name === 'domains')
-      return isDue ? { action: { names: domainVisitTargets(state), vantage: visitorVantage(state) } } : null;
-    const action = { signIns: signInTargets(state) };
+      return isDue
+        ? { action: { names: domainsToTestVisit(state), vantage: testVisitVantage(state) } }
+        : null;
+    const action = { signIns: authServiceTests(state) };
     return isDue || JSON.stringify(action) !== notes.tried ? { action } : null;
   },
 
@@ -101,6 +101,6 @@ export const domainVisitDuty: Duty<
         return { name, fault, isForAnyName, lateHosts: timeouts && hostsBehindTimeouts(state, timeouts) };
       return memory?.faults.find((one) => one.name === name) ?? [];
     });
-    return memory || faults.length > 0 ? { faults: faults.slice(0, MAX_VISIT_FAULTS) } : null;
+    return memory || faults.length > 0 ? { faults: faults.slice(0, MAX_TEST_VISIT_FAULTS) } : null;
   },
 };

@@ -6,7 +6,7 @@ import { hostState, membershipView } from '../../../membership/verdict/view.ts';
 import { objectHeader } from '../headers.ts';
 
 /** Notes when a host last came or went. Called once a second. */
-export function trackAbsentHosts(state: State): void {
+export function noteHostPresenceChange(state: State): void {
   const hosts = membershipView(state)
     .notAlive.map((host) => `${host} ${hostState(state, host)}`)
     .join();

@@ -6,7 +6,7 @@ import type { State } from '../../../base/state.ts';
 import { sameValue } from '../../../base/wire/same.ts';
 import { FILE_GROUPS } from '../../../rows/records/object.ts';
 import { latestEntry } from '../../../rows/records/table.ts';
-import { writeAtStamp } from '../../../rows/records/write.ts';
+import { writeAtCommandStamp } from '../../../rows/records/write.ts';
 import { FILES_API_TYPES } from '../index.ts';
 import { deriveObjectKey, openObjectKey, removedKeyHolders, writeObjectKeys } from '../keys.ts';
 import { objectReadersOf } from '../readers.ts';
@@ -16,7 +16,7 @@ import {
   FILE_PIECE_BYTES,
   type FileVersion,
   fileVersionsOf,
-  newestVersion,
+  newestFileVersion,
   readFileVersion,
 } from './versions.ts';
 
@@ -37,9 +37,9 @@ export function writeFileVersion(
 ): void {
   const pieces = Math.ceil(bytes.length / FILE_PIECE_BYTES);
   const write = (group: string, value: unknown): void =>
-    writeAtStamp(state, 'service', id, group, { writes: 1, value });
+    writeAtCommandStamp(state, 'service', id, group, { writes: 1, value });
   const key = isSecret({ kind }) ? deriveObjectKey(state, id, bytes) : null;
-  const before = newestVersion(state.table, kind, name);
+  const before = newestFileVersion(state.table, kind, name);
   const exposedTo = key ? removedReadersOfEqual(state, kind, name, bytes) : [];
   if (before) copyFileDetails(state, before.id, id);
   const formerStack = stack === null ? declaringStack(state.table, kind, name) : undefined;
@@ -82,7 +82,7 @@ export function readFileContent(state: State, id: string): { bytes: Uint8Array; 
 }
 
 /** True if the version has this content. False if either content is unknown. */
-export function hasFileContent(
+export function isSameFileContent(
   state: State,
   id: string,
   content: Pick<StoredFileContent, 'bytes' | 'isFolder'> | null,
@@ -94,7 +94,7 @@ export function hasFileContent(
 /**
  * True if this host has all pieces, and the key if the version is a secret. Cheaper than reading the content.
  */
-export function isFileAvailable(state: State, id: string): boolean {
+export function isFileVersionReadable(state: State, id: string): boolean {
   const version = readFileVersion(state.table, id);
   if (!version || (isSecret(version) && !openObjectKey(state, id))) return false;
   const groups = Array.from({ length: version.pieces }, (_, at) => FILE_GROUPS.piece + at);

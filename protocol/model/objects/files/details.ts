@@ -8,7 +8,7 @@ import { type Hlc, hlcOfStamp, hlcWall } from '../../../base/time.ts';
 import { integer, object, readIfValid } from '../../../base/wire/shape.ts';
 import { FILE_GROUPS } from '../../../rows/records/object.ts';
 import { latestEntry, type Table } from '../../../rows/records/table.ts';
-import { writeAtStamp } from '../../../rows/records/write.ts';
+import { writeAtCommandStamp } from '../../../rows/records/write.ts';
 import { labelsShape } from '../types/shapes.ts';
 
 const shape = object({ labels: labelsShape, createdAt: integer() });
@@ -23,7 +23,7 @@ export const fileDetailsOf = (table: Table, id: string): FileDetails =>
   readDetails(table, id) ?? { labels: {}, createdAt: hlcWall(hlcOfStamp(id)) };
 
 export const writeFileDetails = (state: State, id: string, value: FileDetails): void =>
-  writeAtStamp(state, 'service', id, FILE_GROUPS.details, { writes: 1, value });
+  writeAtCommandStamp(state, 'service', id, FILE_GROUPS.details, { writes: 1, value });
 
 export function copyFileDetails(state: State, from: string, to: string): void {
   const details = readDetails(state.table, from);

@@ -30,18 +30,18 @@ function mountedOrigins({ table, services }: State, service: Service): FileOrigi
 }
 
 /** Returns the path that a new container of the service mounts for this version of a file. */
-export const liveMountPathOf = (state: State, service: Service, id: string): string | undefined =>
+export const directMountPathOf = (state: State, service: Service, id: string): string | undefined =>
   mountedOrigins(state, service).find(({ version, host }) => version === id && host === state.self)?.path;
 
 /** Returns the host whose project files the service can mount directly. Placement prefers that host. */
-export function hostWithLivePaths(state: State, service: Service): string | undefined {
+export function hostWithDirectMounts(state: State, service: Service): string | undefined {
   const isUsed = ({ version }: FileOrigin): boolean =>
     fileUses(service.spec).some(({ id }) => id === version);
   return mountedOrigins(state, service).find(isUsed)?.host;
 }
 
 /** Lists the running tasks of a service on this host, each with the paths that it was to mount. */
-export const liveMountTasks = ({ local, table, self }: State, { id, spec }: Service) =>
+export const directMountTasks = ({ local, table, self }: State, { id, spec }: Service) =>
   [...local.work.values()].flatMap((work) => {
     const container = slotService(work.slot) === id ? local.containers.get(work.container) : undefined;
     if (container?.state !== 'running') return [];
@@ -51,7 +51,7 @@ export const liveMountTasks = ({ local, table, self }: State, { id, spec }: Serv
   });
 
 /** True if a container has mounted what is at this path now. */
-export const isMountCurrent = (
+export const isDirectMountCurrent = (
   live: DirectMount,
   { path, inode }: Pick<DirectMount, 'path' | 'inode'>,
 ): boolean => live.path === path && inode !== null && (live.inode === inode || live.inode === '');

@@ -12,14 +12,14 @@ import { rollbackCandidates } from '../../services/history.ts';
 import type { Service } from '../../services/read.ts';
 import { beginCommandWrites, removeService } from '../../services/write.ts';
 import { maintainerOf } from '../readers.ts';
-import { isFileNewToAbsentHosts, trackAbsentHosts } from './absence.ts';
+import { isFileNewToAbsentHosts, noteHostPresenceChange } from './absence.ts';
 import { allFileVersions, type FileVersion, fileVersionsOf } from './versions.ts';
 
 /** Limit on the bytes that a stack keeps only for rollbacks. */
 const MAX_PAST_BYTES = 4 * 1024 * 1024;
 
 /** Removes the unneeded versions that this host may remove. Called at intervals. */
-export function removeUnneededVersions(state: State): void {
+export function removeUnusedFileVersions(state: State): void {
   if (state.commands.readOnly !== null || state.identity.role !== 'operator') return;
   const before = state.unneeded;
   const unneeded = endableVersions(state).map(({ id }) => id);
@@ -37,11 +37,11 @@ export function removeUnneededVersions(state: State): void {
  * versions that cannot have reached that side (rule O3).
  */
 function endableVersions(state: State): FileVersion[] {
-  trackAbsentHosts(state);
+  noteHostPresenceChange(state);
   if (!knownHosts(state).every((host) => ['alive', 'left'].includes(hostState(state, host))))
-    return unneededVersions(state).filter(({ id }) => isFileNewToAbsentHosts(state, id));
+    return unusedFileVersions(state).filter(({ id }) => isFileNewToAbsentHosts(state, id));
   const isMaintainer = (state.gossip.synced || isOnlyMember(state)) && maintainerOf(state) === state.self;
-  return isMaintainer ? unneededVersions(state) : [];
+  return isMaintainer ? unusedFileVersions(state) : [];
 }
 
 /**
@@ -68,7 +68,7 @@ function versionsOfOldTasks({ table }: State, { id, spec }: Service): string[] {
  * Versions that no service or task uses, and no rollback can return to. The newest version of a file without
  * a stack stays until a command removes it.
  */
-export function unneededVersions(state: State): FileVersion[] {
+export function unusedFileVersions(state: State): FileVersion[] {
   const services = [...state.services.values()];
   const used = new Set(
     services

@@ -66,5 +66,5 @@ export const declaringStack = (table: Table, kind: FileKind, name: string): stri
 export const fileVersionsOf = (table: Table, kind: FileKind, name: string): FileVersion[] =>
   allFileVersions(table).filter((version) => version.kind === kind && version.name === name);
 
-export const newestVersion = (table: Table, kind: FileKind, name: string): FileVersion | undefined =>
+export const newestFileVersion = (table: Table, kind: FileKind, name: string): FileVersion | undefined =>
   allFileVersions(table).find((version) => version.kind === kind && version.name === name);

@@ -4,10 +4,10 @@
  */
 import { isLabelGroup, labelGroup, labelKeyOfGroup } from '../../../rows/records/label.ts';
 import { entriesOf, latestEntry } from '../../../rows/records/table.ts';
-import { rowSizeFault, writeAtStamp } from '../../../rows/records/write.ts';
+import { rowSizeFault, writeAtCommandStamp } from '../../../rows/records/write.ts';
 import type { StorageFormat } from './format.ts';
 
-export const labelStorageFormat: StorageFormat = {
+export const meshSettingStorageFormat: StorageFormat = {
   held: ({ table, identity: { mesh } }) =>
     entriesOf(table, 'node', mesh)
       .filter(({ row, body }) => isLabelGroup(row.group) && body.value !== undefined)
@@ -16,6 +16,6 @@ export const labelStorageFormat: StorageFormat = {
   open: ({ table, identity }, _type, { id }) => latestEntry(table, 'node', identity.mesh, id)?.body.value,
   misfit: ({ config }, _type, name, value) => rowSizeFault(config.tunables, labelGroup(name), { value }),
   write: (state, _type, name, value) =>
-    writeAtStamp(state, 'node', state.identity.mesh, labelGroup(name), { value: String(value) }),
-  end: (state, { id }) => writeAtStamp(state, 'node', state.identity.mesh, id, { value: undefined }),
+    writeAtCommandStamp(state, 'node', state.identity.mesh, labelGroup(name), { value: String(value) }),
+  end: (state, { id }) => writeAtCommandStamp(state, 'node', state.identity.mesh, id, { value: undefined }),
 };

@@ -28,7 +28,7 @@ export const publicZoneType: ObjectType<PublicZoneSettings> = {
   most: 10,
 };
 
-export const zoneCheckRequestType: ObjectType<{ at: number }> = {
+export const zoneRereadRequestType: ObjectType<{ at: number }> = {
   type: 'zone-check',
   shape: object({ at: unixMsShape }),
   names: DOMAIN_NAME_RULE,

@@ -6,7 +6,7 @@ import { flag, integer, list, object, oneOf, optional, text } from '../../../bas
 import { type ObjectType, PLAIN_NAME_RULE } from '../type.ts';
 
 /** So many invites fit into one row. */
-export const MAX_INVITES = 500;
+export const MAX_INVITES_PER_HOST = 500;
 
 const note = object({
   id: text(25),
@@ -36,11 +36,11 @@ const COMMON = {
 export const inviteListType: ObjectType<InviteRecord[]> = {
   ...COMMON,
   type: 'invite-list',
-  shape: list(note, MAX_INVITES),
+  shape: list(note, MAX_INVITES_PER_HOST),
 };
 
 /** The name is the id of the invite. */
-export const removedInviteType: ObjectType<{ expiresAt: number }> = {
+export const revokedInviteType: ObjectType<{ expiresAt: number }> = {
   ...COMMON,
   type: 'removed-invite',
   shape: object({ expiresAt: integer() }),

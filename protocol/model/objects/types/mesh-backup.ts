@@ -44,12 +44,12 @@ const hold = object({
   /** each restored volume and `stack:NAME`, with the time of its backup */
   moments: list(pair(text(4_096), integer())),
 });
-export type BackupHold = ReturnType<typeof hold>;
+export type BackupPauseForRestore = ReturnType<typeof hold>;
 
 /**
  * The unfinished restores from other meshes. Each pauses the backups into its repositories (rules U14, D39).
  */
-export const backupHoldType: ObjectType<BackupHold[]> = {
+export const backupPausesType: ObjectType<BackupPauseForRestore[]> = {
   ...COMMON,
   type: 'backup-hold',
   shape: list(hold),

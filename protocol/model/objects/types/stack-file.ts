@@ -28,7 +28,7 @@ const shape = object({
   differing: optional(list(text(300))),
 });
 
-export const stackFileType: ObjectType<ReturnType<typeof shape>> = {
+export const composeFileType: ObjectType<ReturnType<typeof shape>> = {
   type: 'stack-file',
   shape,
   names: PLAIN_NAME_RULE,

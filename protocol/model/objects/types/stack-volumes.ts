@@ -13,9 +13,9 @@ const shape = object({
   volumes: list(text(120), MAX_CREATED_VOLUMES),
   expiry: nullable(object({ at: unixMsShape, forMs: integer(1) })),
 });
-export type CreatedVolumes = ReturnType<typeof shape>;
+export type StackVolumesAndExpiry = ReturnType<typeof shape>;
 
-export const createdVolumesType: ObjectType<CreatedVolumes> = {
+export const stackVolumesAndExpiryType: ObjectType<StackVolumesAndExpiry> = {
   type: 'stack-volumes',
   shape,
   names: PLAIN_NAME_RULE,

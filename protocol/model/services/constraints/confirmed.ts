@@ -16,7 +16,7 @@ import {
 import { hostArgument, knownHosts } from '../../../membership/verdict/view.ts';
 import { hostAttributes, roleFromLabels } from './describe.ts';
 import { ENGINE_LABEL_PREFIX } from './engine-label.ts';
-import { roleRequiredBy } from './node-role.ts';
+import { roleOfConstraint } from './node-role.ts';
 import { attributeOf, type Constraint, type HostAttributes, isMet, parseConstraint } from './parse.ts';
 
 /**
@@ -66,11 +66,11 @@ function hasRole(state: State, host: HostId, role: string): boolean {
 /** Returns the value of the attribute by which the host meets the constraint. */
 export const selfReportedValue = (state: State, host: HostId, expression: Constraint): string =>
   expression.subject === 'node.role'
-    ? roleRequiredBy(expression.value, expression.operator === '==')
+    ? roleOfConstraint(expression.value, expression.operator === '==')
     : (attributeOf(hostAttributes(state, host), expression.subject) ?? '');
 
 /** Says what no operator has confirmed of a worker, and names the command that confirms it. */
-export function confirmAdvice(state: State, host: HostId, missing: readonly Constraint[]): string {
+export function confirmWorkerAdvice(state: State, host: HostId, missing: readonly Constraint[]): string {
   const labels = missing.map((one) => {
     const { subject } = one;
     const key = subject.startsWith(NODE_LABELS_PREFIX)

@@ -1,6 +1,6 @@
 /** Returns the facts about a host that constraints can name. */
 
-import { ROLE_LABEL } from '../../../base/formats/labels.ts';
+import { NODE_ROLE_LABEL } from '../../../base/formats/labels.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
 import { confirmedLabels } from '../../../membership/verdict/confirmed.ts';
@@ -34,7 +34,7 @@ const ROLES = ['manager', 'worker'];
  * no manager.
  */
 function hasRole(state: State, host: HostId, role: string): boolean {
-  if (labelsOf(state, host)[ROLE_LABEL] === 'worker') return role === 'worker';
+  if (labelsOf(state, host)[NODE_ROLE_LABEL] === 'worker') return role === 'worker';
   const isLabelled = (one: HostId): boolean => roleFromLabels(labelsOf(state, one)) === role;
   // Otherwise a worker that calls itself a manager would keep the managers' tasks off all operator hosts
   // (rule S3).
@@ -44,4 +44,4 @@ function hasRole(state: State, host: HostId, role: string): boolean {
 }
 
 export const roleFromLabels = (labels: Record<string, string>): string | undefined =>
-  (labels[ROLE_LABEL] || labels['role'])?.toLowerCase();
+  (labels[NODE_ROLE_LABEL] || labels['role'])?.toLowerCase();

@@ -1,4 +1,4 @@
-import { runsAnyPlatform } from '../../../base/formats/platform.ts';
+import { runsOneOfPlatforms } from '../../../base/formats/platform.ts';
 import type { ConstraintSubject } from './parse.ts';
 
 export const nodeOsSubject: ConstraintSubject = {
@@ -31,6 +31,6 @@ export const platformConstraint = (platforms: readonly string[]): string =>
 export const imagePlatformsSubject: ConstraintSubject = {
   form: null,
   matches: (subject) => subject === IMAGE_PLATFORMS,
-  value: (host, _, wanted) => (runsAnyPlatform(wanted.split(', '), host) ? wanted : ''),
+  value: (host, _, wanted) => (runsOneOfPlatforms(wanted.split(', '), host) ? wanted : ''),
   words: (_, value) => `the CPU architecture of its image (${value})`,
 };

@@ -4,13 +4,13 @@ import type { ConstraintSubject } from './parse.ts';
 const OTHER: Record<string, string> = { manager: 'worker', worker: 'manager' };
 
 /** With `!=`, the host must have the opposite role. */
-export const roleRequiredBy = (wanted: string, isWanted: boolean): string =>
+export const roleOfConstraint = (wanted: string, isWanted: boolean): string =>
   isWanted ? wanted.toLowerCase() : (OTHER[wanted.toLowerCase()] ?? '');
 
 export const nodeRoleSubject: ConstraintSubject = {
   form: 'node.role',
   matches: (subject) => subject === 'node.role',
   value: (host, _, wanted, isWanted) =>
-    host.hasRole(roleRequiredBy(wanted, isWanted)) === isWanted ? wanted : '',
+    host.hasRole(roleOfConstraint(wanted, isWanted)) === isWanted ? wanted : '',
   words: (_, value) => `the role ${value}`,
 };

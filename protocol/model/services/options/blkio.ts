@@ -1,5 +1,5 @@
 import { integer, list, object, text } from '../../../base/wire/shape.ts';
-import { labelOption } from './created.ts';
+import { createLabelOption } from './created.ts';
 import type { SpecOption } from './option.ts';
 
 interface OfDevice {
@@ -8,7 +8,7 @@ interface OfDevice {
 const requirements = (devices: OfDevice[]) => devices.map(({ Path }) => `path:${Path}` as const);
 
 const rates = (name: string): SpecOption<(OfDevice & { Rate: number })[]> =>
-  labelOption<(OfDevice & { Rate: number })[]>(
+  createLabelOption<(OfDevice & { Rate: number })[]>(
     `HostConfig.${name}`,
     list(object({ Path: text(4_096), Rate: integer() })),
     'blkio_config',
@@ -22,8 +22,8 @@ const weight = integer(0, 1_000);
 
 /** Shares and limits of the bandwidth of disks. */
 export const blkioOptions = [
-  labelOption('HostConfig.BlkioWeight', weight, 'blkio_config', { reach: 'stack' }),
-  labelOption(
+  createLabelOption('HostConfig.BlkioWeight', weight, 'blkio_config', { reach: 'stack' }),
+  createLabelOption(
     'HostConfig.BlkioWeightDevice',
     list(object({ Path: text(4_096), Weight: weight })),
     'blkio_config',

@@ -1,5 +1,5 @@
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { BUILD_SOURCES_LABEL, BUILT_ID_LABEL } from '../../../base/formats/labels.ts';
+import { BUILD_CHECKSUM_LABEL, BUILT_IMAGE_ID_LABEL } from '../../../base/formats/labels.ts';
 import { text } from '../../../base/wire/shape.ts';
 import type { SpecOption } from './option.ts';
 
@@ -9,7 +9,7 @@ import type { SpecOption } from './option.ts';
  * uploaded it.
  */
 export const builtImageOption: SpecOption<string> = {
-  key: `TaskTemplate.ContainerSpec.Labels.${BUILT_ID_LABEL}`,
+  key: `TaskTemplate.ContainerSpec.Labels.${BUILT_IMAGE_ID_LABEL}`,
   check: text(100),
   toDocker: () => ({}),
   needs: 'build',
@@ -17,16 +17,16 @@ export const builtImageOption: SpecOption<string> = {
 };
 
 export const hasBuiltImage = ({ TaskTemplate }: ServiceSpec): boolean =>
-  TaskTemplate.ContainerSpec.Labels?.[BUILT_ID_LABEL] !== undefined;
+  TaskTemplate.ContainerSpec.Labels?.[BUILT_IMAGE_ID_LABEL] !== undefined;
 
 /**
  * Keeps the stored checksum of the build sources while the image stays the same. The deployed file may be
  * that of `shoal stack config`, which has no `build`.
  */
 export function withStoredBuildSources(held: ServiceSpec, given: ServiceSpec): ServiceSpec {
-  const sources = held.Labels?.[BUILD_SOURCES_LABEL];
+  const sources = held.Labels?.[BUILD_CHECKSUM_LABEL];
   const isSame = held.TaskTemplate.ContainerSpec.Image === given.TaskTemplate.ContainerSpec.Image;
   return sources && isSame
-    ? { ...given, Labels: { [BUILD_SOURCES_LABEL]: sources, ...given.Labels } }
+    ? { ...given, Labels: { [BUILD_CHECKSUM_LABEL]: sources, ...given.Labels } }
     : given;
 }

@@ -1,7 +1,7 @@
 import { oneOf } from '../../../base/wire/shape.ts';
-import { labelOption } from './created.ts';
+import { createLabelOption } from './created.ts';
 
-export const cgroupNamespaceOption = labelOption(
+export const cgroupNamespaceOption = createLabelOption(
   'HostConfig.CgroupnsMode',
   oneOf('host', 'private'),
   'cgroup',

@@ -1,4 +1,4 @@
 import { text } from '../../../base/wire/shape.ts';
-import { labelOption } from './created.ts';
+import { createLabelOption } from './created.ts';
 
-export const cgroupParentOption = labelOption('HostConfig.CgroupParent', text(), 'cgroup_parent');
+export const cgroupParentOption = createLabelOption('HostConfig.CgroupParent', text(), 'cgroup_parent');

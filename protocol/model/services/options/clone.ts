@@ -1,5 +1,5 @@
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { CLONE_LABEL } from '../../../base/formats/labels.ts';
+import { CLONE_OF_LABEL } from '../../../base/formats/labels.ts';
 import { text } from '../../../base/wire/shape.ts';
 import type { SpecOption } from './option.ts';
 
@@ -13,7 +13,7 @@ export const CLONES_FEATURE = 'clones';
  * This option adds nothing here: `network/overlay/address.ts` marks the container, together with its address.
  */
 export const cloneOption: SpecOption<string> = {
-  key: `TaskTemplate.ContainerSpec.Labels.${CLONE_LABEL}`,
+  key: `TaskTemplate.ContainerSpec.Labels.${CLONE_OF_LABEL}`,
   check: text(100),
   toDocker: () => ({}),
   needs: CLONES_FEATURE,
@@ -22,4 +22,4 @@ export const cloneOption: SpecOption<string> = {
 
 /** Returns the stack that the service was cloned from; undefined if it is no clone. */
 export const clonedFrom = ({ TaskTemplate }: ServiceSpec): string | undefined =>
-  TaskTemplate.ContainerSpec.Labels?.[CLONE_LABEL];
+  TaskTemplate.ContainerSpec.Labels?.[CLONE_OF_LABEL];

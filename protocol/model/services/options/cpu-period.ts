@@ -1,6 +1,6 @@
 import { integer } from '../../../base/wire/shape.ts';
-import { labelOption } from './created.ts';
+import { createLabelOption } from './created.ts';
 
-export const cpuPeriodOption = labelOption('HostConfig.CpuPeriod', integer(), 'cpu_period', {
+export const cpuPeriodOption = createLabelOption('HostConfig.CpuPeriod', integer(), 'cpu_period', {
   reach: 'stack',
 });

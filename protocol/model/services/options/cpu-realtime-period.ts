@@ -1,7 +1,7 @@
 import { integer } from '../../../base/wire/shape.ts';
-import { labelOption } from './created.ts';
+import { createLabelOption } from './created.ts';
 
-export const cpuRealtimePeriodOption = labelOption(
+export const cpuRealtimePeriodOption = createLabelOption(
   'HostConfig.CpuRealtimePeriod',
   integer(),
   'cpu_rt_period',

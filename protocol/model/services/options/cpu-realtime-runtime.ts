@@ -1,8 +1,8 @@
 import { integer } from '../../../base/wire/shape.ts';
-import { labelOption } from './created.ts';
+import { createLabelOption } from './created.ts';
 
 /** Microseconds of each `CpuRealtimePeriod`. */
-export const cpuRealtimeRuntimeOption = labelOption(
+export const cpuRealtimeRuntimeOption = createLabelOption(
   'HostConfig.CpuRealtimeRuntime',
   integer(),
   'cpu_rt_runtime',

@@ -1,6 +1,6 @@
 import { matching } from '../../../base/wire/shape.ts';
-import { labelOption } from './created.ts';
+import { createLabelOption } from './created.ts';
 
 const cores = matching(1_000, /^\d+(-\d+)?(,\d+(-\d+)?)*$/, 'numbers of cores, such as 0-3 or 0,2');
 
-export const cpuSetOption = labelOption('HostConfig.CpusetCpus', cores, 'cpuset', { reach: 'stack' });
+export const cpuSetOption = createLabelOption('HostConfig.CpusetCpus', cores, 'cpuset', { reach: 'stack' });

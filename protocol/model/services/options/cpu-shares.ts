@@ -1,6 +1,6 @@
 import { integer } from '../../../base/wire/shape.ts';
-import { labelOption } from './created.ts';
+import { createLabelOption } from './created.ts';
 
-export const cpuSharesOption = labelOption('HostConfig.CpuShares', integer(), 'cpu_shares', {
+export const cpuSharesOption = createLabelOption('HostConfig.CpuShares', integer(), 'cpu_shares', {
   reach: 'stack',
 });

@@ -3,14 +3,14 @@ import type { ContainerOptions } from '../../../base/engine.ts';
 import { tryOr } from '../../../base/failures/try-or.ts';
 import { CREATE_OPTIONS_LABEL } from '../../../base/formats/labels.ts';
 import { ShapeError, type Validator } from '../../../base/wire/shape.ts';
-import { isObject } from '../parts.ts';
+import { isPlainObject } from '../parts.ts';
 import type { SpecOption } from './option.ts';
 
 /**
  * An option that Docker's ServiceSpec has no key for. Its value is stored in the label `shoal.create`, at the
  * same place as in the body of Docker's create call: `HostConfig.CpuShares`.
  */
-export const labelOption = <T>(
+export const createLabelOption = <T>(
   place: string,
   check: Validator<T>,
   needs: string,
@@ -47,5 +47,5 @@ export function withParsedCreateLabel(spec: ServiceSpec): ServiceSpec {
 /** The content of the label `shoal.create`; null if it cannot be read. */
 export function parseCreateLabel(text = '{}'): Record<string, unknown> | null {
   const parts: unknown = tryOr(null, () => JSON.parse(text));
-  return isObject(parts) ? parts : null;
+  return isPlainObject(parts) ? parts : null;
 }

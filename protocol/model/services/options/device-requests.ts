@@ -1,8 +1,8 @@
 import { dictionary, integer, list, object, optional, text } from '../../../base/wire/shape.ts';
-import { labelOption } from './created.ts';
+import { createLabelOption } from './created.ts';
 
 /** Devices that the engine chooses, mostly GPUs. */
-export const deviceRequestsOption = labelOption(
+export const deviceRequestsOption = createLabelOption(
   'HostConfig.DeviceRequests',
   list(
     object({

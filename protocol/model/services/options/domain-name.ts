@@ -1,4 +1,4 @@
 import { text } from '../../../base/wire/shape.ts';
-import { labelOption } from './created.ts';
+import { createLabelOption } from './created.ts';
 
-export const domainNameOption = labelOption('Domainname', text(), 'domainname', { reach: 'stack' });
+export const domainNameOption = createLabelOption('Domainname', text(), 'domainname', { reach: 'stack' });

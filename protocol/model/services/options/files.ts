@@ -1,7 +1,7 @@
 /**
  * The configs and secrets of a service. `protocol/model/files/` finds their content, and the agent mounts it.
  */
-import { FILE_NAME_PATTERN } from '../../../base/formats/files.ts';
+import { STORED_FILE_NAME_PATTERN } from '../../../base/formats/files.ts';
 import { integer, list, matching, object, optional, refine, text } from '../../../base/wire/shape.ts';
 import type { SpecOption } from './option.ts';
 
@@ -34,7 +34,7 @@ const target = refine(
   'the path of a file, such as /etc/app.conf',
 );
 
-const name = matching(100, FILE_NAME_PATTERN, "a name of letters, digits, '_', '.' or '-'");
+const name = matching(100, STORED_FILE_NAME_PATTERN, "a name of letters, digits, '_', '.' or '-'");
 
 const place = object({
   Name: target,

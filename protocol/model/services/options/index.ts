@@ -2,11 +2,11 @@
 
 import type { ServiceSpec, TaskTemplate } from '../../../base/contract/spec.ts';
 import type { ContainerOptions, HostRequirement } from '../../../base/engine.ts';
-import { isWithin } from '../../../base/formats/folder.ts';
+import { isPathWithin } from '../../../base/formats/folder.ts';
 import { splitKeyPath } from '../../../base/formats/spec.ts';
 import { readIfValid, ShapeError } from '../../../base/wire/shape.ts';
-import { dataFoldersOf } from '../data-folders.ts';
-import { isObject } from '../parts.ts';
+import { systemPathsListedAsData } from '../data-folders.ts';
+import { isPlainObject } from '../parts.ts';
 import { foldersCreatedByReader, readOnlyBindsOf } from '../read-folders.ts';
 import { sharedFoldersOf, sharedMountRequirement } from '../shared-folders.ts';
 import { isEmptyOrDefault } from '../unapplied.ts';
@@ -58,7 +58,7 @@ import { platformOption } from './platform.ts';
 import { portAddressesOption } from './port-addresses.ts';
 import { privilegedOption } from './privileged.ts';
 import { privilegesOption } from './privileges.ts';
-import { readOnlyOption } from './read-only.ts';
+import { readOnlyRootfsOption } from './read-only.ts';
 import { runtimeOption } from './runtime.ts';
 import { securityOptOption } from './security.ts';
 import { shmSizeOption } from './shm-size.ts';
@@ -68,7 +68,7 @@ import { storageOptOption } from './storage.ts';
 import { sysctlsOption } from './sysctls.ts';
 import { ttyOption } from './tty.ts';
 import { ulimitsOption } from './ulimits.ts';
-import { userOption } from './user.ts';
+import { containerUserOption } from './user.ts';
 import { userNamespaceOption } from './user-namespace.ts';
 import { utsNamespaceOption } from './uts-namespace.ts';
 import { workingDirOption } from './working-dir.ts';
@@ -120,7 +120,7 @@ export const SPEC_OPTIONS: readonly SpecOption<unknown>[] = [
   portAddressesOption,
   privilegedOption,
   privilegesOption,
-  readOnlyOption,
+  readOnlyRootfsOption,
   readOnlySocketOption,
   runtimeOption,
   secretsOption,
@@ -132,7 +132,7 @@ export const SPEC_OPTIONS: readonly SpecOption<unknown>[] = [
   sysctlsOption,
   ttyOption,
   ulimitsOption,
-  userOption,
+  containerUserOption,
   userNamespaceOption,
   utsNamespaceOption,
   workingDirOption,
@@ -165,7 +165,7 @@ export function checkSpecOptions(spec: unknown, known: Record<string, unknown>):
     const last = names.pop() ?? '';
     let parent = known;
     for (const name of names) {
-      const inner = isObject(parent[name]) ? parent[name] : {};
+      const inner = isPlainObject(parent[name]) ? parent[name] : {};
       parent[name] = inner;
       parent = inner;
     }
@@ -186,10 +186,10 @@ export function hostRequirementsOf(spec: ServiceSpec): HostRequirement[] {
     .filter((path) => mounted.includes(path))
     .map((path) => sharedMountRequirement(spec, path));
   const created = foldersCreatedByReader(spec).flatMap((path) =>
-    readOnlyBindsOf(spec).flatMap(({ Source }) => (isWithin(path, Source) ? `path:${Source}` : [])),
+    readOnlyBindsOf(spec).flatMap(({ Source }) => (isPathWithin(path, Source) ? `path:${Source}` : [])),
   );
   // Like any folder with data, a listed system path is created at its first use.
-  const ofData = dataFoldersOf(spec)
+  const ofData = systemPathsListedAsData(spec)
     .filter((path) => !readOnlyBindsOf(spec).some(({ Source }) => Source === path))
     .map((path) => `path:${path}`);
   const needed = [...new Set([...ofShared, ...requirements])];

@@ -1,7 +1,7 @@
 import { integer } from '../../../base/wire/shape.ts';
-import { labelOption } from './created.ts';
+import { createLabelOption } from './created.ts';
 
 /** Memory and swap together; -1: any amount of swap. */
-export const memorySwapOption = labelOption('HostConfig.MemorySwap', integer(-1), 'memswap_limit', {
+export const memorySwapOption = createLabelOption('HostConfig.MemorySwap', integer(-1), 'memswap_limit', {
   reach: 'stack',
 });

@@ -1,7 +1,7 @@
 import { integer } from '../../../base/wire/shape.ts';
-import { labelOption } from './created.ts';
+import { createLabelOption } from './created.ts';
 
-export const memorySwappinessOption = labelOption(
+export const memorySwappinessOption = createLabelOption(
   'HostConfig.MemorySwappiness',
   integer(0, 100),
   'mem_swappiness',

@@ -1,5 +1,9 @@
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { ENGINE_SOCKET_LABEL, MESH_SOCKET_LABEL, SOCKET_ACCESS_LABEL } from '../../../base/formats/labels.ts';
+import {
+  ENGINE_SOCKET_LABEL,
+  MESH_DOCKER_SOCKET_LABEL,
+  READ_ONLY_SOCKET_LABEL,
+} from '../../../base/formats/labels.ts';
 import { isDockerSocketPath } from '../../../base/formats/socket.ts';
 import { oneOf } from '../../../base/wire/shape.ts';
 import type { SpecMount } from './mounts.ts';
@@ -10,7 +14,7 @@ import type { SpecOption } from './option.ts';
  * that was stored without it keeps the engine's socket (rule A1).
  */
 export const meshSocketOption: SpecOption<'true' | 'read-only'> = {
-  key: `TaskTemplate.ContainerSpec.Labels.${MESH_SOCKET_LABEL}`,
+  key: `TaskTemplate.ContainerSpec.Labels.${MESH_DOCKER_SOCKET_LABEL}`,
   check: oneOf('true', 'read-only'),
   toDocker: () => ({}),
   needs: 'mesh_socket',
@@ -21,14 +25,14 @@ export const meshSocketOption: SpecOption<'true' | 'read-only'> = {
  * that do not know `shoal.socket` refuse that value, and so cannot store the service without its constraint.
  */
 export const readOnlySocketOption: SpecOption<'read-only'> = {
-  key: `TaskTemplate.ContainerSpec.Labels.${SOCKET_ACCESS_LABEL}`,
+  key: `TaskTemplate.ContainerSpec.Labels.${READ_ONLY_SOCKET_LABEL}`,
   check: oneOf('read-only'),
   toDocker: () => ({}),
   needs: 'read_only_socket',
 };
 
 export const asksReadOnlySocket = (labels: Record<string, string> | undefined): boolean =>
-  labels?.[SOCKET_ACCESS_LABEL] !== undefined;
+  labels?.[READ_ONLY_SOCKET_LABEL] !== undefined;
 
 export function rawMountsOf(spec: ServiceSpec): SpecMount[] {
   // Nothing has checked the mounts of a specification from a backup.
@@ -42,10 +46,10 @@ export const isDockerSocket = (mount: SpecMount): boolean =>
 /** Sets or removes the label in a checked specification. */
 export function withMeshSocketLabel(spec: ServiceSpec): ServiceSpec {
   const container = spec.TaskTemplate.ContainerSpec;
-  const { [MESH_SOCKET_LABEL]: held, ...others } = container.Labels ?? {};
+  const { [MESH_DOCKER_SOCKET_LABEL]: held, ...others } = container.Labels ?? {};
   const isWanted = rawMountsOf(spec).some(isDockerSocket) && others[ENGINE_SOCKET_LABEL] !== 'true';
-  const wanted = isWanted ? (others[SOCKET_ACCESS_LABEL] ?? 'true') : undefined;
+  const wanted = isWanted ? (others[READ_ONLY_SOCKET_LABEL] ?? 'true') : undefined;
   if (wanted === held) return spec;
-  const Labels = wanted === undefined ? others : { ...others, [MESH_SOCKET_LABEL]: wanted };
+  const Labels = wanted === undefined ? others : { ...others, [MESH_DOCKER_SOCKET_LABEL]: wanted };
   return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec: { ...container, Labels } } };
 }

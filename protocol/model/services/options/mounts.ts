@@ -1,6 +1,11 @@
 import type { ServiceSpec, TaskTemplate } from '../../../base/contract/spec.ts';
 import type { ContainerPlan, HostRequirement, VolumePlan } from '../../../base/engine.ts';
-import { BIND_PROPAGATIONS, cleanPath, isRemoteDriver, isSystemPath } from '../../../base/formats/folder.ts';
+import {
+  BIND_PROPAGATIONS,
+  cleanPath,
+  isRemoteVolumeDriver,
+  isSystemPath,
+} from '../../../base/formats/folder.ts';
 import { VOLUME_NAME_PATTERN } from '../../../base/formats/spec.ts';
 import { fillSlotTemplate, hasTemplate } from '../../../base/formats/templates.ts';
 import {
@@ -190,7 +195,7 @@ export function mountsOfPlan({ options }: ContainerPlan): SpecMount[] {
 
 /** True if every host reaches the same files, since a file server or a plugin has them. */
 export const hasRemoteDriver = (made: VolumePlan['made']): boolean =>
-  made !== undefined && isRemoteDriver(made.driver, made.options['type']);
+  made !== undefined && isRemoteVolumeDriver(made.driver, made.options['type']);
 
 /**
  * Lists paths that must already exist on the host: read-only bind mounts, system paths, and the `device` of a

@@ -1,6 +1,6 @@
 import { flag } from '../../../base/wire/shape.ts';
-import { labelOption } from './created.ts';
+import { createLabelOption } from './created.ts';
 
-export const oomKillDisableOption = labelOption('HostConfig.OomKillDisable', flag, 'oom_kill_disable', {
+export const oomKillDisableOption = createLabelOption('HostConfig.OomKillDisable', flag, 'oom_kill_disable', {
   reach: 'mesh',
 });

@@ -5,7 +5,7 @@ import type { Validator } from '../../../base/wire/shape.ts';
  * The reach of a setting. A deployer may change a `stack` setting, must leave a `mesh` setting as it is, and
  * may not change a service with a `host` setting (rule A7).
  */
-export type SettingReach = 'stack' | 'mesh' | 'host';
+export type SettingPrivilege = 'stack' | 'mesh' | 'host';
 
 /** A key of the specification that shoal passes to the engine. */
 export interface SpecOption<T> {
@@ -27,5 +27,5 @@ export interface SpecOption<T> {
    * Absent: `host`. `named`: the reach depends on the things that the value names, which
    * `protocol/control/users/` checks.
    */
-  reach?: SettingReach | 'named' | { of(value: T): SettingReach };
+  reach?: SettingPrivilege | 'named' | { of(value: T): SettingPrivilege };
 }

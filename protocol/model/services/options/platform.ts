@@ -1,10 +1,10 @@
 import { text } from '../../../base/wire/shape.ts';
-import { labelOption } from './created.ts';
+import { createLabelOption } from './created.ts';
 
 /**
  * The platform of the image, such as `linux/arm64`. Docker takes it as a query parameter of the create call.
  */
-export const platformOption = labelOption('platform', text(100), 'platform', {
+export const platformOption = createLabelOption('platform', text(100), 'platform', {
   reach: 'stack',
   requirements: (name) => [`platform:${name}`],
 });

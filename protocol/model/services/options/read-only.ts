@@ -1,7 +1,7 @@
 import { flag } from '../../../base/wire/shape.ts';
 import type { SpecOption } from './option.ts';
 
-export const readOnlyOption: SpecOption<boolean> = {
+export const readOnlyRootfsOption: SpecOption<boolean> = {
   key: 'TaskTemplate.ContainerSpec.ReadOnly',
   check: flag,
   toDocker: (ReadonlyRootfs) => ({ HostConfig: { ReadonlyRootfs } }),

@@ -1,9 +1,9 @@
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { CREATE_OPTIONS_LABEL } from '../../../base/formats/labels.ts';
 import { text } from '../../../base/wire/shape.ts';
-import { labelOption, parseCreateLabel } from './created.ts';
+import { createLabelOption, parseCreateLabel } from './created.ts';
 
-export const runtimeOption = labelOption('HostConfig.Runtime', text(200), 'runtime', {
+export const runtimeOption = createLabelOption('HostConfig.Runtime', text(200), 'runtime', {
   requirements: (name) => [`runtime:${name}`],
 });
 

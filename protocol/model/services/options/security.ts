@@ -1,5 +1,5 @@
 import { list, text } from '../../../base/wire/shape.ts';
-import { labelOption } from './created.ts';
+import { createLabelOption } from './created.ts';
 import type { SpecOption } from './option.ts';
 import { NO_NEW_PRIVILEGES_PATTERN } from './privileges.ts';
 
@@ -7,7 +7,7 @@ const PATHS = 'systempaths=unconfined';
 
 /** Security options that `Privileges` has no field for, such as the name of an AppArmor profile. */
 export const securityOptOption: SpecOption<string[]> = {
-  ...labelOption('HostConfig.SecurityOpt', list(text(4_096)), 'security_opt'),
+  ...createLabelOption('HostConfig.SecurityOpt', list(text(4_096)), 'security_opt'),
   toDocker: (all) => ({
     HostConfig: {
       SecurityOpt: all.filter((one) => one !== PATHS),

@@ -1,6 +1,11 @@
 import { dictionary, text } from '../../../base/wire/shape.ts';
-import { labelOption } from './created.ts';
+import { createLabelOption } from './created.ts';
 
-export const storageOptOption = labelOption('HostConfig.StorageOpt', dictionary(text()), 'storage_opt', {
-  reach: 'mesh',
-});
+export const storageOptOption = createLabelOption(
+  'HostConfig.StorageOpt',
+  dictionary(text()),
+  'storage_opt',
+  {
+    reach: 'mesh',
+  },
+);

@@ -1,4 +1,4 @@
 import { oneOf } from '../../../base/wire/shape.ts';
-import { labelOption } from './created.ts';
+import { createLabelOption } from './created.ts';
 
-export const userNamespaceOption = labelOption('HostConfig.UsernsMode', oneOf('host'), 'userns_mode');
+export const userNamespaceOption = createLabelOption('HostConfig.UsernsMode', oneOf('host'), 'userns_mode');

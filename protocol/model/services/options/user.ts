@@ -1,7 +1,7 @@
 import { text } from '../../../base/wire/shape.ts';
 import type { SpecOption } from './option.ts';
 
-export const userOption: SpecOption<string> = {
+export const containerUserOption: SpecOption<string> = {
   key: 'TaskTemplate.ContainerSpec.User',
   check: text(),
   toDocker: (User) => ({ User }),

@@ -1,4 +1,4 @@
 import { oneOf } from '../../../base/wire/shape.ts';
-import { labelOption } from './created.ts';
+import { createLabelOption } from './created.ts';
 
-export const utsNamespaceOption = labelOption('HostConfig.UTSMode', oneOf('host'), 'uts');
+export const utsNamespaceOption = createLabelOption('HostConfig.UTSMode', oneOf('host'), 'uts');

@@ -1,14 +1,14 @@
 /** A: IPv4 addresses of services, single tasks and hosts. */
 
 import { ipv4Bytes, parseIpv4 } from '../../../base/addresses/subnet.ts';
-import { CLIENT_RELATION, type ClientLocation, type ClientRelation } from '../client.ts';
+import { DNS_CLIENT_RELATION, type DnsClientLocation, type DnsClientRelation } from '../client.ts';
 import { answeredVips, distanceTo, mapServingTasks } from '../endpoint.ts';
 import { type ServiceNameSubject, subjectTasks } from '../owners.ts';
 import { DNS_DISTANCE, type DnsDistance, type ZoneRecord } from '../record.ts';
 import { preferLocalSite } from '../vips.ts';
 import type { MeshZone } from '../zone.ts';
 import type { ZoneTask } from '../zone-view.ts';
-import type { RecordType } from './record-type.ts';
+import type { DnsRecordType } from './record-type.ts';
 
 /** Returns the address's bytes, or nothing if the text is not an IPv4 address. */
 export function addressBytes(address: string | undefined): Uint8Array[] {
@@ -26,9 +26,9 @@ export const addressRecords = (address: string | undefined, distance?: DnsDistan
 function lastingRecords(
   zone: MeshZone,
   subject: ServiceNameSubject,
-  relation: ClientRelation,
+  relation: DnsClientRelation,
 ): ZoneRecord[] | undefined {
-  if (relation !== CLIENT_RELATION.translated || subject.kind !== 'service' || subject.isOfTasks)
+  if (relation !== DNS_CLIENT_RELATION.translated || subject.kind !== 'service' || subject.isOfTasks)
     return undefined;
   const leads = answeredVips(zone, subject.entry.service);
   if (leads.length === 0) return undefined;
@@ -45,8 +45,8 @@ function lastingRecords(
 function taskRecords(
   zone: MeshZone,
   subject: ServiceNameSubject,
-  from: ClientLocation,
-  relation: ClientRelation,
+  from: DnsClientLocation,
+  relation: DnsClientRelation,
 ): ZoneRecord[] {
   const recordsOf = (tasks: readonly ZoneTask[]): ZoneRecord[] =>
     mapServingTasks(zone, subject.entry.service, tasks, from, (at) =>
@@ -55,12 +55,12 @@ function taskRecords(
   const all = subjectTasks(subject, relation);
   const isOfService = subject.kind === 'service' && !subject.isOfTasks;
   const wantsAll =
-    !isOfService || relation === CLIENT_RELATION.member || subject.entry.service.addresses?.isSharded;
+    !isOfService || relation === DNS_CLIENT_RELATION.member || subject.entry.service.addresses?.isSharded;
   const near = wantsAll ? [] : recordsOf(preferLocalSite([...all]));
   return near.length > 0 ? near : recordsOf(all);
 }
 
-export const aRecordType: RecordType = {
+export const aRecordType: DnsRecordType = {
   code: 1,
   name: 'A',
   records(zone, subject, from, relation) {

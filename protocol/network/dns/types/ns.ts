@@ -1,11 +1,11 @@
 /** NS of the zone: every agent answers for the whole zone, so each names itself. */
 import { encodeNamePrefix } from '../name.ts';
 import { addressBytes } from './a.ts';
-import type { RecordType } from './record-type.ts';
+import type { DnsRecordType } from './record-type.ts';
 
 export const NAMESERVER_LABEL = 'ns';
 
-export const nsRecordType: RecordType = {
+export const nsRecordType: DnsRecordType = {
   code: 2,
   name: 'NS',
   records(zone, subject) {

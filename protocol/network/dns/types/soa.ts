@@ -1,14 +1,14 @@
 /** SOA: part of every negative answer; limits how long a resolver may keep it. */
 import { encodeNamePrefix } from '../name.ts';
-import { TTL_SECONDS } from '../record.ts';
+import { DNS_TTL_SECONDS } from '../record.ts';
 import { NAMESERVER_LABEL } from './ns.ts';
-import type { RecordType } from './record-type.ts';
+import type { DnsRecordType } from './record-type.ts';
 
 const MAILBOX = 'hostmaster';
 /** Only the last timer, the negative time to live, has an effect, since this zone is never transferred. */
-const TIMERS = [60, 10, 600, TTL_SECONDS];
+const TIMERS = [60, 10, 600, DNS_TTL_SECONDS];
 
-export const soaRecordType: RecordType = {
+export const soaRecordType: DnsRecordType = {
   code: 6,
   name: 'SOA',
   records(zone, subject) {

@@ -14,14 +14,14 @@ import type { DnsDistance, ZoneRecord } from '../record.ts';
 import type { MeshZone } from '../zone.ts';
 import type { ZoneHost, ZoneTask } from '../zone-view.ts';
 import { addressBytes } from './a.ts';
-import type { RecordType } from './record-type.ts';
+import type { DnsRecordType } from './record-type.ts';
 
 const PRIORITY = 0;
 /** Equal for all and not zero, since clients hardly ever use a weight of zero. */
 const WEIGHT = 1;
 const TARGET_AT = 6;
 
-export const srvRecordType: RecordType = {
+export const srvRecordType: DnsRecordType = {
   code: 33,
   name: 'SRV',
   records(zone, subject, from, relation) {

@@ -1,6 +1,6 @@
 /** TXT: a host's state and labels, as `KEY=VALUE` (RFC 6763), and the version of our scheme of names. */
 import type { ZoneRecord } from '../record.ts';
-import type { RecordType } from './record-type.ts';
+import type { DnsRecordType } from './record-type.ts';
 
 /** Version of the scheme of names in `owners.ts` (semantic versioning). Kubernetes' DNS offers the same. */
 const SCHEME_VERSION = '1.0.0';
@@ -25,7 +25,7 @@ function textRecord(strings: readonly string[]): ZoneRecord {
   return { parts, text: strings.map((text) => JSON.stringify(text)).join(' ') };
 }
 
-export const txtRecordType: RecordType = {
+export const txtRecordType: DnsRecordType = {
   code: 16,
   name: 'TXT',
   records(_zone, subject) {

@@ -4,7 +4,7 @@ import type { AccessRuleChange } from '../../../base/contract/access.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import { formatAccessRule, readAccessRule } from '../../../base/formats/access.ts';
-import { ACCESS_LABEL } from '../../../base/formats/labels.ts';
+import { DOMAIN_ACCESS_LABEL } from '../../../base/formats/labels.ts';
 import { domainNameFault, normalizeDomain } from '../../../base/formats/route.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
@@ -22,7 +22,7 @@ function inputFault(
 ): string | null {
   const wrong = domains.find((domain) => domainNameFault(domain) !== null);
   if (wrong !== undefined)
-    return `--domain ${wrong}: write only a name, such as staging.example.com or '*.example.com'; for one path, give its service the label \`${ACCESS_LABEL}: ${name}, only /PATH\``;
+    return `--domain ${wrong}: write only a name, such as staging.example.com or '*.example.com'; for one path, give its service the label \`${DOMAIN_ACCESS_LABEL}: ${name}, only /PATH\``;
   if (except && domains.length === 0)
     return '--except opens a path of the names given with --domain: add --domain too';
   const accessRule = readAccessRule(formatAccessRule({ rule: 'any', except: except ?? [] }));

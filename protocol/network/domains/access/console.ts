@@ -6,7 +6,7 @@ import { proxyHosts, publicAddressesOf } from '../zones/hosts.ts';
 import { servesConsole } from './guards.ts';
 
 /** False for the name of the console at an address that does not serve it. */
-export const mayPublishAddress = (state: State, name: string, address: string): boolean =>
+export const mayDnsPointAt = (state: State, name: string, address: string): boolean =>
   name !== consoleRoute(state)?.domain ||
   proxyHosts(state).some(
     (host) => servesConsole(state, host) && publicAddressesOf(state, host).includes(address),

@@ -3,7 +3,7 @@
  * (rule E18).
  */
 
-import type { ProtectedName } from '../../../base/contract/access.ts';
+import type { AccessRuleSubject } from '../../../base/contract/access.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { type AccessRule, accessRuleOf } from '../../../base/formats/access.ts';
 import { DOMAINS_LABEL } from '../../../base/formats/labels.ts';
@@ -19,7 +19,7 @@ import { loadObjects } from '../../../model/objects/store.ts';
 import { accessRuleType, type StoredAccessRule } from '../../../model/objects/types/access.ts';
 import { serviceNamed } from '../../../model/services/find.ts';
 import { versionOfGeneration, withSetup } from '../../../model/services/history.ts';
-import { accessRuleStamp, hasOrdinaryRouteLabel } from '../../../model/services/private.ts';
+import { accessRuleStamp, hasUnprotectedRouteLabel } from '../../../model/services/private.ts';
 import { hostPortsOf, isStopped, type Service, serviceIdOf } from '../../../model/services/read.ts';
 import { routedPorts } from '../../../model/services/routes.ts';
 import { type ClaimBody, isReleased } from '../../../rows/records/claim.ts';
@@ -136,10 +136,10 @@ function servesNothing(state: State, host: HostId, guard: RuleBinding): boolean 
     return false;
   if (!service) return true;
   const containerLabels = service.spec.TaskTemplate.ContainerSpec.Labels ?? {};
-  return !hasOrdinaryRouteLabel(state.table, service.id) && !(DOMAINS_LABEL in containerLabels);
+  return !hasUnprotectedRouteLabel(state.table, service.id) && !(DOMAINS_LABEL in containerLabels);
 }
 
-export function accessRuleInfo(state: State, guard: RuleBinding): ProtectedName {
+export function accessRuleInfo(state: State, guard: RuleBinding): AccessRuleSubject {
   const { name, rule, except, only, service, mark, ofDomain } = guard;
   const open = servicesBehind(state, guard).flatMap((one) => hostsWithBypass(state, guard, one));
   // Without a domain no proxy runs that could confirm anything.

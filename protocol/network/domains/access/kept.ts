@@ -5,24 +5,26 @@
 
 import {
   type AccessRule,
-  accessLabelOf,
   accessRuleOf,
   accessRuleText,
+  domainAccessLabelOf,
   formatAccessRule,
 } from '../../../base/formats/access.ts';
-import { ACCESS_LABEL } from '../../../base/formats/labels.ts';
+import { DOMAIN_ACCESS_LABEL } from '../../../base/formats/labels.ts';
 import type { DomainRoute } from '../../../base/formats/route.ts';
 import type { State } from '../../../base/state.ts';
 import { saveObject } from '../../../model/objects/store.ts';
 import { domainRuleType } from '../../../model/objects/types/access.ts';
 import type { Service } from '../../../model/services/read.ts';
-import { routesFromFile } from '../../../model/services/routes.ts';
+import { routesFromCompose } from '../../../model/services/routes.ts';
 import { consoleRoute } from '../routes.ts';
 import { domainCovers, hasDomainRule, routesUnder } from './names.ts';
 
 /** Lists the routes that the compose file defines, but whose access rule was set by `shoal domain add`. */
-export const protectedByHand = ({ spec }: Service): DomainRoute[] =>
-  accessRuleText(spec) !== undefined && accessLabelOf(spec) === undefined ? routesFromFile(spec) : [];
+export const routesProtectedByCommand = ({ spec }: Service): DomainRoute[] =>
+  accessRuleText(spec) !== undefined && domainAccessLabelOf(spec) === undefined
+    ? routesFromCompose(spec)
+    : [];
 
 /** `canStay`: the rule can be attached to the name without covering anything else. */
 type EndingAccessRule = { route: DomainRoute; lock: AccessRule; canStay: boolean };
@@ -41,7 +43,7 @@ export function rulesEndingWithService(
   const isShared = (name: string): boolean =>
     domainCovers(name, consoleRoute(state)?.domain ?? '') ||
     others.some(({ spec }) => routesUnder(name, spec).length > 0);
-  return protectedByHand(service)
+  return routesProtectedByCommand(service)
     .filter(({ name }) => !hasDomainRule(state, name))
     .map((route) => ({ route, lock: accessRule, canStay: !accessRule.only && !isShared(route.name) }));
 }
@@ -53,7 +55,7 @@ export function moveRulesToDomains(state: State, ending: readonly EndingAccessRu
     const isKept = canStay && !saveObject(state, domainRuleType, name, { rule, except });
     return isKept
       ? `${name} stays private: \`shoal access set ${rule} --rm-domain '${name}'\` removes its access rule`
-      : `the next deploy serves ${name} to everybody, unless you add the label \`${ACCESS_LABEL}: ${formatAccessRule(lock)}\` to the compose file`;
+      : `the next deploy serves ${name} to everybody, unless you add the label \`${DOMAIN_ACCESS_LABEL}: ${formatAccessRule(lock)}\` to the compose file`;
   });
   return [...new Set(notes)];
 }

@@ -3,15 +3,15 @@
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import {
   type AccessRule,
-  accessLabelOf,
   accessRuleOf,
   accessRuleText,
+  domainAccessLabelOf,
   isInRuleScope,
   PUBLIC_ACCESS,
   readProxyOptions,
 } from '../../../base/formats/access.ts';
-import { ADDED_OPTIONS_LABEL } from '../../../base/formats/labels.ts';
-import { type DomainRoute, isWildcard } from '../../../base/formats/route.ts';
+import { ADDED_PROXY_OPTIONS_LABEL } from '../../../base/formats/labels.ts';
+import { type DomainRoute, isWildcardDomain } from '../../../base/formats/route.ts';
 import type { State } from '../../../base/state.ts';
 import { loadObjects } from '../../../model/objects/store.ts';
 import { domainRuleType } from '../../../model/objects/types/access.ts';
@@ -25,7 +25,7 @@ export interface DomainAccessRule extends AccessRule {
 }
 
 const widthOf = ({ domain }: DomainAccessRule): number =>
-  Number(isWildcard(domain)) - 2 * domain.split('.').length;
+  Number(isWildcardDomain(domain)) - 2 * domain.split('.').length;
 
 /**
  * Lists the rules attached to domains. An attachment that cannot be read counts as one whose rule is missing.
@@ -41,7 +41,7 @@ export const domainAccessRules = (state: State): DomainAccessRule[] =>
     .sort((a, b) => (a.domain < b.domain ? -1 : 1));
 
 export const domainCovers = (domain: string, name: string): boolean =>
-  domain === name || (isWildcard(domain) && name.endsWith(domain.slice(1)));
+  domain === name || (isWildcardDomain(domain) && name.endsWith(domain.slice(1)));
 
 /** True if `domain` covers `name`, or `name` is a wildcard that gets the requests for `domain`. */
 export const domainsOverlap = (domain: string, name: string): boolean =>
@@ -83,7 +83,8 @@ export function implicitlyOpenRoutes(
   all: readonly ServiceSpec[],
 ): DomainRoute[] {
   const own = nonRedirectRoutes(spec);
-  if (own.length === 0 || accessRuleText(spec) !== undefined || accessLabelOf(spec) !== undefined) return [];
+  if (own.length === 0 || accessRuleText(spec) !== undefined || domainAccessLabelOf(spec) !== undefined)
+    return [];
   const isCovered = ({ name, path }: DomainRoute): boolean =>
     all.some((other) => {
       const lock = accessRuleOf(other);
@@ -97,6 +98,6 @@ export function implicitlyOpenRoutes(
  * releases ignore.
  */
 export const explicitlyPublicRoutes = ({ Labels }: ServiceSpec): string[] =>
-  readProxyOptions(Labels?.[ADDED_OPTIONS_LABEL]).flatMap(({ option, route }) =>
+  readProxyOptions(Labels?.[ADDED_PROXY_OPTIONS_LABEL]).flatMap(({ option, route }) =>
     option === PUBLIC_ACCESS && route ? route : [],
   );

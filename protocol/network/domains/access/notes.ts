@@ -3,9 +3,9 @@
 import type { AccessRuleChange } from '../../../base/contract/access.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import {
-  accessLabelOf,
   accessRuleOf,
   accessRuleText,
+  domainAccessLabelOf,
   PUBLIC_ACCESS,
   readAccessRule,
 } from '../../../base/formats/access.ts';
@@ -58,7 +58,7 @@ export function accessBypassNotes(state: State, deployed: ServiceSpec[], others:
  * not attached to those domains.
  */
 export function openDeployerRoutes(state: State, spec: ServiceSpec) {
-  if (accessRuleText(spec) !== undefined || accessLabelOf(spec) !== undefined) return [];
+  if (accessRuleText(spec) !== undefined || domainAccessLabelOf(spec) !== undefined) return [];
   const meant = knownUsers(state).flatMap(({ name: user, access: rule, domains }) =>
     rule === null ? [] : domains.map((domain) => ({ user, rule, domain })),
   );

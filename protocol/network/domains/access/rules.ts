@@ -31,7 +31,7 @@ import { accessRuleInfo, allRuleBindings } from './guards.ts';
 const refused = (why: string): Failure => failure('BAD_REQUEST', why);
 const NO_RULE: StoredAccessRule = { allow: [], users: [], ask: null, headers: [] };
 
-export const listAccess = (state: State): AccessRuleList => ({
+export const listAccessRules = (state: State): AccessRuleList => ({
   rules: loadObjects(state, accessRuleType)
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .map(({ name, value }) => {

@@ -5,11 +5,11 @@ import { type AccessRule, accessRuleOf, isInRuleScope } from '../../../base/form
 import type { DomainRoute } from '../../../base/formats/route.ts';
 import type { State } from '../../../base/state.ts';
 import { proxyOptionsOf, routesOf } from '../../../model/services/routes.ts';
-import type { ProxyRoute, ProxySite } from '../proxy.ts';
+import type { ProxyRoute, ProxyVirtualHost } from '../proxy.ts';
 import { wildcardOver } from '../zones/records.ts';
 import { accessRulesCovering, domainAccessRules } from './names.ts';
 
-export function withDomainAccessRules(state: State, sites: ProxySite[]): ProxySite[] {
+export function withDomainAccessRules(state: State, sites: ProxyVirtualHost[]): ProxyVirtualHost[] {
   const all = domainAccessRules(state);
   const named = new Map(sites.map((site) => [site.name, site]));
   // A name that only a wildcard serves needs a site of its own for its rule.

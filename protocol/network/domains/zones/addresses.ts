@@ -13,12 +13,12 @@ const HOUR_MS = 3_600_000;
 const PAUSE_MS = 600_000;
 
 /** The host `by` has reached `address`, which answered with this mesh's id. */
-export interface ReachedAddress {
+export interface ReachedPublicIp {
   by: HostId;
   address: string;
 }
 
-export interface AddressVerdict {
+export interface PublicIpVerdict {
   memory: PublicAddressMemory;
   is: 'add' | 'keep' | 'remove';
   /** absent: no host has the address */
@@ -27,9 +27,9 @@ export interface AddressVerdict {
   isOpen: boolean;
 }
 
-export interface AddressEvidence {
+export interface PublicIpEvidence {
   remembered: readonly PublicAddressMemory[];
-  reached: readonly ReachedAddress[];
+  reached: readonly ReachedPublicIp[];
   /** the addresses that the mesh's names have now */
   inDns: ReadonlySet<string>;
   /** since when each address has not answered; is changed in place */
@@ -40,7 +40,7 @@ export interface AddressEvidence {
  * Lists the addresses that answer; null if no host reaches any. A host reaches its own address past any
  * firewall, so that counts only if no other host can judge it.
  */
-function answering(state: State, reached: readonly ReachedAddress[], isSix: boolean): string[] | null {
+function answering(state: State, reached: readonly ReachedPublicIp[], isSix: boolean): string[] | null {
   const all = reached.filter(({ address }) => address.includes(':') === isSix);
   const byOthers = all.filter(({ by, address }) => !publicAddressesOf(state, by).includes(address));
   const isAlone = all.every(({ by }) => by === all[0]?.by);
@@ -50,10 +50,10 @@ function answering(state: State, reached: readonly ReachedAddress[], isSix: bool
 
 function judge(
   state: State,
-  evidence: AddressEvidence,
+  evidence: PublicIpEvidence,
   address: string,
   fitness: DnsFitness | undefined,
-): AddressVerdict {
+): PublicIpVerdict {
   const { remembered, reached, inDns, silentSince } = evidence;
   const heard = answering(state, reached, address.includes(':'));
   const answers = heard?.includes(address) ?? false;
@@ -63,7 +63,7 @@ function judge(
   const before = remembered.find((one) => one.address === address);
   const isBelieved = heard === null && (isSilent || before?.isBelieved === true);
   const memory = { address, outSince: 0, lostAt: 0, addAt: 0, removal: null, ...before, answers, isBelieved };
-  const verdict = (is: AddressVerdict['is'], isOpen = false): AddressVerdict => ({
+  const verdict = (is: PublicIpVerdict['is'], isOpen = false): PublicIpVerdict => ({
     memory,
     is,
     fitness,
@@ -81,10 +81,10 @@ function judge(
 /**
  * The other side of a partition has written the address again, so its host lives and reaches the internet.
  */
-const isContested = (state: State, { memory: { removal } }: AddressVerdict): boolean =>
+const isContested = (state: State, { memory: { removal } }: PublicIpVerdict): boolean =>
   removal !== null && Math.abs(state.wall - removal.at) < removal.pauseMs;
 
-export function judgePublicAddresses(state: State, evidence: AddressEvidence): AddressVerdict[] {
+export function judgePublicAddresses(state: State, evidence: PublicIpEvidence): PublicIpVerdict[] {
   const { remembered, inDns } = evidence;
   const fitness = dnsFitnessByAddress(state);
   const former = remembered.map(({ address }) => address).filter((address) => inDns.has(address));

@@ -47,7 +47,7 @@ export function outdatedProxyHosts(state: State): HostId[] {
   );
 }
 
-export const inStateMs = ({ now, self, membership }: State, host: HostId): Millis =>
+export const msInHostState = ({ now, self, membership }: State, host: HostId): Millis =>
   now - (host === self ? membership.startedAt : (membership.peers.get(host)?.stateSince ?? now));
 
 export function hostDnsFitness(
@@ -57,11 +57,11 @@ export function hostDnsFitness(
 ): DnsFitness {
   const seen = hostState(state, host);
   if (isDrained(state, host) || isShuttingDown(state, host)) return 'drained';
-  if (seen === 'failed' && inStateMs(state, host) >= DNS_REMOVE_AFTER_MS) return 'lost';
+  if (seen === 'failed' && msInHostState(state, host) >= DNS_REMOVE_AFTER_MS) return 'lost';
   if (hostBody(state, host)?.proxyFails) return 'broken';
   if (host === renewing) return 'renewing';
   if (seen !== 'alive') return 'doubted';
-  return inStateMs(state, host) >= DNS_ADD_AFTER_MS ? 'steady' : 'fresh';
+  return msInHostState(state, host) >= DNS_ADD_AFTER_MS ? 'steady' : 'fresh';
 }
 
 /** Several hosts may have one address, as behind a router. The best of them counts. */

@@ -3,20 +3,20 @@
  * (rules E12, E13).
  */
 
-import { isWildcard } from '../../../base/formats/route.ts';
+import { isWildcardDomain } from '../../../base/formats/route.ts';
 import type { State } from '../../../base/state.ts';
 import { hostState, presentHosts } from '../../../membership/verdict/view.ts';
-import { mayPublishAddress } from '../access/console.ts';
+import { mayDnsPointAt } from '../access/console.ts';
 import { domainSettings } from '../documents.ts';
 import { consoleRoute } from '../routes.ts';
-import { type AddressEvidence, type AddressVerdict, judgePublicAddresses } from './addresses.ts';
+import { judgePublicAddresses, type PublicIpEvidence, type PublicIpVerdict } from './addresses.ts';
 import { isNestedSubdomain } from './deep-names.ts';
 import {
   addressRecord,
   type DnsChange,
-  type FoundRecords,
   hasOwnershipMark,
   ownershipRecord,
+  type RecordsAndOwnership,
 } from './records.ts';
 import {
   domainsInZone,
@@ -33,23 +33,25 @@ export interface PublicZonePlan {
   changes: DnsChange[];
   /** the addresses that no name has after these changes */
   leaving: string[];
-  verdicts: AddressVerdict[];
+  verdicts: PublicIpVerdict[];
 }
 
 const covers = (wildcard: string, name: string): boolean =>
-  isWildcard(wildcard) && name !== wildcard && name.endsWith(wildcard.slice(1));
-const valuesOf = ({ records }: FoundRecords): string[] => records.map(({ value }) => value).sort();
+  isWildcardDomain(wildcard) && name !== wildcard && name.endsWith(wildcard.slice(1));
+const valuesOf = ({ records }: RecordsAndOwnership): string[] => records.map(({ value }) => value).sort();
 
 /** Lists the names to read: those with shoal's records first, then wildcards. */
 export function publicNamesToRead(state: State, zone: PublicZone, memory: PublicZoneMemory | null): string[] {
   const own = (memory?.names ?? []).filter((one) => one.state === 'own').map(({ name }) => name);
-  const used = domainsInZone(state, zone).sort((a, b) => Number(isWildcard(b)) - Number(isWildcard(a)));
+  const used = domainsInZone(state, zone).sort(
+    (a, b) => Number(isWildcardDomain(b)) - Number(isWildcardDomain(a)),
+  );
   return [...new Set([...own, ...used])].slice(0, MAX_ZONE_NAMES);
 }
 
 function stateOf(
   mesh: string,
-  all: ReadonlyMap<string, FoundRecords>,
+  all: ReadonlyMap<string, RecordsAndOwnership>,
   name: string,
 ): PublicNameMemory['state'] {
   const found = all.get(name)!;
@@ -63,13 +65,13 @@ function stateOf(
     ([, one]) => hasOwnershipMark(one, mesh) && `${valuesOf(one)}` === `${valuesOf(found)}`,
   );
   if (!found.isOfWildcard || !isOfOwn) return 'foreign';
-  return isWildcard(name) ? 'empty' : 'wildcard';
+  return isWildcardDomain(name) ? 'empty' : 'wildcard';
 }
 
 export function isCloudflareProxied(
   state: State,
   name: string,
-  { records, isOfWildcard }: FoundRecords,
+  { records, isOfWildcard }: RecordsAndOwnership,
 ): boolean {
   const wasProxied = records.some(({ isProxied }) => isProxied);
   if (isNestedSubdomain(state, name)) return wasProxied && !isOfWildcard;
@@ -79,12 +81,12 @@ export function isCloudflareProxied(
 function changeOf(
   state: State,
   entry: PublicNameMemory,
-  found: FoundRecords,
-  all: readonly AddressVerdict[],
+  found: RecordsAndOwnership,
+  all: readonly PublicIpVerdict[],
 ): DnsChange {
   const { name, unusedSince } = entry;
   const verdicts = all.map((one) =>
-    mayPublishAddress(state, name, one.memory.address) ? one : { ...one, is: 'remove' },
+    mayDnsPointAt(state, name, one.memory.address) ? one : { ...one, is: 'remove' },
   );
   const verdictOn = (value: string) => verdicts.find(({ memory }) => memory.address === value)?.is;
   const records = entry.state === 'own' ? found.records : [];
@@ -111,8 +113,8 @@ export function planPublicZone(
   state: State,
   zone: PublicZone,
   before: PublicZoneMemory,
-  found: ReadonlyMap<string, FoundRecords>,
-  evidence: Pick<AddressEvidence, 'reached' | 'silentSince'>,
+  found: ReadonlyMap<string, RecordsAndOwnership>,
+  evidence: Pick<PublicIpEvidence, 'reached' | 'silentSince'>,
 ): PublicZonePlan {
   const [used, at] = [domainsInZone(state, zone), Math.floor(state.wall)];
   const all = [...found].flatMap(([name, one]) => {

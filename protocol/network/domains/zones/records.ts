@@ -1,7 +1,7 @@
 /**
  * Public DNS records: the queries that show who owns a name, and how a name server answers them (RFC 4592).
  */
-import { isWildcard } from '../../../base/formats/route.ts';
+import { isWildcardDomain } from '../../../base/formats/route.ts';
 
 export interface PublicDnsQuery {
   name: string;
@@ -24,7 +24,7 @@ export interface DnsChange {
   remove: DnsRecord[];
 }
 
-export interface FoundRecords {
+export interface RecordsAndOwnership {
   /** addresses, a CNAME or a delegation */
   records: DnsRecord[];
   /** the name does not exist, and these are the records of a wildcard above it */
@@ -40,7 +40,7 @@ export const isWithinDomain = (name: string, parent: string): boolean => `.${nam
 export const wildcardOver = (name: string): string => name.replace(/^[^.]+/, '*');
 
 export const ownershipRecord = (name: string, mesh: string): DnsRecord => ({
-  name: `${isWildcard(name) ? '_shoal-wildcard' : '_shoal'}.${withoutWildcard(name)}`,
+  name: `${isWildcardDomain(name) ? '_shoal-wildcard' : '_shoal'}.${withoutWildcard(name)}`,
   type: 'TXT',
   value: MARK + mesh,
 });
@@ -61,13 +61,18 @@ export const ownershipQueries = (name: string): PublicDnsQuery[] => [
 ];
 
 /** Reads the answers to `ownershipQueries`. */
-export const toFoundRecords = ([four = [], six = [], texts = [], ...below]: DnsRecord[][]): FoundRecords => ({
+export const readRecordsAndOwnership = ([
+  four = [],
+  six = [],
+  texts = [],
+  ...below
+]: DnsRecord[][]): RecordsAndOwnership => ({
   records: [...four, ...six.filter(({ type }) => type === 'AAAA')],
   isOfWildcard: below.flat().some(({ type }) => type !== 'NS'),
   marks: texts.filter(({ type, value }) => type === 'TXT' && value.startsWith(MARK)),
 });
 
-export const hasOwnershipMark = ({ marks }: FoundRecords, mesh: string): boolean =>
+export const hasOwnershipMark = ({ marks }: RecordsAndOwnership, mesh: string): boolean =>
   marks.length > 0 && marks.every(({ value }) => value === MARK + mesh);
 
 /** Answers as a name server with these records would. */

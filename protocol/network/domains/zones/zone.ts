@@ -61,7 +61,7 @@ export type PublicAddressMemory = PublicZoneMemory['addresses'][number];
 const distinct = <T>(all: T[], key: keyof T): T[] =>
   all.filter((one, at) => all.findIndex((other) => other[key] === one[key]) === at);
 
-export const PUBLIC_DNS_DUTY: DutyMemorySpec<PublicZoneMemory> = {
+export const PUBLIC_DNS_MEMORY: DutyMemorySpec<PublicZoneMemory> = {
   type: 'public-dns',
   shape,
   unite: (later, other) => ({
@@ -97,7 +97,7 @@ export function domainsInZone(state: State, zone: PublicZone): string[] {
 }
 
 export const zoneDutyStatus = (state: State, zone: PublicZone) =>
-  readDuty(state.table, PUBLIC_DNS_DUTY, zone);
+  readDuty(state.table, PUBLIC_DNS_MEMORY, zone);
 
 /** Returns null for a zone whose records shoal does not keep. A worker knows that only from the memory. */
 export function publicZoneMemory(state: State, zone: PublicZone): PublicZoneMemory | null {

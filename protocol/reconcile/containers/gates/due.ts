@@ -1,4 +1,4 @@
-import { dueTaskIn } from '../../../auction/slots/slots.ts';
+import { dueScheduledTask } from '../../../auction/slots/slots.ts';
 import type { State } from '../../../base/state.ts';
 import { directPeers, hostState, isEverybodyHeard, liveHosts } from '../../../membership/verdict/view.ts';
 import { ownOpenRun } from '../../../model/schedules/runs.ts';
@@ -13,7 +13,7 @@ const LOOK_AGAIN_MS = 250;
  */
 export const scheduleGate: StartGate = (state, { service, work }) => {
   if (!service.schedule || ownOpenRun(state, service, work.slot)) return 'go';
-  const task = dueTaskIn(state, service, work.slot);
+  const task = dueScheduledTask(state, service, work.slot);
   if (!task || task.stage === 'running') return { release: { kind: 'run-over' } };
   const { repairAfterMs, massGraceMs } = state.config.tunables;
   work.beginsBy ??= state.now + massGraceMs;

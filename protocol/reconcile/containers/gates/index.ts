@@ -8,33 +8,33 @@ import { configsAndSecretsGate } from './files.ts';
 import { formerRunGate } from './former-run.ts';
 import type { GateVerdict, PendingStart, StartGate } from './gate.ts';
 import { joinedContainersGate } from './joined.ts';
-import { stopBlockersGate } from './make-way.ts';
-import { networkGate } from './network.ts';
+import { freeExclusiveResourcesGate } from './make-way.ts';
+import { overlayGate } from './network.ts';
 import { oldWriterGate } from './old-writer.ts';
 import { shutdownGate } from './shutdown.ts';
 import { failoverGate } from './standby.ts';
 import { stopFirstGate } from './stop-first.ts';
 import { stillStoppingGate } from './stopping.ts';
-import { unknownVolumeGate } from './unheard-data.ts';
-import { volumeHandoverGate } from './volume-handover.ts';
+import { volumeMayExistGate } from './unheard-data.ts';
+import { volumeTakenOverGate } from './volume-handover.ts';
 
 /** The last two gates have old containers stopped, so every other gate stands before them. */
 const GATES: StartGate[] = [
   shutdownGate,
   scheduleGate,
-  networkGate,
+  overlayGate,
   dataHomeGate,
   failoverGate,
   oldWriterGate,
-  unknownVolumeGate,
+  volumeMayExistGate,
   duplicateServiceGate,
   joinedContainersGate,
   configsAndSecretsGate,
-  volumeHandoverGate,
+  volumeTakenOverGate,
   formerRunGate,
   stillStoppingGate,
   stopFirstGate,
-  stopBlockersGate,
+  freeExclusiveResourcesGate,
 ];
 
 /** Returns the verdict of the first gate that does not let the task pass. */

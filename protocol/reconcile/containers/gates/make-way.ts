@@ -18,14 +18,14 @@ import type { Millis } from '../../../base/time.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { specOfTask } from '../../../model/services/releases.ts';
 import { writtenVolumesOf } from '../../../model/volumes/of-slot.ts';
-import { CLAIM_PHASE, isHealthy, NO_CONTAINER_FIELDS } from '../../../rows/records/claim.ts';
+import { CLAIM_PHASE, CLAIM_WITHOUT_CONTAINER, isHealthy } from '../../../rows/records/claim.ts';
 import { entriesOfService } from '../../../rows/records/table.ts';
 import { handleTaskEnd } from '../failed.ts';
 import { stopGraceOf } from '../plan.ts';
 import { type StartGate, waitAtGate } from './gate.ts';
 
 /** Waits while the containers that block the new one are being stopped. */
-export const stopBlockersGate: StartGate = (state, { service, work, plan }) => {
+export const freeExclusiveResourcesGate: StartGate = (state, { service, work, plan }) => {
   const { needsData: writes, awaitsEnd } = replacementInSlot(state, service, work.slot, state.self);
   if (writes && stopStarting(state, work)) return waitAtGate('its other container to stop');
   const wanted = new Set(
@@ -105,7 +105,7 @@ function stopBlocking(
   // The old container stops before the new one starts, so remove it from the claim: DNS must not answer with
   // it.
   if (entry && work.replaces !== undefined)
-    updateClaim(state, entry, { run: CLAIM_PHASE.started, ...NO_CONTAINER_FIELDS });
+    updateClaim(state, entry, { run: CLAIM_PHASE.started, ...CLAIM_WITHOUT_CONTAINER });
   work.replaces = undefined;
   for (const older of held) {
     const claim = ownClaim(state, older);

@@ -1,5 +1,5 @@
 import { clonedFrom } from '../../../model/services/options/clone.ts';
-import { isNetworkAwaited } from '../../../network/overlay/lease.ts';
+import { isOverlayAwaited } from '../../../network/overlay/lease.ts';
 import { type StartGate, waitAtGate } from './gate.ts';
 
 /**
@@ -7,8 +7,8 @@ import { type StartGate, waitAtGate } from './gate.ts';
  * containers, which its program may keep for ever (rule L6). The task of a clone never starts without the
  * overlay network, whose firewall isolates it (rule Q2).
  */
-export const networkGate: StartGate = (state, { service, claim }) =>
-  isNetworkAwaited(state) ||
+export const overlayGate: StartGate = (state, { service, claim }) =>
+  isOverlayAwaited(state) ||
   (state.network.up && state.zone.serial === 0) ||
   (clonedFrom(service.spec) !== undefined && !(state.network.up && claim))
     ? waitAtGate('the overlay network and DNS of its host')

@@ -6,7 +6,7 @@ import type { State } from '../../../base/state.ts';
 import { liveHosts } from '../../../membership/verdict/view.ts';
 import { isGlobal, type Service } from '../../../model/services/read.ts';
 import { latestHomeRow } from '../../../model/volumes/home-row.ts';
-import { slotVolumes, volumeUsers, writtenVolumesOf } from '../../../model/volumes/of-slot.ts';
+import { servicesUsingVolume, slotVolumes, writtenVolumesOf } from '../../../model/volumes/of-slot.ts';
 import { type ClaimBody, isClaimActive } from '../../../rows/records/claim.ts';
 import { entriesOfService } from '../../../rows/records/table.ts';
 import { type StartGate, waitAtGate } from './gate.ts';
@@ -27,7 +27,7 @@ export const oldWriterGate: StartGate = (state, { service, work }) => {
 function hasOldWriter(state: State, volume: string): boolean {
   const home = latestHomeRow(state.table, volume);
   if (home?.host !== state.self || !(home.isByOperator || home.movedFrom)) return false;
-  const users = volumeUsers(state, volume).filter(({ spec }) => !isGlobal(spec));
+  const users = servicesUsingVolume(state, volume).filter(({ spec }) => !isGlobal(spec));
   if (Math.abs(state.wall - home.since) >= stopAllowanceMs(state, users)) return false;
   // The old host may not have heard of the choice yet.
   const mayRun = (body: ClaimBody): boolean =>

@@ -1,10 +1,10 @@
 import { whyNoVolumeLease } from '../../../auction/standby/fence.ts';
 import { stopAllowanceMs } from '../../../auction/start-order/stopping.ts';
 import type { State } from '../../../base/state.ts';
-import { shorten } from '../../../base/text/shorten.ts';
+import { elideMiddle } from '../../../base/text/shorten.ts';
 import { hostArgument, liveHosts } from '../../../membership/verdict/view.ts';
 import { latestHomeRow } from '../../../model/volumes/home-row.ts';
-import { slotVolumes, volumeUsers } from '../../../model/volumes/of-slot.ts';
+import { servicesUsingVolume, slotVolumes } from '../../../model/volumes/of-slot.ts';
 import { formerPrimary, mustInstallStandby } from '../../../model/volumes/volume-failover.ts';
 import { type StartGate, waitAtGate } from './gate.ts';
 
@@ -18,7 +18,7 @@ function isBeingGivenUp(state: State, volume: string): boolean {
   const home = latestHomeRow(state.table, volume);
   if (!home?.fromAside || home.awaitsLease) return false;
   if (!liveHosts(state).includes(formerPrimary(state, volume) ?? '')) return false;
-  return Math.abs(state.wall - home.since) < stopAllowanceMs(state, volumeUsers(state, volume));
+  return Math.abs(state.wall - home.since) < stopAllowanceMs(state, servicesUsingVolume(state, volume));
 }
 
 /**
@@ -42,6 +42,6 @@ export const failoverGate: StartGate = (state, { service, work }) => {
     return former ? `\`shoal volume use ${name} ${hostArgument(state, former)}\`` : [];
   });
   const back = commands.length > 0 ? `; to go back to the previous data, run ${commands.join(' and ')}` : '';
-  const text = `the failover to the standby copy of ${volume} failed: ${shorten(error, MAX_ERROR)}${back}`;
+  const text = `the failover to the standby copy of ${volume} failed: ${elideMiddle(error, MAX_ERROR)}${back}`;
   return { wait: { kind: 'other-writer', text } };
 };

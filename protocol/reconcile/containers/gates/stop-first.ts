@@ -3,7 +3,11 @@
  * on another host, which stops it once the new claim says that the image is pulled and all is ready.
  */
 
-import { ownCandidateNow, runsOlderVersion, taskRequest } from '../../../auction/candidates/candidates.ts';
+import {
+  ownCandidateNow,
+  runsOlderVersion,
+  singleTaskRequest,
+} from '../../../auction/candidates/candidates.ts';
 import type { ClaimEntry } from '../../../auction/claims/order.ts';
 import { claimStatus } from '../../../auction/claims/status.ts';
 import { updateClaim } from '../../../auction/claims/write.ts';
@@ -41,7 +45,7 @@ function lacksRoom(state: State, { service, work, claim }: PendingStart): boolea
   if (claim?.body.reason?.kind === 'awaits-end') return true;
   if (!runsOlderVersion(state, state.self, work.slot)) return false;
   const host = ownCandidateNow(state, ({ row }) => row.id === work.slot && row.group === work.generation);
-  return fitsOnlyAfterStop(host, taskRequest(service, work.slot));
+  return fitsOnlyAfterStop(host, singleTaskRequest(service, work.slot));
 }
 
 /**

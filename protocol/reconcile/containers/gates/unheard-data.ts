@@ -11,7 +11,7 @@ import { type StartGate, waitAtGate } from './gate.ts';
  * Waits before a task creates a volume that another host may have. After a partition, the rows about data
  * follow those of its service, and a host that leaves may still finish a start (rule D23).
  */
-export const unknownVolumeGate: StartGate = (state, { service, work }) => {
+export const volumeMayExistGate: StartGate = (state, { service, work }) => {
   if (isGlobal(service.spec)) return 'go';
   if (!slotVolumes(state, service, work.slot).some(({ name }) => mayExistUnheard(state, name))) return 'go';
   work.createsAt ??= state.now + state.config.tunables.massGraceMs;

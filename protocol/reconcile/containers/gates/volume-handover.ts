@@ -9,7 +9,7 @@ import type { StartGate } from './gate.ts';
  * two containers the engine lists no writer, and the other task's new container will not check for one
  * (rule D16).
  */
-export const volumeHandoverGate: StartGate = (state, { work, plan }) => {
+export const volumeTakenOverGate: StartGate = (state, { work, plan }) => {
   for (const other of state.local.work.values()) {
     if (!other.inherited?.length || other.slot === work.slot) continue;
     const service = state.services.get(slotService(other.slot));

@@ -1,7 +1,7 @@
 // Disks that fill up: they lower bids, are shown to users, and a nearly full host takes no new tasks.
 import { expect, it } from 'vitest';
 import { diskSpaces } from '../../../../agent/base/system/disks.ts';
-import { defaultConfig } from '../../../../protocol/base/config.ts';
+import { defaultCoreConfig } from '../../../../protocol/base/config.ts';
 import { type DiskSpace, fullestDisk } from '../../../../protocol/base/load.ts';
 import { answerFreshness, listHosts } from '../../../../protocol/views/queries/hosts.ts';
 import { placementInfo } from '../../../../protocol/views/queries/why.ts';
@@ -20,7 +20,7 @@ const tell = (host: Host, ...disks: DiskSpace[]): void =>
 const counts = (mesh: Mesh): number[] => mesh.hosts.map(({ engine }) => running(engine).length);
 
 it('the fullest disk counts, and a large disk is not full while it has much free space', () => {
-  const load = (...spaces: DiskSpace[]) => fullestDisk(spaces, defaultConfig().tunables);
+  const load = (...spaces: DiskSpace[]) => fullestDisk(spaces, defaultCoreConfig().tunables);
   expect(load()).toBeUndefined();
   expect(load(space(10, 90), space(1, 1))).toEqual({ usedMille: 500, isFull: false });
   expect(load(space(97, 3), space(98, 20))).toEqual({ usedMille: 970, isFull: true });

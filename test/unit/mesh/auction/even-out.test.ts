@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { updateClaim } from '../../../../protocol/auction/claims/write.ts';
-import { areMovesPaused, pauseMoves } from '../../../../protocol/auction/placement/move-pauses.ts';
+import { backOffOffers, isOfferBackedOff } from '../../../../protocol/auction/placement/move-pauses.ts';
 import type { ServiceSpec, TaskTemplate } from '../../../../protocol/base/contract/spec.ts';
 import { REBALANCE_LABEL, SAME_HOST_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { claimsOfHost } from '../../../../protocol/membership/verdict/endpoints.ts';
@@ -142,10 +142,10 @@ it('a failed move is tried again after ten minutes, and the pause doubles up to 
   const service = [...state.services.values()][0]!;
   state.now += 20 * MINUTE;
   for (const minutes of [40, 80, 160, 320, 640, 1280, 1440, 1440]) {
-    expect(areMovesPaused(state, service, target.id)).toBe(false);
-    pauseMoves(state, service, target.id, 'failed');
+    expect(isOfferBackedOff(state, service, target.id)).toBe(false);
+    backOffOffers(state, service, target.id, 'failed');
     state.now += minutes * MINUTE - 1;
-    expect(areMovesPaused(state, service, target.id)).toBe(true);
+    expect(isOfferBackedOff(state, service, target.id)).toBe(true);
     state.now += 2;
   }
 });

@@ -9,12 +9,12 @@ import { DEPENDS_ON_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { IMAGE_LABEL } from '../../../../protocol/base/formats/spec.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { createRandom, randomFraction } from '../../../../protocol/base/random.ts';
-import { allowsDowntime } from '../../../../protocol/model/services/downtime.ts';
+import { changeAllowsDowntime } from '../../../../protocol/model/services/downtime.ts';
 import { replicasOf } from '../../../../protocol/model/services/parts.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { placementInfo } from '../../../../protocol/views/queries/why.ts';
-import { isStackDisturbed } from '../../../../protocol/views/requests/disturbed.ts';
-import { mergeClientSpec } from '../../../../protocol/views/swarm/given-spec.ts';
+import { hasUnrelatedStackTrouble } from '../../../../protocol/views/requests/disturbed.ts';
+import { mergeDockerClientSpec } from '../../../../protocol/views/swarm/given-spec.ts';
 import { swarmService } from '../../../../protocol/views/swarm/services.ts';
 import type { Host } from '../../../../sim/machine/host.ts';
 import {
@@ -194,12 +194,12 @@ it('added replicas that are still starting suspend no watch on requests, and an 
   });
   const state = stateOf(mesh.hosts[0]!);
   const now = () => [...state.services.values()][0]!;
-  expect(allowsDowntime(state, now())).toBe(true);
+  expect(changeAllowsDowntime(state, now())).toBe(true);
   visit(2.2);
   runUntilTrue(mesh, 5 * MINUTE, () => infoOf(mesh, 'web')?.desired === 4);
   expect(infoOf(mesh, 'web')?.running).toBe(2);
-  expect(isStackDisturbed(state, now(), [now()])).toBe(false);
-  expect(allowsDowntime(state, now())).toBe(false);
+  expect(hasUnrelatedStackTrouble(state, now(), [now()])).toBe(false);
+  expect(changeAllowsDowntime(state, now())).toBe(false);
 });
 
 it('after a partition the higher count wins, although the lower one is later', () => {
@@ -248,7 +248,7 @@ it("Docker's clients read the count, which they wait for, and sending it back ke
   const held = [...state.services.values()][0]!;
   const { Spec } = swarmService(state, held);
   const minimumAfter = (changes: Partial<ServiceSpec>): number =>
-    replicasOf(mergeClientSpec(state, held.spec, { ...Spec, ...changes }, 50));
+    replicasOf(mergeDockerClientSpec(state, held.spec, { ...Spec, ...changes }, 50));
   expect(replicasOf(Spec)).toBe(4);
   expect(minimumAfter({})).toBe(2);
   expect(minimumAfter({ Mode: { Replicated: { Replicas: 3 } } })).toBe(3);

@@ -4,7 +4,7 @@
  */
 
 import { expect, it } from 'vitest';
-import { expiredReleaseBackups } from '../../../../agent/data/backups/displaced.ts';
+import { expiredPreReleaseBackups } from '../../../../agent/data/backups/displaced.ts';
 import type { ResticSnapshot } from '../../../../agent/data/backups/layout.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { BACKUP_LABEL } from '../../../../protocol/base/formats/labels.ts';
@@ -121,5 +121,5 @@ it('keeps all backups before releases for a day, and the ten newest of each stac
     hours.map((age) => ({ id: `${name} ${age}`, name, at: -age * HOUR, isBeforeRelease }) as ResticSnapshot);
   const busy = made('busy', [25, 23, ...Array.from({ length: 12 }, (_, at) => 12 - at)]);
   const all = [...made('nightly', [900], false), ...made('calm', [169, 167, 30]), ...busy];
-  expect(expiredReleaseBackups(all, 0).sort()).toEqual(['busy 25', 'calm 169']);
+  expect(expiredPreReleaseBackups(all, 0).sort()).toEqual(['busy 25', 'calm 169']);
 });

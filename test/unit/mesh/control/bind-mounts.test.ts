@@ -6,7 +6,7 @@ import { SHARED_FOLDERS_LABEL } from '../../../../protocol/base/formats/labels.t
 import type { Command } from '../../../../protocol/base/input.ts';
 import { copyState } from '../../../../protocol/control/commands/copy-state.ts';
 import { executeCommand } from '../../../../protocol/control/commands/execute.ts';
-import { dataNamesOnThisHost } from '../../../../protocol/model/volumes/folders.ts';
+import { localTaskVolumeNames } from '../../../../protocol/model/volumes/folders.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { cutPower } from '../../../../sim/machine/host.ts';
@@ -107,7 +107,7 @@ it('a full disk with data is one problem with its path, and only that of the vol
   const mesh = readyMesh(2);
   deploy(mesh, hostOf(mesh, 2), web());
   runFor(mesh, 5_000);
-  expect(mesh.hosts.map((host) => dataNamesOnThisHost(stateOf(host)))).toEqual([[], [PATH]]);
+  expect(mesh.hosts.map((host) => localTaskVolumeNames(stateOf(host)))).toEqual([[], [PATH]]);
   const space = (usedBytes: number) => ({ usedBytes, freeBytes: 100 - usedBytes });
   const fill = (bytes: number, inodes: number, isOfVolumes = false) => {
     const dataDisks = [{ names: [PATH], isOfVolumes, bytes: space(bytes), inodes: space(inodes) }];

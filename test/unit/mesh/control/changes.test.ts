@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { ServiceChange, ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
+import type { ServiceSpec, ServiceSpecPatch } from '../../../../protocol/base/contract/spec.ts';
 import type { CommandResult } from '../../../../protocol/base/effect.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import {
@@ -38,7 +38,7 @@ function answered(mesh: Mesh, host: number, what: Command): CommandResult {
   return answer.result!;
 }
 
-const change = (mesh: Mesh, host: number, what: ServiceChange): CommandResult =>
+const change = (mesh: Mesh, host: number, what: ServiceSpecPatch): CommandResult =>
   answered(mesh, host, { command: 'update', service: 'web', change: what });
 
 const rollback = (mesh: Mesh, host: number): CommandResult =>

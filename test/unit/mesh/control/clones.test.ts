@@ -1,13 +1,13 @@
 /** Clones and drills in virtual time. test/long/data/clones.test.ts has real data and real firewalls. */
 
 import { describe, expect, it } from 'vitest';
-import { parseRange } from '../../../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../../../protocol/base/addresses/range.ts';
 import type { CloneOptions } from '../../../../protocol/base/contract/clones.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { type DomainRoute, readRoutes } from '../../../../protocol/base/formats/route.ts';
+import { type DomainRoute, readDomainRoutes } from '../../../../protocol/base/formats/route.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { drillStackName, listDrills } from '../../../../protocol/views/clone/drills.ts';
-import { isolationBreaches } from '../../../../protocol/views/clone/isolation.ts';
+import { cloneIsolationBreaches } from '../../../../protocol/views/clone/isolation.ts';
 import { type ClonePlan, planClone } from '../../../../protocol/views/clone/plan.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { cutPower } from '../../../../sim/machine/host.ts';
@@ -46,7 +46,7 @@ const APP = service(
 
 function shop(services: ServiceSpec[]) {
   const image = (name: string) => (name === 'seed' ? { exitMs: 500, exitCode: 0 } : {});
-  const mesh = readyMesh(2, { image, range: parseRange('10.200.0.0/16')! });
+  const mesh = readyMesh(2, { image, range: parseAddressRange('10.200.0.0/16')! });
   const state = () => stateOf(alive(mesh)[0]!);
   const give = (order: Command) => commandOk(mesh, alive(mesh)[0]!, order);
   const refusalOf = (order: Command): string | undefined => {
@@ -93,10 +93,13 @@ describe('a clone', () => {
       'shop_mail is omitted, since it has a schedule',
       '/etc/localtime of the host is mounted read-only',
     ]);
-    expect(specs.map((spec) => isolationBreaches(spec, 'try'))).toEqual([[], []]);
+    expect(specs.map((spec) => cloneIsolationBreaches(spec, 'try'))).toEqual([[], []]);
     // All are listed, since a breach that a clone has already would otherwise hide a new one.
     const open = { ...specs[0]!, EndpointSpec: APP.EndpointSpec, Networks: [{ Target: 'shop_default' }] };
-    expect(isolationBreaches(open, 'try')).toEqual(['publishes a port', 'is on the network shop_default']);
+    expect(cloneIsolationBreaches(open, 'try')).toEqual([
+      'publishes a port',
+      'is on the network shop_default',
+    ]);
     // The check asks the clone's own container by the original's name, since an application may refuse any
     // other.
     const origins = '"shoal.check-origins":"https://shop.test"';
@@ -125,7 +128,7 @@ describe('a clone', () => {
     );
     expect(deploy(container({ Mounts: [volume('shop_data')] }))).toContain('mounts shop_data');
     expect(deploy(container({ Mounts: [bind('/srv/uploads')] }))).toContain('mounts /srv/uploads');
-    const routes = readRoutes('try.example.test') as DomainRoute[];
+    const routes = readDomainRoutes('try.example.test') as DomainRoute[];
     expect(refusalOf({ command: 'expose', service: 'try_app', routes })).toMatch(
       ofKind('isolation', 'domain'),
     );

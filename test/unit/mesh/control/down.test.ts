@@ -3,9 +3,9 @@
 import { expect, it } from 'vitest';
 import type { User } from '../../../../protocol/base/contract/rights.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import type { DownRequest } from '../../../../protocol/base/contract/stacks.ts';
-import { BUILT_ID_LABEL, DOMAINS_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { type DomainRoute, readRoutes } from '../../../../protocol/base/formats/route.ts';
+import type { ComposeDownRequest } from '../../../../protocol/base/contract/stacks.ts';
+import { BUILT_IMAGE_ID_LABEL, DOMAINS_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { type DomainRoute, readDomainRoutes } from '../../../../protocol/base/formats/route.ts';
 import { copyState } from '../../../../protocol/control/commands/copy-state.ts';
 import { executeCommand } from '../../../../protocol/control/commands/execute.ts';
 import { planComposeDown } from '../../../../protocol/control/down/plan.ts';
@@ -14,9 +14,9 @@ import { CI, content, deploying, PRIVILEGED, secret, spec, usersMesh, volume } f
 
 function scene() {
   const mesh = usersMesh(1);
-  const plan = (request: Partial<DownRequest> = {}, user?: User) =>
+  const plan = (request: Partial<ComposeDownRequest> = {}, user?: User) =>
     planComposeDown(mesh.state(), 'shop', { services: null, ...request }, user);
-  const refusal = (request: Partial<DownRequest> = {}): string => {
+  const refusal = (request: Partial<ComposeDownRequest> = {}): string => {
     const result = plan(request, CI);
     return isFailure(result) ? result.message : '';
   };
@@ -37,7 +37,7 @@ it.each<[string, ServiceSpec, User | undefined, string]>([
   ['another domain', withDomain('shop.test'), undefined, ''],
   [
     'a built image',
-    spec('shop_web', { Labels: { [BUILT_ID_LABEL]: `sha256:${'a'.repeat(64)}` } }),
+    spec('shop_web', { Labels: { [BUILT_IMAGE_ID_LABEL]: `sha256:${'a'.repeat(64)}` } }),
     undefined,
     'build',
   ],
@@ -76,7 +76,7 @@ it('names the domains and the access rule that no file brings back, and changes 
   expect(plan()).toMatchObject({ removed: ['shop_web'], domains: [], unprotected: [] });
   const value = { allow: ['192.0.2.0/24'], users: [], ask: null, headers: [] };
   expect(tell({ command: 'putObject', type: 'access-rule', name: 'staff', value })).toBe('');
-  const routes = readRoutes('added.test') as DomainRoute[];
+  const routes = readDomainRoutes('added.test') as DomainRoute[];
   expect(tell({ command: 'expose', service: 'shop_web', routes, access: 'staff' })).toBe('');
   expect(plan()).toMatchObject({ unprotected: [] });
   const Labels = { 'shoal.host': 'file.test/blog', 'shoal.access': 'public' };

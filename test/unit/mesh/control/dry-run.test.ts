@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { DeployPlan } from '../../../../protocol/base/contract/api.ts';
+import type { ServiceDeployPlan } from '../../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { encode } from '../../../../protocol/base/wire/codec.ts';
 import {
@@ -18,7 +18,7 @@ const MIB = 1024 * 1024;
 const web = (Image: string, replicas: number, Env: string[] = []): ServiceSpec =>
   serviceSpec('web', replicas, { TaskTemplate: { ContainerSpec: { Image, Env } } });
 
-function plan(host: Host, services: ServiceSpec[], prune = false, lacks?: UnmetByHost): DeployPlan[] {
+function plan(host: Host, services: ServiceSpec[], prune = false, lacks?: UnmetByHost): ServiceDeployPlan[] {
   const state = stateOf(host);
   const held = (): Uint8Array =>
     encode([state.meta, state.random, state.table.digest, [...state.openSlots], [...state.services.keys()]]);

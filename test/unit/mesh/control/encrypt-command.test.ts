@@ -3,7 +3,7 @@
  * pair is.
  */
 import { expect, it } from 'vitest';
-import { parseRange } from '../../../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../../../protocol/base/addresses/range.ts';
 import { ENCRYPTED_NETWORKS_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { describeMixedEncryption } from '../../../../protocol/base/words/encryption.ts';
@@ -25,7 +25,7 @@ import {
 } from '../../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from '../scenario.ts';
 
-const range = parseRange('10.208.0.0/21')!;
+const range = parseAddressRange('10.208.0.0/21')!;
 
 function install(mesh: Mesh, ...kinds: Host['net']['wireGuard'][]): Mesh {
   for (const [at, host] of mesh.hosts.entries()) {

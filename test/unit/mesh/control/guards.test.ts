@@ -1,12 +1,12 @@
 /** Every way to change a service passes the same guards (rule C52). */
 import { describe, expect, it } from 'vitest';
-import { parseRange } from '../../../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../../../protocol/base/addresses/range.ts';
 import type { DeployResult } from '../../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import {
-  ACCESS_RULE_LABEL,
   DEPENDS_ON_LABEL,
   DOMAINS_LABEL,
+  EFFECTIVE_ACCESS_LABEL,
 } from '../../../../protocol/base/formats/labels.ts';
 import { STACK_LABEL } from '../../../../protocol/base/formats/spec.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
@@ -29,7 +29,7 @@ const withDomain = (spec: ServiceSpec) =>
   withContainer(spec, { Labels: { [DOMAINS_LABEL]: 'shop.test:80' } });
 
 function operators() {
-  const mesh = releaseMesh(2, { range: parseRange('10.208.0.0/21')! });
+  const mesh = releaseMesh(2, { range: parseAddressRange('10.208.0.0/21')! });
   const host = hostOf(mesh, 1);
   /** Gives a command, and returns its refusal or its notes. */
   function give(what: Command, waitMs = 20_000): { refusal?: string; notes?: string[] } {
@@ -129,7 +129,7 @@ it('a private domain does not open when its service is pruned and another one ha
   const { give, deploy } = operators();
   const withRule = {
     ...withDomain(service('admin:1')),
-    Labels: { [ACCESS_RULE_LABEL]: 'team', [STACK_LABEL]: 'shop' },
+    Labels: { [EFFECTIVE_ACCESS_LABEL]: 'team', [STACK_LABEL]: 'shop' },
   };
   const open = withDomain(service('web:1'));
   deploy('shop', [open]);

@@ -9,9 +9,9 @@ import {
 } from '../../../../protocol/base/formats/labels.ts';
 import { dryRunDeploy } from '../../../../protocol/control/commands/dry-run.ts';
 import { loadObject } from '../../../../protocol/model/objects/store.ts';
-import { createdVolumesType } from '../../../../protocol/model/objects/types/stack-volumes.ts';
+import { stackVolumesAndExpiryType } from '../../../../protocol/model/objects/types/stack-volumes.ts';
 import { storedSharing } from '../../../../protocol/model/volumes/of-slot.ts';
-import { areFromDifferentFiles } from '../../../../protocol/model/volumes/sharers.ts';
+import { areFromOtherComposeFiles } from '../../../../protocol/model/volumes/sharers.ts';
 import { formerWriterIdsOf } from '../../../../protocol/model/volumes/writers.ts';
 import { stackHistory } from '../../../../protocol/views/queries/stacks.ts';
 import { tagsToResolve } from '../../../../protocol/views/queries/tags.ts';
@@ -84,7 +84,7 @@ describe('a partial deploy', () => {
     const id = (name: string): string => held(name)!.id;
     expect(done(part([spec('shop_dump', DATA)]))).toBe('');
     expect(formerWriterIdsOf(state(), id('shop_dump'))).toEqual([]);
-    expect(areFromDifferentFiles(state(), id('shop_dump'), id('shop_db'))).toBe(false);
+    expect(areFromOtherComposeFiles(state(), id('shop_dump'), id('shop_db'))).toBe(false);
     expect(done(part([spec('shop_store', DATA)], { alsoInFile: ['shop_dump'] }))).toBe('');
     expect(formerWriterIdsOf(state(), id('shop_store'))).toEqual([id('shop_db')]);
   });
@@ -206,7 +206,7 @@ describe('a partial deploy', () => {
   it("keeps the stack's expiry, with the volumes of the other services", () => {
     const { done, state } = shop(undefined, { expiresMs: 3_600_000 });
     expect(done(part([mailer(2)]))).toBe('');
-    const record = loadObject(state(), createdVolumesType, 'shop');
+    const record = loadObject(state(), stackVolumesAndExpiryType, 'shop');
     expect(record).toMatchObject({ volumes: ['shop_data'], expiry: { forMs: 3_600_000 } });
   });
 

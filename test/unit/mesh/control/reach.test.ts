@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { oneOffSpec } from '../../../../agent/features/run/spec.ts';
 import * as LABELS from '../../../../protocol/base/formats/labels.ts';
 import { splitKeyPath } from '../../../../protocol/base/formats/spec.ts';
-import { reachOfLabel } from '../../../../protocol/control/users/reach.ts';
+import { privilegeOfLabel } from '../../../../protocol/control/users/reach.ts';
 import { SPEC_OPTIONS } from '../../../../protocol/model/services/options/index.ts';
 import { MADE, specWith } from '../../services/option-values.ts';
 import { deploying, spec, usersMesh } from '../users.ts';
@@ -48,7 +48,7 @@ describe.each(SPEC_OPTIONS.filter(({ reach }) => reach !== 'named').map(({ key }
 );
 
 it('only these labels of shoal count as root, and so does a later one', () => {
-  const all = Object.values(LABELS).filter((label) => reachOfLabel(label) === 'host');
+  const all = Object.values(LABELS).filter((label) => privilegeOfLabel(label) === 'host');
   expect(all.map((label) => label.replace('shoal.', '')).sort()).toEqual(
     words(`borrows-data claim confirmed. container demo engine-socket extra-args folders given-start-period image ingress internal joined mesh name needs node proxy public-address restic
       role rotated. run-by-admin same-host service service.id shared task unnamed`)

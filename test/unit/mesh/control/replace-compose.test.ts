@@ -7,7 +7,7 @@ import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { DEPENDS_ON_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import {
   type ComposeReplacePlan,
-  planReplacement,
+  planComposeReplace,
 } from '../../../../protocol/control/commands/deploy/replace-compose.ts';
 import {
   type ComposeContainer,
@@ -48,7 +48,7 @@ function plan(services: ServiceSpec[], containers: ComposeContainer[]) {
     silent: [],
   };
   const command = { command: 'deploy', stack: 'shop', services, volumes } as const;
-  return planReplacement(stateOf(here), command, {
+  return planComposeReplace(stateOf(here), command, {
     containers,
     realPaths: { '/link': '/srv/data' },
     scratch: [],

@@ -14,7 +14,7 @@ import { readFileContent } from '../../../../protocol/model/objects/files/conten
 import { allFileVersions } from '../../../../protocol/model/objects/files/versions.ts';
 import { loadObject } from '../../../../protocol/model/objects/store.ts';
 import { stackDeploysType } from '../../../../protocol/model/objects/types/stack-deploys.ts';
-import { createdVolumesType } from '../../../../protocol/model/objects/types/stack-volumes.ts';
+import { stackVolumesAndExpiryType } from '../../../../protocol/model/objects/types/stack-volumes.ts';
 import { volumeHome } from '../../../../protocol/model/volumes/home.ts';
 import { tagsToResolve } from '../../../../protocol/views/queries/tags.ts';
 import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
@@ -65,9 +65,9 @@ it("a deployer's first deploy gets the volume that its command has created", () 
 it('the volume of a command expires with its stack, whose expiry stays', () => {
   const { tell, state } = usersMesh(1);
   tell(deploying('shop', [spec('shop_db')], { expiresMs: 86_400_000 }));
-  const { expiry } = loadObject(state(), createdVolumesType, 'shop')!;
+  const { expiry } = loadObject(state(), stackVolumesAndExpiryType, 'shop')!;
   expect(tell(running(spec('shop_web', DATA)))).toBe('');
-  expect(loadObject(state(), createdVolumesType, 'shop')).toEqual({ volumes: ['shop_data'], expiry });
+  expect(loadObject(state(), stackVolumesAndExpiryType, 'shop')).toEqual({ volumes: ['shop_data'], expiry });
 });
 
 it('a deployer is refused what a deploy would refuse it, whether the service runs or not', () => {

@@ -5,7 +5,7 @@ import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { BACKUP_LABEL, STANDBY_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import type { BackupAction } from '../../../../protocol/control/duties/types/backup.ts';
-import { unneededVersions } from '../../../../protocol/model/objects/files/needed.ts';
+import { unusedFileVersions } from '../../../../protocol/model/objects/files/needed.ts';
 import { backupParts } from '../../../../protocol/views/backups/contents.ts';
 import { backupInfo } from '../../../../protocol/views/backups/info.ts';
 import { backupPlans, checkedRepositoryOf } from '../../../../protocol/views/backups/plans.ts';
@@ -110,7 +110,7 @@ describe('backups on a schedule', () => {
     const { mesh, store, state, plan, info, until, ask } = shop({ schedule: '0 0 29 2 *', before: 'sync' });
     atRest(mesh, 30_000);
     expect([info().state, store.tries]).toEqual(['new', []]);
-    expect(unneededVersions(state())).toEqual([]);
+    expect(unusedFileVersions(state())).toEqual([]);
     expect(checkedRepositoryOf(state(), plan())).toMatchObject({ password: 'häsh' });
     const refused = refusalOf(mesh, { command: 'removeFile', kind: 'secret', name: 'shop_pass' });
     expect(refused).toContain('shop_db uses secret shop_pass');

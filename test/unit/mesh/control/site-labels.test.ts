@@ -5,8 +5,8 @@
 
 import { expect, it } from 'vitest';
 import { addressesForInvite } from '../../../../agent/features/joining/invited.ts';
-import { parseRange } from '../../../../protocol/base/addresses/range.ts';
-import { SITE_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { parseAddressRange } from '../../../../protocol/base/addresses/range.ts';
+import { HOST_SITE_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { hasSites } from '../../../../protocol/membership/verdict/sites.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
@@ -24,7 +24,7 @@ import { fixesText } from '../advice.ts';
 import { hostOf } from '../scenario.ts';
 
 function meshOf(hosts: number, options: Partial<MeshOptions>): Mesh {
-  const mesh = createMesh({ hosts, range: parseRange('10.208.0.0/16')!, ...options });
+  const mesh = createMesh({ hosts, range: parseAddressRange('10.208.0.0/16')!, ...options });
   runFor(mesh, 5_000);
   return mesh;
 }
@@ -42,7 +42,7 @@ function give(mesh: Mesh, what: Command): string {
 }
 
 const label = (mesh: Mesh, host: string, site: string): string =>
-  give(mesh, { command: 'setHostLabels', host, set: { [SITE_LABEL]: site }, remove: [] });
+  give(mesh, { command: 'setHostLabels', host, set: { [HOST_SITE_LABEL]: site }, remove: [] });
 
 it('labels two hosts at home one after the other, and turns encryption on for good', () => {
   const mesh = meshOf(3, { home: ['h2', 'h3'], labels: () => ({}) });
@@ -87,7 +87,8 @@ it('lists public addresses in invites, and no private one of another site', () =
 });
 
 it('refuses no label for the site that a worker has given itself', () => {
-  const labels = (index: number): Record<string, string> => (index === 3 ? { [SITE_LABEL]: 'mine' } : {});
+  const labels = (index: number): Record<string, string> =>
+    index === 3 ? { [HOST_SITE_LABEL]: 'mine' } : {};
   const mesh = meshOf(3, { home: ['h2', 'h3'], workers: ['h3'], labels });
   expect(label(mesh, 'h2', 'home')).toMatch(/^ok/);
 });

@@ -3,7 +3,7 @@
 import type { DeployResult } from '../../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { SERVICE_NAME_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import type { Deploy } from '../../../../protocol/base/input.ts';
+import type { DeployCommand } from '../../../../protocol/base/input.ts';
 import { checkedMountsOf, hostPathOf } from '../../../../protocol/model/services/options/mounts.ts';
 import { runningPlans } from '../../../../sim/engine/writers.ts';
 import { command, type Mesh, type MeshOptions, runFor, runUntilTrue } from '../../../../sim/mesh/mesh.ts';
@@ -54,12 +54,15 @@ export function foldersMesh(hosts: number, options: Partial<MeshOptions> = {}, p
         else engine.lacks.add(`path:${path}`);
     },
   };
-  function deploy(services: ServiceSpec[], { via = 1, ...more }: Partial<Deploy> & { via?: number } = {}) {
+  function deploy(
+    services: ServiceSpec[],
+    { via = 1, ...more }: Partial<DeployCommand> & { via?: number } = {},
+  ) {
     const paths = services.flatMap(({ TaskTemplate }) => checkedMountsOf(TaskTemplate).map(hostPathOf));
     const own = paths.filter((path) => path?.startsWith(`${project}/`));
     const checkout = Object.fromEntries(own.map((path) => [path, path?.replace(project, '.')]));
-    const asked: Deploy = { command: 'deploy', stack: 'wiki', services, checkout, ...more };
-    const wanted = withFindings(mesh, hostOf(mesh, via), asked) as Deploy;
+    const asked: DeployCommand = { command: 'deploy', stack: 'wiki', services, checkout, ...more };
+    const wanted = withFindings(mesh, hostOf(mesh, via), asked) as DeployCommand;
     if (wanted.volumes) {
       const found = Object.entries(wanted.volumes.found);
       wanted.volumes.empty = Object.fromEntries(found.filter(([path]) => emptyPaths.has(path)));

@@ -5,7 +5,7 @@
 import { expect, it } from 'vitest';
 import type { NewUser } from '../../../../protocol/base/contract/users.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
-import { admittedUsers } from '../../../../protocol/control/users/admitted.ts';
+import { usersAllowedNow } from '../../../../protocol/control/users/admitted.ts';
 import { domainsOf } from '../../../../protocol/network/domains/routes.ts';
 import { keepSnapshot, restoreSnapshot } from '../../../../sim/machine/disk.ts';
 import { boot, cutPower } from '../../../../sim/machine/host.ts';
@@ -27,7 +27,7 @@ function withUsers() {
     ...world,
     admitted: () =>
       [1, 2, 3].map((index) =>
-        admittedUsers(state(index))
+        usersAllowedNow(state(index))
           .map(({ name }) => name)
           .join(),
       ),
@@ -128,9 +128,9 @@ it.each<[Partial<NewUser>, string]>([
   const { tell, state } = usersMesh(1);
   tell(deploying('bank', [spec('bank_db', { Mounts: [bind('/srv/bank')] })]));
   tell(adding());
-  const before = admittedUsers(state());
+  const before = usersAllowedNow(state());
   expect(tell(adding(more))).toContain(why);
-  expect(admittedUsers(state())).toEqual(before);
+  expect(usersAllowedNow(state())).toEqual(before);
 });
 
 it('the notes name the services that a deployer cannot change, and what it shares with them', () => {

@@ -6,7 +6,7 @@ import { createRandom, hash32, randomBelow } from '../../../../protocol/base/ran
 import { slotOf } from '../../../../protocol/base/slot.ts';
 import {
   createRings,
-  possibleSubjects,
+  possiblyObservedHosts,
   ringObservers,
 } from '../../../../protocol/membership/verdict/rings.ts';
 import { stateOf } from '../../../../sim/mesh/mesh.ts';
@@ -137,7 +137,7 @@ describe('the rings', () => {
         const observers = ringObservers(rings, host, 4, isMember);
         expect(observers).toEqual(byDefinition(host, members));
         if (isMember(host))
-          for (const by of observers) expect(possibleSubjects(rings, by, 4, isMember)).toContain(host);
+          for (const by of observers) expect(possiblyObservedHosts(rings, by, 4, isMember)).toContain(host);
       }
     }
   });

@@ -3,7 +3,7 @@
  * only answers.
  */
 import { expect, it } from 'vitest';
-import { parseRange } from '../../../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../../../protocol/base/addresses/range.ts';
 import { hostState } from '../../../../protocol/membership/verdict/view.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { boot, cutPower, killAgent, startAgent } from '../../../../sim/machine/host.ts';
@@ -20,7 +20,7 @@ import {
 import { atRest, hostOf, readyMesh } from '../scenario.ts';
 
 function serving(hosts: number, home: string[]): Mesh {
-  const mesh = readyMesh(hosts, { range: parseRange('10.208.0.0/16')!, home });
+  const mesh = readyMesh(hosts, { range: parseAddressRange('10.208.0.0/16')!, home });
   commandOk(mesh, hostOf(mesh, 1), { command: 'deploy', stack: null, services: [serviceSpec('web', hosts)] });
   atRest(mesh, 30_000);
   return mesh;

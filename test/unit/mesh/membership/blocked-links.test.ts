@@ -2,7 +2,7 @@
  * Heartbeats pass, and links carry nothing (rules V29 to V31). Times are seconds since the simulator's start.
  */
 import { expect, it } from 'vitest';
-import { parseRange } from '../../../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../../../protocol/base/addresses/range.ts';
 import { hostOfDuty } from '../../../../protocol/control/duties/host.ts';
 import { DUTIES } from '../../../../protocol/control/duties/index.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
@@ -99,7 +99,7 @@ it.each([1, 2, 3])(
 );
 
 it('large packets that the overlay network loses are a problem on every host', () => {
-  const mesh = readyMesh(3, { range: parseRange('10.208.0.0/21')! });
+  const mesh = readyMesh(3, { range: parseAddressRange('10.208.0.0/21')! });
   const own = hostOf(mesh, 1);
   const report = (narrow: number[]) => {
     own.agent!.loop.post({ kind: 'network', up: { ...stateOf(own).network.up!, narrow }, failure: null });

@@ -4,7 +4,7 @@ import type { Effect } from '../../../../protocol/base/effect.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { decode, encode } from '../../../../protocol/base/wire/codec.ts';
 import {
-  ANNOUNCE_MS,
+  DISCOVERY_ANNOUNCE_MS,
   discoveryWarning,
   hearAnnouncement,
   seekMissingHosts,
@@ -50,7 +50,7 @@ it('an announcement makes hosts dial a missing member from time to time, but nev
 it('a host keeps its turn however often one other host has announced itself', () => {
   const state = stateOf(hostOf(mesh, 1));
   for (let i = 0; i < 100; i++) heardBy(state, said);
-  state.membership.discovery.announcedAt -= ANNOUNCE_MS;
+  state.membership.discovery.announcedAt -= DISCOVERY_ANNOUNCE_MS;
   seekMissingHosts(state);
   expect(state.out.effects.map(({ kind }) => kind)).toContain('seek');
 });

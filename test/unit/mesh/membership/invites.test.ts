@@ -6,15 +6,15 @@ import { expect, it } from 'vitest';
 import { signAdmission } from '../../../../protocol/control/invites/admission.ts';
 import { whyNotAdmitted } from '../../../../protocol/control/invites/judge.ts';
 import {
-  inviteUsedUpMessage,
   listInvites,
   overusedInviteWarnings,
+  whyLostInviteRace,
 } from '../../../../protocol/control/invites/list.ts';
 import { inviteFromCertificate, inviteUsesIn } from '../../../../protocol/control/invites/uses.ts';
-import { restsOnRevoked } from '../../../../protocol/membership/verdict/revoked.ts';
+import { isChainVoid } from '../../../../protocol/membership/verdict/revoked.ts';
 import { hostState } from '../../../../protocol/membership/verdict/view.ts';
 import { loadObjects } from '../../../../protocol/model/objects/store.ts';
-import { inviteListType, removedInviteType } from '../../../../protocol/model/objects/types/invite.ts';
+import { inviteListType, revokedInviteType } from '../../../../protocol/model/objects/types/invite.ts';
 import {
   decodeChain,
   encodeChain,
@@ -136,7 +136,7 @@ it('both sides of a cut admit a host: both stay and are named, unless one gives 
     `the invite ${id} was for 1 host, but has admitted h3, h4`,
   );
   for (const host of [third, fourth]) expect(refusal(one, chainOn(host))).toBeNull();
-  const surplus = [third, fourth].filter((host) => inviteUsedUpMessage(stateOf(host)) !== null);
+  const surplus = [third, fourth].filter((host) => whyLostInviteRace(stateOf(host)) !== null);
   expect(surplus).toHaveLength(1);
   commandOk(mesh, surplus[0]!, { command: 'leave', withdrawn: true });
   runFor(mesh, 1_000);
@@ -243,9 +243,9 @@ it("a host's invites share one row, and go a day after their end", () => {
   const rows = stateOf(one).table.rows.size;
   for (let n = 0; n < 20; n++) record(mesh, one, inviteBy(one, `token ${n}`));
   expect(stateOf(one).table.rows.size).toBe(rows + 1);
-  expect(loadObjects(stateOf(one), removedInviteType)).toHaveLength(1);
+  expect(loadObjects(stateOf(one), revokedInviteType)).toHaveLength(1);
   runFor(mesh, 12_000);
-  expect(loadObjects(stateOf(one), removedInviteType)).toEqual([]);
+  expect(loadObjects(stateOf(one), revokedInviteType)).toEqual([]);
   expect(loadObjects(stateOf(one), inviteListType).map(({ name }) => name)).toEqual([one.id]);
 });
 
@@ -290,7 +290,7 @@ it.each([1, 2, 3, 4, 5, 6])('a removal names exactly the invites that it ends, s
       invite.isEnded ||= ends;
       expect(new RegExp(`${invite.id}[^"]*can no longer be used`).test(JSON.stringify(result))).toBe(ends);
       const next = hostBy(invite.chain, 'x');
-      expect(refusal(one, next) !== null || restsOnRevoked(stateOf(one), next)).toBe(invite.isEnded);
+      expect(refusal(one, next) !== null || isChainVoid(stateOf(one), next)).toBe(invite.isEnded);
     }
   }
 });

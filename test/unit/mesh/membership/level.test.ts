@@ -8,9 +8,9 @@ import {
 } from '../../../../agent/features/users/hosts.ts';
 import { OWN_VERSION } from '../../../../cli/base/process/own-version.ts';
 import {
-  CURRENT_RELEASE,
+  CURRENT_SHOAL_RELEASE,
   oldestCompatibleRelease,
-  PREVIOUS_RELEASE,
+  PREVIOUS_SHOAL_RELEASE,
 } from '../../../../protocol/base/formats/releases.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import type { State } from '../../../../protocol/base/state.ts';
@@ -75,8 +75,8 @@ function downgraded(): Mesh {
 }
 
 it('the numbers of the releases fit the version of the package', () => {
-  expect(OWN_VERSION.version.startsWith(`${CURRENT_RELEASE}.`)).toBe(true);
-  expect(oldestCompatibleRelease(OWN_VERSION.version)).toBe(PREVIOUS_RELEASE);
+  expect(OWN_VERSION.version.startsWith(`${CURRENT_SHOAL_RELEASE}.`)).toBe(true);
+  expect(oldestCompatibleRelease(OWN_VERSION.version)).toBe(PREVIOUS_SHOAL_RELEASE);
 });
 
 describe('a host of the previous release', () => {

@@ -9,7 +9,7 @@ import { jobRecordSuccessor } from '../../../../protocol/auction/jobs/finished.t
 import { hash32 } from '../../../../protocol/base/random.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { tombstoneCollector } from '../../../../protocol/gossip/collect.ts';
-import { responsibleFor } from '../../../../protocol/membership/verdict/responsible.ts';
+import { rendezvousHostFor } from '../../../../protocol/membership/verdict/responsible.ts';
 import {
   hostBody,
   hostState,
@@ -102,7 +102,7 @@ it('each duty goes to the host that 0.2 chooses', () => {
 
 it('an interrupted order goes to the next host, as in 0.2', () => {
   const same = fc.property(fc.uniqueArray(fc.string()), fc.nat(100), (hosts, breaks) => {
-    expect(responsibleFor(null, hosts, { turn: breaks })).toBe(hosts[breaks % hosts.length]);
+    expect(rendezvousHostFor(null, hosts, { turn: breaks })).toBe(hosts[breaks % hosts.length]);
   });
   fc.assert(same, RUNS);
 });

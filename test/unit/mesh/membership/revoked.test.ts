@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { encode } from '../../../../protocol/base/wire/codec.ts';
 import { applyRows } from '../../../../protocol/gossip/apply.ts';
-import { isRevoked, restsOnRevoked } from '../../../../protocol/membership/verdict/revoked.ts';
+import { isChainVoid, isRevoked } from '../../../../protocol/membership/verdict/revoked.ts';
 import { hostState, knownHosts } from '../../../../protocol/membership/verdict/view.ts';
 import type { Row } from '../../../../protocol/rows/records/row.ts';
 import { signRow } from '../../../../protocol/rows/records/sign.ts';
@@ -174,7 +174,7 @@ it('the hosts that it had admitted stay and may invite, and later ones are void'
     expect(servicesAt(host)).toEqual(['web web:1 x2']);
   }
   const isVoid = (host: Host, from: number): boolean =>
-    restsOnRevoked(stateOf(h2), decodeChain(stateOf(host).identity.chain).slice(from));
+    isChainVoid(stateOf(h2), decodeChain(stateOf(host).identity.chain).slice(from));
   // Without its first certificate, a chain is that of the host's invite.
   expect([isVoid(child, 0), isVoid(child, 1), isVoid(grandchild, 1)]).toEqual([false, true, false]);
   expect(isVoid(madeUp, 0)).toBe(true);

@@ -1,10 +1,10 @@
 /** A host judges its own strain, and all hosts show it (rules V37, C66). */
 import { expect, it } from 'vitest';
 import { parseMemoryMille } from '../../../../agent/drivers/engine/host-usage.ts';
-import { visitTimeouts } from '../../../../agent/features/domains/visit.ts';
+import { timedOutAddresses } from '../../../../agent/features/domains/visit.ts';
 import { emptyCandidate } from '../../../../protocol/auction/candidates/candidates.ts';
 import type { LoadReading } from '../../../../protocol/base/load.ts';
-import { whatIf } from '../../../../protocol/control/whatif/answer.ts';
+import { simulateScenarios } from '../../../../protocol/control/whatif/answer.ts';
 import { overallStatus } from '../../../../protocol/views/overview/status.ts';
 import { hostInfo } from '../../../../protocol/views/queries/hosts.ts';
 import { placementInfo } from '../../../../protocol/views/queries/why.ts';
@@ -147,7 +147,7 @@ it('whatif warns of a host without memory, and still fits', () => {
   after(2, FULL);
   deploy(mesh, asked, serviceSpec('db', 1));
   after(2, FULL);
-  const steps = whatIf(stateOf(asked), [{ lose: [asked.id], drain: [] }], new Map());
+  const steps = simulateScenarios(stateOf(asked), [{ lose: [asked.id], drain: [] }], new Map());
   let step = steps.next();
   while (!step.done) step = steps.next();
   expect(step.value).toMatchObject({
@@ -176,7 +176,7 @@ it('timeouts at a host are one problem, and other faults stay', () => {
   const result = visits.map(([name, address, code]) => ({
     name,
     fault: 'no answer',
-    timeouts: visitTimeouts(
+    timeouts: timedOutAddresses(
       { name, hasCertificate: false },
       [{ address, http: code, https: code }],
       new Set(),

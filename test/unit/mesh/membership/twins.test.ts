@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { hlcTick } from '../../../../protocol/base/time.ts';
+import { nextHlc } from '../../../../protocol/base/time.ts';
 import { encode } from '../../../../protocol/base/wire/codec.ts';
 import { createStartNonce, ownStartNonce } from '../../../../protocol/membership/verdict/duplicate-key.ts';
 import { displayedAddress } from '../../../../protocol/membership/verdict/view.ts';
@@ -60,7 +60,7 @@ describe('two live hosts with one key (rule V6)', () => {
     const copys = { ...body, nonce: createStartNonce(wroteAt, 1), twin: ownStartNonce(state), starts };
     const row = signRow(createCrypto('h2'), MESH, {
       ...{ kind: 'host', id: state.self, group: 'self', body: encode(copys) },
-      ...{ origin: state.self, hlc: hlcTick(0, wroteAt), epoch: state.meta.epoch + 1, seq: 1 },
+      ...{ origin: state.self, hlc: nextHlc(0, wroteAt), epoch: state.meta.epoch + 1, seq: 1 },
     });
     receive(original, hostOf(mesh, 1).id, { type: 'rows', how: 'repair', rows: [row] });
     runFor(mesh, 1_000);

@@ -2,8 +2,8 @@
 
 import { describe, expect, it } from 'vitest';
 import { checkIngress } from '../../../../agent/features/domains/checkup.ts';
-import { addressIn, parseRange } from '../../../../protocol/base/addresses/range.ts';
-import { SITE_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { addressInBlock, parseAddressRange } from '../../../../protocol/base/addresses/range.ts';
+import { HOST_SITE_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { removedHostsToDial } from '../../../../protocol/gossip/removed.ts';
 import { neighboursOf } from '../../../../protocol/membership/verdict/observers.ts';
 import { dialAddressOf, reachabilityOf } from '../../../../protocol/membership/verdict/reachability.ts';
@@ -25,7 +25,7 @@ import {
 } from '../../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from '../scenario.ts';
 
-const range = parseRange('10.208.0.0/16')!;
+const range = parseAddressRange('10.208.0.0/16')!;
 
 function twoSites(hosts = 2) {
   const mesh = readyMesh(hosts, { range, home: ['h2'] });
@@ -49,7 +49,7 @@ function verdictsDuring(mesh: Mesh, ms: number, by: Host, on: Host): string[] {
 describe('a host behind NAT', () => {
   it('is dialled inside WireGuard, listed at its own address, and not sought after its removal (rule V32)', () => {
     const { mesh, rented, nas } = twoSites();
-    expect(dialledBy(rented)).toEqual([addressIn(nas.net.block!, 0)]);
+    expect(dialledBy(rented)).toEqual([addressInBlock(nas.net.block!, 0)]);
     expect(hostAddressOf(stateOf(rented), nas.id)?.address).toBe(stateOf(nas).facts.address);
     expect([rented.net.plan?.isBehindNat, nas.net.plan?.isBehindNat]).toEqual([undefined, true]);
     expect(ingressTests(stateOf(rented)).hosts).toMatchObject([{ name: 'h1' }]);
@@ -119,16 +119,21 @@ it("changes the way to other hosts with this host's own site (rule V32)", () => 
   commandOk(mesh, rented, {
     command: 'setHostLabels',
     host: 'h1',
-    set: { [SITE_LABEL]: 'home' },
+    set: { [HOST_SITE_LABEL]: 'home' },
     remove: [],
   });
-  expect(dialledBy(rented)).not.toEqual([addressIn(nas.net.block!, 0)]);
+  expect(dialledBy(rented)).not.toEqual([addressInBlock(nas.net.block!, 0)]);
 });
 
 it('dials a second site behind NAT only at an address from which it was heard (rule V32)', () => {
   const mesh = readyMesh(3, { range, home: ['h2', 'h3'] });
   const [nas, other] = [hostOf(mesh, 2), hostOf(mesh, 3)];
-  commandOk(mesh, nas, { command: 'setHostLabels', host: 'h3', set: { [SITE_LABEL]: 'barn' }, remove: [] });
+  commandOk(mesh, nas, {
+    command: 'setHostLabels',
+    host: 'h3',
+    set: { [HOST_SITE_LABEL]: 'barn' },
+    remove: [],
+  });
   expect(verdictsDuring(mesh, 10_000, nas, other)).toEqual(['alive']);
   expect(dialAddressOf(stateOf(nas), other.id)?.address).toBe(stateOf(other).facts.address);
   cutPower(other);

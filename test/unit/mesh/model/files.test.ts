@@ -1,9 +1,12 @@
 /** Configs and secrets in whole meshes: versions, keys, limits, and their end. */
 import { describe, expect, it } from 'vitest';
-import { createAgent, step } from '../../../../protocol/agent.ts';
-import { defaultConfig } from '../../../../protocol/base/config.ts';
+import { createCoreState, step } from '../../../../protocol/agent.ts';
+import { defaultCoreConfig } from '../../../../protocol/base/config.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { MAX_BYTES_BY_FILE_KIND, MAX_STACK_FILE_BYTES } from '../../../../protocol/base/formats/files.ts';
+import {
+  MAX_BYTES_BY_FILE_KIND,
+  MAX_STACK_FILES_TOTAL_BYTES,
+} from '../../../../protocol/base/formats/files.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { hostState } from '../../../../protocol/membership/verdict/view.ts';
 import { readFileContent, type StoredFileContent } from '../../../../protocol/model/objects/files/content.ts';
@@ -137,7 +140,7 @@ describe('a secret', () => {
     const { identity, facts, meta, table } = stateOf(stolen);
     const restored = { identity, facts, meta, rows: [...table.rows.values()], seed: 1 };
     const readWith = (owner: string): string | null => {
-      const state = createAgent(defaultConfig(), restored, createCrypto(owner));
+      const state = createCoreState(defaultCoreConfig(), restored, createCrypto(owner));
       step(state, { kind: 'start', now: 0, wall: stateOf(stolen).wall });
       const content = readFileContent(state, allFileVersions(state.table)[0]!.id);
       return content && textOf(content.bytes);
@@ -289,14 +292,14 @@ describe('a command is refused, and stores nothing,', () => {
     const sized = (name: string, bytes: number): StoredFileContent => ({
       ...{ ...file('config', name, ''), bytes: new Uint8Array(bytes) },
     });
-    const rest = MAX_STACK_FILE_BYTES - MAX_BYTES_BY_FILE_KIND.config;
+    const rest = MAX_STACK_FILES_TOTAL_BYTES - MAX_BYTES_BY_FILE_KIND.config;
     const wanted = (more: number): Command =>
       deploy(
         withFiles('web', 1, [], ['a', 'b', 'c']),
         [sized('a', MAX_BYTES_BY_FILE_KIND.config), sized('b', rest - 10), sized('c', 10 + more)],
         'shop',
       );
-    expect(refusal(mesh, wanted(1))).toContain(`but the limit is ${MAX_STACK_FILE_BYTES}`);
+    expect(refusal(mesh, wanted(1))).toContain(`but the limit is ${MAX_STACK_FILES_TOTAL_BYTES}`);
     commandOk(mesh, hostOf(mesh, 1), wanted(0));
   });
 

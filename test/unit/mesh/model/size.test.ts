@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { defaultConfig } from '../../../../protocol/base/config.ts';
+import { defaultCoreConfig } from '../../../../protocol/base/config.ts';
 import { MAX_REPLICAS } from '../../../../protocol/base/formats/spec.ts';
 import { slotOf } from '../../../../protocol/base/slot.ts';
 import { formatStamp, hlcFromWall } from '../../../../protocol/base/time.ts';
@@ -12,7 +12,7 @@ it('the number of replicas is limited to what one row of an update can list', ()
   const id = formatStamp(hlcFromWall(Date.UTC(2026, 0)), 'a'.repeat(52));
   const slots = Array.from({ length: MAX_REPLICAS }, (_, index) => slotOf(id, index + 1));
   expect(
-    rowSizeFault(defaultConfig().tunables, 'update', { generation: id + id, slots, floor: id + id }),
+    rowSizeFault(defaultCoreConfig().tunables, 'update', { generation: id + id, slots, floor: id + id }),
   ).toBe(null);
   expect(checkSpec(serviceSpec('web', MAX_REPLICAS))).toHaveProperty('spec');
   expect(checkSpec(serviceSpec('web', MAX_REPLICAS + 1))).toHaveProperty('why');

@@ -3,10 +3,10 @@
  */
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { readRoutes } from '../../../../protocol/base/formats/route.ts';
+import { readDomainRoutes } from '../../../../protocol/base/formats/route.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
-import { hasOrdinaryRouteLabel } from '../../../../protocol/model/services/private.ts';
-import { listAccess } from '../../../../protocol/network/domains/access/rules.ts';
+import { hasUnprotectedRouteLabel } from '../../../../protocol/model/services/private.ts';
+import { listAccessRules } from '../../../../protocol/network/domains/access/rules.ts';
 import { proxyPlan } from '../../../../protocol/network/domains/proxy.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { cutPower } from '../../../../sim/machine/host.ts';
@@ -44,13 +44,13 @@ function withRule() {
     deploy: (services: ServiceSpec[], more = {}, index = 1) =>
       tell({ command: 'deploy', stack: 'shop', services, ...more }, index),
     expose: (access: string, routes = '', index = 1) =>
-      tell({ command: 'expose', service: 'web', access, routes: readRoutes(routes) as [] }, index),
+      tell({ command: 'expose', service: 'web', access, routes: readDomainRoutes(routes) as [] }, index),
     /** each route at the proxy of h3 with its rule, and whether an older host would serve one */
     served: () => [
       ...proxyPlan(state(3))!.sites.flatMap(({ name, routes }) =>
         routes.map(({ lock }) => `${name} ${lock?.rule ?? 'open'}`),
       ),
-      ...(hasOrdinaryRouteLabel(state(3).table, held().id) ||
+      ...(hasUnprotectedRouteLabel(state(3).table, held().id) ||
       held().spec.TaskTemplate.ContainerSpec.Labels?.['shoal.host']
         ? ['older hosts too']
         : []),
@@ -165,7 +165,7 @@ it('a merge keeps the rule of one side and the later routes of the other', () =>
 it('each proxy confirms each change, and a host that has failed after that is not named', () => {
   const { mesh, state, deploy, putRule, confirm, troubles } = withRule();
   const unconfirmed = () =>
-    listAccess(state()).locks.flatMap((accessRule) => accessRule.unconfirmed.map(({ host }) => host));
+    listAccessRules(state()).locks.flatMap((accessRule) => accessRule.unconfirmed.map(({ host }) => host));
   deploy([web(PROTECTED)]);
   confirm(1);
   expect([unconfirmed(), troubles()]).toMatchObject([['h2', 'h3'], [{ severity: 'critical' }]]);
@@ -218,8 +218,8 @@ it('a former task with a port round the rule keeps its host unconfirmed, and no 
   deploy([open]);
   deploy([{ ...service('web:slow-20'), Labels: PROTECTED, UpdateConfig: open.UpdateConfig }]);
   for (const index of [1, 2, 3]) confirm(index);
-  expect(listAccess(state()).locks[0]?.unconfirmed).toHaveLength(1);
-  runUntilTrue(mesh, 90_000, () => listAccess(state()).locks[0]?.unconfirmed.length === 0);
+  expect(listAccessRules(state()).locks[0]?.unconfirmed).toHaveLength(1);
+  runUntilTrue(mesh, 90_000, () => listAccessRules(state()).locks[0]?.unconfirmed.length === 0);
   expect(deploy([open], { exact: true })).toContain('bypasses the access rule');
 });
 
@@ -229,7 +229,7 @@ it('a confirmation from before a rule was taken away does not count for its retu
   expose('staff');
   for (const index of [1, 2, 3]) confirm(index);
   for (const access of ['public', 'staff']) expose(access);
-  expect(listAccess(state()).locks[0]?.unconfirmed).toHaveLength(3);
+  expect(listAccessRules(state()).locks[0]?.unconfirmed).toHaveLength(3);
 });
 
 it("a Docker client that repeats what it has read keeps the rule, and other people's labels pass", () => {

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import { addressIn, parseRange } from '../../../../protocol/base/addresses/range.ts';
+import { addressInBlock, parseAddressRange } from '../../../../protocol/base/addresses/range.ts';
 import { blockOfHost } from '../../../../protocol/model/leases.ts';
-import { takeAddress } from '../../../../protocol/network/overlay/address-owners.ts';
+import { allocateContainerIp } from '../../../../protocol/network/overlay/address-owners.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host, killAgent, startAgent } from '../../../../sim/machine/host.ts';
 import { addHost, commandOk, deploy, runFor, serviceSpec, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from '../scenario.ts';
 
-const range = parseRange('10.208.0.0/21')!;
+const range = parseAddressRange('10.208.0.0/21')!;
 
 const addressesOf = ({ engine }: Host, service: string): string[] =>
   running(engine)
@@ -66,8 +66,10 @@ describe('the address of a container (rule L8)', () => {
       atRest(mesh, 30_000);
     }
     const block = host.net.block!;
-    const taken = Array.from({ length: 238 }, (_, at) => takeAddress(stateOf(host), block, at + 1));
-    expect(taken.slice(0, 234)).toEqual(Array.from({ length: 234 }, (_, at) => addressIn(block, 6 + at)));
+    const taken = Array.from({ length: 238 }, (_, at) => allocateContainerIp(stateOf(host), block, at + 1));
+    expect(taken.slice(0, 234)).toEqual(
+      Array.from({ length: 234 }, (_, at) => addressInBlock(block, 6 + at)),
+    );
     expect([taken.slice(234, 236).sort(), taken.slice(236).sort()]).toEqual([admin, web]);
   });
 });

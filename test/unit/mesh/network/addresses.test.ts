@@ -4,8 +4,8 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { ipBlockOf, parseRange } from '../../../../protocol/base/addresses/range.ts';
-import { chooseServiceBlock } from '../../../../protocol/base/addresses/service-block.ts';
+import { ipBlockOf, parseAddressRange } from '../../../../protocol/base/addresses/range.ts';
+import { chooseServiceIpBlock } from '../../../../protocol/base/addresses/service-block.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { VIP_BLOCK_GROUP } from '../../../../protocol/model/services/addresses.ts';
 import { beginCommandWrites, writeGroup } from '../../../../protocol/model/services/write.ts';
@@ -13,14 +13,14 @@ import { explainDns } from '../../../../protocol/network/dns/explain.ts';
 import { applyDelta, createMeshZone } from '../../../../protocol/network/dns/zone.ts';
 import { vipTranslationsFor } from '../../../../protocol/network/overlay/translations.ts';
 import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
-import { mergeClientSpec } from '../../../../protocol/views/swarm/given-spec.ts';
+import { mergeDockerClientSpec } from '../../../../protocol/views/swarm/given-spec.ts';
 import { swarmService } from '../../../../protocol/views/swarm/services.ts';
 import { cutPower, type Host, startAgent, stopAgent } from '../../../../sim/machine/host.ts';
 import { commandOk, type Mesh, runFor, runUntilTrue, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { finding } from '../findings.ts';
 import { atRest, hostOf, idsOf, readyMesh } from '../scenario.ts';
 
-const range = parseRange('10.208.0.0/12')!;
+const range = parseAddressRange('10.208.0.0/12')!;
 const newMesh = (): Mesh =>
   readyMesh(3, { range, image: (name) => (name.startsWith('slow') ? { healthyMs: 20_000 } : {}) });
 
@@ -228,8 +228,8 @@ describe('the addresses that a name has given', () => {
   });
 
   it('are passed over by a service whose name has the same hash', () => {
-    const block = chooseServiceBlock('shop_app', new Set());
-    expect(chooseServiceBlock('shop_app', new Set([block]))).not.toBe(block);
+    const block = chooseServiceIpBlock('shop_app', new Set());
+    expect(chooseServiceIpBlock('shop_app', new Set([block]))).not.toBe(block);
   });
 });
 
@@ -269,7 +269,7 @@ describe('a service of an older version', () => {
         Networks: undefined,
         Mode: { Replicated: { Replicas: 2 } },
       };
-      const services = [mergeClientSpec(state, held.spec, read, 50)];
+      const services = [mergeDockerClientSpec(state, held.spec, read, 50)];
       const edit = { id: held.id, version: held.version, isRollback: false };
       commandOk(mesh, hostOf(mesh, 1), { command: 'deploy', stack: null, services, edit });
       expect(serviceOf(mesh, 'app')).toMatchObject({ block: null, slots: { length: 2 } });

@@ -1,6 +1,6 @@
 /** DNS recognises containers that ask while no answer names them: starting ones, and those about to end. */
 import { expect, it } from 'vitest';
-import { parseRange } from '../../../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../../../protocol/base/addresses/range.ts';
 import { explainDns } from '../../../../protocol/network/dns/explain.ts';
 import { applyDelta, createMeshZone } from '../../../../protocol/network/dns/zone.ts';
 import { running } from '../../../../sim/engine/engine.ts';
@@ -52,7 +52,7 @@ it('a container resolves the names of its stack before it is healthy, and until 
 });
 
 it('DNS knows a container by its future address before it runs', () => {
-  const range = parseRange('10.208.0.0/12')!;
+  const range = parseAddressRange('10.208.0.0/12')!;
   const mesh = readyMesh(1, { range, image: () => ({ pullMs: 1_000 }) });
   const host = hostOf(mesh, 1);
   const clients = () =>

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { parseRange } from '../../../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../../../protocol/base/addresses/range.ts';
 import { pairEncryption, wireGuardOf } from '../../../../protocol/network/overlay/encryption.ts';
 import { type Host, killAgent, startAgent } from '../../../../sim/machine/host.ts';
 import {
@@ -13,7 +13,7 @@ import {
 } from '../../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from '../scenario.ts';
 
-const RANGE = parseRange('10.208.0.0/21')!;
+const RANGE = parseAddressRange('10.208.0.0/21')!;
 
 function install(host: Host, wireGuard: Host['net']['wireGuard']): void {
   host.net.wireGuard = wireGuard;

@@ -3,7 +3,7 @@
  * tasks.
  */
 import { describe, expect, it } from 'vitest';
-import { parseRange } from '../../../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../../../protocol/base/addresses/range.ts';
 import type { PortConfig, ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { checkSpec } from '../../../../protocol/model/services/check.ts';
 import { ingressPortsToOpen } from '../../../../protocol/network/overlay/ingress-ports.ts';
@@ -21,7 +21,7 @@ import {
 } from '../../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from '../scenario.ts';
 
-const range = parseRange('10.208.0.0/21')!;
+const range = parseAddressRange('10.208.0.0/21')!;
 
 const web = (name: string, replicas: number, port: Partial<PortConfig> = {}): ServiceSpec =>
   serviceSpec(name, replicas, {

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { WATCH_REQUESTS_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import type { PageResponse } from '../../../../protocol/base/formats/probed.ts';
+import type { FrontPageResponse } from '../../../../protocol/base/formats/probed.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { findServedPages } from '../../../../protocol/views/queries/front-pages.ts';
 import { frontPageDifferences, whyAwaitingProbe } from '../../../../protocol/views/release/front-page.ts';
@@ -15,7 +15,7 @@ const site = (Image: string, more = {}) =>
   deploying('www', [spec('www_web', { Image }, { Labels: { 'shoal.host': 'http://a.test' }, ...more })]);
 
 it('finds that an application rejects its domain after ten minutes without an answer', async () => {
-  let answer: Partial<PageResponse> = {};
+  let answer: Partial<FrontPageResponse> = {};
   const { tell, state, run } = probedMesh(1, () => answer);
   async function problemsAfter(next: typeof answer, minutes: number) {
     answer = next;

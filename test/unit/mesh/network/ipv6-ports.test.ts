@@ -2,7 +2,7 @@
  * A deploy says that ports on every host answer no IPv6 clients, and a port at [::] is closed to other hosts.
  */
 import { expect, it } from 'vitest';
-import { parseRange } from '../../../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../../../protocol/base/addresses/range.ts';
 import type { PortConfig } from '../../../../protocol/base/contract/spec.ts';
 import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
 import { deploy, runFor, serviceSpec, stateOf } from '../../../../sim/mesh/mesh.ts';
@@ -12,7 +12,7 @@ import { atRest, hostOf, readyMesh } from '../scenario.ts';
 const PORT: PortConfig = { TargetPort: 80, PublishedPort: 8080 };
 
 it('a deploy names the hosts with IPv6, for as long as they have it', () => {
-  const mesh = readyMesh(2, { range: parseRange('10.208.0.0/12')! });
+  const mesh = readyMesh(2, { range: parseAddressRange('10.208.0.0/12')! });
   const report = (more: { hasIpv6?: true }): void => {
     // Each new plan makes the simulated host report again, without IPv6.
     atRest(mesh, 30_000);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { addressIn, ipBlockOf, parseRange } from '../../../../protocol/base/addresses/range.ts';
+import { addressInBlock, ipBlockOf, parseAddressRange } from '../../../../protocol/base/addresses/range.ts';
 import { DEFAULT_TUNABLES } from '../../../../protocol/base/config.ts';
 import type { IncomingEvent } from '../../../../protocol/base/input.ts';
 import { blockLeasesOf, blockOfHost } from '../../../../protocol/model/leases.ts';
@@ -24,7 +24,7 @@ import { partition } from '../../../../sim/network/paths.ts';
 import { after } from '../../../../sim/world/world.ts';
 import { atRest, hostOf, idsOf, readyMesh, runningOn } from '../scenario.ts';
 
-const RANGE = parseRange('10.208.0.0/21')!;
+const RANGE = parseAddressRange('10.208.0.0/21')!;
 
 /** True if each host has a block of its own with a network, and all hosts agree. */
 function isSettled(mesh: Mesh): boolean {
@@ -78,7 +78,7 @@ describe('addresses of the overlay network', () => {
 
   it('include a second resolver for containers, on another host that can be reached (rule N3)', () => {
     const mesh = readyMesh(3, { range: RANGE });
-    const gateways = mesh.hosts.map(({ net }) => addressIn(net.block!, 1));
+    const gateways = mesh.hosts.map(({ net }) => addressInBlock(net.block!, 1));
     for (const [at, host] of mesh.hosts.entries()) {
       const state = stateOf(host);
       const [first = ''] = secondaryResolver(state);
@@ -92,13 +92,13 @@ describe('addresses of the overlay network', () => {
   });
 
   it('never come from a block that contains the address of a member', () => {
-    const mesh = readyMesh(3, { range: parseRange('10.0.0.0/22')! });
+    const mesh = readyMesh(3, { range: parseAddressRange('10.0.0.0/22')! });
     const taken = mesh.hosts.map(({ net }) => net.block).toSorted();
     expect(taken).toEqual(['10.0.1.0', '10.0.2.0', '10.0.3.0'].map(ipBlockOf));
   });
 
   it('go to a waiting host as soon as another one gives up its block', () => {
-    const mesh = createMesh({ hosts: 3, range: parseRange('10.208.0.0/23')! });
+    const mesh = createMesh({ hosts: 3, range: parseAddressRange('10.208.0.0/23')! });
     runFor(mesh, 10_000);
     const ownBlock = (host: Host) => blockOfHost(stateOf(host), host.id);
     const late = mesh.hosts.find((host) => ownBlock(host) === undefined)!;

@@ -4,13 +4,13 @@ import { expect, it } from 'vitest';
 import { stackDefinition } from '../../../../agent/data/backups/definition.ts';
 import { desiredStateOf } from '../../../../agent/data/backups/desired-state.ts';
 import { applyRestore as restore } from '../../../../agent/data/mesh-backup/carry-out.ts';
-import { backupShape } from '../../../../agent/data/mesh-backup/request.ts';
+import { backupFileShape } from '../../../../agent/data/mesh-backup/request.ts';
 import {
-  planStackChanges,
+  planStackRestore,
   readSavedStack,
   stackExpiryNotes,
 } from '../../../../agent/data/restore/definition.ts';
-import { readRoutes } from '../../../../protocol/base/formats/route.ts';
+import { readDomainRoutes } from '../../../../protocol/base/formats/route.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { hash32 } from '../../../../protocol/base/random.ts';
 import { decode } from '../../../../protocol/base/wire/codec.ts';
@@ -22,7 +22,7 @@ import { hostBody } from '../../../../protocol/membership/verdict/view.ts';
 import { beginCommandWrites, withSpecLabels } from '../../../../protocol/model/services/write.ts';
 import { accessRuleInfo, allRuleBindings } from '../../../../protocol/network/domains/access/guards.ts';
 import { nowPublicNotes } from '../../../../protocol/network/domains/access/notes.ts';
-import { listAccess } from '../../../../protocol/network/domains/access/rules.ts';
+import { listAccessRules } from '../../../../protocol/network/domains/access/rules.ts';
 import { proxyPlan } from '../../../../protocol/network/domains/proxy.ts';
 import { listDomains } from '../../../../protocol/views/queries/domains.ts';
 import { listRisks } from '../../../../protocol/views/risks/index.ts';
@@ -37,7 +37,12 @@ const PORT = { EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 81, Publ
 it('a rule from `domain add` still protects a stack that is removed and deployed again', () => {
   const { deploy, tell, answer, served } = withRules();
   deploy(site('shop_web', 'a.test'));
-  tell({ command: 'expose', service: 'shop_web', routes: readRoutes('b.test') as [], access: 'office' });
+  tell({
+    command: 'expose',
+    service: 'shop_web',
+    routes: readDomainRoutes('b.test') as [],
+    access: 'office',
+  });
   expect(answer({ command: 'removeStack', stack: 'shop' })).toContain('a.test stays private');
   tell({ command: 'removeStack', stack: 'shop' });
   expect(deploy(site('shop_web', 'a.test'))).toBe('');
@@ -77,7 +82,7 @@ it('a private service that gets another name must say if that is public', () => 
   deploy(site('shop_web', 'staging.test'));
   const grants = [{ kind: 'domain', name: 'stage.test' } as const];
   expect(answer({ command: 'grant', stack: 'shop', grants })).toContain('stage.test has no access rule');
-  const routes = readRoutes('stage.test') as [];
+  const routes = readDomainRoutes('stage.test') as [];
   expect(tell({ command: 'expose', service: 'shop_web', routes })).toMatch(
     ofKind('access-rules', 'stage.test', 'no access rule'),
   );
@@ -103,9 +108,9 @@ it('a new open path below a private one must say so, and an old one becomes a ri
   deploy(site('shop_old', 'a.test/old'));
   expect(deploy(site('shop_web', 'a.test', 'office'), site('shop_old', 'a.test/old'))).toBe('');
   expect(deploy(site('shop_api', 'a.test/api'))).toMatch(ofKind('access-rules', 'a.test/api'));
-  expect(tell({ command: 'expose', service: 'shop_old', routes: readRoutes('a.test/new') as [] })).toContain(
-    '--access public',
-  );
+  expect(
+    tell({ command: 'expose', service: 'shop_old', routes: readDomainRoutes('a.test/new') as [] }),
+  ).toContain('--access public');
   expect(deploy(site('shop_api', 'a.test/api', 'public'))).toBe('');
   expect(listRisks(state()).find(({ kind }) => kind === 'open-path')?.subjects).toEqual(['a.test/old']);
 });
@@ -113,7 +118,7 @@ it('a new open path below a private one must say so, and an old one becomes a ri
 it('a path that `domain add` has made public is no risk, also after a deploy', () => {
   const { deploy, tell, state, served } = withRules();
   const add = (access?: string) =>
-    tell({ command: 'expose', service: 'shop_api', routes: readRoutes('a.test/api') as [], access });
+    tell({ command: 'expose', service: 'shop_api', routes: readDomainRoutes('a.test/api') as [], access });
   deploy(site('shop_web', 'a.test', 'office'), spec('shop_api'));
   expect([add('public'), add(), deploy(spec('shop_api', { Image: 'web:2' }))]).toEqual(['', '', '']);
   expect(served()).toContain('a.test/api open');
@@ -230,7 +235,7 @@ it("a stack's backup keeps its names closed in a mesh without their rule", () =>
     ),
   );
   expect([next.served(), proxyPlan(next.state())?.rules.size]).toEqual([['a.preview.test testers'], 0]);
-  expect(listAccess(next.state()).locks).toMatchObject([{ name: BELOW, services: ['shop_web'] }]);
+  expect(listAccessRules(next.state()).locks).toMatchObject([{ name: BELOW, services: ['shop_web'] }]);
   expect(next.causes()).toContain('critical the access rule testers is missing');
   expect(nowPublicNotes(next.state(), { name: 'testers', removeDomains: [BELOW] })).toEqual([
     'anyone can now visit a.preview.test',
@@ -244,7 +249,7 @@ async function restoreBeside(host: string, failing?: string) {
   const { set, deploy, tell, state } = withRules();
   set('office', { domains: [BELOW] });
   deploy(site('shop_web', 'a.preview.test'), spec('shop_db'));
-  const stored = backupShape.parse(stackDefinition(state(), 'shop'));
+  const stored = backupFileShape.parse(stackDefinition(state(), 'shop'));
   tell({ command: 'removeServices', services: ['shop_web', 'shop_db'] });
   set('office', { removeDomains: [BELOW] });
   tell(deploying('bank', [site('bank_web', host)]));
@@ -255,7 +260,7 @@ async function restoreBeside(host: string, failing?: string) {
     return { data: route === 'GET /backup' ? desiredStateOf(state(), true) : [] };
   }
   const routes = { call } as never;
-  const changes = await planStackChanges(routes, { stack: 'shop', stored, saved: [], isEncrypted: false });
+  const changes = await planStackRestore(routes, { stack: 'shop', stored, saved: [], isEncrypted: false });
   const { results } = await restore(routes, stored, changes, false, () => undefined);
   return { attached, failed: results.flatMap(({ name, error }) => (error ? name : [])) };
 }
@@ -352,7 +357,7 @@ it.each([1, 2, 3])('no deploy, rollback, rename or removal opens a name with a r
       { command: 'rollbackStack', stack },
       { command: 'removeServices', services: [service] },
       { command: 'removeStack', stack },
-      { command: 'expose', service, routes: readRoutes(host) as [], access: 'public' },
+      { command: 'expose', service, routes: readDomainRoutes(host) as [], access: 'public' },
     );
     tell(pick(deploy, other), pick(undefined, CI), pick(1, 2));
     for (const route of served()) {

@@ -4,21 +4,21 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { visitSignIn } from '../../../../agent/features/domains/visit.ts';
-import { accessLabelOf, accessRuleText } from '../../../../protocol/base/formats/access.ts';
+import { diagnoseSignInService } from '../../../../agent/features/domains/visit.ts';
+import { accessRuleText, domainAccessLabelOf } from '../../../../protocol/base/formats/access.ts';
 import { DEPENDS_ON_LABEL, PROXY_OPTIONS_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { readRoutes } from '../../../../protocol/base/formats/route.ts';
+import { readDomainRoutes } from '../../../../protocol/base/formats/route.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { copyState } from '../../../../protocol/control/commands/copy-state.ts';
 import { executeCommand } from '../../../../protocol/control/commands/execute.ts';
 import { withSpecLabels } from '../../../../protocol/model/services/write.ts';
-import { listAccess } from '../../../../protocol/network/domains/access/rules.ts';
+import { listAccessRules } from '../../../../protocol/network/domains/access/rules.ts';
 import { accessRulesOfRoute, protectsPath } from '../../../../protocol/network/domains/access/sites.ts';
 import { proxyPlan } from '../../../../protocol/network/domains/proxy.ts';
 import { domainsOf } from '../../../../protocol/network/domains/routes.ts';
 import { listDomains } from '../../../../protocol/views/queries/domains.ts';
-import { signInTargets } from '../../../../protocol/views/queries/visits.ts';
+import { authServiceTests } from '../../../../protocol/views/queries/visits.ts';
 import { listRisks } from '../../../../protocol/views/risks/index.ts';
 import { runFor, runUntilTrue } from '../../../../sim/mesh/mesh.ts';
 import { ofKind } from '../findings.ts';
@@ -70,7 +70,7 @@ it.each([1, 2, 3])('no change opens a path without a word, a refusal or a note (
       if (!opener || !before[at]?.isPrivate) continue;
       openings++;
       const written = command.command === 'expose' ? command.access : undefined;
-      const word = written ?? accessLabelOf(opener.spec) ?? '';
+      const word = written ?? domainAccessLabelOf(opener.spec) ?? '';
       if (asked.includes(opener.name) && /public|except/.test(word)) continue;
       const noted = [...said.matchAll(/now answers ([^\s/]+)(\S*)/g)].some(
         ([, host, start = '']) => [name, '*.preview.test'].includes(host!) && path.startsWith(start),
@@ -85,7 +85,7 @@ it('a second name that bypasses a private path is named, and `only` closes it', 
   const { tell, answer, risks, state } = withStaff();
   tell(shop('a.test', 'public', OFFICE));
   expect(risks()).toEqual([]);
-  const routes = readRoutes('b.test') as [];
+  const routes = readDomainRoutes('b.test') as [];
   expect(answer({ command: 'expose', service: 'shop_web', routes })).toMatch(/"open-path".*b\.test\/admin/);
   const second = shop('a.test, b.test, www.a.test -> a.test', 'public', OFFICE);
   expect(answer(second)).toMatch(/"open-path".*b\.test\/admin.*staff, only \/admin/);
@@ -94,7 +94,7 @@ it('a second name that bypasses a private path is named, and `only` closes it', 
   expect(tell(shop('a.test, b.test', 'staff, only /admn'))).toMatch(ofKind('access-rules', 'a.test/admin'));
   expect([tell(shop('a.test, b.test', ONLY)), risks()]).toEqual(['', []]);
   expect(listDomains(state()).map((one) => one.routes[0]?.access)).toEqual([ONLY, ONLY]);
-  expect(listAccess(state()).locks).toMatchObject([{ only: ['/admin'] }]);
+  expect(listAccessRules(state()).locks).toMatchObject([{ only: ['/admin'] }]);
 });
 
 it('an open route may lie beside a private path, but needs `public` below it', () => {
@@ -218,7 +218,7 @@ it('a sign-in service is tried at a private path, and may have such paths itself
   onTestFinished(() => void server.close());
   await once(server, 'listening');
   const endpoints = [`127.0.0.1:${(server.address() as AddressInfo).port}`];
-  const visit = () => visitSignIn({ ...signInTargets(state())[0]!, endpoints });
+  const visit = () => diagnoseSignInService({ ...authServiceTests(state())[0]!, endpoints });
   expect(await visit()).toMatchObject({ isForAnyName: true });
   for (refused of [/^\/app\/admin$/, /^\/app\/admin\//]) expect((await visit()).fault).toBeNull();
   expect(tell(deploying('shop', [site('shop_auth', 'b.test', ONLY)]))).toBe('');

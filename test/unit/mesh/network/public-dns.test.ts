@@ -8,7 +8,7 @@ import { proxyPlan } from '../../../../protocol/network/domains/proxy.ts';
 import { type DnsRecord, resolveFromRecords } from '../../../../protocol/network/domains/zones/records.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { exposedSecretWarnings } from '../../../../protocol/views/queries/exposed.ts';
-import { listZones } from '../../../../protocol/views/queries/zones.ts';
+import { listPublicZones } from '../../../../protocol/views/queries/zones.ts';
 import { boot, cutPower, killAgent } from '../../../../sim/machine/host.ts';
 import {
   alive,
@@ -68,7 +68,7 @@ function withZone(domains = 'shop.z.test', records: DnsRecord[] = [], seed = 1) 
       .join('');
   return {
     ...{ mesh, zone, world, tell, expose, at },
-    info: () => listZones(stateOf(alive(mesh)[0]!))[0]!,
+    info: () => listPublicZones(stateOf(alive(mesh)[0]!))[0]!,
     until: (wanted: string, limitMs: number) => runUntilTrue(mesh, limitMs, () => at() === wanted, at),
     lose(index: number) {
       world.dark.add(index);

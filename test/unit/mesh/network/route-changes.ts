@@ -1,7 +1,7 @@
 /** Generates changes of routes and access rules, for the laws of rule E17. */
 
 import type { User } from '../../../../protocol/base/contract/rights.ts';
-import { readRoutes } from '../../../../protocol/base/formats/route.ts';
+import { readDomainRoutes } from '../../../../protocol/base/formats/route.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { hash32 } from '../../../../protocol/base/random.ts';
 import { CI, deploying, spec } from '../users.ts';
@@ -30,7 +30,7 @@ export function routeChanges(seed: number, count: number, moreLabels: string[] =
     const service = `${stack}_${pick('web', 'api', 'office')}`;
     const services = pick([service], [service, `${stack}_more`]).map((name) => site(name, route(), label()));
     const deploy = deploying(stack, services, { prune: pick(true, false, false) });
-    const routes = readRoutes(route()) as [];
+    const routes = readDomainRoutes(route()) as [];
     const command = pick<Command>(
       deploy,
       deploy,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { containerName } from '../../../../protocol/auction/placement/bid.ts';
+import { newContainerName } from '../../../../protocol/auction/placement/bid.ts';
 import { UNHEALTHY_POLICY_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { slotOf } from '../../../../protocol/base/slot.ts';
 import { watch } from '../../../../sim/checks/index.ts';
@@ -148,7 +148,7 @@ describe('engines with faults', () => {
       const state = stateOf(host);
       const [service] = state.services.values();
       state.nextToken = 1;
-      return Array.from({ length: 9 }, () => containerName(state, service!, slotOf(service!.id, 1)));
+      return Array.from({ length: 9 }, () => newContainerName(state, service!, slotOf(service!.id, 1)));
     };
     const before = names();
     killAgent(host);

@@ -9,7 +9,7 @@ import type { ImageStore } from '../../../../agent/drivers/engine/docker/image-s
 import { trackImageArrivals } from '../../../../agent/features/images/arrivals.ts';
 import { openImageCleanup } from '../../../../agent/features/images/cleanup.ts';
 import { openImageLedger } from '../../../../agent/features/images/ledger.ts';
-import type { StoredImage } from '../../../../protocol/reconcile/images/removal.ts';
+import type { EngineImage } from '../../../../protocol/reconcile/images/removal.ts';
 import {
   commandOk,
   deploy,
@@ -36,7 +36,7 @@ afterEach(() => {
 });
 
 /** Starts the cleanup of the mesh's first host. An image's id is its first name. */
-function hostIn(mesh: Mesh, stored = new Map<string, StoredImage>()) {
+function hostIn(mesh: Mesh, stored = new Map<string, EngineImage>()) {
   const list = vi.fn(async () => structuredClone([...stored.values()]));
   const store: ImageStore = {
     list,

@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { servingClaim } from '../../../../protocol/auction/slots/slots.ts';
-import { parseRange } from '../../../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import {
   DOMAINS_LABEL,
@@ -31,7 +31,7 @@ function app(Image: string, more: More = {}, container: object = {}, replicas = 
 
 function running(specs: ServiceSpec[]): Mesh {
   // Without the overlay network, a domain does not reach the tasks of other hosts, which fails a deploy.
-  const mesh = releaseMesh(2, { range: parseRange('10.208.0.0/21')! });
+  const mesh = releaseMesh(2, { range: parseAddressRange('10.208.0.0/21')! });
   expect(deployAndWait(mesh, specs).isGood).toBe(true);
   return mesh;
 }

@@ -1,11 +1,11 @@
 /** Who gets a project's path in place of its copy (rule D6). test/laws/project-paths.test.ts has the law. */
 
 import { expect, it } from 'vitest';
-import { CLONE_LABEL, ONE_OFF_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { CLONE_OF_LABEL, ONE_OFF_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { copyState } from '../../../../protocol/control/commands/copy-state.ts';
-import { liveFolderStatus } from '../../../../protocol/control/commands/deploy/live-folders.ts';
+import { directMountStatus } from '../../../../protocol/control/commands/deploy/live-folders.ts';
 import { executeCommand } from '../../../../protocol/control/commands/execute.ts';
-import { liveMountPathOf } from '../../../../protocol/model/objects/files/live-path.ts';
+import { directMountPathOf } from '../../../../protocol/model/objects/files/live-path.ts';
 import { allFileVersions } from '../../../../protocol/model/objects/files/versions.ts';
 import { beginCommandWrites, writeGroup } from '../../../../protocol/model/services/write.ts';
 import { addHost, runFor } from '../../../../sim/mesh/mesh.ts';
@@ -21,7 +21,7 @@ it.each([
   change('edit', 'new');
   expect(seen()).toEqual(expected);
   // A private file turns the copy into a secret.
-  const judged = liveFolderStatus(state(), { key: `secret ${NAME}`, path: PATH, inode: '8:1' });
+  const judged = directMountStatus(state(), { key: `secret ${NAME}`, path: PATH, inode: '8:1' });
   expect(judged).toMatchObject({ isLive: true, isSeenByAll: hosts === 1 });
 });
 
@@ -110,7 +110,7 @@ it('a one-off command gets the path of its service', () => {
     id: 'run',
     spec: spec('run', {}, { Labels: { [ONE_OFF_LABEL]: 'x' } }),
   };
-  expect(liveMountPathOf(state(), run, allFileVersions(state().table)[0]!.id)).toBe(PATH);
+  expect(directMountPathOf(state(), run, allFileVersions(state().table)[0]!.id)).toBe(PATH);
 });
 
 it('a folder that 0.5 has mounted stays so, except in a clone', () => {
@@ -121,12 +121,12 @@ it('a folder that 0.5 has mounted stays so, except in a clone', () => {
   beginCommandWrites(old);
   writeGroup(old, id, 'File', { ...about, origin: { host: old.self, path: PATH, inode: '1' } });
   const web = held('shop_web')!;
-  expect(liveMountPathOf(old, web, id)).toBe(PATH);
+  expect(directMountPathOf(old, web, id)).toBe(PATH);
   const cloned = spec('copy_web', {
     ...web.spec.TaskTemplate.ContainerSpec,
-    Labels: { [CLONE_LABEL]: 'copy' },
+    Labels: { [CLONE_OF_LABEL]: 'copy' },
   });
-  expect(liveMountPathOf(old, { ...web, spec: cloned }, id)).toBeUndefined();
+  expect(directMountPathOf(old, { ...web, spec: cloned }, id)).toBeUndefined();
 });
 
 it('a deployer cannot choose a path, but can deploy after an admin has', () => {

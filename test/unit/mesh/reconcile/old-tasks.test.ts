@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { listTasks } from '../../../../agent/serve/api/endpoints/tasks.ts';
 import { notesOnOld } from '../../../../cli/actions/deploy/follow.ts';
-import { pairResults } from '../../../../protocol/base/wait/standing.ts';
+import { pairSpecsWithResults } from '../../../../protocol/base/wait/standing.ts';
 import { ownStoppingContainers, stoppingTask } from '../../../../protocol/views/queries/old-tasks.ts';
 import { commandOk, type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { release, releaseMesh, service } from '../releases.ts';
@@ -24,7 +24,7 @@ function deploy(mesh: Mesh, version: number, graceSeconds?: number): string[] {
   runFor(mesh, 60_000);
   const spec = service(`worker:${version}`);
   if (graceSeconds !== undefined) spec.TaskTemplate.ContainerSpec.StopGracePeriod = graceSeconds * 1e9;
-  const wanted = pairResults([spec], release(mesh, hostOf(mesh, 1), [spec]));
+  const wanted = pairSpecsWithResults([spec], release(mesh, hostOf(mesh, 1), [spec]));
   runFor(mesh, 12_000);
   return notesOnOld(wanted, tasksIn(mesh, true));
 }

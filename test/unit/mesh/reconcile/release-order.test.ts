@@ -7,7 +7,7 @@ import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { dryRunDeploy } from '../../../../protocol/control/commands/dry-run.ts';
 import { fileUses } from '../../../../protocol/model/files/uses.ts';
-import { newestVersion } from '../../../../protocol/model/objects/files/versions.ts';
+import { newestFileVersion } from '../../../../protocol/model/objects/files/versions.ts';
 import { storedFileInfo } from '../../../../protocol/views/queries/files.ts';
 import { volumeInfo } from '../../../../protocol/views/queries/volumes.ts';
 import { running } from '../../../../sim/engine/engine.ts';
@@ -270,7 +270,7 @@ it('a secret that only the waiting release has is in use, and that release gets 
   release(mesh, host, [app, service('migrate:ok-20')]);
   commandOk(mesh, host, { command: 'scale', service: 'app', replicas: 2 });
   set('right');
-  const newest = newestVersion(stateOf(host).table, 'secret', 'pw')!;
+  const newest = newestFileVersion(stateOf(host).table, 'secret', 'pw')!;
   expect(storedFileInfo(stateOf(host), newest).services).toEqual(['app']);
   until(mesh, 'app', ['app:2', 'app:2']);
   const used = [...stateOf(host).services.values()].flatMap(({ spec }) => fileUses(spec));

@@ -1,6 +1,6 @@
 /** An update watches its new tasks, and ends no old task while a new one fails (rule C28). */
 import { expect, it } from 'vitest';
-import { viewsOf } from '../../../../protocol/auction/updates/watch.ts';
+import { slotViewsOf } from '../../../../protocol/auction/updates/watch.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { entriesOf } from '../../../../protocol/rows/records/table.ts';
 import {
@@ -24,7 +24,7 @@ const oldOnes = (mesh: Mesh): number => imagesOf(mesh, 'web').filter((image) => 
 function dockerStatus(mesh: Mesh): SwarmUpdateStatus | undefined {
   const state = stateOf(hostOf(mesh, 2));
   const [web] = state.services.values();
-  return web && swarmUpdateStatus(state, web, viewsOf(state, web));
+  return web && swarmUpdateStatus(state, web, slotViewsOf(state, web));
 }
 
 const dockerState = (mesh: Mesh): string | undefined => dockerStatus(mesh)?.State;
@@ -146,7 +146,7 @@ it('an update goes on after a task of a drained host has failed to start elsewhe
   const mesh = serving(3);
   const first = hostOf(mesh, 1);
   const state = stateOf(first);
-  const last = viewsOf(state, [...state.services.values()][0]!).at(-1)!;
+  const last = slotViewsOf(state, [...state.services.values()][0]!).at(-1)!;
   const host = mesh.hosts.find(({ id }) => id === last.holder?.row.origin)!.name;
   const hasFailed = (): boolean =>
     entriesOf(state.table, 'claim', last.slot).some(({ body }) => body.lastFailure);

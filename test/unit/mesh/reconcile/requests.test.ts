@@ -4,7 +4,7 @@ import { servingClaim } from '../../../../protocol/auction/slots/slots.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL, WATCH_REQUESTS_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { createRandom, randomBelow } from '../../../../protocol/base/random.ts';
-import { ALL_PATHS_KEY, emptyResponseCounts } from '../../../../protocol/network/domains/answers.ts';
+import { ALL_PATHS_KEY, emptyStatusCounts } from '../../../../protocol/network/domains/answers.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { commandOk, type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { imagesOf, infoOf, release, releaseMesh, service } from '../releases.ts';
@@ -31,7 +31,7 @@ function load(mesh: Mesh, seconds: number, scans = 0): number {
       randomBelow(random, 100) <
       Number(/fails-(\d+)/.exec(tasks[randomBelow(random, 3)]?.body.image ?? '')?.[1] ?? 0);
     const regressions = Array.from({ length: 10 }, fails).filter(Boolean).length;
-    const count = { ...emptyResponseCounts(), ok: 10 - regressions, error: regressions, stray: scans };
+    const count = { ...emptyStatusCounts(), ok: 10 - regressions, error: regressions, stray: scans };
     hostOf(mesh, 2).agent?.loop.post({
       kind: 'requests',
       counts: { 'a.test': { [ALL_PATHS_KEY]: count } },

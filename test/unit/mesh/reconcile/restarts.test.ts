@@ -1,6 +1,6 @@
 // Containers that end: restart policies and crash loops.
 import { describe, expect, it } from 'vitest';
-import { parseRange } from '../../../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../../../protocol/base/addresses/range.ts';
 import type { RestartPolicy, ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { healthDeadlineMs } from '../../../../protocol/reconcile/containers/plan.ts';
 import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
@@ -120,7 +120,7 @@ describe('restart policy', () => {
   });
 
   it('a delay that is over does not begin again if the agent dies before the next start', () => {
-    const mesh = readyMesh(1, { image, range: parseRange('10.208.0.0/21')! });
+    const mesh = readyMesh(1, { image, range: parseAddressRange('10.208.0.0/21')! });
     const host = hostOf(mesh, 1);
     deploy(mesh, host, job('bad', { Delay: 60 * SECOND }));
     runFor(mesh, 30_000);

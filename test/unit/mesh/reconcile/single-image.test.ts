@@ -1,6 +1,6 @@
 /** No image depends on one host without a risk that says so (rule N30). */
 import { expect, it } from 'vitest';
-import { BUILT_ID_LABEL, PULL_POLICY_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { BUILT_IMAGE_ID_LABEL, PULL_POLICY_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { possiblyLocalImages } from '../../../../protocol/control/whatif/images.ts';
 import { hostBody } from '../../../../protocol/membership/verdict/view.ts';
 import { listRisks } from '../../../../protocol/views/risks/index.ts';
@@ -113,7 +113,7 @@ it('a host that a new constraint rules out ends its pulls and the risk', () => {
 });
 
 it('a host writes nothing while it fails to get a spare copy for a stopped service', () => {
-  const ContainerSpec = { Image: IMAGE, Labels: { [BUILT_ID_LABEL]: `sha256:${'b'.repeat(64)}` } };
+  const ContainerSpec = { Image: IMAGE, Labels: { [BUILT_IMAGE_ID_LABEL]: `sha256:${'b'.repeat(64)}` } };
   const mesh = afterFailedPull(serviceSpec('web', 2, { TaskTemplate: { ContainerSpec } }));
   commandOk(mesh, hostOf(mesh, 1), { command: 'stop', names: ['web'] });
   runFor(mesh, 30_000);

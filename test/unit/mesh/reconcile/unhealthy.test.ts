@@ -2,8 +2,8 @@
  * Containers that fail their health check: which ones are stopped, and which ones serve (rules C53 to C55).
  */
 import { describe, expect, it } from 'vitest';
-import { viewsOf } from '../../../../protocol/auction/updates/watch.ts';
-import { parseRange } from '../../../../protocol/base/addresses/range.ts';
+import { slotViewsOf } from '../../../../protocol/auction/updates/watch.ts';
+import { parseAddressRange } from '../../../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL, UNHEALTHY_POLICY_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { vipTranslationOf } from '../../../../protocol/network/dns/addresses.ts';
@@ -39,7 +39,7 @@ const app = (Image: string, Replicas: number, { mount, setting, ...over }: Optio
 /** The check of the image `sick` fails 3 s after each start, until the container is cured. */
 function meshWith(spec: ServiceSpec): Mesh {
   const image = (name: string) => (name === 'sick' ? { healthyMs: null } : {});
-  const mesh = readyMesh(2, { image, range: parseRange('10.208.0.0/12')! });
+  const mesh = readyMesh(2, { image, range: parseAddressRange('10.208.0.0/12')! });
   deploy(mesh, hostOf(mesh, 1), spec);
   runFor(mesh, 20_000);
   return mesh;
@@ -229,7 +229,7 @@ describe('an update whose new task has a volume and fails its check', () => {
   it('counts as paused for the docker command, which would wait for a rollback', () => {
     const state = stateOf(hostOf(updated(ROLLBACK), 2));
     const [service] = state.services.values();
-    expect(swarmUpdateStatus(state, service!, viewsOf(state, service!))?.State).toBe('paused');
+    expect(swarmUpdateStatus(state, service!, slotViewsOf(state, service!))?.State).toBe('paused');
   });
 
   it('does not roll back after a reboot of its host', () => {

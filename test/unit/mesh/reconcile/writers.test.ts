@@ -5,7 +5,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import type { SoleWriterPlan } from '../../../../protocol/base/engine.ts';
-import { OTHER_WRITERS_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { ALLOW_OTHER_WRITERS_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { volumeWriterFromLabels, whyBlockedByWriter } from '../../../../protocol/model/volumes/writers.ts';
 import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
 import { running } from '../../../../sim/engine/engine.ts';
@@ -85,13 +85,13 @@ describe('a task that writes a volume', () => {
   it('starts beside services of its file, and beside any writer with allow_other_writers', () => {
     const mesh = withDatabase();
     deploy(mesh, [writer('db'), writer('worker')]);
-    deploy(mesh, [writer('other', { Labels: { [OTHER_WRITERS_LABEL]: 'true' } })]);
+    deploy(mesh, [writer('other', { Labels: { [ALLOW_OTHER_WRITERS_LABEL]: 'true' } })]);
     expect(mostWriters(mesh, 5)).toBe(3);
   });
 
   it('is updated although a container of the same image has run beside it', () => {
     const mesh = withDatabase();
-    const other = { ...writer('db', { Labels: { [OTHER_WRITERS_LABEL]: 'true' } }), Name: 'blog_db' };
+    const other = { ...writer('db', { Labels: { [ALLOW_OTHER_WRITERS_LABEL]: 'true' } }), Name: 'blog_db' };
     commandOk(mesh, hostOf(mesh, 1), { command: 'deploy', stack: 'blog', services: [other] });
     runFor(mesh, 5_000);
     commandOk(mesh, hostOf(mesh, 1), { command: 'update', service: 'shop_db', change: { image: 'db:2' } });

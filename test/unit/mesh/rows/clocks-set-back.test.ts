@@ -1,6 +1,6 @@
 /** The mesh goes on after clocks that were ahead are corrected (rules R18, R19, J11). */
 import { describe, expect, it } from 'vitest';
-import { futureDatedCount } from '../../../../agent/data/backups/ahead.ts';
+import { maxFutureDatedBackups } from '../../../../agent/data/backups/ahead.ts';
 import { refuseFutureBackups } from '../../../../agent/data/restore/find.ts';
 import { BACKUP_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { hlcWall, isFromSameCommand } from '../../../../protocol/base/time.ts';
@@ -229,7 +229,7 @@ it('a requested run waits for its host to boot', () => {
 
 it('a backup from the future takes no place in `keep`, and is not restored unasked', () => {
   const all = [0, AHEAD_MS].map((at) => ({ at, name: 'shop', isManifest: true }));
-  expect([futureDatedCount(all, 0), futureDatedCount(all, AHEAD_MS)]).toEqual([1, 0]);
+  expect([maxFutureDatedBackups(all, 0), maxFutureDatedBackups(all, AHEAD_MS)]).toEqual([1, 0]);
   expect(() => refuseFutureBackups(all, 0)).toThrow(/--at 1970-01-01T02:00:00Z.*--at 1970-01-01T00:00:00Z/);
   expect(() => refuseFutureBackups(all, AHEAD_MS)).not.toThrow();
 });

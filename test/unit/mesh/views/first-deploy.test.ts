@@ -1,7 +1,7 @@
 /** How long the first deploy of a crashing service waits, and how much it prints, in virtual time. */
 import { expect, it } from 'vitest';
 import { plainLines } from '../../../../cli/follow/wait/wait-display.ts';
-import { pairResults } from '../../../../protocol/base/wait/standing.ts';
+import { pairSpecsWithResults } from '../../../../protocol/base/wait/standing.ts';
 import { progressRowsOf } from '../../../../protocol/base/wait/wait-rows.ts';
 import { createDeployWait, type WaitLimits } from '../../../../protocol/base/wait/waiting.ts';
 import { listServices } from '../../../../protocol/views/queries/services.ts';
@@ -18,7 +18,7 @@ function deploy(images: string[], mendedAt = Infinity, limits: WaitLimits = {}) 
   const mesh = releaseMesh(3, { image });
   const host = hostOf(mesh, 1);
   const specs = images.map((name) => service(name));
-  const judgeNow = createDeployWait(pairResults(specs, release(mesh, host, specs)), limits);
+  const judgeNow = createDeployWait(pairSpecsWithResults(specs, release(mesh, host, specs)), limits);
   const due = plainLines();
   const lines: string[] = [];
   for (; ; seconds += 0.25) {

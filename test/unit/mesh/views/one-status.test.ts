@@ -1,6 +1,6 @@
 /** Every host gives the same status (rule V36). */
 import { expect, it } from 'vitest';
-import { parseRange } from '../../../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../../../protocol/base/addresses/range.ts';
 import { createRandom } from '../../../../protocol/base/random.ts';
 import { currentObservers } from '../../../../protocol/membership/verdict/observers.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
@@ -11,7 +11,7 @@ import { cutBothWays, cutOneWay } from '../../../../sim/network/paths.ts';
 import { pick } from '../../../../sim/run/event.ts';
 import { hostOf, readyMesh } from '../scenario.ts';
 
-const range = parseRange('10.208.0.0/16')!;
+const range = parseAddressRange('10.208.0.0/16')!;
 const SEEDS = Array.from({ length: Number(process.env.SEEDS ?? 8) }, (_, at) => at + 1);
 
 function agreedProblems(hosts: Host[]) {

@@ -1,7 +1,7 @@
 /** Each way in which a mesh breaks is a problem with its cause, and the problem ends with it. */
 
 import { expect, it } from 'vitest';
-import { parseRange } from '../../../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../../../protocol/base/addresses/range.ts';
 import type { Problem, ProblemKind } from '../../../../protocol/base/contract/problems.ts';
 import type { ServiceSpec, TaskTemplate } from '../../../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL } from '../../../../protocol/base/formats/labels.ts';
@@ -87,7 +87,7 @@ it('a nearly full disk is a problem also on hosts that its heartbeats do not rea
 });
 
 it('a blocked path of the overlay network is a problem, and so is a missing network', () => {
-  const mesh = readyMesh(3, { range: parseRange('10.208.0.0/21')! });
+  const mesh = readyMesh(3, { range: parseAddressRange('10.208.0.0/21')! });
   const own = hostOf(mesh, 1);
   const up = stateOf(own).network.up!;
   const report = (now: typeof up | null, failure: string | null) =>

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import type { TaskInfo } from '../../../../protocol/base/contract/api.ts';
-import { shorten } from '../../../../protocol/base/text/shorten.ts';
+import { elideMiddle } from '../../../../protocol/base/text/shorten.ts';
 import { decode, encode } from '../../../../protocol/base/wire/codec.ts';
 import { ShapeError } from '../../../../protocol/base/wire/shape.ts';
 import { explainPlacement } from '../../../../protocol/base/words/why.ts';
@@ -276,6 +276,8 @@ it('one reason names a label that no host has', () => {
 });
 
 it('a long text loses its middle', () => {
-  expect(shorten('short', 5)).toBe('short');
-  expect(shorten('pull failed: a very long story: manifest unknown', 26)).toBe('pull fai… manifest unknown');
+  expect(elideMiddle('short', 5)).toBe('short');
+  expect(elideMiddle('pull failed: a very long story: manifest unknown', 26)).toBe(
+    'pull fai… manifest unknown',
+  );
 });

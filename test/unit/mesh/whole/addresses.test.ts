@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { ACCESS_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { DOMAIN_ACCESS_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { overallStatus } from '../../../../protocol/views/overview/status.ts';
 import { listDomains } from '../../../../protocol/views/queries/domains.ts';
 import { type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
@@ -170,7 +170,7 @@ it('a port that leads round no rule returns beside a new one', () => {
 
 it('a failed release that drops the rule and publishes the port does not expose the protected tasks', () => {
   const mesh = startWithRule(service('web:good-80', undefined, at('a.test', 'staff')));
-  const open = service('web:bad-80', 8080, { Labels: { [ACCESS_LABEL]: 'public' } });
+  const open = service('web:bad-80', 8080, { Labels: { [DOMAIN_ACCESS_LABEL]: 'public' } });
   deployChecking(mesh, [open], () => expect(behind(mesh, 8080)).not.toContain('web:good-80'));
 });
 

@@ -1,7 +1,7 @@
 /** A deploy takes things away last, and that makes no ordinary deploy worse (rule C91). */
 
 import { expect, it } from 'vitest';
-import type { DeployPlan } from '../../../../protocol/base/contract/results.ts';
+import type { ServiceDeployPlan } from '../../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { RUN_POLICY_LABEL, SCHEDULE_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { dryRunDeploy } from '../../../../protocol/control/commands/dry-run.ts';
@@ -256,7 +256,7 @@ it('the dry run names what goes only after a success', () => {
     prune: true,
     waits: true,
   });
-  const told = (plans as DeployPlan[]).map(({ service, kept = [] }) =>
+  const told = (plans as ServiceDeployPlan[]).map(({ service, kept = [] }) =>
     [service, ...kept.map(({ name }) => name)].join(' '),
   );
   expect(told).toEqual([

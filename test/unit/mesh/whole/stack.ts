@@ -1,11 +1,15 @@
 /** Plays `shoal deploy --prune` for the stack `s`, and tells what clients get. */
 
-import { parseRange } from '../../../../protocol/base/addresses/range.ts';
+import { parseAddressRange } from '../../../../protocol/base/addresses/range.ts';
 import type { DeployResult } from '../../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { ACCESS_LABEL, DEPENDS_ON_LABEL, DOMAINS_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import type { Command, Deploy } from '../../../../protocol/base/input.ts';
-import { pairResults } from '../../../../protocol/base/wait/standing.ts';
+import {
+  DEPENDS_ON_LABEL,
+  DOMAIN_ACCESS_LABEL,
+  DOMAINS_LABEL,
+} from '../../../../protocol/base/formats/labels.ts';
+import type { Command, DeployCommand } from '../../../../protocol/base/input.ts';
+import { pairSpecsWithResults } from '../../../../protocol/base/wait/standing.ts';
 import { createDeployWait } from '../../../../protocol/base/wait/waiting.ts';
 import { proxyPlan } from '../../../../protocol/network/domains/proxy.ts';
 import { running } from '../../../../sim/engine/engine.ts';
@@ -32,7 +36,7 @@ function image(name: string) {
 }
 
 export const overlayMesh = (more: Partial<MeshOptions> = {}): Mesh =>
-  releaseMesh(2, { range: parseRange('10.208.0.0/12')!, image, ...more });
+  releaseMesh(2, { range: parseAddressRange('10.208.0.0/12')!, image, ...more });
 
 /** The service has the name of its image. `published` leads to the port on which the image listens. */
 export function service(Image: string, published?: number, more: Partial<ServiceSpec> = {}): ServiceSpec {
@@ -44,7 +48,7 @@ export function service(Image: string, published?: number, more: Partial<Service
 
 export const on = (Target: string, ...Aliases: string[]) => ({ Networks: [{ Target, Aliases }] });
 export const at = (name: string, rule?: string) => ({
-  Labels: { [DOMAINS_LABEL]: `${name}:80`, ...(rule && { [ACCESS_LABEL]: rule }) },
+  Labels: { [DOMAINS_LABEL]: `${name}:80`, ...(rule && { [DOMAIN_ACCESS_LABEL]: rule }) },
 });
 export const needs = (name: string, condition = 'service_started') => ({
   Labels: { [DEPENDS_ON_LABEL]: `s_${name}:${condition}` },
@@ -57,7 +61,7 @@ export function order<T>(mesh: Mesh, what: Command, host = alive(mesh)[0]!): T {
   return (result?.ok ? result.data : undefined) as T;
 }
 
-export type Options = Partial<Deploy> & { host?: Host; eachLook?: () => void };
+export type Options = Partial<DeployCommand> & { host?: Host; eachLook?: () => void };
 
 /** Sends only the first request of a deploy. */
 export function begin(mesh: Mesh, services: ServiceSpec[], options: Options = {}): DeployResult[] {
@@ -77,7 +81,7 @@ export function finish(mesh: Mesh, [first]: DeployResult[], host = alive(mesh)[0
 export function deployFile(mesh: Mesh, services: ServiceSpec[], options: Options = {}): boolean {
   const { host = alive(mesh)[0]!, eachLook } = options;
   const results = begin(mesh, services, options);
-  const judge = createDeployWait(pairResults(services, results), {});
+  const judge = createDeployWait(pairSpecsWithResults(services, results), {});
   for (;;) {
     const { standings, isOver } = judge(mesh.world.now, lookAt(stateOf(host)));
     const works = (name: string): boolean => standings.some((one) => one.name === name && one.isDone);

@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { RUN_POLICY_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { hlcTick } from '../../../../protocol/base/time.ts';
+import { nextHlc } from '../../../../protocol/base/time.ts';
 import type { Host } from '../../../../sim/machine/host.ts';
 import { heal, type Mesh, runFor, split, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { infoOf } from '../releases.ts';
@@ -45,7 +45,7 @@ it('the event of a new image names nothing else, on any host', () => {
 function planNow(mesh: Mesh): { plannedAt: number } {
   runFor(mesh, 1_000);
   const { meta, wall } = stateOf(mesh.hosts[0]!);
-  const plannedAt = hlcTick(meta.hlc, wall);
+  const plannedAt = nextHlc(meta.hlc, wall);
   runFor(mesh, 1_000);
   return { plannedAt };
 }

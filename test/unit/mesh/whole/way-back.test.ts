@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { fixLines } from '../../../../cli/follow/problem-text.ts';
-import type { DeployPlan } from '../../../../protocol/base/contract/results.ts';
+import type { ServiceDeployPlan } from '../../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import type { StackRollbackPlan } from '../../../../protocol/base/contract/stacks.ts';
 import { ADDED_ROUTES_LABEL, DOMAINS_LABEL } from '../../../../protocol/base/formats/labels.ts';
@@ -210,7 +210,7 @@ it('the dry run warns once when a shared secret changes', () => {
       services,
       files: [content('s_password', value)],
     });
-    return (plans as DeployPlan[])
+    return (plans as ServiceDeployPlan[])
       .flatMap(({ findings = [] }) => findings)
       .filter(({ kind }) => kind === 'shared-secret');
   };

@@ -4,14 +4,18 @@
  */
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { type FreezeMethod, StartBlocked, VolumeFrozen } from '../../../../agent/drivers/engine/contract.ts';
+import {
+  type FreezeMethod,
+  StartBlocked,
+  VolumeAlreadyFrozen,
+} from '../../../../agent/drivers/engine/contract.ts';
 import { type Engine, VolumeInUse } from '../../../../agent/drivers/engine/engine.ts';
 import { emptyFolderFlag } from '../../../../agent/drivers/engine/folders.ts';
 import { missingVolumeError } from '../../../../agent/drivers/engine/missing-volume.ts';
 import { openNullEngine } from '../../../../agent/drivers/engine/none.ts';
 import { createEngineOpRunner, type EngineDriver } from '../../../../agent/drivers/engine/operations.ts';
 import { prepareVolumeFolder, recoverFolderSwap } from '../../../../agent/drivers/engine/replace-folder.ts';
-import { createEventReporter } from '../../../../agent/drivers/engine/reporter.ts';
+import { createEngineEventReporter } from '../../../../agent/drivers/engine/reporter.ts';
 import { ENGINE_TIMING } from '../../../../agent/drivers/engine/timing.ts';
 import type {
   ContainerPlan,
@@ -123,7 +127,7 @@ function driverOf(life: Life, dockerd: Dockerd, frozen: ReadonlySet<string>): En
 export function fakeEngine(life: Life, dockerd: Dockerd, info: EngineInfo): Engine & { frozen: Set<string> } {
   const frozen = new Set<string>();
   let listener: (event: EngineEvent) => void = () => undefined;
-  const events = createEventReporter((event) => listener(event));
+  const events = createEngineEventReporter((event) => listener(event));
   const driver = driverOf(life, dockerd, frozen);
   const { perform, observe } = createEngineOpRunner(
     driver,
@@ -136,7 +140,7 @@ export function fakeEngine(life: Life, dockerd: Dockerd, info: EngineInfo): Engi
 
   async function freezeVolume(volume: string, means: FreezeMethod = 'pause') {
     const hold = (): Container[] => {
-      if (frozen.has(volume)) throw new VolumeFrozen(volume);
+      if (frozen.has(volume)) throw new VolumeAlreadyFrozen(volume);
       frozen.add(volume);
       const users = usersOf(dockerd, volume).filter(({ held }) => !held);
       for (const user of users) {

@@ -10,8 +10,8 @@ import {
   type RpcMessage,
   type RpcProxy,
 } from '../../../../agent/between/bulk/remote.ts';
-import type { CatalogWriter, ReceiverOptions } from '../../../../agent/data/mirror/blocks/receiver.ts';
-import type { SenderOptions, SyncProgress } from '../../../../agent/data/mirror/blocks/sender.ts';
+import type { CatalogWriter, MirrorReceiverOptions } from '../../../../agent/data/mirror/blocks/receiver.ts';
+import type { MirrorSenderOptions, SyncProgress } from '../../../../agent/data/mirror/blocks/sender.ts';
 import { mirrorDataPath, mirrorJournalFile } from '../../../../agent/data/mirror/paths.ts';
 import type { MirrorProgram } from '../../../../agent/data/mirror/program.ts';
 import { type Files, firstHalf, readFiles, writeFiles } from './files.ts';
@@ -26,7 +26,7 @@ type Write = (folder: string, files: Files) => Promise<void>;
 /** No process has such an id, so the signals for a child's group reach none. */
 const PID = 2 ** 30;
 
-function receiver(options: ReceiverOptions, catalog: Agent, write: Write): Receiver {
+function receiver(options: MirrorReceiverOptions, catalog: Agent, write: Write): Receiver {
   return {
     async take(all, takenAtMs) {
       await catalog.begin();
@@ -49,7 +49,7 @@ function program(life: Life, agent: Agent, peer: RpcProxy<Receiver>, write: Writ
       return true;
     });
   const methods: Record<keyof MirrorProgram, unknown> = {
-    open(options: SenderOptions) {
+    open(options: MirrorSenderOptions) {
       folders = options.folders;
       return 1;
     },
@@ -60,7 +60,7 @@ function program(life: Life, agent: Agent, peer: RpcProxy<Receiver>, write: Writ
       await peer.take(all, takenAtMs);
       return bytes;
     },
-    receive: (options: ReceiverOptions) => receiving.resolve(receiver(options, agent, write)),
+    receive: (options: MirrorReceiverOptions) => receiving.resolve(receiver(options, agent, write)),
     applyJournal: (home: string, number: number) =>
       write(mirrorDataPath(home), readFiles(mirrorJournalFile(home, number))),
   };

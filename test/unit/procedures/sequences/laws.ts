@@ -12,7 +12,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { pathInRepository } from '../../../../agent/data/backups/layout.ts';
 import type { FailoverPlan } from '../../../../protocol/base/contract/failovers.ts';
 import type { RestoredStack } from '../../../../protocol/base/contract/recover.ts';
-import type { DeployPlan } from '../../../../protocol/base/contract/results.ts';
+import type { ServiceDeployPlan } from '../../../../protocol/base/contract/results.ts';
 import { BACKUP_LABEL, FENCED_LABEL, STANDBY_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { isoText } from '../../../../protocol/base/time.ts';
 import { play, pullPlug } from '../mesh.ts';
@@ -78,7 +78,7 @@ async function watchRestore(week: Week, isLatest: boolean) {
       query: { quick: 'true' },
       body: stackOf(image, week.protection),
     } as const;
-    changes.set(image, (await attempt<DeployPlan[]>(week, order)).data?.[0]?.changes ?? []);
+    changes.set(image, (await attempt<ServiceDeployPlan[]>(week, order)).data?.[0]?.changes ?? []);
   }
   return ({ at, items }: Pick<RestoredStack, 'at'> & Partial<RestoredStack>): void => {
     if (!isDeepStrictEqual(protectionIn(week), protection)) faults.push('1: the protection has changed');

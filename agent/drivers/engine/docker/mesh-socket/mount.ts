@@ -5,7 +5,7 @@ import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { ContainerPlan } from '../../../../../protocol/base/engine.ts';
-import { HOST_ID_LABEL, MESH_SOCKET_LABEL } from '../../../../../protocol/base/formats/labels.ts';
+import { HOST_ID_LABEL, MESH_DOCKER_SOCKET_LABEL } from '../../../../../protocol/base/formats/labels.ts';
 import {
   asksReadOnlySocket,
   isDockerSocket,
@@ -73,7 +73,7 @@ export function meshSocketMounter(
 
   return async (plan) => {
     const given = plan.options.HostConfig?.['Mounts'];
-    const paths = asksReadOnlySocket(plan.labels) ? reading : plan.labels[MESH_SOCKET_LABEL] && full;
+    const paths = asksReadOnlySocket(plan.labels) ? reading : plan.labels[MESH_DOCKER_SOCKET_LABEL] && full;
     if (!paths || !Array.isArray(given)) return plan;
     await inTurn(() => provide(paths));
     const Mounts = given.map((mount) =>

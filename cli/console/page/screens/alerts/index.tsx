@@ -1,6 +1,6 @@
 /** Shows the current problems and the targets of alerts. The console never gets the address of a target. */
 import { useState } from 'preact/hooks';
-import type { ListedAlertTarget, TargetTestResult } from '../../../../../protocol/base/contract/notify.ts';
+import type { AlertTestResult, ListedAlertTarget } from '../../../../../protocol/base/contract/notify.ts';
 import { call } from '../../connection/index.ts';
 import {
   Age,
@@ -71,7 +71,7 @@ const verbsOf = ({ kind, pausedUntil }: ListedAlertTarget): Verb[] =>
 function Targets() {
   const { data, error, reload } = useCall('GET /notify', {}, [Math.floor(now.value / REFRESH_MS)]);
   const [asked, setAsked] = useState<{ verb: Verb; name: string } | null>(null);
-  const [tested, setTested] = useState<TargetTestResult[]>([]);
+  const [tested, setTested] = useState<AlertTestResult[]>([]);
   const run = async (verb: Verb, names: string[]) => {
     if (verb === 'Test') setTested((await call('POST /notify/test', { body: { names } })).data);
     else await call('POST /notify/pause', { body: { names, forMs: verb === 'Pause' ? PAUSE_MS : 0 } });

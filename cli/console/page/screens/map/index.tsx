@@ -5,8 +5,8 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { MeshState } from '../../../../../protocol/base/contract/state.ts';
 import {
+  ADDRESS_HEALTH_WORDS,
   addressDisplayName,
-  HEALTH_WORDS,
   sortByWorstHealth,
 } from '../../../../../protocol/base/words/address-health.ts';
 import { mesh } from '../../connection/index.ts';
@@ -94,7 +94,7 @@ function Addresses({ addresses = [] }: Pick<MeshState, 'addresses'>) {
       {shown.map((address) => (
         <a key={address.key} href={links.service(address.service)}>
           <strong>{addressDisplayName(address)}</strong>
-          <State tone={HEALTH_TONES[address.health]}>{HEALTH_WORDS[address.health]}</State>
+          <State tone={HEALTH_TONES[address.health]}>{ADDRESS_HEALTH_WORDS[address.health]}</State>
           <span class="muted">{address.reason ?? address.service}</span>
         </a>
       ))}

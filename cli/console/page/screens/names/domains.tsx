@@ -4,11 +4,11 @@ import { useState } from 'preact/hooks';
 import type { DomainInfo } from '../../../../../protocol/base/contract/domains.ts';
 import type { KnownDomain } from '../../../../../protocol/base/contract/state.ts';
 import {
+  domainFaultLines,
   domainTableRoutes,
-  faultLines,
   NO_ROUTE_PORT,
 } from '../../../../../protocol/base/formats/domains.ts';
-import { HEALTH_WORDS } from '../../../../../protocol/base/words/address-health.ts';
+import { ADDRESS_HEALTH_WORDS } from '../../../../../protocol/base/words/address-health.ts';
 import { mesh } from '../../connection/index.ts';
 import {
   Age,
@@ -45,7 +45,7 @@ function RouteState({ domain, route, checked }: Row) {
     return (
       <State
         tone={HEALTH_TONES[address.health]}
-      >{`${HEALTH_WORDS[address.health]}: ${address.reason}`}</State>
+      >{`${ADDRESS_HEALTH_WORDS[address.health]}: ${address.reason}`}</State>
     );
   if (domain.faults.length > 0 || checked?.faults.length) return <State tone="warn">has a fault</State>;
   if (!domain.isPlain && !domain.certificate) return <State tone="busy">waiting for its certificate</State>;
@@ -109,8 +109,8 @@ export function Domains({ domains }: { domains: KnownDomain[] }) {
   const rows = domains.flatMap((domain) =>
     domainTableRoutes(domain).map((route) => ({ domain, route, checked: checked.get(domain.name) })),
   );
-  const faults = faultLines(domains.map((domain) => checked.get(domain.name) ?? domain));
-  const notes = faultLines(
+  const faults = domainFaultLines(domains.map((domain) => checked.get(domain.name) ?? domain));
+  const notes = domainFaultLines(
     domains.map(({ name, notes: known = [] }) => ({ name, faults: checked.get(name)?.notes ?? known })),
   );
   const button = (

@@ -1,7 +1,7 @@
 /** The schedule and the last runs of a scheduled job, and the confirmation of a manual run. */
 import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { JobRun } from '../../../../../protocol/base/contract/jobs.ts';
-import { describeJobRun, isFailedResult } from '../../../../../protocol/base/words/job-words.ts';
+import { describeJobRun, isFailedJobResult } from '../../../../../protocol/base/words/job-words.ts';
 import type { ActionProps } from '../../actions/change.tsx';
 import { call } from '../../connection/index.ts';
 import {
@@ -28,7 +28,7 @@ const timeText = (iso: string): string => new Date(iso).toLocaleString();
 
 const Result = ({ run }: { run: JobRun }) => (
   <>
-    <State tone={isFailedResult(run.result) ? 'bad' : run.result === 'running' ? 'busy' : 'ok'}>
+    <State tone={isFailedJobResult(run.result) ? 'bad' : run.result === 'running' ? 'busy' : 'ok'}>
       {describeJobRun(run)}
     </State>
     <Reason text={run.message} />

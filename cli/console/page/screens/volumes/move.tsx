@@ -1,7 +1,7 @@
 /** Asks before a volume moves, and shows how far its move is. */
 import { useState } from 'preact/hooks';
 import type { VolumeInfo } from '../../../../../protocol/base/contract/volume-info.ts';
-import { saveFirstAdvice } from '../../../../../protocol/base/words/volume-info.ts';
+import { saveBeforeDeleteAdvice } from '../../../../../protocol/base/words/volume-info.ts';
 import { call, mesh } from '../../connection/index.ts';
 import { Button, Confirm, Field, listed, messageOf, Notice, Sentence } from '../../parts/index.ts';
 import { BandwidthField, limitFlags } from './bandwidth.tsx';
@@ -54,7 +54,7 @@ export function MoveDialog({ volume, onClose }: { volume: VolumeInfo; onClose: (
         <Notice tone="warn">
           {to} has another copy of {name}.{' '}
           {other.mayHaveOwnWrites ? (
-            <Sentence text={`It ${saveFirstAdvice(name, to)}.`} />
+            <Sentence text={`It ${saveBeforeDeleteAdvice(name, to)}.`} />
           ) : (
             'The move replaces its files.'
           )}

@@ -2,7 +2,7 @@
 
 import { useState } from 'preact/hooks';
 import type { ListedBackup } from '../../../../../protocol/base/contract/backups.ts';
-import type { RecoveryOption, VolumeInfo } from '../../../../../protocol/base/contract/volume-info.ts';
+import type { VolumeInfo, VolumeRecoveryOption } from '../../../../../protocol/base/contract/volume-info.ts';
 import { describeRecovery, isRecoveryOffered } from '../../../../../protocol/base/words/volume-info.ts';
 import { mesh } from '../../connection/index.ts';
 import { FailoverButton } from '../../parts/failover.tsx';
@@ -43,7 +43,7 @@ function Advice({ volume, onClose }: { volume: VolumeInfo; onClose: () => void }
   );
 }
 
-function RecoveryLine({ recovery }: { recovery: RecoveryOption }) {
+function RecoveryLine({ recovery }: { recovery: VolumeRecoveryOption }) {
   const { host, obstacle, isRejected, command } = recovery;
   const name = mesh.value?.hosts.find(({ id }) => id === host)?.name ?? 'a lost host';
   const why = obstacle ?? (isRejected ? 'a restore or an undo has replaced this data' : null);

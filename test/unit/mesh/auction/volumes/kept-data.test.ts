@@ -6,7 +6,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
 import { drainLossLines, pinnedTaskLines } from '../../../../../protocol/base/words/moves.ts';
-import { serviceQuorumNotes } from '../../../../../protocol/control/whatif/quorum.ts';
+import { quorumLossNotes } from '../../../../../protocol/control/whatif/quorum.ts';
 import { allAnonymousVolumes } from '../../../../../protocol/model/volumes/anonymous.ts';
 import { volumeHostnames } from '../../../../../protocol/model/volumes/hostnames.ts';
 import { hostInfo } from '../../../../../protocol/views/queries/hosts.ts';
@@ -281,7 +281,7 @@ describe('services of one stack with the same image', () => {
     );
     commandOk(mesh, mesh.hosts[0]!, { command: 'deploy', stack: 'q', services });
     runFor(mesh, 10_000);
-    expect(mesh.hosts.map(({ id }) => serviceQuorumNotes(stateOf(mesh.hosts[0]!), [id]))).toEqual([
+    expect(mesh.hosts.map(({ id }) => quorumLossNotes(stateOf(mesh.hosts[0]!), [id]))).toEqual([
       [expect.stringContaining('2 of the 3 tasks of q_s0, q_s1, q_s2')],
       [],
     ]);

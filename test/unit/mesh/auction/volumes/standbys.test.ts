@@ -1,7 +1,7 @@
 /** Standby copies and failovers in virtual time (rules F1 to F7). No story may lose a write. */
 
 import { afterEach, describe, expect, it } from 'vitest';
-import { standbyOf } from '../../../../../protocol/auction/standby/info.ts';
+import { standbyInfoOf } from '../../../../../protocol/auction/standby/info.ts';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
 import type { StandbyInput } from '../../../../../protocol/base/contract/standby.ts';
 import { STANDBY_LABEL } from '../../../../../protocol/base/formats/labels.ts';
@@ -84,7 +84,7 @@ describe('a standby', () => {
     expect(rows()).toEqual(before);
     expect(standbyHost.engine.standbys.get('logs')!.copy.takenAt).toBeGreaterThan(first + 15_000);
     expect(standbyHost.engine.images).toContain('web:1');
-    expect(standbyOf(stateOf(other), 'logs')).toMatchObject({
+    expect(standbyInfoOf(stateOf(other), 'logs')).toMatchObject({
       ...{ isLate: false, why: null, volumes: ['data', 'logs'] },
       copies: [{ host: standbyHost.name, stage: 'current', takenAt: null }],
     });
@@ -98,7 +98,7 @@ describe('a standby', () => {
     const { mesh, primary, standbyHost, other } = story(3, MANUAL);
     cutPower(standbyHost);
     runFor(mesh, 30_000);
-    expect(standbyOf(stateOf(primary), 'data')).toMatchObject({
+    expect(standbyInfoOf(stateOf(primary), 'data')).toMatchObject({
       isLate: true,
       why: expect.stringContaining('is failed'),
     });
@@ -187,7 +187,7 @@ describe('a failover by command', () => {
     expect(listVolumes(stateOf(other)).map(({ name, host }) => `${name} ${host}`)).toContain(
       `${aside} ${primary.name}`,
     );
-    expect(standbyOf(stateOf(other), 'data')?.copies).toMatchObject([{ stage: 'current' }]);
+    expect(standbyInfoOf(stateOf(other), 'data')?.copies).toMatchObject([{ stage: 'current' }]);
   });
 
   it('is not ended by the same command while the standby is being installed', () => {
