@@ -27,6 +27,7 @@ import {
   updateFailures,
 } from '../slots/rollout-rows.ts';
 import { desiredSlots, type SlotView, servingClaim } from '../slots/slots.ts';
+import { isWaitingAddedReplica } from '../slots/waiting-replica.ts';
 import { allDependencyIds, otherClusterMembers } from './cluster.ts';
 
 /**
@@ -125,6 +126,7 @@ function disruptionsAround(state: State, service: Service): Disruption[] {
       const isDown = task ? hasJustCrashed(state, task) : hasRun(state, slot);
       if (!isInTurn && !isDown) return [];
       const isHostLost = isOnLostHost(state, slot);
+      if (!isHostLost && isWaitingAddedReplica(state, member, slot)) return [];
       const isUpdating = isInTurn || (isSameChange && !isHostLost && isReached(state, member, slot));
       return { slot, cause: isUpdating ? 'updating' : 'down', isHostLost };
     });

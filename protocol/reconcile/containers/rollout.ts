@@ -17,6 +17,7 @@ import {
   updateFailures,
 } from '../../auction/slots/rollout-rows.ts';
 import { type SlotView, servingClaim } from '../../auction/slots/slots.ts';
+import { isWaitingAddedReplica } from '../../auction/slots/waiting-replica.ts';
 import { blockingUpdate } from '../../auction/updates/broken-first.ts';
 import { otherClusterMembers } from '../../auction/updates/cluster.ts';
 import {
@@ -187,7 +188,8 @@ function noteComplete(state: State, service: Service, { views, watch }: Watched)
   // claims.
   const isAlike = views.some(({ holder }) => holder && service.alike.includes(holder.row.group));
   if (isAlike || isRolloutComplete(state.table, service.id, service.generation)) return;
-  if (!views.every((view) => isMoved(state, view))) return;
+  if (!views.every((view) => isMoved(state, view) || isWaitingAddedReplica(state, service, view.slot)))
+    return;
   if (views.some(({ slot }) => isSlotFallingBack(state, service, slot))) return;
   const isWatched = ({ slot }: SlotView): boolean =>
     isNewlyHealthy(state, service, watch, slot, watch.isProven ? watch.laterMs : watch.firstMs);
