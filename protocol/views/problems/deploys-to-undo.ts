@@ -2,16 +2,22 @@
  * Finds the deploys that a rollback of a stack takes back, and what they have changed together (rule C51).
  */
 
+import { isDeployJob } from '../../auction/jobs/former-runs.ts';
 import { viewsOf } from '../../auction/updates/watch.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
+import { sameValue } from '../../base/wire/same.ts';
 import { loadObject } from '../../model/objects/store.ts';
 import { type StoredDeploy, stackDeploysType } from '../../model/objects/types/stack-deploys.ts';
-import { serviceVersions } from '../../model/services/history.ts';
+import { serviceVersions, versionNumbered, withSetup } from '../../model/services/history.ts';
+import { awaitsCompletion } from '../../model/services/parts.ts';
 import type { Service } from '../../model/services/read.ts';
+import { anonymousVolumesOf } from '../../model/volumes/anonymous.ts';
+import { writesData } from '../../model/volumes/of-slot.ts';
 import { deploysOfLastFile, repairSeries } from '../queries/last-tries.ts';
 import { serviceTasks } from '../queries/tasks.ts';
 import { updateInfo } from '../queries/update.ts';
-import { updateOutcome } from '../queries/update-outcome.ts';
+import { hasTakenOver, updateOutcome } from '../queries/update-outcome.ts';
 import { repeatedCrashes } from '../trial/crashes.ts';
 import { isTaskHindered } from './late.ts';
 
@@ -33,16 +39,15 @@ export function askedVersionNumber(state: State, { id, next, back }: Service): n
 function hasFailed(state: State, service: Service): boolean {
   if (service.back) return true;
   if (updateOutcome(state, service).hasData) return false;
-  const { update } = updateInfo(state, service, viewsOf(state, service));
+  const views = viewsOf(state, service);
+  const { update } = updateInfo(state, service, views);
   if (update === 'paused' || repeatedCrashes(state, service)?.isOfRelease) return true;
-  return (
-    update !== null &&
-    serviceTasks(state, service).some((task) => !task.isFormer && isTaskHindered(state, service, task))
-  );
+  if (update === null || hasTakenOver(views)) return false;
+  return serviceTasks(state, service).some((task) => !task.isFormer && isTaskHindered(state, service, task));
 }
 
 /** Lists the ids of the services that these deploys have updated without success. */
-export function failedServiceIds(state: State, deploys: readonly StoredDeploy[]): string[] {
+function failedIn(state: State, deploys: readonly StoredDeploy[]): string[] {
   if (deploys.at(-1)?.undone) return [];
   return combinedChanges(deploys).flatMap(({ id, versions }) => {
     const service = state.services.get(id);
@@ -52,6 +57,41 @@ export function failedServiceIds(state: State, deploys: readonly StoredDeploy[])
   });
 }
 
+/** True if this specification would give the service's data to a different image, or change its mounts. */
+export function putsDataAtRisk(state: State, service: Service, spec: ServiceSpec): boolean {
+  const [now, then] = [service.spec, spec].map(({ TaskTemplate: { ContainerSpec } }) => [
+    ContainerSpec.Image,
+    ContainerSpec['Mounts'] ?? [],
+  ]);
+  const hasData =
+    writesData(service) || service.slots.some((slot) => anonymousVolumesOf(state, slot).length > 0);
+  return !sameValue(now, then) && (hasData || writesData({ spec }));
+}
+
+/**
+ * True if these deploys have left a service on a version that its data may need by now: one with a new image
+ * for its volumes, or one that has followed a migration.
+ */
+function hasChangedData(state: State, deploys: readonly StoredDeploy[]): boolean {
+  const changes = combinedChanges(deploys);
+  const changed = changes.flatMap(({ id }) => state.services.get(id) ?? []);
+  return changes.some(({ id, versions: [before] = [] }) => {
+    const service = state.services.get(id);
+    if (!service || before === undefined || service.next?.spec) return false;
+    if (isDeployJob(state, service) || hasFailed(state, service)) return false;
+    if (changed.some(({ ownName }) => awaitsCompletion(service.spec, ownName))) return true;
+    const former = versionNumbered(state, id, before);
+    return former ? putsDataAtRisk(state, service, withSetup(service.spec, former)) : false;
+  });
+}
+
+/**
+ * Lists the failed services whose change makes the next deploy a repair of these. There are none if these
+ * have changed data, since the rollback of a later deploy must not go back past that.
+ */
+export const failedServiceIds = (state: State, deploys: readonly StoredDeploy[]): string[] =>
+  hasChangedData(state, deploys) ? [] : failedIn(state, deploys);
+
 /**
  * Returns the tries of the last file. If that has failed as a repair of failed deploys, these come before it.
  */
@@ -60,7 +100,7 @@ export function deploysToUndo(state: State, stack: string): StoredDeploy[] {
   const series = repairSeries(loadObject(state, stackDeploysType, stack) ?? []);
   if (series.length === tries.length) return tries;
   // A second rollback covers the same deploys as the first, and so changes nothing.
-  const isWhole = series[0]?.undone !== undefined || failedServiceIds(state, series).length > 0;
+  const isWhole = series[0]?.undone !== undefined || failedIn(state, series).length > 0;
   return isWhole ? series : tries;
 }
 

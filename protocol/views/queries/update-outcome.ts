@@ -9,7 +9,7 @@ import {
   rolledBackGeneration,
   updateFailures,
 } from '../../auction/slots/rollout-rows.ts';
-import { slotsWhenStarted } from '../../auction/slots/slots.ts';
+import { type SlotView, slotsWhenStarted } from '../../auction/slots/slots.ts';
 import { viewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
 import { shorten } from '../../base/text/shorten.ts';
@@ -20,16 +20,17 @@ import { type ClaimBody, isHealthy, MAX_CLAIM_TEXT } from '../../rows/records/cl
 import { entriesOfService } from '../../rows/records/table.ts';
 import { updateInfo } from './update.ts';
 
+/** True if only the wanted version runs. Its update stays open even so if some replica fits on no host. */
+export const hasTakenOver = (views: readonly SlotView[]): boolean =>
+  views.some(({ holder }) => isHealthy(holder?.body)) && views.every(({ older }) => older.length === 0);
+
 export function updateOutcome(state: State, service: Service): VersionOutcome {
   if (!service.fallback || isDeployJob(state, service)) return { isUnproven: false };
   const views = viewsOf(state, service);
   // A release that still waits says nothing about this version.
   const { update, progress } = updateInfo(state, { ...service, next: undefined }, views);
-  // An update also stays open if some replica fits on no host.
-  const hasTakenOver =
-    views.some(({ holder }) => isHealthy(holder?.body)) && views.every(({ older }) => older.length === 0);
   const hasFailed = update === 'paused' || hadFailedAtStop(state, service);
-  if (!hasFailed && (update === null || hasTakenOver)) return { isUnproven: false };
+  if (!hasFailed && (update === null || hasTakenOver(views))) return { isUnproven: false };
   const why = updateFailures(state, service).why ?? progress ?? 'a new task has failed';
   const hasStarted = entriesOfService(state.table, service.id)
     .filter(({ row }) => row.kind === 'claim' && row.group === service.generation)
