@@ -14,6 +14,7 @@ import { awaitsCompletion } from '../../model/services/parts.ts';
 import type { Service } from '../../model/services/read.ts';
 import { anonymousVolumesOf } from '../../model/volumes/anonymous.ts';
 import { writesData } from '../../model/volumes/of-slot.ts';
+import { isRolloutComplete } from '../../rows/records/rollout.ts';
 import { deploysOfLastFile, repairSeries } from '../queries/last-tries.ts';
 import { serviceTasks } from '../queries/tasks.ts';
 import { updateInfo } from '../queries/update.ts';
@@ -32,13 +33,17 @@ export function askedVersionNumber(state: State, { id, next, back }: Service): n
   return present + Number(next?.spec !== undefined) - Number(back !== undefined);
 }
 
+/** True if an unfinished update only restarts a version that has worked, and so has no fallback. */
+const isRestarting = ({ table }: State, { id, generation, fallback, next }: Service): boolean =>
+  !fallback && !next?.spec && !isRolloutComplete(table, id, generation);
+
 /**
  * True if the service's latest release has failed or is stuck. One that has written data has no safe way back
  * (rule C76).
  */
 function hasFailed(state: State, service: Service): boolean {
   if (service.back) return true;
-  if (updateOutcome(state, service).hasData) return false;
+  if (isRestarting(state, service) || updateOutcome(state, service).hasData) return false;
   const views = viewsOf(state, service);
   const { update } = updateInfo(state, service, views);
   if (update === 'paused' || repeatedCrashes(state, service)?.isOfRelease) return true;

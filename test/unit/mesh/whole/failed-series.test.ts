@@ -45,6 +45,20 @@ it('a release has not failed because one replica fits on no host', () => {
   expect(imagesIn(mesh)).toEqual(['web:three-80']);
 });
 
+it('a repair that has worked does not fail with a later restart', () => {
+  const broken = new Set(['web:two-80']);
+  const crashing = { exitMs: 200, exitCode: 1 };
+  const mesh = overlayMesh({
+    image: (name) => (broken.has(name) ? crashing : { listens: { ports: [80], afterMs: 500 } }),
+  });
+  for (const tag of ['one', 'two', 'three'])
+    deploy(mesh, [service(`web:${tag}-80`, 8080), service(`worker:${tag}`)]);
+  broken.add('web:three-80');
+  order(mesh, { command: 'update', service: 's_web', change: { force: true } });
+  runFor(mesh, MINUTE);
+  expect(rollBack(mesh).firstDeploy).toBeUndefined();
+});
+
 it.each([{}, RETURNS])('a database keeps the image that an earlier failed deploy gave it (%j)', (policy) => {
   const file = (web: string, db: string) => [service(`web:${web}-80`, 8080, policy), database(db)];
   const mesh = deployed(file('one', 'v16'), file('bad2', 'v17'), file('bad3', 'v17'));
