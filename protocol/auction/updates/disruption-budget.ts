@@ -27,8 +27,8 @@ import {
   updateFailures,
 } from '../slots/rollout-rows.ts';
 import { desiredSlots, type SlotView, servingClaim } from '../slots/slots.ts';
-import { isWaitingAddedReplica } from '../slots/waiting-replica.ts';
 import { allDependencyIds, otherClusterMembers } from './cluster.ts';
+import { isWaitingAddedReplica } from './waiting-replica.ts';
 
 /**
  * A slot that counts against the budget. It belongs to the service itself, or to another member of its

@@ -17,7 +17,6 @@ import {
   updateFailures,
 } from '../../auction/slots/rollout-rows.ts';
 import { type SlotView, servingClaim } from '../../auction/slots/slots.ts';
-import { isWaitingAddedReplica } from '../../auction/slots/waiting-replica.ts';
 import { blockingUpdate } from '../../auction/updates/broken-first.ts';
 import { otherClusterMembers } from '../../auction/updates/cluster.ts';
 import {
@@ -30,6 +29,7 @@ import {
   rollbackNeedsOperator,
   workingGeneration,
 } from '../../auction/updates/rollback.ts';
+import { isWaitingAddedReplica } from '../../auction/updates/waiting-replica.ts';
 import {
   hasUnrecoveredTask,
   isNewlyHealthy,

@@ -5,7 +5,7 @@ import type { State } from '../../base/state.ts';
 import { isAddedReplica } from '../../model/services/autoscale.ts';
 import type { Service } from '../../model/services/read.ts';
 import { ableHosts } from '../candidates/candidates.ts';
-import { viewSlot } from './slots.ts';
+import { viewSlot } from '../slots/slots.ts';
 
 /**
  * True for an added replica without a task that no host can take. An update does not wait for it, since the
