@@ -4,6 +4,7 @@
  */
 
 import { ableHosts } from '../../auction/candidates/candidates.ts';
+import { measuredMemory } from '../../auction/candidates/memory.ts';
 import { claimStatus } from '../../auction/claims/status.ts';
 import {
   hasRolledBackSlot,
@@ -188,8 +189,11 @@ function noteComplete(state: State, service: Service, { views, watch }: Watched)
   // claims.
   const isAlike = views.some(({ holder }) => holder && service.alike.includes(holder.row.group));
   if (isAlike || isRolloutComplete(state.table, service.id, service.generation)) return;
-  if (!views.every((view) => isMoved(state, view) || isWaitingAddedReplica(state, service, view.slot)))
-    return;
+  // The floor voids the old memory figures. Without a new one, waiting replicas would seem to fit anywhere.
+  const isMeasured = views.some(({ holder }) => holder && measuredMemory(holder.body) !== undefined);
+  const isSettled = (view: SlotView): boolean =>
+    isMoved(state, view) || (isMeasured && isWaitingAddedReplica(state, service, view.slot));
+  if (!views.every(isSettled)) return;
   if (views.some(({ slot }) => isSlotFallingBack(state, service, slot))) return;
   const isWatched = ({ slot }: SlotView): boolean =>
     isNewlyHealthy(state, service, watch, slot, watch.isProven ? watch.laterMs : watch.firstMs);
