@@ -63,7 +63,7 @@ function failedIn(state: State, deploys: readonly StoredDeploy[]): string[] {
 }
 
 /** True if this specification would give the service's data to a different image, or change its mounts. */
-function putsDataAtRisk(state: State, service: Service, spec: ServiceSpec): boolean {
+export function putsDataAtRisk(state: State, service: Service, spec: ServiceSpec): boolean {
   const [now, then] = [service.spec, spec].map(({ TaskTemplate: { ContainerSpec } }) => [
     ContainerSpec.Image,
     ContainerSpec['Mounts'] ?? [],

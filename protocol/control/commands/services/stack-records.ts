@@ -168,6 +168,12 @@ function lastSum(state: State, stack: string): string | undefined {
   return first && changesOnlySettings(first) ? `${first.sum}.${first.number}` : first?.sum;
 }
 
+/** Lists the failed deploys that the last file was to repair. */
+function repairedDeploys(state: State, stack: string): StoredDeploy[] {
+  const series = repairSeries(loadObject(state, stackDeploysType, stack) ?? []);
+  return series.slice(0, -deploysOfLastFile(state, stack).length);
+}
+
 /**
  * Keeps the file of the deploy before as well, if both fit into one row. All tries of one file count as one
  * deploy, and a failed file is skipped.
@@ -185,7 +191,8 @@ function putFile(state: State, stack: string, text: string, deployer: string | u
     differing: undefined,
   };
   const held = loadObject(state, stackFileType, stack);
-  const isSkipped = held?.sum === file.sum || deploysOfLastFile(state, stack)[0]?.isRepair;
+  const isSkipped =
+    held?.sum === file.sum || repairedDeploys(state, stack).some(({ sum }) => sum === held?.sum);
   const before = isSkipped ? held?.former : held;
   const former = before ? { ...before, former: undefined, differing: undefined } : undefined;
   const fault = saveObject(state, stackFileType, stack, { ...file, former });

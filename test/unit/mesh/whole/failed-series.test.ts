@@ -3,13 +3,15 @@
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import type { StackRollbackPlan } from '../../../../protocol/base/contract/stacks.ts';
-import { type Mesh, runFor } from '../../../../sim/mesh/mesh.ts';
+import { stackComposeFile } from '../../../../protocol/views/queries/stacks.ts';
+import { type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { begin, containersOf, MIGRATED, order, overlayMesh, RETURNS, service } from './stack.ts';
 
 const MINUTE = 60_000;
 
-function deploy(mesh: Mesh, services: ServiceSpec[]): void {
+function deploy(mesh: Mesh, services: ServiceSpec[], text?: string): void {
   begin(mesh, services, { waits: false });
+  if (text) order(mesh, { command: 'storeStackFile', stack: 's', text });
   runFor(mesh, 2 * MINUTE);
 }
 
@@ -26,6 +28,8 @@ function rollBack(mesh: Mesh): StackRollbackPlan {
 }
 
 const imagesIn = (mesh: Mesh) => [...new Set(containersOf(mesh).map(({ plan }) => plan.image))].sort();
+const storedFile = (mesh: Mesh) => stackComposeFile(stateOf(mesh.hosts[0]!), 's').text;
+const app = (web: string, worker: string) => [service(`web:${web}-80`, 8080), service(`worker:${worker}`)];
 
 function database(tag: string): ServiceSpec {
   const spec = service(`db:${tag}-5432`);
@@ -75,4 +79,25 @@ it('a service that has worked after its migration goes back by one release only'
   const mesh = deployed(file('one', 'one'), file('two', 'bad2'), file('three', 'bad3'));
   rollBack(mesh);
   expect(imagesIn(mesh)).toEqual(['web:two-80', 'worker:one-81']);
+});
+
+it('the stored file goes back again if a repair is repeated after its rollback', () => {
+  const mesh = overlayMesh();
+  deploy(mesh, app('one', 'one'), 'one');
+  deploy(mesh, app('bad2', 'two'), 'two');
+  for (const _ of [1, 2]) {
+    deploy(mesh, app('bad3', 'three'), 'three');
+    rollBack(mesh);
+    expect([storedFile(mesh), ...imagesIn(mesh)]).toEqual(['one', 'web:one-80', 'worker:one']);
+  }
+});
+
+it('the stored file is not skipped if the failed deploy has stored none', () => {
+  const mesh = overlayMesh();
+  deploy(mesh, app('zero', 'zero'), 'zero');
+  deploy(mesh, app('one', 'one'), 'one');
+  deploy(mesh, app('bad2', 'two'));
+  deploy(mesh, app('bad3', 'three'), 'three');
+  rollBack(mesh);
+  expect([storedFile(mesh), ...imagesIn(mesh)]).toEqual(['one', 'web:one-80', 'worker:one']);
 });
