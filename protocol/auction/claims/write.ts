@@ -31,6 +31,7 @@ const FACTS: (keyof Claim)[] = [
   'digests',
   'hostname',
   'isJob',
+  'isEnding',
   'isChecked',
   'isNotListening',
   'listening',

@@ -47,8 +47,7 @@ export function reasonToRelease(
   if (!own.body.finished && isOnSupersededData(state, service, view.slot)) return { kind: 'taken-over' };
   const version =
     own.row.group === service.generation ? service : serviceAtGeneration(state, service, own.row.group);
-  if (!own.body.finished && writesAbandonedCopy(state, version, view.slot))
-    return { kind: 'unsuitable', hasEnded: false };
+  if (!own.body.finished && writesAbandonedCopy(state, version, view.slot)) return { kind: 'unsuitable' };
   // A scheduled task that has begun runs to its end: on a drained host, in an older version, and beside its
   // twin from a partition.
   const run = hasWon(own.body) ? ownOpenRun(state, service, view.slot) : undefined;

@@ -58,11 +58,8 @@ const RELEASES = {
   stopped: { hasEnded: optional(flag) },
   /** the run of a scheduled job has ended, or is no longer due */
   'run-over': {},
-  /**
-   * the host no longer meets the constraints of the service; with `hasEnded`: an operator has chosen another
-   * host's copy of its data
-   */
-  unsuitable: { hasEnded: optional(flag) },
+  /** the host no longer meets the service's constraints, or an operator has chosen another copy of its data */
+  unsuitable: {},
   /** a newer version is wanted, and this one had not started */
   outdated: {},
   /** the newer version serves */

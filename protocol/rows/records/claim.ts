@@ -125,6 +125,8 @@ const shape = object({
   ran: flag,
   /** true if the task ended as its restart policy allows: it holds the slot and serves nothing */
   finished: flag,
+  /** set since 0.8: the claim is released, but its container with volumes still runs (rule F5) */
+  isEnding: optional(flag),
   /** the exit code of a finished or stopped task */
   exitCode: optional(integer(-1, 0x7fffffff)),
   /** when a finished task ended; `since` also changes with each boot */
@@ -243,6 +245,7 @@ const shape = object({
 type Shape = ReturnType<typeof shape>;
 type Facts =
   | 'endedAt'
+  | 'isEnding'
   | 'hostname'
   | 'keepsSpread'
   | 'movesWithGroup'

@@ -70,6 +70,9 @@ it.each<[string, Data, CopyStep[]]>([
   ['a removal on a cut-off host', 'named', ['move', 'cutOffCopy', 'move', 'removeCutOff', 'heal']],
   ['an update below /usr', '/usr/local/src/shop', ['deploy', 'deploy', 'cutOffWriter', 'heal']],
   ['the choice of an old copy', 'named', ['move', 'use']],
+  ['a choice during a restart', 'named', ['move', 'useWhileRestarting']],
+  ['a choice while the task is scaled down', 'named', ['move', 'useWhileScalingDown']],
+  ['a move and a deploy while the task stops', 'named', ['moveWhileScalingDown', 'deployWhileRemoving']],
   ['a choice on each side of a partition', 'named', ['move', 'cutOffCopy', 'useCutOff', 'move', 'heal']],
   ['a restore of a fenced volume', 'fenced', ['backup', 'restore', 'restore', 'restore']],
   ['a move onto a changed copy', 'named', ['move', 'outsider', 'moveBack']],
@@ -77,6 +80,16 @@ it.each<[string, Data, CopyStep[]]>([
 ])('keeps the law of copies after %s', async (_, data, names) => {
   const scene = await begin(1, data);
   for (const name of names) await take(scene, name);
+});
+
+it('starts the new writer as soon as the stopping one has ended', async () => {
+  const scene = await begin(1, 'named');
+  await take(scene, 'move');
+  const from = scene.ledger.writes.length - 1;
+  await take(scene, 'useWhileScalingDown');
+  const times = scene.ledger.writes.slice(from).map(({ at }) => at);
+  const pauses = times.slice(1).map((at, index) => at - times[index]!);
+  expect(Math.max(...pauses)).toBeLessThan(3_000);
 });
 
 it.each(SEEDS)('keeps the law of copies with seed %i', async (seed) => {

@@ -31,7 +31,7 @@ function hasOldWriter(state: State, volume: string): boolean {
   if (Math.abs(state.wall - home.since) >= stopAllowanceMs(state, users)) return false;
   // The old host may not have heard of the choice yet.
   const mayRun = (body: ClaimBody): boolean =>
-    isEnding(body) || (home.isByOperator === true && isClaimActive(body));
+    isStillStopping(body) || (home.isByOperator === true && isClaimActive(body));
   return users.some((service) =>
     claimsElsewhere(state, service).some(
       ({ row, body }) =>
@@ -41,9 +41,9 @@ function hasOldWriter(state: State, volume: string): boolean {
   );
 }
 
-const isEnding = ({ reason }: ClaimBody): boolean =>
-  (reason?.kind === 'unsuitable' && reason.hasEnded === false) ||
-  (reason?.kind === 'stopped' && !reason.hasEnded);
+/** Hosts of 0.7 report a container's end only for a stopped service. */
+const isStillStopping = ({ isEnding, reason }: ClaimBody): boolean =>
+  isEnding === true || (reason?.kind === 'stopped' && !reason.hasEnded);
 
 /** Lists the service's claims on the other live hosts. */
 function claimsElsewhere(state: State, { id }: Service): ClaimEntry[] {

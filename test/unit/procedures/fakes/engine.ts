@@ -20,6 +20,8 @@ import type {
   ObservedContainer,
 } from '../../../../protocol/base/engine.ts';
 import { isBindPath } from '../../../../protocol/base/formats/folder.ts';
+import { CLAIM_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { volumeWriterFromLabels, whyBlockedByWriter } from '../../../../protocol/model/volumes/writers.ts';
 import { ask, type Life, later } from './life.ts';
 
 export interface Container {
@@ -85,6 +87,17 @@ export function endContainer(container: Container): void {
   container.seen = { ...container.seen, state: 'exited', exitCode: 0, endedAt: Date.now() };
 }
 
+/** The check of the real engine (rule D16). The fake knows no images, so it compares only tasks. */
+function expectSoleWriter(dockerd: Dockerd, { name, soleWriter }: ContainerPlan): void {
+  const writers = runningOn(dockerd)
+    .filter((one) => isTask(one) && one.seen.name !== name)
+    .map(({ seen, labels, volumes }) =>
+      volumeWriterFromLabels(seen.name, '', { ...labels, [CLAIM_LABEL]: seen.claim }, volumes),
+    );
+  const why = soleWriter && whyBlockedByWriter(soleWriter, writers);
+  if (why) throw new StartBlocked(why);
+}
+
 function driverOf(life: Life, dockerd: Dockerd, frozen: ReadonlySet<string>): EngineDriver {
   const { containers } = dockerd;
   return {
@@ -94,6 +107,7 @@ function driverOf(life: Life, dockerd: Dockerd, frozen: ReadonlySet<string>): En
       ask(life, () => {
         const copied = plan.volumes?.find(({ name }) => frozen.has(name));
         if (copied) throw new StartBlocked(`waiting until ${copied.name} is copied`);
+        expectSoleWriter(dockerd, plan);
         const found = containers.get(plan.name);
         return { ...(found?.seen.state === 'running' ? found : addContainer(dockerd, plan)).seen };
       }),

@@ -55,12 +55,19 @@ export const type = (scene: Scene, asker: Machine, line: string): Promise<boolea
 
 /**
  * Runs a command that chooses the data on `chosen`. A host that does not hear it writes on, which the person
- * has not chosen.
+ * has not chosen. `next` is given right after the answer.
  */
-export async function choose(scene: Scene, asker: Machine, chosen: Machine, line: string): Promise<void> {
+export async function choose(
+  scene: Scene,
+  asker: Machine,
+  chosen: Machine,
+  line: string,
+  next?: Order,
+): Promise<void> {
   const { bed, ledger, volume } = scene;
   const isDone = await type(scene, asker, line);
   const answeredAt = wallOf(bed);
+  if (next) await give(scene, asker, next.route, next);
   await settle(scene);
   if (!isDone) return;
   const kept = writesOn(chosen, volume);

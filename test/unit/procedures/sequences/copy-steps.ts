@@ -1,9 +1,10 @@
 /** What people and networks may do to the copies of one volume. */
 import { isBindPath } from '../../../../protocol/base/formats/folder.ts';
 import { heal, split } from '../../../../sim/mesh/mesh.ts';
+import type { Order } from '../ask.ts';
 import { service } from '../crm.ts';
 import { type Machine, play } from '../mesh.ts';
-import { choose, give, hostsOf, remove, type Scene, settle, type } from './copies.ts';
+import { choose, give, hostsOf, remove, type Scene, STOP_MS, settle, type } from './copies.ts';
 import { HEALING_MS, hears, READER, writesOn, writingHosts } from './ledger.ts';
 import { wallOf } from './oracle.ts';
 import { RELEASES, stackOf } from './week.ts';
@@ -13,6 +14,8 @@ interface Step {
   weight(scene: Scene): number;
   take(scene: Scene): Promise<unknown>;
 }
+
+const WRITER = 'shop_app';
 
 const isWriting = ({ bed }: Scene, machine: Machine): boolean => writingHosts(bed).includes(machine);
 const idleHosts = (scene: Scene): Machine[] => hostsOf(scene).filter((one) => !isWriting(scene, one));
@@ -90,6 +93,49 @@ const useAmong = (weight: number, hosts: (scene: Scene) => Machine[]): Step => (
   },
 });
 
+const scaleTo = (replicas: number): Order => ({
+  route: 'POST /services/:service/scale',
+  params: { service: WRITER },
+  body: { replicas },
+});
+
+const RESTART: Order = {
+  route: 'POST /services/:service/update',
+  params: { service: WRITER },
+  body: { force: true },
+};
+
+/** A person chooses another copy while the task is still stopping after `first`. */
+const useWhileStopping = (first: Order, second?: Order): Step => ({
+  weight: (scene) => (unusedCopies(scene).length > 0 && !scene.cutOff ? 1 : 0),
+  async take(scene) {
+    const chosen = scene.pick(unusedCopies(scene));
+    await beginStop(scene, chosen, first);
+    const line = `volume use ${scene.volume} ${chosen.host.name}`;
+    await choose(scene, chosen, chosen, line, second);
+  },
+});
+
+/** Gives an order that ends the task, and goes on while the task is still stopping. */
+async function beginStop(scene: Scene, asker: Machine, order: Order): Promise<void> {
+  await give(scene, asker, order.route, order);
+  await play(scene.bed, STOP_MS / 4);
+}
+
+async function moveWhileScalingDown(scene: Scene): Promise<void> {
+  const target = scene.pick(idleHosts(scene));
+  await beginStop(scene, target, scaleTo(0));
+  await type(scene, target, `volume move ${scene.volume} --to ${target.host.name}`);
+  await give(scene, target, 'scale up', scaleTo(1));
+  await settle(scene);
+}
+
+async function deployWhileRemoving(scene: Scene): Promise<void> {
+  const asker = scene.pick(hostsOf(scene));
+  await beginStop(scene, asker, { route: 'DELETE /stacks/:stack', params: { stack: 'shop' } });
+  await deploy(scene, asker);
+}
+
 /** `volume rm` leaves the files of a folder, which would then be no copy that the mesh knows. */
 const removeAmong = (weight: number, hosts: (scene: Scene) => Machine[]): Step => ({
   weight: (scene) => (hosts(scene).length > 0 && !isBindPath(scene.volume) ? weight : 0),
@@ -111,6 +157,10 @@ export const COPY_STEPS = {
     },
   },
   use: useAmong(3, unusedCopies),
+  useWhileRestarting: useWhileStopping(RESTART),
+  useWhileScalingDown: useWhileStopping(scaleTo(0), scaleTo(1)),
+  moveWhileScalingDown: { weight: ({ cutOff }) => (cutOff ? 0 : 1), take: moveWhileScalingDown },
+  deployWhileRemoving: { weight: ({ cutOff }) => (cutOff ? 0 : 1), take: deployWhileRemoving },
   useCutOff: useAmong(1, cutOffCopies),
   backup: {
     weight: ({ hasBackup, cutOff }) => (hasBackup || cutOff ? 0 : 3),
