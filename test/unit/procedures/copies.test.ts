@@ -11,7 +11,7 @@ import { fakeMachine, PROJECTS } from './fakes/machine.ts';
 import { play } from './mesh.ts';
 import { faultsOf, hostsOf, problemsOn, type Scene, STOP_MS } from './sequences/copies.ts';
 import { COPY_STEPS, type CopyStep, deploy, drawCopyStep } from './sequences/copy-steps.ts';
-import { openLedger } from './sequences/ledger.ts';
+import { openLedger, writingHosts } from './sequences/ledger.ts';
 import { wallOf } from './sequences/oracle.ts';
 import { seedsOr } from './sequences/seeds.ts';
 import type { Protection } from './sequences/week.ts';
@@ -76,6 +76,11 @@ it.each<[string, Data, CopyStep[]]>([
   ['a choice on each side of a partition', 'named', ['move', 'cutOffCopy', 'useCutOff', 'move', 'heal']],
   ['a restore of a fenced volume', 'fenced', ['backup', 'restore', 'restore', 'restore']],
   ['a move onto a changed copy', 'named', ['move', 'outsider', 'moveBack']],
+  [
+    'a move onto a copy that a slow clock has dated',
+    'named',
+    ['move', 'setClocksBack', 'outsider', 'moveBack'],
+  ],
   ['a move onto a copy that changes meanwhile', 'named', ['move', 'moveOntoOutsider']],
 ])('keeps the law of copies after %s', async (_, data, names) => {
   const scene = await begin(1, data);
@@ -90,6 +95,13 @@ it('starts the new writer as soon as the stopping one has ended', async () => {
   const times = scene.ledger.writes.slice(from).map(({ at }) => at);
   const pauses = times.slice(1).map((at, index) => at - times[index]!);
   expect(Math.max(...pauses)).toBeLessThan(3_000);
+});
+
+it('moves back onto an unchanged copy, also after its clock was set back', async () => {
+  const scene = await begin(1, 'named');
+  const first = writingHosts(scene.bed);
+  for (const name of ['move', 'setClocksBack', 'moveBack'] as const) await take(scene, name);
+  expect(writingHosts(scene.bed)[0] === first[0], scene.diary.join('\n')).toBe(true);
 });
 
 it.each(SEEDS)('keeps the law of copies with seed %i', async (seed) => {

@@ -1,8 +1,11 @@
 /** What people and networks may do to the copies of one volume. */
+import { existsSync, statSync, utimesSync } from 'node:fs';
+import { replaceableMarkPath } from '../../../../agent/drivers/engine/replace-folder.ts';
 import { isBindPath } from '../../../../protocol/base/formats/folder.ts';
 import { heal, split } from '../../../../sim/mesh/mesh.ts';
 import type { Order } from '../ask.ts';
 import { service } from '../crm.ts';
+import { folderOf } from '../fakes/engine.ts';
 import { type Machine, play } from '../mesh.ts';
 import { choose, give, hostsOf, remove, type Scene, STOP_MS, settle, type } from './copies.ts';
 import { HEALING_MS, hears, READER, writesOn, writingHosts } from './ledger.ts';
@@ -52,6 +55,15 @@ async function moveOntoOutsider(scene: Scene): Promise<void> {
   };
   await move(scene, target);
   bed.onStep = ignore;
+}
+
+/** The kernel dates files by the real clock, so the spare marks go forward in place of it. */
+async function setClocksBack(scene: Scene): Promise<void> {
+  const marks = unusedCopies(scene).map(({ docker }) => replaceableMarkPath(folderOf(docker, scene.volume)));
+  for (const mark of marks.filter(existsSync)) {
+    const later = new Date(statSync(mark).mtimeMs + 3_600_000);
+    utimesSync(mark, later, later);
+  }
 }
 
 export async function deploy(scene: Scene, asker: Machine): Promise<void> {
@@ -156,6 +168,7 @@ export const COPY_STEPS = {
       scene.diary.push(`  ${host}`);
     },
   },
+  setClocksBack: { weight: (scene) => (unusedCopies(scene).length > 0 ? 1 : 0), take: setClocksBack },
   use: useAmong(3, unusedCopies),
   useWhileRestarting: useWhileStopping(RESTART),
   useWhileScalingDown: useWhileStopping(scaleTo(0), scaleTo(1)),
