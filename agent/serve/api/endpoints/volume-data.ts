@@ -9,7 +9,11 @@ import type { State } from '../../../../protocol/base/state.ts';
 import { refuseAnonymous } from '../../../../protocol/control/commands/volumes/volumes.ts';
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { findHost, notFound } from '../../../../protocol/model/services/find.ts';
-import { refuseHandover, refuseStalled } from '../../../../protocol/model/volumes/handover.ts';
+import {
+  handoverWarnings,
+  refuseHandover,
+  refuseStalled,
+} from '../../../../protocol/model/volumes/handover.ts';
 import { copyHostsOf, homeWithData } from '../../../../protocol/model/volumes/home.ts';
 import { isOnEachHost } from '../../../../protocol/model/volumes/known.ts';
 import { lostHostName } from '../../../../protocol/model/volumes/lost.ts';
@@ -63,7 +67,7 @@ export async function beginVolumeData(request: ApiRequest<Parts>): Promise<ExecS
   if (action === 'read') return session;
   let tasks: RestartedTask[] = [];
   async function* output(): AsyncIterable<ExecOutput> {
-    yield* session.output;
+    yield* becomesHome ? withHandoverWarnings(request, session, volume, found.hostId) : session.output;
     yield { stream: 'stdout', bytes: Buffer.from(JSON.stringify(tasks)) };
   }
   return {
@@ -95,6 +99,23 @@ export async function beginVolumeData(request: ApiRequest<Parts>): Promise<ExecS
       return code;
     },
   };
+}
+
+/** Clients print only the first line of standard error, so the warnings continue the session's own note. */
+async function* withHandoverWarnings(
+  request: ApiRequest,
+  session: ExecSession,
+  volume: string,
+  host: HostId,
+): AsyncIterable<ExecOutput> {
+  let separator = '';
+  for await (const piece of session.output) {
+    if (piece.stream === 'stderr') separator = '; ';
+    yield piece;
+  }
+  const [warning] = readState(request, (state) => handoverWarnings(state, [volume], host));
+  if (warning && (await session.exitCode()) === 0)
+    yield { stream: 'stderr', bytes: Buffer.from(separator + warning) };
 }
 
 /**
