@@ -58,7 +58,9 @@ const RELEASES = {
   stopped: { hasEnded: optional(flag) },
   /** the run of a scheduled job has ended, or is no longer due */
   'run-over': {},
-  /** the host no longer meets the service's constraints, or an operator has chosen another copy of its data */
+  /**
+   * the host no longer meets the service's constraints, or an operator has chosen another copy of its data
+   */
   unsuitable: {},
   /** a newer version is wanted, and this one had not started */
   outdated: {},
