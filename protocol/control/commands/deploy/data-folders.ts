@@ -18,14 +18,14 @@ import { refuseUntilUpgraded, SINCE_0_8 } from '../../../membership/verdict/leve
 import { knownHosts } from '../../../membership/verdict/view.ts';
 import { unmetConstraint } from '../../../model/services/constraints/parse.ts';
 import { dataFoldersOf } from '../../../model/services/data-folders.ts';
-import { serviceNamed } from '../../../model/services/find.ts';
+import { isFailure, serviceNamed } from '../../../model/services/find.ts';
 import { bindsPath, checkedMountsOf } from '../../../model/services/options/mounts.ts';
-import { isGlobal, isOneOff, replicasOf } from '../../../model/services/read.ts';
+import { isGlobal, isOneOff, replicasOf, type Service } from '../../../model/services/read.ts';
 import { writersFoldersReadBy } from '../../../model/services/read-folders.ts';
 import { readPathListLabel } from '../../../model/services/shared-folders.ts';
 import { withSpecLabels } from '../../../model/services/write.ts';
 import { isDatabasePath } from '../../../model/volumes/anonymous.ts';
-import { dataLikeSystemPaths } from '../../../model/volumes/folders.ts';
+import { dataLikeSystemPaths, unlistedDataPaths } from '../../../model/volumes/folders.ts';
 import { volumeHome, writeHome } from '../../../model/volumes/home.ts';
 import { isLostHomeMarker } from '../../../model/volumes/lost.ts';
 import { isOfSource, replicaVolumeName, volumeSources, volumeUsers } from '../../../model/volumes/of-slot.ts';
@@ -223,4 +223,14 @@ export function prepareFolderHomes(state: State, { services, volumes }: Deploy):
         writeHome(state, path, host, volumes?.found[path]?.includes(host) ?? true);
     }
   };
+}
+
+/**
+ * Like `prepareFolderHomes`, for a removal. Only the tasks tell where the data is if no deploy has listed
+ * their paths yet.
+ */
+export function prepareHomesOfRemoved(state: State, removed: readonly Service[]): () => void {
+  const services = removed.map(({ spec }) => spec).filter((spec) => unlistedDataPaths(spec).length > 0);
+  const listed = withDataFolders(state, { command: 'deploy', stack: null, services });
+  return isFailure(listed) ? () => undefined : prepareFolderHomes(state, listed);
 }

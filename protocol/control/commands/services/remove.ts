@@ -17,6 +17,7 @@ import { fallsWithinStack, newlyPublicPaths } from '../../guards/opened-paths.ts
 import { noteFindings, toNoteFields } from '../../notes/findings.ts';
 import { userRefusal } from '../../users/host-access.ts';
 import { openedPathNotes } from '../../users/opened-path-notes.ts';
+import { prepareHomesOfRemoved } from '../deploy/data-folders.ts';
 import { removeStackRecords } from './stack-records.ts';
 
 export function removeServices(state: State, names: string[], user?: User): { removed: string[] } | Failure {
@@ -60,8 +61,10 @@ function remove(state: State, services: Service[], user: User | undefined): Remo
   const ofPaths = openedPathNotes(state, opened, Boolean(deployer));
   // After a deployer's removal, the stack's grants keep the rule.
   const ending = deployer ? [] : services.flatMap((one) => rulesEndingWithService(state, one, services));
+  const writeFolderHomes = prepareHomesOfRemoved(state, services);
   const applied = applyChange(state, change);
   if (isFailure(applied)) return applied;
+  writeFolderHomes();
   removeStackRecords(state, services);
   const ofRules = [...Map.groupBy(ending, ({ route }) => route.name)].flatMap(([name, rules]) =>
     noteFindings('ended-rule', { type: 'domain', name }, moveRulesToDomains(state, rules)),

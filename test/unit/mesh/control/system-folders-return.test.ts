@@ -3,9 +3,10 @@
  * (rule D6).
  */
 
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { DATA_FOLDERS_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { planVolumeRestore } from '../../../../protocol/control/commands/volumes/refill.ts';
+import { volumeHome } from '../../../../protocol/model/volumes/home.ts';
 import { renew } from '../../../../sim/faults/upgrade.ts';
 import { type Mesh, runFor } from '../../../../sim/mesh/mesh.ts';
 import { DATABASE, foldersMesh, hostsOf, mounting } from './system-folders.ts';
@@ -79,4 +80,35 @@ it('the same file is accepted after an upgrade, although a service has no task a
   deploy(services);
   upgrade(mesh);
   expect(deploy(services).refusal).toBe('');
+});
+
+describe('a stack that is removed after the upgrade, before a deploy has listed its folder', () => {
+  function removed(mount: string, settings: { host?: string; replicas?: number } = { host: 'h2' }) {
+    const folders = foldersMesh(3, { older: ALL }, PROJECT);
+    const { mesh, disks, deploy, tell } = folders;
+    disks.put(mount.split(':')[0]!, ALL, 'filled');
+    deploy([mounting('db', [mount], settings)]);
+    upgrade(mesh);
+    tell({ command: 'removeStack', stack: 'wiki' });
+    runFor(mesh, 20_000);
+    return folders;
+  }
+
+  it.each([`${DATA}:${DATABASE}`, '/library'])('returns to its files in %s', (mount) => {
+    const { mesh, deploy } = removed(mount);
+    expect(deploy([mounting('db', [mount])]).refusal).toBe('');
+    expect(hostsOf(mesh, 'db')).toEqual(['h2']);
+  });
+
+  it('is told how to return to a folder of its project, which a removal cannot recognize', () => {
+    const { results } = removed(DATA).deploy([mounting('db', [DATA])]);
+    expect(results[0]?.notes?.join()).toContain(`ignores the files in that folder on h2 and h3`);
+  });
+
+  it.each([
+    ['a path without data', '/etc/localtime', { host: 'h2' }],
+    ['replicas on several hosts', '/library', { replicas: 3 }],
+  ])('leaves no home for %s', (_name, path, settings) => {
+    expect(volumeHome(removed(path, settings).state(), path)).toBeNull();
+  });
 });
