@@ -5,7 +5,7 @@
 import { expect, it } from 'vitest';
 import { MANIFEST_PATH } from '../../../agent/data/backups/layout.ts';
 import type { BackupInfo } from '../../../protocol/base/contract/backups.ts';
-import type { ServiceVersionInfo } from '../../../protocol/base/contract/results.ts';
+import type { DeployResult, ServiceVersionInfo } from '../../../protocol/base/contract/results.ts';
 import type { StackDeployInfo } from '../../../protocol/base/contract/stacks.ts';
 import { DEPENDS_ON_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { fixText } from '../../../protocol/base/words/fixes.ts';
@@ -81,6 +81,30 @@ it('announces the backup in a plan, gives the age of the last one without the se
   const planned = await release(planOf(deployOf('v3', ON)));
   expect(planned).toMatchObject({ backups: 0, said: expect.stringContaining('crm is backed up before') });
   expect(restoreTimeIn((await release(deployOf('v3', ON))).said)).toBeDefined();
+});
+
+it.each([
+  ['its own', ON],
+  ["the mesh's", undefined],
+])('asks before a removed stack returns to its data without the backup of %s setting', async (_, own) => {
+  const { release, order } = await releasingMesh(1);
+  const warning = 'crm starts on its existing data without the backup';
+  const questions = async (wanted: Order) => {
+    const results = await order<DeployResult[]>(wanted.route, wanted.body);
+    return results.flatMap(({ findings = [] }) => findings).filter(({ level }) => level === 'ask');
+  };
+  if (!own) await order('POST /backups', { repository: from, schedule: NEVER, ...ON });
+  expect((await release(deployOf('v1', own))).said).not.toContain(warning);
+  expect(await questions(planOf(deployOf('v2', own)))).toEqual([]);
+  await release({ route: 'DELETE /stacks/:stack', params: { stack: 'crm' } });
+  expect(await questions(planOf(deployOf('v2', own)))).toMatchObject([{ kind: 'release-backup' }]);
+  expect(await questions(planOf(deployOf('v2', {})))).toEqual([]);
+  expect((await release(skipping(planOf(deployOf('v2', own))))).said).not.toContain(warning);
+  // A refusal would keep the stack down, since a deployer cannot skip the backup.
+  expect(await release(deployOf('v2', own))).toMatchObject({
+    end: 'done',
+    said: expect.stringContaining(warning),
+  });
 });
 
 it('names the former address if the release moves the backups', async () => {

@@ -104,6 +104,16 @@ it('only warns the replacement of a Compose project, whose containers are stoppe
   expect(told(result)).toContain('shop gets this release without a new backup');
 });
 
+it('warns of the backup that a new stack lacks if it takes over the data of a Compose project', () => {
+  const notesOf = (more: object): string => {
+    const mesh = readyMesh(2);
+    const volumes = { found: { shop_data: [alive(mesh)[0]!.id] }, silent: [] };
+    return told(commandOk(mesh, alive(mesh)[0]!, { ...withBackups({}), volumes, ...more } as Command).result);
+  };
+  expect(notesOf({ handovers: [] })).toContain('shop starts on its existing data without the backup');
+  expect(notesOf({})).not.toContain('without the backup');
+});
+
 it('lets no backup before a release stand in for one of the schedule', () => {
   const { mesh, store, give, until } = backedUpShop({ schedule: '*/2 * * * *' });
   until(() => store.made.length === 1);
