@@ -2,7 +2,7 @@
  * Over ssh, `./data` means the folder that the stack already has, from whichever checkout it is deployed
  * (rule D6).
  */
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createClient } from '../../cli/connection/client/client.ts';
@@ -123,6 +123,20 @@ describe.skipIf(withoutSshd)('a project with relative bind mounts, over ssh', ()
     expect(await run(renamed, 'deploy --dry-run')).toContain(`no service uses the data in ${ann}/data`);
     checkOut('bob', 'wiki', { db: { ...db, volumes: [`${bob}/data:/data`] } });
     expect(await run(bob, 'deploy --detach')).toMatch(DONE);
+  });
+
+  it('leaves the data of a removed stack alone and names it, if its folder has another name', async () => {
+    const ann = checkOut('ann', 'code', { db }, { name: 'diary' });
+    const bob = checkOut('bob', 'code', { db }, { name: 'diary' });
+    expect(await run(ann, 'deploy')).toMatch(DONE);
+    mkdirSync(`${ann}/data`, { recursive: true });
+    writeFileSync(`${ann}/data/rows`, 'kept');
+    expect(await run(ann, 'compose down')).toMatch(DONE);
+    expect(await run(bob, 'compose up -d')).toContain(`no service uses the data in ${ann}/data`);
+    checkOut('bob', 'code', { db: { ...db, volumes: [`${ann}/data:/data`] } }, { name: 'diary' });
+    expect(await run(bob, 'compose up -d')).toMatch(DONE);
+    expect(await sourcesIn('diary_db')).toEqual([`${ann}/data`]);
+    expect(readFileSync(`${ann}/data/rows`, 'utf8')).toBe('kept');
   });
 
   it('keeps the paths in labels, and the device of a volume', async () => {
