@@ -138,7 +138,6 @@ function carryOut({ story, host, scenario }: Play, command: Command): void {
   // Only a deploy takes things away last. The rollback of a good release drops its networks and aliases at
   // once.
   if (scenario.failure === 'none' && command === STACK_ROLLBACK) story.promised.hasReachGap = true;
-  story.promised.keepsRule = false;
   order(story.mesh, host, command);
   settle(story);
 }
@@ -254,7 +253,6 @@ const AFTER_FAILURE: Record<Ending, (play: Play) => void> = {
   // It may be refused, and it leaves the other services as they are. Still, it must take nothing away.
   'service rollback': ({ story, host }) => {
     allowGaps(story);
-    story.promised.keepsRule = false;
     const { ok } = ask(story.mesh, host, { command: 'rollback', service: 's_web' });
     note(story, `the rollback of s_web is ${ok ? 'accepted' : 'refused'}`);
     settle(story);

@@ -42,9 +42,6 @@ function exposures(promised: Promised, open: OpenAddress): string[] {
   const { address, targets } = open;
   const { files, isSpread, keepsRule } = promised;
   if (!files.some((file) => openedBy(file).has(address))) return [`${address} is open, but no file opens it`];
-  const isOfFirst =
-    openedBy(files[0]!).has(address) &&
-    targets.every(({ task }) => !task || fileOf(promised, task) === files[0]);
   const last = files.at(-1)!;
   return targets.flatMap(({ task, port }) => {
     if (!task) return [];
@@ -52,7 +49,8 @@ function exposures(promised: Promised, open: OpenAddress): string[] {
     const own = fileOf(promised, task);
     if (!own || ![...openedBy(own).values()].includes(port)) return `${address} exposes ${port} of ${image}`;
     // An access rule belongs to its service, so an old owner does not get that of the new one.
-    const isLocked = (isSpread && isPrivate(last) && own.front === last.front) || (keepsRule && isOfFirst);
+    const isLocked =
+      (isSpread && isPrivate(last) && own.front === last.front) || (keepsRule && own === files[0]);
     if (isLocked && !open.isPrivate) return `${address} leads to ${image} without the access rule`;
     return [];
   });

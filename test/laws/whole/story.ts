@@ -43,6 +43,8 @@ export const toldSoFar = ({ mesh, steps }: Story): string => [...steps, seconds(
 export function pass(story: Story, ms: number): void {
   for (let passedMs = 0; passedMs < ms; passedMs += LOOK_EVERY_MS) {
     runFor(story.mesh, LOOK_EVERY_MS);
+    // The routes are read from the state, which is ahead of the kernel until its write has ended.
+    while (alive(story.mesh).some(({ disk }) => disk.underWay.size > 0)) runFor(story.mesh, 1);
     const broken = brokenPromises(story.mesh, story.promised);
     if (broken.length > 0) throw new Error(`${broken.join('; ')}\n${toldSoFar(story)}`);
   }

@@ -192,3 +192,39 @@ it('a restart after an automatic rollback keeps the port whose new owner fails',
   runFor(mesh, 40_000);
   expect(behind(mesh, 8080)).toEqual(['web:good-80']);
 });
+
+const PUBLIC = service('web:two-80', undefined, at('a.test', 'public'));
+
+it('a good release that drops the rule opens no old task, and is public when its command returns', () => {
+  const three = { Mode: { Replicated: { Replicas: 3 } } };
+  const mesh = startWithRule(service('web:one-80', undefined, { ...at('a.test', 'staff'), ...three }));
+  const eachLook = () => {
+    if (!routeAt(mesh, 'a.test')?.lock) expect(behindDomain(mesh, 'a.test')).not.toContain('web:one-80');
+  };
+  expect(deployFile(mesh, [{ ...PUBLIC, ...three }], { eachLook })).toBe(true);
+  expect(routeAt(mesh, 'a.test')?.lock).toBeUndefined();
+});
+
+it('a file that only drops the rule applies at once, and a later failure does not bring it back', () => {
+  const mesh = startWithRule(service('web:one-80', undefined, at('a.test', 'staff')));
+  deployFile(mesh, [service('web:two-80', undefined, at('a.test', 'staff'))]);
+  begin(mesh, [PUBLIC]);
+  const check = () => expect(routeAt(mesh, 'a.test')?.lock).toBeUndefined();
+  check();
+  deployChecking(mesh, [service('web:bad-80', undefined, at('b.test', 'public'))], check);
+  order(mesh, { command: 'rollback', service: 's_web' });
+  check();
+});
+
+it.each(['a rollback', 'nothing'])(
+  'after a failed release and %s, the working file drops the rule at once',
+  (between) => {
+    const mesh = startWithRule(service('web:two-80', undefined, at('a.test', 'staff')));
+    deployFile(mesh, [service('web:bad-80', undefined, at('a.test', 'public'))]);
+    if (between === 'a rollback') order(mesh, { command: 'rollback', service: 's_web' });
+    runFor(mesh, 10_000);
+    expect(routeAt(mesh, 'a.test')?.lock?.rule).toBe('staff');
+    expect(deployFile(mesh, [PUBLIC])).toBe(true);
+    expect(routeAt(mesh, 'a.test')?.lock).toBeUndefined();
+  },
+);
