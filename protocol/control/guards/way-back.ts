@@ -1,15 +1,60 @@
 /**
  * Finds a port or domain that an update would take from another service if it failed and rolled back by
- * itself (rule C52).
+ * itself (rule C52), or that a change takes from the earlier release of another stack (rule E28).
  */
 
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { routeKey } from '../../base/formats/route.ts';
+import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
-import type { Change, GuardFault } from './change.ts';
+import { describeDeferredParts } from '../../base/words/kept.ts';
+import { wantedAddressSpec } from '../../model/services/owners.ts';
+import { portKey } from '../../model/services/published.ts';
+import { portsOf } from '../../model/services/read.ts';
+import { routesOf } from '../../model/services/routes.ts';
+import { servingClaims } from '../../network/domains/served.ts';
+import { oldReleasePartsField } from '../../views/queries/kept.ts';
+import {
+  type Change,
+  type ChangeGuard,
+  type ChangeStep,
+  faultsPerService,
+  type GuardFault,
+  untouchedServices,
+} from './change.ts';
 import { domainsGuard } from './domains.ts';
 import { portsGuard } from './ports.ts';
 import { specsAfterFailure } from './upcoming.ts';
 
-export function rollbackClashGuard(state: State, change: Change): GuardFault[] {
+export const rollbackClashGuard: ChangeGuard = (state, change) => [
+  ...clashesAfterFailure(state, change),
+  ...faultsPerService(change, (step) => takenFromOldOwners(state, change, step)),
+];
+
+const addressesOf = (spec: ServiceSpec): string[] => [
+  ...portsOf(spec).map(portKey),
+  ...routesOf(spec).map(routeKey),
+];
+
+/** No file asks for these addresses any more, so the guards of ports and domains let them pass. */
+function takenFromOldOwners(state: State, change: Change, { held, spec }: ChangeStep): string[] {
+  const before = held ? addressesOf(wantedAddressSpec(held)) : [];
+  const gained = addressesOf(spec).filter((address) => !before.includes(address));
+  if (gained.length === 0) return [];
+  const strangers = untouchedServices(state, change).filter(
+    ({ stack }) => stack === null || stack !== spec.Labels?.[STACK_LABEL],
+  );
+  return strangers.flatMap((old) => {
+    const { kept = [] } = oldReleasePartsField(state, old);
+    const taken = kept.filter(
+      ({ kind, name }) => (kind === 'port' || kind === 'domain') && gained.includes(name),
+    );
+    if (taken.length === 0 || servingClaims(state, old).length === 0) return [];
+    return `it takes ${describeDeferredParts(taken)} from ${old.name}, which still serves there because its last deploy has not worked yet: if that is not intended, choose another address`;
+  });
+}
+
+function clashesAfterFailure(state: State, change: Change): GuardFault[] {
   return change.services.flatMap((step) =>
     (step.held ? specsAfterFailure(state, step.held, step.spec) : []).flatMap((spec) => {
       const back = { held: step.held, spec };
