@@ -51,8 +51,10 @@ export function serviceVipsOf(
     const isAway = isSharded && isOnLostHost(state, slotOf(service.id, index));
     return number ? [{ slot, number, ...(isAway && { isAway }) }] : [];
   });
+  // A rollback or a Docker client may take the endpoint mode away and leave `autoscale` (rule U24).
+  const wantsOne = isVipMode(spec) || service.autoscale !== undefined;
   const isWhole =
-    isVipMode(spec) || isLarge || slots.length === 0 || (slots.length === 1 && !isGlobal(spec) && !isSharded);
+    wantsOne || isLarge || slots.length === 0 || (slots.length === 1 && !isGlobal(spec) && !isSharded);
   return { block, gives: isDnsrrMode(spec) ? 'containers' : isWhole ? 'service' : 'slots', slots, isSharded };
 }
 

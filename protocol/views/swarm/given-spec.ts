@@ -189,9 +189,10 @@ function withStackFiles(state: State, spec: ServiceSpec): ServiceSpec {
 
 /**
  * Labels for compose keys that `docker stack deploy` does not send. Without them replicas get other volumes,
- * and domains another port.
+ * domains another port, and a busy service falls to its minimum.
  */
 const UNSAID = [
+  AUTOSCALE_LABEL,
   EXTERNAL_VOLUMES_LABEL,
   DEFAULT_PORT_LABEL,
   LISTEN_PORTS_LABEL,

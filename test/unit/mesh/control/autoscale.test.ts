@@ -4,6 +4,7 @@
  */
 
 import { describe, expect, it } from 'vitest';
+import { parseRange } from '../../../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { DEPENDS_ON_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { IMAGE_LABEL } from '../../../../protocol/base/formats/spec.ts';
@@ -257,6 +258,30 @@ it("Docker's clients read the count, which they wait for, and sending it back ke
   // `docker stack deploy` sends the number of its file.
   const Labels = { ...Spec.Labels, [IMAGE_LABEL]: 'web:1' };
   expect(minimumAfter({ Labels, TaskTemplate: held.spec.TaskTemplate })).toBe(4);
+});
+
+it('`docker stack deploy`, which does not send `x-shoal`, keeps the replicas of a busy service', () => {
+  const { mesh, countsDuring } = grown();
+  const state = stateOf(mesh.hosts[0]!);
+  const { id, version, spec } = [...state.services.values()][0]!;
+  const file = { ...web(2, null), Labels: { [IMAGE_LABEL]: 'web:1' } };
+  const services = [mergeClientSpec(state, spec, file, 50)];
+  give(mesh, { command: 'deploy', stack: null, services, edit: { id, version, isRollback: false } });
+  expect(countsDuring(MINUTE)).toEqual([4]);
+});
+
+it.each([
+  [undefined, 'service'],
+  ['dnsrr', 'containers'],
+] as const)('after a rollback to the endpoint mode %s, names lead to the %s', (Mode, gives) => {
+  const { mesh, deploy } = visitedMesh(2, { range: parseRange('10.208.0.0/12')! });
+  deploy({ ...web(2, null), EndpointSpec: { Mode } });
+  runFor(mesh, MINUTE);
+  deploy({ ...web(2, 'max=8', 'web:2'), EndpointSpec: { Mode: 'vip' } });
+  runFor(mesh, MINUTE);
+  give(mesh, { command: 'rollback', service: 'web' });
+  runFor(mesh, MINUTE);
+  expect([...stateOf(mesh.hosts[0]!).zone.services.values()]).toMatchObject([{ addresses: { gives } }]);
 });
 
 it('`status` asks for another host after five minutes without room, until there is one', () => {
