@@ -69,6 +69,8 @@ it.each<[string, Partial<Scenario>]>([
   ['drops an access rule before a rollback', { edits: ['no access rule'], ending: 'stack rollback' }],
   ['has a new owner and a new password', { edits: ['new owner', 'password'] }],
   ['has a new owner with another port', { edits: ['new owner', 'published port'] }],
+  ['renames a service with a volume', { edits: ['rename with a volume'] }],
+  ['continues after its failure', { edits: ['both ports', 'domain'], action: 'continue' }],
   ['renames a service and all its addresses', { edits: ['rename', 'published port', 'domain'] }],
   [
     'changes the password, rolls back, and is followed by another',

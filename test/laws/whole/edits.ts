@@ -18,7 +18,7 @@ export interface Edit {
   groups?: string[];
 }
 
-/** Services with data are left out of renames, since they cannot run beside their successor. */
+/** A service with data cannot run beside its successor, so its rename is an edit of its own. */
 const FRONT = ['front'];
 const MOUNTS = ['front', 'replicas'];
 
@@ -50,6 +50,7 @@ export const VISIBLE_EDITS: Edit[] = [
   { key: 'secret', name: 'password', after: { password: 'two' } },
   { key: 'owner', name: 'new owner', after: { front: 'edge' }, groups: FRONT },
   { key: 'owner', name: 'rename', after: { front: 'app' }, groups: FRONT },
+  { key: 'owner', name: 'rename with a volume', before: withVolume('s_files'), after: { front: 'app' }, groups: MOUNTS },
   {
     key: labelGroup(label.PROXY_OPTIONS_LABEL),
     name: 'proxy option',

@@ -6,7 +6,7 @@ import { EDITS, type Edit, VISIBLE_EDITS } from './edits.ts';
 
 const STARTS = ['well', 'well', 'host down', 'slow host', 'new host', 'failed release'] as const;
 const FAILURES = ['crash', 'crash', 'migration', 'constraint', 'reservation'] as const;
-const ACTIONS = ['default', 'pause', 'rollback', 'rollback'] as const;
+const ACTIONS = ['default', 'pause', 'rollback', 'rollback', 'continue'] as const;
 const ACCIDENTS = ['none', 'none', 'reboot', 'host lost', 'partition'] as const;
 const ENDINGS = [
   'advised rollback',

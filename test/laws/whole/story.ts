@@ -60,6 +60,10 @@ export function settle(story: Story): void {
 const stopsFirst = ({ volume, update }: StackFile): boolean =>
   volume !== null || update.Order === 'stop-first';
 
+/** A service that must stop first is removed before its successor starts (rule C91). */
+export const prunesAtOnce = (working: StackFile, file: StackFile): boolean =>
+  working.front === 'web' && file.front === 'app' && working.volume !== null;
+
 /** Notes the gaps that a change among the present files asks for. A database restarts for a new password. */
 export function allowGaps({ promised }: Story): void {
   const { files } = promised;
@@ -78,6 +82,7 @@ export function announce(story: Story, file: StackFile, willWork: boolean): void
   // A port would lead round the access rule, so it closes at once.
   const closes = (address: string): boolean => willWork || (isPrivate(file) && address.startsWith('port'));
   promised.addresses = promised.addresses.filter((address) => opened.has(address) || !closes(address));
+  if (promised.files[0] && prunesAtOnce(promised.files[0], file)) promised.addresses = [];
   allowGaps(story);
 }
 
@@ -107,6 +112,8 @@ export function adopt(story: Story, file: StackFile): void {
     targets.flatMap(({ task }) => task ?? []),
   );
   const database = tasksAround(mesh, host).find(({ plan }) => plan.image.startsWith('db:'));
+  if (file.volume !== null && file.volume === promised.files[0]?.volume && promised.data && serving[0])
+    expect(dataOf(serving[0]), toldSoFar(story)).toBe(promised.data.text);
   promised.files = [file];
   promised.keepsRule = isPrivate(file);
   promised.addresses = [...openedBy(file).keys()];
