@@ -1,6 +1,7 @@
 import type { State } from '../../protocol/base/state.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import { hostState } from '../../protocol/membership/verdict/view.ts';
+import { blockOfHost } from '../../protocol/model/leases.ts';
 import { CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
 import { entriesOf, rowIds } from '../../protocol/rows/records/table.ts';
 import { type Check, remembering } from './check.ts';
@@ -20,8 +21,9 @@ export const portsLeadToTasks: Check = {
     const wrong = begun(mesh).flatMap(({ host, state }) => {
       const { entries = [], backends = [] } = host.agent?.process.ports ?? {};
       const led = [...entries, ...backends].flatMap(({ to }) => to);
-      // A host whose write has failed changes nothing until its disk works again (rule R8).
-      if (led.length === 0 || host.disk.isFull) return [];
+      // A removed host has no lease, and so no plan. With a full disk it cannot leave either (rule V19).
+      const isStranded = host.disk.isFull && blockOfHost(state, state.self) === undefined;
+      if (led.length === 0 || isStranded) return [];
       const reported = reportedIn(state);
       const gone = led.filter((address) => !reported.has(address));
       return gone.map((address) => `${host.name} leads a port to ${address}, which is gone`);
