@@ -22,6 +22,7 @@ import {
   deploy,
   deployWorking,
   expectFresh,
+  giveUpIfContinued,
   note,
   pass,
   prunesAtOnce,
@@ -100,6 +101,7 @@ function haveAccident({ story, scenario: { accident }, host }: Play): () => void
   const others = alive(mesh).filter((one) => one !== host);
   const lost = accident === 'reboot' ? alive(mesh) : [host];
   note(story, `accident: ${accident}`);
+  giveUpIfContinued(story);
   promised.isShaken = true;
   if (accident === 'partition') split(mesh, [host], others);
   else lost.forEach(cutPower);

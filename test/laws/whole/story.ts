@@ -84,6 +84,13 @@ export function announce(story: Story, file: StackFile, willWork: boolean): void
   promised.addresses = promised.addresses.filter((address) => opened.has(address) || !closes(address));
   if (promised.files[0] && prunesAtOnce(promised.files[0], file)) promised.addresses = [];
   allowGaps(story);
+  if (!willWork && promised.hasWebGap) giveUpIfContinued(story);
+}
+
+/** `failure_action: continue` asks for the new version whatever happens, so no old task starts again. */
+export function giveUpIfContinued({ promised }: Story): void {
+  const [, ...later] = promised.files;
+  if (later.some(({ update }) => update.FailureAction === 'continue')) promised.addresses = [];
 }
 
 /** `eachLook` gets the time since the first request. */
