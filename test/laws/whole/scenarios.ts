@@ -49,6 +49,10 @@ function withAnother(random: Random, edits: readonly Edit[]): Edit[] {
 
 const namesOf = (edits: readonly Edit[]): string[] => edits.map(({ name }) => name);
 
+/** A deploy is refused if its constraint rules out the host with the data of a renamed service. */
+const possibleFailure = (failure: Failure, edits: readonly Edit[]): Failure =>
+  failure === 'constraint' && namesOf(edits).includes('rename with a volume') ? 'crash' : failure;
+
 export function scenarioOf(seed: number): Scenario {
   const random = createRandom(hash32(`whole releases ${seed}`));
   // The seeds take the visible edits in turn, so that few seeds have many of them.
@@ -60,7 +64,7 @@ export function scenarioOf(seed: number): Scenario {
     hosts: start === 'host down' ? 3 : pick(random, [2, 2, 3]),
     start,
     edits: namesOf(edits),
-    failure: pick(random, [...FAILURES, 'none']),
+    failure: possibleFailure(pick(random, [...FAILURES, 'none']), edits),
     action: pick(random, ACTIONS),
     accident: pick(random, ACCIDENTS),
     accidentAfterMs: pick(random, [null, null, 500, 3_000, 6_000]),
@@ -71,5 +75,8 @@ export function scenarioOf(seed: number): Scenario {
   const later = withAnother(random, edits).filter(
     (edit) => !edits.includes(edit) || randomBelow(random, 3) > 0,
   );
-  return { ...scenario, second: { edits: namesOf(later), failure: pick(random, FAILURES) } };
+  return {
+    ...scenario,
+    second: { edits: namesOf(later), failure: possibleFailure(pick(random, FAILURES), [...edits, ...later]) },
+  };
 }
