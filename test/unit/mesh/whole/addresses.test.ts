@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
+import type { StackRollbackPlan } from '../../../../protocol/base/contract/stacks.ts';
 import { ACCESS_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { overallStatus } from '../../../../protocol/views/overview/status.ts';
 import { listDomains } from '../../../../protocol/views/queries/domains.ts';
@@ -228,3 +229,13 @@ it.each(['a rollback', 'nothing'])(
     expect(routeAt(mesh, 'a.test')?.lock).toBeUndefined();
   },
 );
+
+it('a domain that cannot return without its former rule stays with its new owner', () => {
+  const mesh = startWithRule(service('web:good-80', undefined, at('a.test', 'staff')));
+  const inner = service('web:good-80', undefined, { Labels: { [ACCESS_LABEL]: 'public' } });
+  expect(deployFile(mesh, [inner, service('edge:good-80', undefined, at('a.test', 'public'))])).toBe(true);
+  const { stays } = order<StackRollbackPlan>(mesh, { command: 'rollbackStack', stack: 's' });
+  runFor(mesh, 10_000);
+  expect(behindDomain(mesh, 'a.test')).toEqual(['edge:good-80']);
+  expect(stays.map(({ why }) => why).join()).toContain('a.test had another access rule');
+});
