@@ -4,7 +4,7 @@
  */
 
 import { expect } from 'vitest';
-import { ACCESS_LABEL, ACCESS_RULE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { ACCESS_LABEL, ACCESS_RULE_LABEL, DOMAINS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
 import { addHost, alive, heal, runFor, split } from '../../../sim/mesh/mesh.ts';
@@ -180,6 +180,8 @@ function isUpToRule({ first, released }: Play, line: string): boolean {
   if (isPrivate(first) === isPrivate(released)) return false;
   if (isPrivate(released)) return line.startsWith('s_web has EndpointSpec ');
   const starts = [`${first.domain} `, `s_web has ${ACCESS_LABEL} `, `s_web has ${ACCESS_RULE_LABEL} `];
+  // A domain that had another access rule does not return from its new owner (rule C51).
+  if (released.front !== first.front) starts.push(`s_web has ${DOMAINS_LABEL} `);
   return starts.some((start) => line.startsWith(start));
 }
 
