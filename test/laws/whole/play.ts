@@ -4,7 +4,7 @@
  */
 
 import { expect } from 'vitest';
-import { ACCESS_LABEL, ACCESS_RULE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { ACCESS_LABEL, ACCESS_RULE_LABEL, DOMAINS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
 import { addHost, alive, heal, runFor, split } from '../../../sim/mesh/mesh.ts';
@@ -22,8 +22,10 @@ import {
   deploy,
   deployWorking,
   expectFresh,
+  giveUpIfContinued,
   note,
   pass,
+  prunesAtOnce,
   type Story,
   settle,
   toldSoFar,
@@ -99,6 +101,7 @@ function haveAccident({ story, scenario: { accident }, host }: Play): () => void
   const others = alive(mesh).filter((one) => one !== host);
   const lost = accident === 'reboot' ? alive(mesh) : [host];
   note(story, `accident: ${accident}`);
+  giveUpIfContinued(story);
   promised.isShaken = true;
   if (accident === 'partition') split(mesh, [host], others);
   else lost.forEach(cutPower);
@@ -138,7 +141,6 @@ function carryOut({ story, host, scenario }: Play, command: Command): void {
   // Only a deploy takes things away last. The rollback of a good release drops its networks and aliases at
   // once.
   if (scenario.failure === 'none' && command === STACK_ROLLBACK) story.promised.hasReachGap = true;
-  story.promised.keepsRule = false;
   order(story.mesh, host, command);
   settle(story);
 }
@@ -155,7 +157,7 @@ function expectOnePassword({ story, host }: Play): void {
  */
 function expectFirstFile(play: Play, alsoKept: FileChange = {}): void {
   const { story, scenario, first, released } = play;
-  if (scenario.start === 'failed release') return expectOnePassword(play);
+  if (scenario.start === 'failed release' || prunesAtOnce(first, released)) return expectOnePassword(play);
   const isCreated = released.front !== first.front;
   const lasting = scenario.edits.map(editNamed).filter(({ isLasting }) => isLasting);
   // The labels of the service in front are those of the created service.
@@ -178,6 +180,8 @@ function isUpToRule({ first, released }: Play, line: string): boolean {
   if (isPrivate(first) === isPrivate(released)) return false;
   if (isPrivate(released)) return line.startsWith('s_web has EndpointSpec ');
   const starts = [`${first.domain} `, `s_web has ${ACCESS_LABEL} `, `s_web has ${ACCESS_RULE_LABEL} `];
+  // A domain that had another access rule does not return from its new owner (rule C51).
+  if (released.front !== first.front) starts.push(`s_web has ${DOMAINS_LABEL} `);
   return starts.some((start) => line.startsWith(start));
 }
 
@@ -254,7 +258,6 @@ const AFTER_FAILURE: Record<Ending, (play: Play) => void> = {
   // It may be refused, and it leaves the other services as they are. Still, it must take nothing away.
   'service rollback': ({ story, host }) => {
     allowGaps(story);
-    story.promised.keepsRule = false;
     const { ok } = ask(story.mesh, host, { command: 'rollback', service: 's_web' });
     note(story, `the rollback of s_web is ${ok ? 'accepted' : 'refused'}`);
     settle(story);

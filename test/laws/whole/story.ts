@@ -43,6 +43,8 @@ export const toldSoFar = ({ mesh, steps }: Story): string => [...steps, seconds(
 export function pass(story: Story, ms: number): void {
   for (let passedMs = 0; passedMs < ms; passedMs += LOOK_EVERY_MS) {
     runFor(story.mesh, LOOK_EVERY_MS);
+    // The routes are read from the state, which is ahead of the kernel until its write has ended.
+    while (alive(story.mesh).some(({ disk }) => disk.underWay.size > 0)) runFor(story.mesh, 1);
     const broken = brokenPromises(story.mesh, story.promised);
     if (broken.length > 0) throw new Error(`${broken.join('; ')}\n${toldSoFar(story)}`);
   }
@@ -57,6 +59,10 @@ export function settle(story: Story): void {
 
 const stopsFirst = ({ volume, update }: StackFile): boolean =>
   volume !== null || update.Order === 'stop-first';
+
+/** A service that must stop first is removed before its successor starts (rule C91). */
+export const prunesAtOnce = (working: StackFile, file: StackFile): boolean =>
+  working.front === 'web' && file.front === 'app' && working.volume !== null;
 
 /** Notes the gaps that a change among the present files asks for. A database restarts for a new password. */
 export function allowGaps({ promised }: Story): void {
@@ -76,7 +82,15 @@ export function announce(story: Story, file: StackFile, willWork: boolean): void
   // A port would lead round the access rule, so it closes at once.
   const closes = (address: string): boolean => willWork || (isPrivate(file) && address.startsWith('port'));
   promised.addresses = promised.addresses.filter((address) => opened.has(address) || !closes(address));
+  if (promised.files[0] && prunesAtOnce(promised.files[0], file)) promised.addresses = [];
   allowGaps(story);
+  if (!willWork && promised.hasWebGap) giveUpIfContinued(story);
+}
+
+/** `failure_action: continue` asks for the new version whatever happens, so no old task starts again. */
+export function giveUpIfContinued({ promised }: Story): void {
+  const [, ...later] = promised.files;
+  if (later.some(({ update }) => update.FailureAction === 'continue')) promised.addresses = [];
 }
 
 /** `eachLook` gets the time since the first request. */
@@ -105,6 +119,8 @@ export function adopt(story: Story, file: StackFile): void {
     targets.flatMap(({ task }) => task ?? []),
   );
   const database = tasksAround(mesh, host).find(({ plan }) => plan.image.startsWith('db:'));
+  if (file.volume !== null && file.volume === promised.files[0]?.volume && promised.data && serving[0])
+    expect(dataOf(serving[0]), toldSoFar(story)).toBe(promised.data.text);
   promised.files = [file];
   promised.keepsRule = isPrivate(file);
   promised.addresses = [...openedBy(file).keys()];

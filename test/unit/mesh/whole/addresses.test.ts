@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
+import type { StackRollbackPlan } from '../../../../protocol/base/contract/stacks.ts';
 import { ACCESS_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { overallStatus } from '../../../../protocol/views/overview/status.ts';
 import { listDomains } from '../../../../protocol/views/queries/domains.ts';
@@ -191,4 +192,50 @@ it('a restart after an automatic rollback keeps the port whose new owner fails',
   order(mesh, { command: 'update', service: 's_web', change: { force: true } });
   runFor(mesh, 40_000);
   expect(behind(mesh, 8080)).toEqual(['web:good-80']);
+});
+
+const PUBLIC = service('web:two-80', undefined, at('a.test', 'public'));
+
+it('a good release that drops the rule opens no old task, and is public when its command returns', () => {
+  const three = { Mode: { Replicated: { Replicas: 3 } } };
+  const mesh = startWithRule(service('web:one-80', undefined, { ...at('a.test', 'staff'), ...three }));
+  const eachLook = () => {
+    if (!routeAt(mesh, 'a.test')?.lock) expect(behindDomain(mesh, 'a.test')).not.toContain('web:one-80');
+  };
+  expect(deployFile(mesh, [{ ...PUBLIC, ...three }], { eachLook })).toBe(true);
+  expect(routeAt(mesh, 'a.test')?.lock).toBeUndefined();
+});
+
+it('a file that only drops the rule applies at once, and a later failure does not bring it back', () => {
+  const mesh = startWithRule(service('web:one-80', undefined, at('a.test', 'staff')));
+  deployFile(mesh, [service('web:two-80', undefined, at('a.test', 'staff'))]);
+  begin(mesh, [PUBLIC]);
+  const check = () => expect(routeAt(mesh, 'a.test')?.lock).toBeUndefined();
+  check();
+  deployChecking(mesh, [service('web:bad-80', undefined, at('b.test', 'public'))], check);
+  order(mesh, { command: 'rollback', service: 's_web' });
+  check();
+});
+
+it.each(['a rollback', 'nothing'])(
+  'after a failed release and %s, the working file drops the rule at once',
+  (between) => {
+    const mesh = startWithRule(service('web:two-80', undefined, at('a.test', 'staff')));
+    deployFile(mesh, [service('web:bad-80', undefined, at('a.test', 'public'))]);
+    if (between === 'a rollback') order(mesh, { command: 'rollback', service: 's_web' });
+    runFor(mesh, 10_000);
+    expect(routeAt(mesh, 'a.test')?.lock?.rule).toBe('staff');
+    expect(deployFile(mesh, [PUBLIC])).toBe(true);
+    expect(routeAt(mesh, 'a.test')?.lock).toBeUndefined();
+  },
+);
+
+it('a domain that cannot return without its former rule stays with its new owner', () => {
+  const mesh = startWithRule(service('web:good-80', undefined, at('a.test', 'staff')));
+  const inner = service('web:good-80', undefined, { Labels: { [ACCESS_LABEL]: 'public' } });
+  expect(deployFile(mesh, [inner, service('edge:good-80', undefined, at('a.test', 'public'))])).toBe(true);
+  const { stays } = order<StackRollbackPlan>(mesh, { command: 'rollbackStack', stack: 's' });
+  runFor(mesh, 10_000);
+  expect(behindDomain(mesh, 'a.test')).toEqual(['edge:good-80']);
+  expect(stays.map(({ why }) => why).join()).toContain('a.test had another access rule');
 });
