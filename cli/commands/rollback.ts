@@ -3,6 +3,7 @@
  */
 
 import { InvalidArgumentError } from 'commander';
+import { withFinish } from '../actions/deploy/finish.ts';
 import { withGoneImages } from '../actions/services/gone-images.ts';
 import { stackNamed } from '../actions/services/stack-named.ts';
 import { CommandError, EXIT, UsageError } from '../base/failure.ts';
@@ -33,6 +34,11 @@ export async function refuseGoneImage(context: Context, service: string, to: num
 
 type Options = ReleaseOptions & { to?: number; yes?: boolean };
 
+const rollbackQuery = (options: Options) => ({
+  ...releaseQuery(options),
+  waits: !options.detach || undefined,
+});
+
 async function rollbackStack(context: Context, stack: string, options: Options): Promise<number> {
   if (options.to !== undefined)
     throw new UsageError(
@@ -50,15 +56,23 @@ async function rollbackStack(context: Context, stack: string, options: Options):
   const answer = await context.call('POST /stacks/:stack/rollback', {
     params,
     body,
-    query: releaseQuery(options),
+    query: rollbackQuery(options),
   });
-  const { services, ...done } = answer.data;
+  const { services: given, ...done } = answer.data;
+  const unfinished = given[0]?.result.unfinished;
+  const services = given.map(({ spec, result: { unfinished: _, ...result } }) => ({ result, spec }));
   const envelope = { ...answer, data: { ...done, services: services.map(({ result }) => result) } };
   if (!context.json)
     for (const { service, why } of done.stays) context.tell(`note: ${service}: ${oneLine(why)}`);
-  if (services.length > 0) return followAll(context, services, waitOptions, envelope);
+  if (services.length > 0)
+    return followAll(context, services, withFinish(context, waitOptions, stack, unfinished), envelope);
   const message = `deploy ${plan.deploy.number} of ${stack} has nothing left to roll back: \`shoal history ${stack}\` lists what it changed, which you can undo by deploying the previous compose file`;
   throw new CommandError({ code: 'BAD_REQUEST', message });
+}
+
+async function stackOf(context: Context, service: string): Promise<string> {
+  const { data } = await context.call('GET /services/:service', { params: { service } });
+  return data.stack ?? '';
 }
 
 export const examples: CommandModule['examples'] = [
@@ -84,12 +98,18 @@ export const define: CommandModule['define'] = (command, act) => {
         if (to !== undefined) await refuseGoneImage(context, service, to);
         const body = to === undefined ? {} : { to };
         const waitOptions = await withEarlierProblems(context, { ...options, isQuiet: !context.json });
-        const answer = context.call('POST /services/:service/rollback', {
+        const answer = await context.call('POST /services/:service/rollback', {
           params: { service },
           body,
-          query: releaseQuery(options),
+          query: rollbackQuery(options),
         });
-        return follow(context, answer, waitOptions);
+        const { unfinished, ...data } = answer.data;
+        const own = unfinished ? await stackOf(context, data.id) : '';
+        return follow(
+          context,
+          Promise.resolve({ ...answer, data }),
+          withFinish(context, waitOptions, own, unfinished),
+        );
       }),
     );
 };

@@ -82,3 +82,10 @@ it.each<[string, Partial<Scenario>]>([
     },
   ],
 ])('a failed release is whole if it %s', (_, scenario) => playScenario({ ...PLAIN, ...scenario }));
+
+it.each([
+  ['joins a network', 'alias'],
+  ['network', 'password'],
+])('the rollback of a good release is whole after the edits %s and %s', (...edits) =>
+  playScenario({ ...PLAIN, edits, failure: 'none' }),
+);

@@ -20,6 +20,11 @@ export const rolloutOptionsIn = (query: URLSearchParams): RolloutOptions => ({
   monitorMs: wholeNumber(query, 'monitorMs'),
 });
 
+export const rollbackOptionsIn = (query: URLSearchParams) => ({
+  ...rolloutOptionsIn(query),
+  waits: query.get('waits') === 'true',
+});
+
 export const backupWaiverIn = (query: URLSearchParams): BackupWaiver =>
   query.get('noBackup') === 'true' ? 'skipped' : undefined;
 

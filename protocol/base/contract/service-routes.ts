@@ -7,6 +7,7 @@ import type {
   DeployQuery,
   DeployResult,
   DowntimeOption,
+  RollbackQuery,
   RolloutOptions,
   ServiceVersionInfo,
 } from './results.ts';
@@ -79,7 +80,7 @@ export interface ServiceRoutes {
    * `version` is that of `GET /services`, as for scaling.
    */
   'POST /services/:service/rollback': {
-    query: RolloutOptions;
+    query: RollbackQuery;
     body: { to?: number; version?: number };
     out: DeployResult;
   };

@@ -111,6 +111,12 @@ export function deployFile(mesh: Mesh, host: Host, file: StackFile, pass: (ms: n
 export function advisedRollback(host: Host, service: string): Command | null {
   const advice = lookAt(stateOf(host)).services.find(({ name }) => name === service)?.outcome?.rollback;
   if (!advice) return null;
-  if (advice.type === 'stack') return { command: 'rollbackStack', stack: advice.name, force: true };
-  return { command: 'rollback', service: advice.name, ...(advice.to !== undefined && { to: advice.to }) };
+  if (advice.type === 'stack')
+    return { command: 'rollbackStack', stack: advice.name, force: true, waits: true };
+  return {
+    command: 'rollback',
+    service: advice.name,
+    waits: true,
+    ...(advice.to !== undefined && { to: advice.to }),
+  };
 }

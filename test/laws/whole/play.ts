@@ -4,6 +4,7 @@
  */
 
 import { expect } from 'vitest';
+import type { DeployedService, DeployResult } from '../../../protocol/base/contract/results.ts';
 import { ACCESS_LABEL, ACCESS_RULE_LABEL, DOMAINS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
@@ -34,7 +35,7 @@ import {
 /** Time for hosts to notice a loss or a return, and to start what is missing. */
 const RECOVERY_MS = 40_000;
 
-const STACK_ROLLBACK: Command = { command: 'rollbackStack', stack: STACK, force: true };
+const STACK_ROLLBACK: Command = { command: 'rollbackStack', stack: STACK, force: true, waits: true };
 
 interface Play {
   story: Story;
@@ -135,14 +136,15 @@ function release(play: Play): void {
   expectFresh(story, released);
 }
 
-function carryOut({ story, host, scenario }: Play, command: Command): void {
+function carryOut({ story, host }: Play, command: Command): void {
   note(story, JSON.stringify(command));
   allowGaps(story);
-  // Only a deploy takes things away last. The rollback of a good release drops its networks and aliases at
-  // once.
-  if (scenario.failure === 'none' && command === STACK_ROLLBACK) story.promised.hasReachGap = true;
-  order(story.mesh, host, command);
+  const answer = order(story.mesh, host, command) as Partial<DeployResult> & { services?: DeployedService[] };
   settle(story);
+  const { unfinished } = answer.services?.[0]?.result ?? answer;
+  if (!unfinished) return;
+  order(story.mesh, host, { command: 'finishDeploy', stack: STACK, stamp: unfinished.stamp });
+  pass(story, 2_000);
 }
 
 function expectOnePassword({ story, host }: Play): void {

@@ -63,3 +63,15 @@ it('removes everything at once with --detach', async () => {
   expect((await deploy('blog', FAILING, '--detach')).code).toBe(0);
   expect(await servicesOf('blog')).toEqual(['blog_web']);
 });
+
+it.each([
+  ['wiki', 'wiki'],
+  ['news', 'news_web'],
+])('the rollback in %s of %s removes the newer network before it ends', async (stack, name) => {
+  expect((await deploy(stack, { web: { ...FIXED.web, image: 'web:1', networks: ['back'] } })).code).toBe(0);
+  expect((await deploy(stack, FIXED)).code).toBe(0);
+  const back = await run('rollback', name, '--json');
+  expect(back.code, back.err).toBe(0);
+  expect(back.out).not.toContain('unfinished');
+  expect((await run('status', stack)).out).not.toContain('until a deploy has worked');
+});

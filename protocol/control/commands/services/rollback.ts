@@ -25,6 +25,7 @@ import { applyChange } from '../../change/apply.ts';
 import { addNotes } from '../../notes/findings.ts';
 import { unchangedResult } from './downtime.ts';
 import { rollbackSpecs } from './earlier-release.ts';
+import { keepNetworksForNewerTasks } from './newer-tasks.ts';
 import { hasPendingStackRollback } from './stack-rollback.ts';
 import { recordRollbackEvent, refuseStaleVersion, singleServiceResult } from './update.ts';
 
@@ -34,7 +35,7 @@ import { recordRollbackEvent, refuseStaleVersion, singleServiceResult } from './
  */
 export function rollbackService(
   state: State,
-  { service: name, to, version, user, allowDowntime }: Extract<Command, { command: 'rollback' }>,
+  { service: name, to, version, user, allowDowntime, waits }: Extract<Command, { command: 'rollback' }>,
 ): DeployResult | Failure {
   const service = findService(state, name);
   if (isFailure(service)) return service;
@@ -73,7 +74,7 @@ export function rollbackService(
     !service.back &&
     isRollback(state.table, service) &&
     made.number === versionBeforeLastChange(state, service.id)?.number;
-  const result = returnTo(state, service, made, user);
+  const result = returnTo(state, service, made, user, waits);
   if (goesForward && !isFailure(result))
     addNotes(result, 'rolls-forward', [
       `${service.name} goes forward to version ${made.number} again, since its last change was a return to an earlier version`,
@@ -90,6 +91,7 @@ function returnTo(
   held: Service,
   version: ServiceVersion,
   user: User | undefined,
+  waits: boolean | undefined,
 ): DeployResult | Failure {
   const { settings, accessRule, number, failed } = version;
   const services = rollbackSpecs(
@@ -106,6 +108,8 @@ function returnTo(
   if (isFailure(applied)) return applied;
   const result = singleServiceResult(applied);
   if (result.result === 'unchanged') return result;
+  const unfinished = keepNetworksForNewerTasks(state, services, [held], waits);
+  if (unfinished) result.unfinished = unfinished;
   const kept = services.flatMap((one) => one.kept);
   // After an automatic rollback, the service still has the settings of the failed version.
   if (!settings && failed === undefined)

@@ -1,0 +1,73 @@
+/** A rollback takes networks away last, and that makes no ordinary rollback worse (rule C91). */
+
+import { expect, it } from 'vitest';
+import type { DeployedService, DeployResult } from '../../../../protocol/base/contract/results.ts';
+import { type Mesh, runFor } from '../../../../sim/mesh/mesh.ts';
+import { deployFile, finish, needs, on, order, overlayMesh, reaches, service, start } from './stack.ts';
+
+const CACHE = service('cache:good-6379', undefined, on('side'));
+const ALONE = service('web:one-80', 8080, on('front'));
+const joined = (tag: string) =>
+  service(`web:${tag}-80`, 8080, { Networks: [{ Target: 'front' }, { Target: 'side' }] });
+
+function rollBack(mesh: Mesh, what: string, waits: boolean): DeployResult[] {
+  if (what === 'service') return [order(mesh, { command: 'rollback', service: 's_web', waits })];
+  const done = order<{ services: DeployedService[] }>(mesh, { command: 'rollbackStack', stack: 's', waits });
+  return done.services.map(({ result }) => result);
+}
+
+it.each(['service', 'stack'])('the rollback of a %s keeps a network until its second request', (what) => {
+  const mesh = start(CACHE, ALONE);
+  deployFile(mesh, [CACHE, joined('two')]);
+  const results = rollBack(mesh, what, true);
+  expect(results[0]?.unfinished?.awaits).toEqual(['s_web']);
+  runFor(mesh, 20_000);
+  expect(reaches(mesh, 'web', 'cache')).toBe(true);
+  expect([finish(mesh, results), reaches(mesh, 'web', 'cache')]).toEqual([true, false]);
+});
+
+it.each([
+  ['does not wait', 'two', false, []],
+  ['replaces no container', 'one', true, []],
+  ['follows a release that never served', 'bad', true, []],
+  ['runs beside a host of the previous release', 'two', true, ['h2']],
+])('the network goes at once if the rollback %s', (_, tag, waits, older) => {
+  const mesh = overlayMesh({ older });
+  deployFile(mesh, [CACHE, ALONE]);
+  deployFile(mesh, [CACHE, joined(tag)]);
+  runFor(mesh, 30_000);
+  expect(rollBack(mesh, 'stack', waits).map(({ unfinished }) => unfinished)).toEqual([undefined]);
+  runFor(mesh, 500);
+  expect(reaches(mesh, 'web', 'cache')).toBe(false);
+});
+
+it.each([true, false])(
+  'a database that waits for its client gets its network at once (waits: %s)',
+  (waits) => {
+    const file = (tag: string, network: string) => [
+      service(`db:${tag}-5432`, undefined, on(network)),
+      service(`web:${tag}-80`, 8080, { ...on(network), ...needs('db') }),
+    ];
+    const mesh = start(...file('one', 'first'));
+    deployFile(mesh, file('two', 'second'));
+    rollBack(mesh, 'stack', waits);
+    for (let looks = 0; looks < 200; looks++) {
+      expect(reaches(mesh, 'web', 'db')).toBe(true);
+      runFor(mesh, 100);
+    }
+  },
+);
+
+it('a service that leaves a network never reaches one that returns to it', () => {
+  const file = (tag: string, left: string, right: string) => [
+    service(`left:${tag}-80`, undefined, on(left)),
+    service(`right:${tag}-80`, undefined, on(right)),
+  ];
+  const mesh = start(...file('one', 'x', 'z'));
+  deployFile(mesh, file('two', 'y', 'x'));
+  rollBack(mesh, 'stack', true);
+  for (let looks = 0; looks < 40; looks++) {
+    runFor(mesh, 500);
+    expect(reaches(mesh, 'left', 'right')).toBe(false);
+  }
+});
