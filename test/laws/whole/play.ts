@@ -4,7 +4,12 @@
  */
 
 import { expect } from 'vitest';
-import { DOMAIN_ACCESS_LABEL, EFFECTIVE_ACCESS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import type { DeployedService, DeployResult } from '../../../protocol/base/contract/results.ts';
+import {
+  DOMAIN_ACCESS_LABEL,
+  DOMAINS_LABEL,
+  EFFECTIVE_ACCESS_LABEL,
+} from '../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
 import { addHost, alive, heal, runFor, split } from '../../../sim/mesh/mesh.ts';
@@ -22,8 +27,10 @@ import {
   deploy,
   deployWorking,
   expectFresh,
+  giveUpIfContinued,
   note,
   pass,
+  prunesAtOnce,
   type Story,
   settle,
   toldSoFar,
@@ -32,7 +39,7 @@ import {
 /** Time for hosts to notice a loss or a return, and to start what is missing. */
 const RECOVERY_MS = 40_000;
 
-const STACK_ROLLBACK: Command = { command: 'rollbackStack', stack: STACK, force: true };
+const STACK_ROLLBACK: Command = { command: 'rollbackStack', stack: STACK, force: true, waits: true };
 
 interface Play {
   story: Story;
@@ -99,6 +106,7 @@ function haveAccident({ story, scenario: { accident }, host }: Play): () => void
   const others = alive(mesh).filter((one) => one !== host);
   const lost = accident === 'reboot' ? alive(mesh) : [host];
   note(story, `accident: ${accident}`);
+  giveUpIfContinued(story);
   promised.isShaken = true;
   if (accident === 'partition') split(mesh, [host], others);
   else lost.forEach(cutPower);
@@ -132,15 +140,15 @@ function release(play: Play): void {
   expectFresh(story, released);
 }
 
-function carryOut({ story, host, scenario }: Play, command: Command): void {
+function carryOut({ story, host }: Play, command: Command): void {
   note(story, JSON.stringify(command));
   allowGaps(story);
-  // Only a deploy takes things away last. The rollback of a good release drops its networks and aliases at
-  // once.
-  if (scenario.failure === 'none' && command === STACK_ROLLBACK) story.promised.hasReachGap = true;
-  story.promised.keepsRule = false;
-  order(story.mesh, host, command);
+  const answer = order(story.mesh, host, command) as Partial<DeployResult> & { services?: DeployedService[] };
   settle(story);
+  const { unfinished } = answer.services?.[0]?.result ?? answer;
+  if (!unfinished) return;
+  order(story.mesh, host, { command: 'finishDeploy', stack: STACK, stamp: unfinished.stamp });
+  pass(story, 2_000);
 }
 
 function expectOnePassword({ story, host }: Play): void {
@@ -155,7 +163,7 @@ function expectOnePassword({ story, host }: Play): void {
  */
 function expectFirstFile(play: Play, alsoKept: FileChange = {}): void {
   const { story, scenario, first, released } = play;
-  if (scenario.start === 'failed release') return expectOnePassword(play);
+  if (scenario.start === 'failed release' || prunesAtOnce(first, released)) return expectOnePassword(play);
   const isCreated = released.front !== first.front;
   const lasting = scenario.edits.map(editNamed).filter(({ isLasting }) => isLasting);
   // The labels of the service in front are those of the created service.
@@ -182,6 +190,8 @@ function isUpToRule({ first, released }: Play, line: string): boolean {
     `s_web has ${DOMAIN_ACCESS_LABEL} `,
     `s_web has ${EFFECTIVE_ACCESS_LABEL} `,
   ];
+  // A domain that had another access rule does not return from its new owner (rule C51).
+  if (released.front !== first.front) starts.push(`s_web has ${DOMAINS_LABEL} `);
   return starts.some((start) => line.startsWith(start));
 }
 
@@ -258,7 +268,6 @@ const AFTER_FAILURE: Record<Ending, (play: Play) => void> = {
   // It may be refused, and it leaves the other services as they are. Still, it must take nothing away.
   'service rollback': ({ story, host }) => {
     allowGaps(story);
-    story.promised.keepsRule = false;
     const { ok } = ask(story.mesh, host, { command: 'rollback', service: 's_web' });
     note(story, `the rollback of s_web is ${ok ? 'accepted' : 'refused'}`);
     settle(story);

@@ -179,6 +179,12 @@ function lastSum(state: State, stack: string): string | undefined {
   return first && deployKeptContainers(first) ? `${first.sum}.${first.number}` : first?.sum;
 }
 
+/** Lists the failed deploys that the last file was to repair. */
+function repairedDeploys(state: State, stack: string): StoredDeploy[] {
+  const series = deploysSinceFailure(loadObject(state, stackDeploysType, stack) ?? []);
+  return series.slice(0, -deploysOfLastComposeFile(state, stack).length);
+}
+
 /**
  * Keeps the file of the deploy before as well, if both fit into one row. All tries of one file count as one
  * deploy, and a failed file is skipped.
@@ -196,7 +202,8 @@ function putFile(state: State, stack: string, text: string, deployer: string | u
     differing: undefined,
   };
   const held = loadObject(state, composeFileType, stack);
-  const isSkipped = held?.sum === file.sum || deploysOfLastComposeFile(state, stack)[0]?.isRepair;
+  const isSkipped =
+    held?.sum === file.sum || repairedDeploys(state, stack).some(({ sum }) => sum === held?.sum);
   const before = isSkipped ? held?.former : held;
   const former = before ? { ...before, former: undefined, differing: undefined } : undefined;
   const fault = saveObject(state, composeFileType, stack, { ...file, former });
