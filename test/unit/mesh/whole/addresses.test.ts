@@ -239,3 +239,31 @@ it('a domain that cannot return without its former rule stays with its new owner
   expect(behindDomain(mesh, 'a.test')).toEqual(['edge:good-80']);
   expect(stays.map(({ why }) => why).join()).toContain('a.test had another access rule');
 });
+
+it.each([
+  ['continue', undefined],
+  ['pause', 'staff'],
+] as const)('after a new task has recovered, failure_action %s leaves the rule %s', (FailureAction, rule) => {
+  const crashing = new Set(['web:two-80']);
+  const listens = { ports: [80], afterMs: 500 };
+  const mesh = overlayMesh({
+    image: (name) => (crashing.has(name) ? { listens, exitMs: 200, exitCode: 1 } : { listens }),
+  });
+  // The third replica fits on no host, so the update stays open.
+  const file = (image: string, access: string) => {
+    const web = service(image, undefined, { ...at('a.test', access), UpdateConfig: { FailureAction } });
+    web.Mode = { Replicated: { Replicas: 3 } };
+    web.UpdateConfig!.Parallelism = 0;
+    web.TaskTemplate.Placement = { MaxReplicas: 1 };
+    return [web];
+  };
+  const value = { allow: ['192.0.2.0/24'], users: [], ask: null, headers: [] };
+  order(mesh, { command: 'putObject', type: 'access-rule', name: 'staff', value });
+  deployFile(mesh, file('web:one-80', 'staff'));
+  begin(mesh, file('web:two-80', 'public'));
+  runFor(mesh, 5_000);
+  crashing.clear();
+  runFor(mesh, 60_000);
+  expect(behindDomain(mesh, 'a.test')).toEqual(['web:two-80', 'web:two-80']);
+  expect(routeAt(mesh, 'a.test')?.lock?.rule).toBe(rule);
+});
