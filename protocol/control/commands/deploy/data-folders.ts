@@ -216,10 +216,14 @@ function findingsFor(deciding: Deciding, volumes: VolumeFindings, listed: string
  * Call this before a deploy is written. The function that it returns makes the host of the running tasks the
  * home of each newly listed path. The usual choice would prefer the deploying host.
  */
-export function prepareFolderHomes(state: State, { services, volumes }: DeployCommand): () => void {
+export function prepareFolderHomes(
+  state: State,
+  { services, volumes }: DeployCommand,
+  skipped: readonly string[] = [],
+): () => void {
   const paths = new Set(services.filter((spec) => !isGlobal(spec)).flatMap(systemPathsListedAsData));
   const homes = [...paths]
-    .filter((path) => volumeHome(state, path) === null)
+    .filter((path) => volumeHome(state, path) === null && !skipped.includes(path))
     .map((path) => ({ path, hosts: hostsMounting(state, path) }));
   return () => {
     for (const { path, hosts } of homes) {
@@ -237,5 +241,12 @@ export function prepareFolderHomes(state: State, { services, volumes }: DeployCo
 export function prepareHomesOfRemoved(state: State, removed: readonly Service[]): () => void {
   const services = removed.map(({ spec }) => spec).filter((spec) => unlistedDataPaths(spec).length > 0);
   const listed = withDataFolders(state, { command: 'deploy', stack: null, services });
-  return isFailure(listed) ? () => undefined : prepareFolderHomes(state, listed);
+  if (isFailure(listed)) return () => undefined;
+  // No home binds a writer that stays, so a home would go stale if that writer moved.
+  const stillWritten = [...state.services.values()]
+    .filter(({ id }) => removed.every((one) => one.id !== id))
+    .flatMap(({ spec, ownName }) =>
+      unlistedDataPaths(spec).filter((path) => hostsMounting(state, path, ownName).length > 0),
+    );
+  return prepareFolderHomes(state, listed, stillWritten);
 }

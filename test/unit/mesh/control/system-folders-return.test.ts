@@ -112,3 +112,19 @@ describe('a stack that is removed after the upgrade, before a deploy has listed 
     expect(volumeHome(removed(path, settings).state(), path)).toBeNull();
   });
 });
+
+it('a removal stores no home for a folder that a remaining service writes, which may still move', () => {
+  const { mesh, disks, deploy, tell } = foldersMesh(3, { older: ALL });
+  const writer = (name: string, host: string | null = null) => mounting(name, ['/library'], { host });
+  disks.put('/library', ALL, 'filled');
+  deploy([writer('import', 'h2'), writer('db', 'h2')]);
+  upgrade(mesh);
+  tell({ command: 'removeServices', services: ['import'] });
+  tell({ command: 'setAvailability', host: 'h2', availability: 'drain' });
+  expect(deploy([writer('db', 'h3')]).refusal).toBe('');
+  tell({ command: 'setAvailability', host: 'h2', availability: 'active' });
+  deploy([writer('db')]);
+  tell({ command: 'removeStack', stack: 'wiki' });
+  deploy([writer('db')]);
+  expect(hostsOf(mesh, 'db')).toEqual(['h3']);
+});
