@@ -129,4 +129,6 @@ export interface RollbackOffer {
   isAmbiguous?: true;
   /** for a stack after several failed deploys in a row, which are all taken back: the number of the first */
   firstDeploy?: number;
+  /** the writes that the rollback would hide, since it mounts other volumes or folders */
+  loses?: string;
 }

@@ -1,7 +1,8 @@
 import type { Fix, RollbackOffer } from '../contract/problems.ts';
 import { shellQuote } from '../text/shell-word.ts';
 
-export function rollbackFix({ type, name, to, isAmbiguous, firstDeploy }: RollbackOffer): Fix {
+export function rollbackFix(offer: RollbackOffer): Fix {
+  const { type, name, to, isAmbiguous, firstDeploy, loses = null } = offer;
   const target = shellQuote(isAmbiguous ? `stack:${name}` : name);
   const command = `shoal rollback ${target}${to === undefined ? '' : ` --to ${to}`}`;
   if (type === 'stack') {
@@ -9,12 +10,12 @@ export function rollbackFix({ type, name, to, isAmbiguous, firstDeploy }: Rollba
     const does = firstDeploy
       ? `undoes deploy ${firstDeploy} of ${name} and the later ones, since none of them has worked`
       : `undoes the last deploy of ${name}`;
-    return { command, does, loses: null, request };
+    return { command, does, loses, request };
   }
   return {
     command,
     does: `goes back to the ${to === undefined ? 'previous version' : 'last version without problems'}`,
-    loses: null,
+    loses,
     request: { route: 'POST /services/:service/rollback', params: { service: name }, body: { to } },
   };
 }

@@ -35,11 +35,24 @@ import {
   firstUndoneDeploy,
 } from './deploys-to-undo.ts';
 import { DEPLOY_AGAIN_FIX, type NonEmptyFixes } from './finding.ts';
+import { rollbackLoss } from './rollback-loss.ts';
 
 const NEW_MS = 24 * 3_600_000;
 
-/** Returns null if no rollback helps. */
-export function rollbackOffer(state: State, service: Service): RollbackOffer | null {
+/** Returns null if no rollback helps. `fallback` is offered if no version is known to have worked. */
+export function rollbackOffer(
+  state: State,
+  service: Service,
+  fallback: RollbackOffer | null = null,
+): RollbackOffer | null {
+  const offer = chooseRollback(state, service) ?? fallback;
+  const loses = offer && rollbackLoss(state, service, offer);
+  if (!offer || !loses) return offer;
+  // The data of an older version may have been out of use for a long time.
+  return offer.to === undefined ? { ...offer, loses } : null;
+}
+
+function chooseRollback(state: State, service: Service): RollbackOffer | null {
   const { name, stack, back, next } = service;
   const former = serviceVersions(state, service.id).slice(0, -1);
   // The rollback of a job would run its previous version on the present data.

@@ -22,7 +22,7 @@ import { describeMixedReleases, rollbackOffer } from './rollback-offer.ts';
 function adviceOf(state: State, { service, info }: ServiceReport) {
   // If the rollback itself has stopped, another one would lead back to the release that failed.
   const own: RollbackOffer | null = service.back ? null : { type: 'service', name: info.name };
-  const rollback = rollbackOffer(state, service) ?? own;
+  const rollback = rollbackOffer(state, service, own);
   const isJob = isDeployJob(state, service);
   const stopped = `shoal replaces no more tasks, and ${info.name} ${runningCountText(info)}${describeMixedReleases(state, service)}`;
   const done = isJob ? 'shoal updates no service that waits for this job' : stopped;
