@@ -66,7 +66,7 @@ function swapFaults(state: State, change: Change, held: Service, spec: ServiceSp
     const old = before.get(target);
     const isSwapped =
       old !== undefined && old !== source && volumeExists(state, old) && !volumeExists(state, source);
-    return isSwapped ? swapFault(state, change, { ...spec, Name: held.name }, old, source) : null;
+    return isSwapped ? swapFault(state, change, { ...spec, Name: held.name }, old, source, held.stack) : null;
   });
 }
 
@@ -105,6 +105,7 @@ function swapFault(
   spec: ServiceSpec,
   old: string,
   source: string,
+  stack: string | null,
 ): string | null {
   const home = volumeHome(state, old);
   if (home === null) return null;
@@ -115,7 +116,7 @@ function swapFault(
   if (isBindPath(old) && isBindPath(source)) {
     // The operator has moved or copied the folder on its host, and no other host has files at the new path.
     if (filled.length === 1 && filled[0] === home) return null;
-    return `${where}. Use that path, or copy the folder and run \`shoal volume use ${source} ${host}\``;
+    return `${where}. Use that path, or run \`shoal stop ${stack ?? spec.Name}\` first so that no write is lost, then copy the folder, run \`shoal volume use ${source} ${host}\` and deploy again`;
   }
   // A Docker client swaps mounts explicitly, and a volume that exists was created by an operator. Both get
   // only a note.

@@ -138,6 +138,8 @@ it('a deploy from another checkout gets no other folder in place of the one with
   const refusal = ofKind('other-folder', 'web', `${old} on h1`, `shoal volume use ${other} h1`);
   for (const found of [[], [second.id], [first.id, second.id]])
     expect(told(Object(deployOther(found)).failure)).toMatch(refusal);
+  // A copy of a folder that is still in use would lack the later writes.
+  expect(told(Object(deployOther([])).failure)).toMatch(/`shoal stop web`.*copy the folder/);
   first.engine.volumes.set(other, 0);
   expect(deployOther([first.id])).toMatchObject({ ok: true });
   atRest(mesh, 20_000);
