@@ -4,7 +4,7 @@ import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { StackDeployInfo } from '../../../protocol/base/contract/stacks.ts';
 import { shortList } from '../../../protocol/base/text/few-of.ts';
 import type { ServiceProgress } from '../../../protocol/base/wait/standing.ts';
-import { rollbackFix } from '../../../protocol/base/words/rollback.ts';
+import { PREVIOUS_FILE_FIX, rollbackFix } from '../../../protocol/base/words/rollback.ts';
 import { CommandError } from '../../base/failure.ts';
 import { isResumable } from '../../base/words/end-words.ts';
 import type { Context } from '../../connection/context.ts';
@@ -37,6 +37,15 @@ const isOwn = ({ services }: StackDeployInfo, results: readonly DeployResult[]):
   services.every(({ service }) =>
     results.some((one) => one.service === service && one.result !== 'unchanged'),
   );
+
+/** True if the deploy has removed a service, and the agent offers no rollback for a new one that fails. */
+function isFailedRename(results: readonly DeployResult[], causes: readonly ServiceProgress[]): boolean {
+  const created = results.filter(({ result }) => result === 'created').map(({ service }) => service);
+  return (
+    results.some(({ result }) => result === 'removed') &&
+    causes.some(({ name, outcome }) => created.includes(name) && outcome && !outcome.rollback)
+  );
+}
 
 /**
  * Says what a rollback of the stack would take back, and which of the `causes` of the failure it would miss.
@@ -72,6 +81,7 @@ export async function rollbackAdvice(
     const covered = [...plan.returns, ...created].map(({ service }) => service);
     const missed = causes.filter((one) => !covered.includes(one.name) && mayGoBack(one));
     const lines = [parts.join(', and '), ...missedLines(name, missed)];
+    if (isFailedRename(results, causes)) return { name: undefined, lines, fix: PREVIOUS_FILE_FIX };
     const { firstDeploy } = plan;
     const fix = rollbackFix({
       type: 'stack',

@@ -9,7 +9,7 @@ import { slotViewsOf } from '../../auction/updates/watch.ts';
 import type { Fix, RollbackOffer } from '../../base/contract/problems.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
-import { rollbackFix } from '../../base/words/rollback.ts';
+import { PREVIOUS_FILE_FIX, rollbackFix } from '../../base/words/rollback.ts';
 import { fileUses } from '../../model/files/uses.ts';
 import { loadObject } from '../../model/objects/store.ts';
 import { type StoredDeploy, stackDeploysType } from '../../model/objects/types/stack-deploys.ts';
@@ -45,6 +45,7 @@ export function rollbackOffer(
   service: Service,
   fallback: RollbackOffer | null = null,
 ): RollbackOffer | null {
+  if (replacesRemovedService(state, service)) return null;
   const offer = chooseRollback(state, service) ?? fallback;
   const loses = offer && rollbackLoss(state, service, offer);
   if (!offer || !loses) return offer;
@@ -73,6 +74,17 @@ function chooseRollback(state: State, service: Service): RollbackOffer | null {
       : { type: 'service', name, to: good.number };
   const isPaused = updateProgressInfo(state, service, slotViewsOf(state, service)).update === 'paused';
   return isPaused && !back && (previous || next?.spec) ? { type: 'service', name } : null;
+}
+
+/**
+ * True if the last deploy has created the service and has already removed another one, as in a rename with
+ * data. A rollback would leave both as they are.
+ */
+function replacesRemovedService(state: State, { id, stack }: Service): boolean {
+  if (stack === null || serviceVersions(state, id).length > 1) return false;
+  const touched = deploysToUndo(state, stack).flatMap(({ services }) => services);
+  const isCreated = touched.some((one) => one.id === id && one.result === 'created');
+  return isCreated && touched.some((one) => one.result === 'removed' && !state.services.has(one.id));
 }
 
 function stackOffer({ services }: State, name: string): RollbackOffer {
@@ -167,7 +179,13 @@ function recentOffer(state: State, service: Service): RollbackOffer | null {
  */
 export function failingReleaseFixes(state: State, service: Service, others: Fix[] = []) {
   const rollback = recentOffer(state, service);
-  const fixes: NonEmptyFixes = [...(rollback ? [rollbackFix(rollback)] : []), ...others, DEPLOY_AGAIN_FIX];
+  const isRecentRename = state.wall - service.updatedAt <= NEW_MS && replacesRemovedService(state, service);
+  const previousFile = isRecentRename ? [PREVIOUS_FILE_FIX] : [];
+  const fixes: NonEmptyFixes = [
+    ...(rollback ? [rollbackFix(rollback)] : previousFile),
+    ...others,
+    DEPLOY_AGAIN_FIX,
+  ];
   return rollback ? { fixes, rollback } : { fixes };
 }
 
