@@ -19,7 +19,11 @@ import { stackVolumesAndExpiryType } from '../../../protocol/model/objects/types
 import { backupSecretsOf } from '../../../protocol/model/services/backups.ts';
 import { hasBuiltImage } from '../../../protocol/model/services/options/built.ts';
 import { isOneOff } from '../../../protocol/model/services/parts.ts';
-import { servicesUsingVolume } from '../../../protocol/model/volumes/of-slot.ts';
+import {
+  isVolumeOfSource,
+  servicesUsingVolume,
+  volumeSources,
+} from '../../../protocol/model/volumes/of-slot.ts';
 import { domainAccessRulesOf } from '../../../protocol/network/domains/access/names.ts';
 import { specToBackUp } from '../../../protocol/views/backups/version.ts';
 import {
@@ -27,6 +31,7 @@ import {
   servicesForBackup,
   volumesForBackup,
 } from '../../../protocol/views/queries/backup.ts';
+import { fallbackWithOtherMounts } from '../../../protocol/views/queries/fallback-data.ts';
 import { meshNetworksOf } from '../../../protocol/views/swarm/networks.ts';
 import { VERSION } from '../../base/system/version.ts';
 import { hostsNotLeft } from '../../between/calls/ask-hosts.ts';
@@ -76,6 +81,8 @@ export function stackDefinition(state: State, stack: string): Definition {
   const specs = services.map((one) => former.get(one.name) ?? specForNextRun(state, one));
   const formerSpecs = [...former.values()].filter((spec) => spec !== null);
   const networks = services.flatMap(meshNetworksOf);
+  const fallbacks = services.flatMap((one) => fallbackWithOtherMounts(state, one) ?? []);
+  const fallbackSources = fallbacks.flatMap(({ spec }) => volumeSources(spec));
   return {
     mesh: state.identity.mesh,
     host: hostName(state, state.self),
@@ -83,8 +90,10 @@ export function stackDefinition(state: State, stack: string): Definition {
     shoal: VERSION,
     services: saved,
     hosts: [],
-    volumes: volumesForBackup(state).filter(({ name }) =>
-      servicesUsingVolume(state, name).some((user) => services.includes(user)),
+    volumes: volumesForBackup(state).filter(
+      ({ name }) =>
+        servicesUsingVolume(state, name).some((user) => services.includes(user)) ||
+        fallbackSources.some((source) => isVolumeOfSource(source, name)),
     ),
     files: filesOf(state, specs, formerSpecs).map((version) => toFileInBackup(state, version, true)),
     networks: networksForBackup(state).filter(({ name }) => networks.includes(name)),

@@ -17,7 +17,7 @@ import { type ApiAnswer, submitCommand } from '../../loop/core.ts';
 import { newestDataTime } from '../backups/layout.ts';
 import { recordRestorePoint } from '../backups/mesh-settings.ts';
 import { withRenamedHosts } from '../mesh-backup/renamed.ts';
-import { isBorrowedVolume } from '../mesh-backup/volumes.ts';
+import { firstMountedVolume, isBorrowedVolume } from '../mesh-backup/volumes.ts';
 import { backupChoiceShape, keptDataNote, lostJobWorkNotes } from './data.ts';
 import {
   currentHosts,
@@ -93,8 +93,11 @@ export function beginStackRestore(
       const others = member.loop.read(({ services }) =>
         [...services.values()].flatMap((one) => (one.stack === stack ? [] : one.spec)),
       );
+      const specs = [...definition.stored.services.map(({ spec }) => spec), ...others];
+      // A saved volume that no service mounts was written by the version before a failed update (rule G13).
+      const isUnmounted = (name: string): boolean => !specs.some((spec) => firstMountedVolume(spec, [name]));
       definition.saved = definition.saved.filter(
-        (name) => !isBorrowedVolume(definition.stored, name, others),
+        (name) => isUnmounted(name) || !isBorrowedVolume(definition.stored, name, others),
       );
       const work = { ...options, member, routes, report, cancelled };
       return { data: await restore(work, { ...found, definition }) };

@@ -24,8 +24,10 @@ import {
   volumeDrivers,
   volumeSources,
   writableSystemPaths,
+  writtenSourcesOf,
 } from '../../model/volumes/of-slot.ts';
 import { isWorker } from '../../rows/records/member.ts';
+import { fallbackWithOtherMounts } from '../queries/fallback-data.ts';
 import { volumeInfo } from '../queries/volumes.ts';
 import { type BackupPlan, servicesOfPlan } from './plans.ts';
 import { backupMemory } from './status.ts';
@@ -52,6 +54,9 @@ export function whyNotBackedUp({ spec }: Pick<Service, 'spec'>, source: string):
 
 export const NO_DATA_YET_REASON = 'it has no data yet';
 
+const isOnlyRead = (spec: ServiceSpec, source: string): boolean =>
+  volumeSources(spec).includes(source) && !writtenSourcesOf(spec).includes(source);
+
 interface Contents extends Pick<BackupInfo, 'leftOut'> {
   volumes: VolumeInfo[];
 }
@@ -62,9 +67,13 @@ export function backupContents(state: State, plan: BackupPlan): Contents {
   const names = knownVolumeNames(state);
   const volumes = new Map<string, VolumeInfo>();
   const leftOut = new Map<string, string>();
-  for (const service of services)
+  const wanted = services.flatMap(({ spec }) => dataMountsOf(spec));
+  const fallbacks = services.flatMap((service) => fallbackWithOtherMounts(state, service) ?? []);
+  for (const service of [...services, ...fallbacks])
     for (const source of dataMountsOf(service.spec)) {
       if (only !== undefined && source !== only) continue;
+      if (fallbacks.includes(service) && (wanted.includes(source) || isOnlyRead(service.spec, source)))
+        continue;
       const why = exclude.includes(source) ? 'it is excluded' : whyNotBackedUp(service, source);
       const found = names
         .filter((name) => isVolumeOfSource(source, name))

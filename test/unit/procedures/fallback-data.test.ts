@@ -1,0 +1,61 @@
+/** The data of the last version that worked is the service's data while that version may run (rule G13). */
+import { describe, expect, it } from 'vitest';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { MESH_BACKUP_NAME } from '../../../protocol/base/formats/backups.ts';
+import { backupInfo } from '../../../protocol/views/backups/info.ts';
+import { stackBackupPlan } from '../../../protocol/views/backups/plans.ts';
+import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
+import { from, type Mesh, newMesh, service, successorOf } from './crm.ts';
+import { folderOf } from './fakes/engine.ts';
+import { readFiles, writeFiles } from './fakes/files.ts';
+import { fakeMachine } from './fakes/machine.ts';
+import { play } from './mesh.ts';
+
+fakeMachine();
+
+const NEW = 'crm_files';
+
+const web = (release: string, volume: string): ServiceSpec => service('crm_web', release, [volume]);
+
+const folderIn = (mesh: Mesh, volume: string): string =>
+  folderOf(mesh.bed.machines.get(volumeInfo(mesh.state(), volume).host!)!.docker, volume);
+
+async function released(old: string, next: ServiceSpec): Promise<Mesh> {
+  const mesh = await newMesh(2);
+  await mesh.deploy('crm', [web('v1', old)]);
+  await mesh.deploy('crm', [next]);
+  await play(mesh.bed, 60_000);
+  return mesh;
+}
+
+async function backUp(mesh: Mesh): Promise<string[]> {
+  await mesh.order('POST /backups', { repository: from });
+  await mesh.backUp(MESH_BACKUP_NAME);
+  return backupInfo(mesh.state(), stackBackupPlan(mesh.state(), 'crm')!).volumes;
+}
+
+describe.each(['/srv/crm/data', 'crm_old'])('a release that replaces %s', (old) => {
+  it('and fails leaves it in the backups, and restores bring it back', async () => {
+    const mesh = await released(old, web('bad', NEW));
+    expect(mesh.running()).toEqual(['crm_web v1']);
+    writeFiles(folderIn(mesh, old), { a: 'live' });
+    expect(await backUp(mesh)).toContain(old);
+    for (const isWhole of [true, false]) {
+      const fresh = await successorOf(mesh);
+      await (isWhole ? fresh.restoreAll() : fresh.restore('crm', { from }));
+      await fresh.deploy('crm', [web('v1', old)]);
+      expect(fresh.running()).toEqual(['crm_web v1']);
+      expect(readFiles(folderIn(fresh, old))).toEqual({ a: 'live' });
+    }
+    writeFiles(folderIn(mesh, old), { a: 'a mistake' });
+    await mesh.restore('crm', { overwrite: true });
+    await mesh.deploy('crm', [web('v1', old)]);
+    expect(readFiles(folderIn(mesh, old))).toEqual({ a: 'live' });
+  });
+
+  it('and works leaves it unused', async () => {
+    const mesh = await released(old, web('v2', NEW));
+    expect(await backUp(mesh)).toEqual([NEW]);
+    expect(volumeInfo(mesh.state(), old)).toMatchObject({ services: [], usedBy: [] });
+  });
+});
