@@ -2,8 +2,9 @@
 
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import type { Service } from '../../model/services/read.ts';
+import { isGlobal, type Service } from '../../model/services/read.ts';
 import { specOfVersion } from '../../model/services/releases.ts';
+import { isVolumeUsedBy, multiHostSourcesOf, remoteVolumesOf } from '../../model/volumes/of-slot.ts';
 import { updateOutcome } from './update-outcome.ts';
 
 /**
@@ -17,3 +18,12 @@ export function fallbackWithOtherMounts(state: State, service: Service): Service
   if (!updateOutcome(state, service).isUnproven) return undefined;
   return { ...service, spec: specOfVersion(spec, fallback) };
 }
+
+/** Lists the services that have this volume on a single host, and only in their last working version. */
+export const fallbackUsersOf = (state: State, volume: string): Service[] =>
+  [...state.services.values()].filter((service) => {
+    const former = fallbackWithOtherMounts(state, service);
+    if (!former || isGlobal(former.spec) || isVolumeUsedBy(state, service, volume)) return false;
+    const onAnyHost = [...remoteVolumesOf(former), ...multiHostSourcesOf(former.spec)];
+    return !onAnyHost.includes(volume) && isVolumeUsedBy(state, former, volume);
+  });

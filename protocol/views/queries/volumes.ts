@@ -38,6 +38,7 @@ import {
   volumesSetAsideWith,
 } from '../../model/volumes/way-back.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
+import { fallbackUsersOf } from './fallback-data.ts';
 import { lostJobWorkWarnings } from './lost-jobs.ts';
 
 /** Volumes that have data, or a host that is to create them. */
@@ -52,6 +53,7 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
   const awaiting = [...state.services.values()].filter(
     ({ next }) => next?.spec && volumeSources(next.spec).some((source) => isVolumeOfSource(source, name)),
   );
+  const fallbacks = fallbackUsersOf(state, name);
   const isEverywhere = isOnEachHost(state, name);
   const former = lostHostName(state, name);
   const home = isEverywhere || former !== null ? null : volumeHome(state, name);
@@ -73,9 +75,10 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
     name,
     host: home === null ? null : hostName(state, home),
     hostId: home,
-    services: [...new Set([...users, ...awaiting])].map((service) => service.name).sort(),
+    services: [...new Set([...users, ...awaiting, ...fallbacks])].map((service) => service.name).sort(),
     usedBy: users
       .filter((service) => isVolumeUsedBy(state, service, name))
+      .concat(fallbacks)
       .map((service) => service.name)
       .sort(),
     isRemote: isRemoteVolume(state, name),

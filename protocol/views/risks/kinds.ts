@@ -30,6 +30,7 @@ import { backedUpVolumeNames, backupContents } from '../backups/contents.ts';
 import { backupPlans } from '../backups/plans.ts';
 import { unseenProjectChanges } from '../problems/outdated-files.ts';
 import { healthCheckAdvice } from '../queries/check-advice.ts';
+import { fallbackUsersOf } from '../queries/fallback-data.ts';
 import { listVolumes } from '../queries/volumes.ts';
 import { autoFailoverOffRisk, unfencedVolumes, volumesInFirstSync } from './failover.ts';
 import { sshKeyExpiryRisk } from './key-expires.ts';
@@ -81,7 +82,7 @@ export const RISKS: Record<string, Kind> = {
         )
         .filter(
           ({ name }) =>
-            servicesUsingVolume(state, name).some(isWritten(name)) &&
+            [...servicesUsingVolume(state, name), ...fallbackUsersOf(state, name)].some(isWritten(name)) &&
             !excluded.some((source) => isVolumeOfSource(source, name)),
         )
         .map(({ name, unnamed }) => unnamed?.task ?? name);

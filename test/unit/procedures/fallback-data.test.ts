@@ -5,6 +5,7 @@ import { MESH_BACKUP_NAME } from '../../../protocol/base/formats/backups.ts';
 import { backupInfo } from '../../../protocol/views/backups/info.ts';
 import { stackBackupPlan } from '../../../protocol/views/backups/plans.ts';
 import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
+import { listRisks } from '../../../protocol/views/risks/index.ts';
 import { from, type Mesh, newMesh, service, successorOf } from './crm.ts';
 import { folderOf } from './fakes/engine.ts';
 import { readFiles, writeFiles } from './fakes/files.ts';
@@ -51,6 +52,15 @@ describe.each(['/srv/crm/data', 'crm_old'])('a release that replaces %s', (old) 
     await mesh.restore('crm', { overwrite: true });
     await mesh.deploy('crm', [web('v1', old)]);
     expect(readFiles(folderIn(mesh, old))).toEqual({ a: 'live' });
+  });
+
+  it('and fails leaves it in use, and at risk without a backup', async () => {
+    const mesh = await released(old, web('bad', NEW));
+    expect(volumeInfo(mesh.state(), old)).toMatchObject({ services: ['crm_web'], usedBy: ['crm_web'] });
+    const risk = () => listRisks(mesh.state()).find(({ kind }) => kind === 'no-backup');
+    expect(JSON.stringify(risk())).toContain(old);
+    await backUp(mesh);
+    expect(risk()).toBeUndefined();
   });
 
   it('and works leaves it unused', async () => {
