@@ -6,6 +6,7 @@ import { backupInfo } from '../../../protocol/views/backups/info.ts';
 import { stackBackupPlan } from '../../../protocol/views/backups/plans.ts';
 import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
 import { listRisks } from '../../../protocol/views/risks/index.ts';
+import { ask } from './ask.ts';
 import { from, type Mesh, newMesh, service, successorOf } from './crm.ts';
 import { folderOf } from './fakes/engine.ts';
 import { readFiles, writeFiles } from './fakes/files.ts';
@@ -33,6 +34,20 @@ async function backUp(mesh: Mesh): Promise<string[]> {
   await mesh.order('POST /backups', { repository: from });
   await mesh.backUp(MESH_BACKUP_NAME);
   return backupInfo(mesh.state(), stackBackupPlan(mesh.state(), 'crm')!).volumes;
+}
+
+async function drain(mesh: Mesh, volume: string) {
+  const host = volumeInfo(mesh.state(), volume).host!;
+  const machine = mesh.bed.machines.get(host)!;
+  Object.assign(machine.member, { firewall: { known: () => [] } });
+  const asked = ask(machine, {
+    route: 'POST /hosts/:host/drain',
+    params: { host },
+    body: { withData: true },
+  });
+  await play(mesh.bed, 120_000, asked.end);
+  await play(mesh.bed, 30_000);
+  return { end: asked.end(), said: asked.said.join('\n') };
 }
 
 describe.each(['/srv/crm/data', 'crm_old'])('a release that replaces %s', (old) => {
@@ -63,9 +78,26 @@ describe.each(['/srv/crm/data', 'crm_old'])('a release that replaces %s', (old) 
     expect(risk()).toBeUndefined();
   });
 
+  it('and fails keeps its host from a drain with data, until a rollback', async () => {
+    const mesh = await released(old, web('bad', NEW));
+    const { end, said } = await drain(mesh, old);
+    expect([end, mesh.running()]).toEqual(['failed', ['crm_web v1']]);
+    expect(said).toMatch(/^h\d was not drained: .*roll back or deploy a working release first$/);
+    await mesh.order('POST /services/:service/rollback', undefined, { service: 'crm_web' });
+    expect([(await drain(mesh, old)).end, mesh.running()]).toEqual(['done', ['crm_web v1']]);
+  });
+
+  it('and keeps the mount does not hold up a drain when it fails', async () => {
+    const mesh = await released(old, web('bad', old));
+    const { host } = volumeInfo(mesh.state(), old);
+    expect((await drain(mesh, old)).end).toBe('done');
+    expect(volumeInfo(mesh.state(), old).host).not.toBe(host);
+  });
+
   it('and works leaves it unused', async () => {
     const mesh = await released(old, web('v2', NEW));
     expect(await backUp(mesh)).toEqual([NEW]);
     expect(volumeInfo(mesh.state(), old)).toMatchObject({ services: [], usedBy: [] });
+    expect([(await drain(mesh, old)).end, mesh.running()]).toEqual(['done', ['crm_web v2']]);
   });
 });

@@ -29,6 +29,7 @@ import {
 } from '../../../../protocol/control/commands/volumes/retire.ts';
 import { findHost, isFailure } from '../../../../protocol/model/services/find.ts';
 import { volumeHome } from '../../../../protocol/model/volumes/home.ts';
+import { fallbackUsersOf } from '../../../../protocol/views/queries/fallback-data.ts';
 import { hostInfo } from '../../../../protocol/views/queries/hosts.ts';
 import { listVolumes } from '../../../../protocol/views/queries/volumes.ts';
 import { ApiError } from '../../../base/api-error.ts';
@@ -139,6 +140,7 @@ async function moveData(
   // Volumes of one task move together, so list the volumes again after each move.
   for (;;) {
     cancelled.throwIfAborted();
+    readState(request, (state) => refuseFallbackData(state, host));
     const next = volumesUsedOn(readState(request, listVolumes), host).find(({ unnamed }) => !unnamed);
     if (!next) break;
     const moved = await runVolumeMove(request, { volume: next.name, bytesPerSecond }, report, cancelled);
@@ -147,6 +149,18 @@ async function moveData(
   for (const volume of readState(request, (state) => scaledDownVolumesAt(state, host)))
     await moveIdle(request, { host, volume, bytesPerSecond }, report, cancelled);
   for (const note of readState(request, (state) => describeDataLeftBehind(state, host))) report({ note });
+}
+
+/** A move takes along only the tasks of the wanted version, so an earlier one would lose its data. */
+function refuseFallbackData(state: State, host: HostId): void {
+  for (const { name } of volumesUsedOn(listVolumes(state), host)) {
+    const [user] = fallbackUsersOf(state, name);
+    if (user)
+      throw new ApiError(
+        'BUSY',
+        `the update of ${user.name} has not succeeded, and its previous version needs ${name}: roll back or deploy a working release first`,
+      );
+  }
 }
 
 /** No task needs this volume now, so the drain goes on if it cannot move. */
