@@ -1,0 +1,103 @@
+/** The data of the last version that worked is the service's data while that version may run (rule G13). */
+import { describe, expect, it } from 'vitest';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { MESH_BACKUP_NAME } from '../../../protocol/base/formats/backups.ts';
+import { backupInfo } from '../../../protocol/views/backups/info.ts';
+import { stackBackupPlan } from '../../../protocol/views/backups/plans.ts';
+import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
+import { listRisks } from '../../../protocol/views/risks/index.ts';
+import { ask } from './ask.ts';
+import { from, type Mesh, newMesh, service, successorOf } from './crm.ts';
+import { folderOf } from './fakes/engine.ts';
+import { readFiles, writeFiles } from './fakes/files.ts';
+import { fakeMachine } from './fakes/machine.ts';
+import { play } from './mesh.ts';
+
+fakeMachine();
+
+const NEW = 'crm_files';
+
+const web = (release: string, volume: string): ServiceSpec => service('crm_web', release, [volume]);
+
+const folderIn = (mesh: Mesh, volume: string): string =>
+  folderOf(mesh.bed.machines.get(volumeInfo(mesh.state(), volume).host!)!.docker, volume);
+
+async function released(old: string, next: ServiceSpec): Promise<Mesh> {
+  const mesh = await newMesh(2);
+  await mesh.deploy('crm', [web('v1', old)]);
+  await mesh.deploy('crm', [next]);
+  await play(mesh.bed, 60_000);
+  return mesh;
+}
+
+async function backUp(mesh: Mesh): Promise<string[]> {
+  await mesh.order('POST /backups', { repository: from });
+  await mesh.backUp(MESH_BACKUP_NAME);
+  return backupInfo(mesh.state(), stackBackupPlan(mesh.state(), 'crm')!).volumes;
+}
+
+async function drain(mesh: Mesh, volume: string) {
+  const host = volumeInfo(mesh.state(), volume).host!;
+  const machine = mesh.bed.machines.get(host)!;
+  Object.assign(machine.member, { firewall: { known: () => [] } });
+  const asked = ask(machine, {
+    route: 'POST /hosts/:host/drain',
+    params: { host },
+    body: { withData: true },
+  });
+  await play(mesh.bed, 120_000, asked.end);
+  await play(mesh.bed, 30_000);
+  return { end: asked.end(), said: asked.said.join('\n') };
+}
+
+describe.each(['/srv/crm/data', 'crm_old'])('a release that replaces %s', (old) => {
+  it('and fails leaves it in the backups, and restores bring it back', async () => {
+    const mesh = await released(old, web('bad', NEW));
+    expect(mesh.running()).toEqual(['crm_web v1']);
+    writeFiles(folderIn(mesh, old), { a: 'live' });
+    expect(await backUp(mesh)).toContain(old);
+    for (const isWhole of [true, false]) {
+      const fresh = await successorOf(mesh);
+      await (isWhole ? fresh.restoreAll() : fresh.restore('crm', { from }));
+      await fresh.deploy('crm', [web('v1', old)]);
+      expect(fresh.running()).toEqual(['crm_web v1']);
+      expect(readFiles(folderIn(fresh, old))).toEqual({ a: 'live' });
+    }
+    writeFiles(folderIn(mesh, old), { a: 'a mistake' });
+    await mesh.restore('crm', { overwrite: true });
+    await mesh.deploy('crm', [web('v1', old)]);
+    expect(readFiles(folderIn(mesh, old))).toEqual({ a: 'live' });
+  });
+
+  it('and fails leaves it in use, and at risk without a backup', async () => {
+    const mesh = await released(old, web('bad', NEW));
+    expect(volumeInfo(mesh.state(), old)).toMatchObject({ services: ['crm_web'], usedBy: ['crm_web'] });
+    const risk = () => listRisks(mesh.state()).find(({ kind }) => kind === 'no-backup');
+    expect(JSON.stringify(risk())).toContain(old);
+    await backUp(mesh);
+    expect(risk()).toBeUndefined();
+  });
+
+  it('and fails keeps its host from a drain with data, until a rollback', async () => {
+    const mesh = await released(old, web('bad', NEW));
+    const { end, said } = await drain(mesh, old);
+    expect([end, mesh.running()]).toEqual(['failed', ['crm_web v1']]);
+    expect(said).toMatch(/^h\d was not drained: .*roll back or deploy a working release first$/);
+    await mesh.order('POST /services/:service/rollback', undefined, { service: 'crm_web' });
+    expect([(await drain(mesh, old)).end, mesh.running()]).toEqual(['done', ['crm_web v1']]);
+  });
+
+  it('and keeps the mount does not hold up a drain when it fails', async () => {
+    const mesh = await released(old, web('bad', old));
+    const { host } = volumeInfo(mesh.state(), old);
+    expect((await drain(mesh, old)).end).toBe('done');
+    expect(volumeInfo(mesh.state(), old).host).not.toBe(host);
+  });
+
+  it('and works leaves it unused', async () => {
+    const mesh = await released(old, web('v2', NEW));
+    expect(await backUp(mesh)).toEqual([NEW]);
+    expect(volumeInfo(mesh.state(), old)).toMatchObject({ services: [], usedBy: [] });
+    expect([(await drain(mesh, old)).end, mesh.running()]).toEqual(['done', ['crm_web v2']]);
+  });
+});
