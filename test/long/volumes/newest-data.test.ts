@@ -27,12 +27,11 @@ describe.skipIf(!available().ok)('PostgreSQL in ./data', () => {
     until(`the status says "${words}"`, HEAL_MS, async () => {
       const { out } = await cli(bed.host(index), 'status');
       if (!out.includes(words)) return undefined;
-      console.info(out);
-      return (
-        out
-          .slice(out.indexOf(words), out.indexOf('see:', out.indexOf(words)))
-          .match(/(?<=^ +(?:fix|or): +)shoal .+/gm) ?? []
-      );
+      const advice = out.slice(out.indexOf(words), out.indexOf('see:', out.indexOf(words)));
+      // Right after its loss, only the host has a problem, and that offers no command for the data.
+      const commands = advice.match(/(?<=^ +(?:fix|or): +)shoal .+/gm) ?? undefined;
+      if (commands) console.info(out);
+      return commands;
     });
 
   async function paste(index: number, command = ''): Promise<string> {
