@@ -19,7 +19,7 @@ export interface Process {
   frozen: (() => void)[] | null;
   /** the planned tick of the heartbeat machine */
   nextTick: { at: Millis } | null;
-  /** see HeartbeatFeed */
+  /** see `starts` of HeartbeatFeedFromCore */
   startsGiven: number | undefined;
   zone: { services: Map<string, ZoneService>; hosts: readonly ZoneHost[]; flat: readonly IpBlock[] };
   /** the targets of ports and domains that this agent has programmed into the kernel */

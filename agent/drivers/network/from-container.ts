@@ -35,7 +35,7 @@ console.log('ready');
 
 /**
  * Returns the resolvers that answered a container's question. Null: the question could not be asked. Rejects
- * with TimedOut on a host that is too slow.
+ * with ToolTimedOut on a host that is too slow.
  */
 export async function probeDnsFromBridge(
   bridge: BridgeAddress,

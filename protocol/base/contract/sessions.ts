@@ -39,8 +39,8 @@ export interface FileCopyRequest {
   /** a task or container, as in ExecRequest */
   target: string;
   /**
-   * look: returns FileInfo as JSON, or null; read: returns a tar of the path; write: unpacks a tar into that
-   * folder
+   * look: returns ContainerPathStat as JSON, or null; read: returns a tar of the path; write: unpacks a tar
+   * into that folder
    */
   action: 'look' | 'read' | 'write';
   /** absolute path in the container */
@@ -51,7 +51,7 @@ export interface VolumeTarRequest {
   volume: string;
   /**
    * read: returns the files; write: replaces them by a tar, plain or with gzip or zstd, and returns
-   * RestoredTask[] as JSON
+   * RestartedTask[] as JSON
    */
   action: 'read' | 'write';
   /** default: the host with the data; for a new volume, the host that is asked */

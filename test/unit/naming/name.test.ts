@@ -51,7 +51,7 @@ test('a dot inside a label does not make two labels', () => {
   expect(bytes[3]! & 0x0f).toBe(3);
 });
 
-test('relativeTo removes only whole labels', () => {
+test('relativeDnsName removes only whole labels', () => {
   expect(relativeDnsName('shoal.internal', 'web.shoal.internal')).toBe('web');
   expect(relativeDnsName('shoal.internal', 'shoal.internal')).toBe('');
   expect(relativeDnsName('shoal.internal', 'notshoal.internal')).toBeUndefined();

@@ -5,7 +5,7 @@ import type { EngineCall } from './client.ts';
 import { parseConfinement } from './confinement.ts';
 import { type DockerApi, getField, nullIf404, stringField } from './connection.ts';
 
-/** Reads the engine's version and resources. Rejects with CallFailed if it does not answer. */
+/** Reads the engine's version and resources. Rejects with DockerFailed if it does not answer. */
 export async function readEngineInfo(connection: DockerApi, callMs: number): Promise<EngineInfo> {
   const ask = (what: string, call: EngineCall) => connection.call(what, callMs, call);
   const [info, version, startId] = await Promise.all([

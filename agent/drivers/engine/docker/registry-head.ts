@@ -43,8 +43,8 @@ export const registryServerOf = (image: string): string =>
   imageRegistry(familiarImageName(image)) ?? 'registry-1.docker.io';
 
 /**
- * Returns the digest. Throws CallFailed with the registry's status if it refuses, and another error if it is
- * not reached.
+ * Returns the digest. Throws DockerFailed with the registry's status if it refuses, and another error if it
+ * is not reached.
  */
 export async function fetchTagDigest(image: string, visit: RegistryRequestOptions): Promise<string> {
   const { fromImage, tag } = repositoryAndTag(familiarImageName(image));
