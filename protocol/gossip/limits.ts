@@ -69,7 +69,6 @@ function hasRoom({ config: { tunables }, table }: State, row: Row): boolean {
 }
 
 function refuse(state: State, host: HostId, what: string): false {
-  state.gossip.counters.overLimit += 1;
   if (takeTokens(state.gossip.budgets, `logged ${host}`, 1, state.now, LOGGED))
     log(state, 'warn', `a member ${what}`, { host });
   return false;
