@@ -24,7 +24,6 @@ const IMAGES: Record<string, Partial<ImageModel>> = {
   slow: { healthyMs: 30_000 },
   big: { pullMs: 4_000 },
   sick: { healthyMs: null },
-  brief: { exitMs: 1_000, exitCode: 0 },
 };
 
 export const meshCommands: Record<string, Handler> = {

@@ -94,15 +94,6 @@ export const shownCommands: Record<string, Handler> = {
       .map(([type, count]) => `${type} ${amount(count - (before.get(type) ?? 0), args)}`);
     return lines.length > 0 ? lines.sort() : ['none'];
   },
-
-  /** `logged accusation-refuted`: agents that logged a line of this kind */
-  logged: ({ mesh }, args) => {
-    const kind = word(args, 0, 'a kind');
-    const found = mesh
-      ? alive(mesh).filter((host) => host.agent?.process.logs.some((log) => log.data.kind === kind))
-      : [];
-    return [found.map(({ name }) => name).join(' ') || 'nobody'];
-  },
 };
 
 /** The exact number, or only that it is below the limit in the script. */
