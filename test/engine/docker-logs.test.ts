@@ -14,12 +14,12 @@ afterEach(async () => {
 const owner = { mesh: () => MESH, host: HOST };
 
 /** Returns the lines before the error, and the error. */
-async function readLog(url: string, name = 'web.1'): Promise<{ lines: string[]; error: string }> {
+async function readLog(url: string): Promise<{ lines: string[]; error: string }> {
   const engine = openEngine(url, owner);
   const lines: string[] = [];
   try {
     const signal = AbortSignal.timeout(600_000);
-    for await (const { line } of engine.logs(name, { follow: false, signal })) lines.push(line);
+    for await (const { line } of engine.logs('web.1', { follow: false, signal })) lines.push(line);
     return { lines, error: '' };
   } catch (error) {
     return { lines, error: error instanceof Error ? error.message : String(error) };

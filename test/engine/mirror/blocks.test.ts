@@ -26,8 +26,8 @@ const FIRST_SEED = Number(process.env.SHOAL_TEST_SEED ?? 1);
 afterEach(() => void vi.restoreAllMocks());
 afterAll(() => void execFileSync('rm', ['-rf', dir]));
 
-async function copied(bytes: number, hasJournal = true): Promise<{ pair: Pair; file: string }> {
-  const pair = new Pair(dir, hasJournal);
+async function copied(bytes: number): Promise<{ pair: Pair; file: string }> {
+  const pair = new Pair(dir, true);
   const file = join(pair.source, 'rows');
   fs.writeFileSync(file, bytesBy(dice, bytes));
   await age();

@@ -25,7 +25,6 @@ import {
   commandOk,
   deploy,
   type Mesh,
-  type MeshOptions,
   runFor,
   runUntilTrue,
   serviceSpec,
@@ -86,8 +85,8 @@ const staging: Stored = () =>
     keptHeaders: undefined,
   });
 
-function meshWith(stored: Stored[], hosts = 2, options: Partial<MeshOptions> = {}): Mesh {
-  const mesh = readyMesh(hosts, options);
+function meshWith(stored: Stored[], hosts = 2): Mesh {
+  const mesh = readyMesh(hosts);
   const first = hostOf(mesh, 1);
   deploy(
     mesh,

@@ -79,8 +79,8 @@ export const testMac =
     return tag;
   };
 
-export const machineOf = (id: HostId, starts = 1, after = 0): HeartbeatState =>
-  createHeartbeat({ mesh: 'mesh', self: id, epoch: 1, starts }, testMac(id), TUNABLES, after);
+export const machineOf = (id: HostId): HeartbeatState =>
+  createHeartbeat({ mesh: 'mesh', self: id, epoch: 1, starts: 1 }, testMac(id), TUNABLES, 0);
 
 type Links = (from: number, to: number) => { beat?: boolean; watch?: boolean; feel?: boolean };
 export const everybody: Links = () => ({ beat: true, watch: true });

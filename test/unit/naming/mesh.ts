@@ -91,7 +91,6 @@ export interface Ask {
   /** Flags of the header; 0x0100 (recursion desired) by default. */
   flags?: number;
   class?: string;
-  opcode?: string;
 }
 
 export function question(name: string, type: string, ask: Ask = {}): Buffer {

@@ -32,8 +32,8 @@ const states = (host: Host): string[] =>
   );
 
 /** Makes a mesh whose job has just finished, and returns the host that ran it and another one. */
-function finishedMesh(options: Parameters<typeof readyMesh>[1] = {}): { mesh: Mesh; ran: Host; other: Host } {
-  const mesh = readyMesh(4, { image: () => JOB, ...options });
+function finishedMesh(): { mesh: Mesh; ran: Host; other: Host } {
+  const mesh = readyMesh(4, { image: () => JOB });
   deploy(mesh, hostOf(mesh, 1), job());
   runUntilTrue(mesh, 10_000, () => mesh.hosts.every((host) => states(host).join() === 'finished'));
   const ran = mesh.hosts.find((host) => host.engine.started.length > 0)!;

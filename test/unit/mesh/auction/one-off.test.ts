@@ -19,11 +19,10 @@ import {
 import { hostOf, readyMesh, starts } from '../scenario.ts';
 
 const Labels = { 'shoal.run': 'web', 'com.docker.stack.namespace': 'shop' };
-const oneOff = (over: Partial<ServiceSpec> = {}): ServiceSpec =>
+const oneOff = (): ServiceSpec =>
   serviceSpec('web-run-1', 1, {
     Labels,
     TaskTemplate: { ContainerSpec: { Image: 'web:1' }, RestartPolicy: { Condition: 'none' } },
-    ...over,
   });
 
 const shown = (host: Host, all = false): string[] =>

@@ -27,7 +27,6 @@ import {
   deploy,
   heal,
   type Mesh,
-  type MeshOptions,
   runFor,
   runUntilTrue,
   split,
@@ -45,8 +44,8 @@ const db = (given: StandbyInput | null): ServiceSpec => withStandbys('db', ['dat
 let watcher: Watcher | undefined;
 afterEach(() => expect(watcher?.violations ?? []).toEqual([]));
 
-function story(hosts: number, given: StandbyInput, options: Partial<MeshOptions> = {}) {
-  const mesh = readyMesh(hosts, options);
+function story(hosts: number, given: StandbyInput) {
+  const mesh = readyMesh(hosts);
   watcher = watchWith(mesh, [noWriteLost]);
   deploy(mesh, mesh.hosts[0]!, db(given));
   runUntilTrue(mesh, 20_000, () => standbyHostsIn(mesh).length === given.copies);
