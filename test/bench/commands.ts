@@ -25,6 +25,7 @@ const STEPS = {
 type Step = keyof typeof STEPS;
 /** The defaults differ, so the file sets Swarm's monitoring period and shoal's order. */
 const UPDATE_CONFIG = { monitor: '5s', order: 'start-first' };
+const HEALTHY = '--filter=health=healthy';
 
 interface Side {
   name: string;
@@ -108,15 +109,20 @@ async function playRound(
     const { image } = STEPS[step];
     const what = `the step '${step}' of ${side.name}`;
     writeStack(shop.folder, { ...SERVICES, app: { ...SERVICES.app, ...STEPS[step], deploy } });
-    const before = await healthyOf(bed, image);
+    const before = await containersOf(bed, image);
     await untilMachineIsCalm();
     const from = performance.now();
     ok(await shop.run(...side.deploy(stack)), what);
     const seconds = secondsSince(from);
-    const after = await healthyOf(bed, image);
-    if (after.length !== deploy.replicas)
-      throw new Error(`${what} ended with ${after.length} healthy replicas`);
-    if (before.some((id) => !after.includes(id))) throw new Error(`${what} replaced an unchanged container`);
+    const running = await containersOf(bed, image);
+    if (running.length !== deploy.replicas) throw new Error(`${what} ended with ${running.length} replicas`);
+    // The agent's own check passes before Docker's first one (rule C89), so Docker confirms it afterwards.
+    await until(`Docker calls the replicas of ${what} healthy`, HEAL_MS, async () => {
+      const healthy = await containersOf(bed, image, HEALTHY);
+      return running.every((id) => healthy.includes(id));
+    });
+    if (before.some((id) => !running.includes(id)))
+      throw new Error(`${what} replaced an unchanged container`);
     figures.add(`command_${step}_${side.name}`, 's', seconds);
     process.stderr.write(`commands: ${what} took ${seconds.toFixed(2)} s\n`);
   }
@@ -124,9 +130,9 @@ async function playRound(
   await until(`${stack} is gone`, HEAL_MS, async () => (await countRunning(bed.hosts())) === 0);
 }
 
-/** Returns the ids of an image's healthy containers on all hosts. */
-async function healthyOf(bed: Bed, image: string): Promise<string[]> {
-  const list = ['ps', '--quiet', '--filter=health=healthy', `--filter=ancestor=${image}`];
+/** Returns the ids of an image's running containers on all hosts. */
+async function containersOf(bed: Bed, image: string, ...filters: string[]): Promise<string[]> {
+  const list = ['ps', '--quiet', `--filter=ancestor=${image}`, ...filters];
   const results = await Promise.all(bed.hosts().map(({ index }) => bed.docker(index, ...list)));
   return results.flatMap((result) => ok(result).split('\n')).filter(Boolean);
 }
