@@ -253,8 +253,9 @@ function settle(mesh: Mesh, from: Millis): Millis {
   const limitMs = MAX_SETTLE_MS + longestPauseMs(mesh) + longestAsideMs(mesh) + longestSeekMs(mesh);
   const isAtRest = createRestWatcher();
   const leastMs = believedMs(mesh);
+  // `isAtRest` comes last, since it costs most when every invariant holds.
   const isWaiting = (): boolean =>
-    mesh.world.now - from < leastMs || !isAtRest(mesh) || longestAsideMs(mesh) > 0 || isPlacing(mesh);
+    mesh.world.now - from < leastMs || longestAsideMs(mesh) > 0 || isPlacing(mesh) || !isAtRest(mesh);
   while (isWaiting() && mesh.world.now - from < limitMs) {
     removeRivals(mesh);
     runFor(mesh, LOOK_EVERY_MS);
