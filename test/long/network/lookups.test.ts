@@ -63,6 +63,8 @@ describe.skipIf(!available().ok)('the look-ups of containers', () => {
   it('wait in a larger mesh only if they have no second resolver', async () => {
     await tell(bed.host(2), 'join', await tell(bed.host(1), 'invite'));
     await untilAllAlive(bed);
+    // A host can be a second resolver only once it has joined the overlay network, which takes longer.
+    await poll(() => setOf('hosts')).toContain(bed.host(2).address);
     await deploy(bed, 1, 'second', stack('second'));
     const [first, second] = await Promise.all(
       ['first', 'second'].map(async (name) => (await placed(bed, await taskOf(name))).address),
