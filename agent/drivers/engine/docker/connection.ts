@@ -93,8 +93,9 @@ const timeOut = (what: string, ms: number): DockerFailed =>
 
 export function toDockerFailed(err: unknown, target: DockerTarget): DockerFailed {
   if (err instanceof DockerFailed) return err;
-  if (err instanceof EngineRefused) return new DockerFailed(oneLine(err.message), err.status);
-  return new DockerFailed(reasonOf(err, target));
+  if (err instanceof EngineRefused)
+    return new DockerFailed(oneLine(err.message) || `the engine answered with ${err.status}`, err.status);
+  return new DockerFailed(reasonOf(err, target) || `the call to the engine at ${target.url} failed`);
 }
 
 function reasonOf(err: unknown, target: DockerTarget): string {

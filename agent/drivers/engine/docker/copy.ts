@@ -96,9 +96,9 @@ function writing(connection: DockerApi, archive: string, path: string): ExecSess
     ...OUTPUT_ONLY_SESSION,
     output: (async function* () {
       const problem = await answer;
-      if (problem) yield { stream: 'stderr', bytes: Buffer.from(problem) } as const;
+      if (problem !== undefined) yield { stream: 'stderr', bytes: Buffer.from(problem) } as const;
     })(),
-    exitCode: async () => ((await answer) ? 1 : 0),
+    exitCode: async () => ((await answer) === undefined ? 0 : 1),
     write: async (bytes) => {
       if (tar.writable && !tar.write(bytes)) await waitForStreamDrain(tar);
     },
