@@ -59,6 +59,10 @@ export const groupsChangeGeneration = (groups: readonly string[]): boolean =>
 
 export const isRunningOrDone = ({ state }: TaskInfo): boolean => state === 'running' || state === 'finished';
 
+/** True for a replica that `autoscale` has added and that has no host. No release waits for it (rule U21). */
+export const isUnplacedAddedTask = ({ state, slot, autoscale }: TaskInfo): boolean =>
+  state === 'pending' && autoscale !== undefined && Number(slot) > autoscale.min;
+
 /**
  * Judges one service. A service that the agent does not list yet, or only in an earlier release, runs
  * nothing.
@@ -75,8 +79,10 @@ export const assessProgress = (
   const isScheduled = service?.schedule !== undefined;
   const awaited = isScheduled || service?.isWithdrawn ? undefined : service;
   // Do not wait for old tasks that are still stopping.
-  const own = tasks.filter(({ serviceId, state }) => awaited?.id === serviceId && state !== 'stopping');
+  const all = tasks.filter(({ serviceId, state }) => awaited?.id === serviceId && state !== 'stopping');
+  const own = all.filter((task) => !isUnplacedAddedTask(task));
   const { running = 0, desired = 0, update = null, progress = null } = awaited ?? {};
+  const isShort = running < desired - (all.length - own.length);
   const troubled = own.filter(
     (task) =>
       !isRunningOrDone(task) || (update === 'paused' && task.message !== null && task.message !== progress),
@@ -92,14 +98,14 @@ export const assessProgress = (
   // A task that has gone back to its previous version gets the time to start, so that the command can say
   // what runs.
   const isReturning =
-    progress === null && running < desired && own.length > 0 && own.every(({ state }) => state !== 'failed');
+    progress === null && isShort && own.length > 0 && own.every(({ state }) => state !== 'failed');
   const hasStopped = update === 'paused' && !isReturning;
   const hasFailedTask = troubled.some((task) => hasFailedForGood(task, spec));
   const isLost = isReplaced || hasStopped || (wentBack && update === null) || hasFailedTask;
   const hasFormer = own.some(({ state, isFormer }) => state === 'running' && isFormer);
   const surplus = own.find(({ isSurplus }) => isSurplus);
   const isComplete =
-    update === null && troubled.length + jobs.length === 0 && running >= desired && !hasFormer && !surplus;
+    update === null && troubled.length + jobs.length === 0 && !isShort && !hasFormer && !surplus;
   const isNew = result.result === 'created' || groupsChangeGeneration(result.changed);
   // A new version of a job with `runs: once` may never get a container.
   const started = spec.Labels?.[RUN_POLICY_LABEL] === 'once' ? own.filter((task) => task.containerId) : own;

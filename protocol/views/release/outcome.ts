@@ -8,6 +8,7 @@ import type { Problem } from '../../base/contract/problems.ts';
 import type { ReleaseImpact, ReleaseOutcome, ServiceInfo } from '../../base/contract/services.ts';
 import { PROBLEM_KINDS } from '../../base/formats/problem-kinds.ts';
 import type { State } from '../../base/state.ts';
+import { isUnplacedAddedTask } from '../../base/wait/standing.ts';
 import { isOneOff, type Service } from '../../model/services/read.ts';
 import { type Domain, domainsOf } from '../../network/domains/routes.ts';
 import { domainProblems, serviceProblems } from '../problems/index.ts';
@@ -23,15 +24,22 @@ import { areRequestsWatched } from '../trial/failing-path.ts';
 import { responseChangeFindings } from './differences.ts';
 import { whyAwaitingProbe } from './front-page.ts';
 
+const lacksTasks = ({ info, tasks }: ServiceReport): boolean =>
+  info.running + tasks.filter(isUnplacedAddedTask).length < info.desired;
+
 /** Some kinds have a milder form, which may still heal or is not the version's fault. */
-function weightForService(state: State, { service, info, tasks }: ServiceReport, problem: Problem) {
+function weightForService(state: State, report: ServiceReport, problem: Problem) {
+  const { service, info, tasks } = report;
   switch (problem.kind) {
     case 'crashing':
     case 'slow-crashes': {
       const crashes = repeatedCrashes(state, service);
       if (crashes?.isOfRelease || tasks.some(({ exitCode, isFormer }) => exitCode && !isFormer)) break;
-      return crashes || info.running < info.desired ? 'delays' : 'warns';
+      return crashes || lacksTasks(report) ? 'delays' : 'warns';
     }
+    case 'tasks-missing':
+      if (!lacksTasks(report)) return 'warns';
+      break;
     case 'rolled-back':
     case 'update-stopped':
       if (info.update === 'updating') return 'delays';
@@ -101,7 +109,7 @@ export function releaseOutcomeOf(state: State, report: ServiceReport): ReleaseOu
       text,
     });
   const details = { awaited, domains: domains.map(({ name }) => name), problems, findings };
-  const isOnItsWay = info.update !== null || info.running < info.desired || awaited !== null;
+  const isOnItsWay = info.update !== null || lacksTasks(report) || awaited !== null;
   if (!has('fails') && !isOnItsWay && !has('delays')) return { state: 'good', ...details };
   const offer = rollbackOffer(state, service);
   // A service that has rolled back by itself needs no further rollback of its own.

@@ -7,6 +7,7 @@ import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { boot, cutPower, type Host } from '../../../../sim/machine/host.ts';
 import { commandOk, type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { MINUTE, REPLICA_BYTES, SHORT_WAITS, visitedMesh, web } from '../autoscaled.ts';
+import { deployAndWait } from '../deploy-and-wait.ts';
 import { imagesOf, infoOf } from '../releases.ts';
 import { shutDown } from '../shutdown.ts';
 
@@ -55,6 +56,20 @@ describe.each(['start-first', 'stop-first'] as const)('with %s', (order) => {
       expect(listProblems(stateOf(small))).toEqual([]);
     },
   );
+
+  it.each([
+    ['web:1', true],
+    ['web:2', true],
+    ['web:fail-2', false],
+  ])('a deploy of %s is judged by the replicas that have a host', (image, isGood) => {
+    const { mesh, small, other } = crowded(order);
+    LOSSES.drained(mesh, small, other);
+    runFor(mesh, 3 * MINUTE);
+    const waited = deployAndWait(mesh, [{ ...web(2, 'max=6', image), UpdateConfig: { Order: order } }]);
+    expect(imagesOf(mesh, 'web').length).toBeLessThan(6);
+    expect(waited.isGood, waited.text).toBe(isGood);
+    if (isGood) expect([...new Set(imagesOf(mesh, 'web'))]).toEqual([image]);
+  });
 });
 
 it.each([0, 1])('all replicas run again after a reboot of host %i', (at) => {
