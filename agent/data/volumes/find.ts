@@ -26,7 +26,10 @@ const SEARCH_MS = 2_000;
 export async function gatherVolumeFindings(member: VolumeContext, wanted: Command): Promise<VolumeFindings> {
   const [findings, writers, folders] = await Promise.all([
     findCopies(member, wanted),
-    findWriters(member, wanted),
+    findVolumeWriters(
+      member,
+      member.loop.read((state) => volumesOfDeploy(state, wanted)),
+    ),
     findFolders(member, wanted),
   ]);
   return { ...findings, writers, ...folders };
@@ -53,11 +56,10 @@ async function findFolders(
 }
 
 /** A host that does not answer is left out: its engine is asked again before each start. */
-async function findWriters(
+export async function findVolumeWriters(
   member: VolumeContext,
-  wanted: Command,
+  names: string[],
 ): Promise<NonNullable<VolumeFindings['writers']>> {
-  const names = member.loop.read((state) => volumesOfDeploy(state, wanted));
   if (names.length === 0) return [];
   const asked = await volumeWritersCall.ask(
     member,

@@ -27,7 +27,7 @@ const text = (removal: RemovalResult): string => {
   ].join('\n');
 };
 
-/** Long, since the agent answers only once dependent services have ended, each within its grace period. */
+/** Long, since the agent waits for dependent services and for writers of data, each for its grace period. */
 export const REMOVAL_TIMEOUT_MS = 3_600_000;
 
 export const removeStack = async (context: Context, stack: string): Promise<void> => {
@@ -57,7 +57,10 @@ export const removeServices = async (context: Context, services: readonly string
   let last: ApiEnvelope<RemovalResult> | undefined;
   try {
     for (const service of services) {
-      last = await context.call('DELETE /services/:service', { params: { service } });
+      last = await context.call('DELETE /services/:service', {
+        params: { service },
+        deadlineMs: REMOVAL_TIMEOUT_MS,
+      });
       removals.push(last.data);
     }
   } catch (error) {

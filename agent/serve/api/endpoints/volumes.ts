@@ -28,6 +28,7 @@ import { removeStandbys, standbysToRemove } from '../../../data/standby/remove.t
 import { acceptReplacedFolder } from '../../../data/volumes/call-folders.ts';
 import { askVolumes, type ReportedVolume, removeVolumeCall } from '../../../data/volumes/call-volumes.ts';
 import { olderCopyNotes, refuseUnsafeVolumeRemoval } from '../../../data/volumes/remove.ts';
+import { refuseWhileRemovedWrites } from '../../../data/volumes/removed-writers.ts';
 import { tasksFollowingVolumes } from '../../../data/volumes/users.ts';
 import { validateBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
@@ -105,6 +106,7 @@ export const volumeEndpoints = {
     if (readState(request, (state) => hasStandby(state, volume, host)))
       return failOver(request, volume, host);
     orFail(readState(request, (state) => refuseHandover(state, volume, host, force)));
+    if (!force) await refuseWhileRemovedWrites(memberOf(request), volume);
     const [asked] = await look(memberOf(request), [host], [volume]);
     const isThere = asked !== undefined && 'answer' in asked;
     if (
