@@ -101,14 +101,10 @@ export function stacksBeingReleased(state: State, change: Change): ReleasedStack
 export const lacksReleaseBackup = ({ wantsBackup, backupAt }: ReleasedStack): boolean =>
   wantsBackup && backupAt === undefined;
 
-/**
- * Exempts Docker's clients, which cannot try again, and `--replace-compose`, which has already stopped its
- * containers.
- */
+/** Exempts `--replace-compose`, which has already stopped its containers. */
 export function refuseWithoutBackup(change: Change, all: readonly ReleasedStack[]): Failure | null {
   const stack = all.find(lacksReleaseBackup)?.plan.name;
-  if (stack === undefined || change.backup || change.origin === 'docker' || change.replacesCompose)
-    return null;
+  if (stack === undefined || change.backup || change.replacesCompose) return null;
   return failure(
     'BUSY',
     `${stack} needs a backup of its present release first: repeat the command with shoal 0.8 or later, which takes one, or have an admin add --no-backup`,

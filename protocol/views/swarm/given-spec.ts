@@ -3,16 +3,20 @@ import { jobKeepsOldConfigs } from '../../auction/jobs/job-files.ts';
 import type { Failure } from '../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';
+import { labelsOfClass } from '../../base/formats/label-classes.ts';
 import {
   AUTOSCALE_LABEL,
   DEFAULT_ROUTE_PORT_LABEL,
   DONE_ON_EXIT_LABEL,
   ENCRYPTED_NETWORKS_LABEL,
   EXTERNAL_VOLUMES_LABEL,
+  FENCED_LABEL,
   INTERNAL_NETWORK_OPTION,
   LISTEN_PORTS_LABEL,
+  MAX_SYNC_PAUSE_LABEL,
   NETWORK_MODE_LABEL,
   SELINUX_LABEL,
+  STANDBY_LABEL,
 } from '../../base/formats/labels.ts';
 import { IMAGE_LABEL, STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
@@ -196,10 +200,9 @@ function withStackFiles(state: State, spec: ServiceSpec): ServiceSpec {
 
 /**
  * Labels for compose keys that `docker stack deploy` does not send. Without them replicas get other volumes,
- * domains another port, and a busy service falls to its minimum.
+ * and domains another port.
  */
 const UNSAID = [
-  AUTOSCALE_LABEL,
   EXTERNAL_VOLUMES_LABEL,
   DEFAULT_ROUTE_PORT_LABEL,
   LISTEN_PORTS_LABEL,
@@ -207,8 +210,23 @@ const UNSAID = [
   ENCRYPTED_NETWORKS_LABEL,
 ];
 
+/**
+ * Lists the labels for protection and `autoscale` that stay, although `docker stack deploy` has not sent them:
+ * its file may have them under `x-shoal` (rule A2).
+ */
+export function unsaidSettingLabels(held: ServiceSpec, given: ServiceSpec): string[] {
+  if (!isOfFile(given)) return [];
+  const said = Object.keys(given.Labels ?? {});
+  // A file that has the label for standbys has all their settings.
+  if (said.includes(STANDBY_LABEL)) said.push(FENCED_LABEL, MAX_SYNC_PAUSE_LABEL);
+  return [AUTOSCALE_LABEL, ...labelsOfClass('data-protection')].filter(
+    (key) => held.Labels?.[key] !== undefined && !said.includes(key),
+  );
+}
+
 function withUnsaidLabels(held: ServiceSpec, given: ServiceSpec): ServiceSpec {
-  const unsaid = asksRestartAlways(given) ? UNSAID : [...UNSAID, DONE_ON_EXIT_LABEL];
+  const unsaid = [...UNSAID, ...unsaidSettingLabels(held, given)];
+  if (!asksRestartAlways(given)) unsaid.push(DONE_ON_EXIT_LABEL);
   const kept = Object.entries(held.Labels ?? {}).filter(([key]) => unsaid.includes(key));
   return isOfFile(given) ? { ...given, Labels: { ...Object.fromEntries(kept), ...given.Labels } } : given;
 }

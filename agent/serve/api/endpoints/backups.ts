@@ -6,8 +6,7 @@ import type { BackupInfo } from '../../../../protocol/base/contract/backups.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { didYouMean } from '../../../../protocol/base/text/nearest.ts';
 import { nextHlc } from '../../../../protocol/base/time.ts';
-import { meshBackupOf, whyBackupsPaused } from '../../../../protocol/model/objects/mesh-backup.ts';
-import { loadObject as readObject } from '../../../../protocol/model/objects/store.ts';
+import { meshBackupOf } from '../../../../protocol/model/objects/mesh-backup.ts';
 import { backupRequestType } from '../../../../protocol/model/objects/types/backup-request.ts';
 import { backupContents, NO_DATA_YET_REASON } from '../../../../protocol/views/backups/contents.ts';
 import { backupInfo } from '../../../../protocol/views/backups/info.ts';
@@ -16,19 +15,17 @@ import {
   backupPlans,
   stackPlansInMeshRepo,
 } from '../../../../protocol/views/backups/plans.ts';
-import { backupStatus } from '../../../../protocol/views/backups/status.ts';
 import { ApiError } from '../../../base/api-error.ts';
-import { delay } from '../../../base/waiting.ts';
-import { appendToError, type OnProgress } from '../../../between/operations/operation.ts';
+import { appendToError } from '../../../between/operations/operation.ts';
 import type { PlannedOperation } from '../../../between/operations/registry.ts';
 import { removeMeshBackupSettings } from '../../../data/backups/mesh-settings.ts';
-import { watchBackupProgress } from '../../../data/backups/progress.ts';
 import type { BackupContext } from '../../../data/backups/request.ts';
 import { beginMeshBackupSetup } from '../../../data/backups/set.ts';
 import { listForeignBackups, toIsoSecond } from '../../../data/restore/find.ts';
 import type { RestoreContext } from '../../../data/restore/write.ts';
 import { validateBody } from '../../../features/inputs/body.ts';
 import type { ApiAnswer, Core } from '../../../loop/core.ts';
+import { awaitBackups, refusePausedBackup } from '../../requests/await-backups.ts';
 import {
   type ApiHandlers,
   type ApiRequest,
@@ -38,7 +35,6 @@ import {
   runAuthorizedCommand,
 } from '../../requests/handler.ts';
 
-const LOOK_MS = 250;
 /** A deploy waits for this answer. */
 const FOREIGN_MS = 20_000;
 
@@ -87,35 +83,11 @@ export const backupEndpoints = {
 export const handleMeshBackupSetup = (request: ApiRequest<BackupContext & Core>) =>
   beginMeshBackupSetup(memberOf(request), request.body);
 
-/**
- * Returns the state of the latest request for a backup: a line about its progress, its failure, or its
- * result.
- */
-function outcomeOf(
-  state: State,
-  { name, id }: BackupPlan,
-): { progress?: string; failure?: string; info?: BackupInfo } {
-  const plan = backupPlans(state).find((one) => one.name === name && one.id === id);
-  if (!plan) throw new ApiError('CANCELLED', `the repository of ${name} was changed meanwhile: try again`);
-  refuseHeld(state, plan);
-  const { memory, error, tries, isRunning } = backupStatus(state, plan);
-  if (!memory || memory.asked !== readObject(state, backupRequestType, name)?.id)
-    return { progress: `${name}: ${isRunning ? 'waiting for the running backup' : 'starting'}` };
-  if (memory.begun === null) return { info: backupInfo(state, plan) };
-  if (memory.begun === tries) return { progress: `${name}: running` };
-  return { failure: `the backup of ${name} failed, and will be tried again: ${error}` };
-}
-
-function refuseHeld(state: State, { settings }: BackupPlan): void {
-  const why = whyBackupsPaused(state, settings.to);
-  if (why !== null) throw new ApiError('NOT_ALLOWED', why);
-}
-
 /** The duty makes the backup, so that it never overlaps with one of the schedule, and outlives this agent. */
 export function beginBackupRun(request: ApiRequest<BackupContext>): PlannedOperation<ApiAnswer<BackupInfo>> {
   const { init = false } = validateBody(z.strictObject({ init: z.boolean().optional() }), request.body ?? {});
   const named = readState(request, (state) => namedPlan(state, request));
-  readState(request, (state) => refuseHeld(state, named));
+  readState(request, (state) => refusePausedBackup(state, named));
   const plans = named.kind === 'mesh' ? [...readState(request, stackPlansInMeshRepo), named] : [named];
   return {
     title: `back up ${named.name}`,
@@ -133,28 +105,6 @@ export function beginBackupRun(request: ApiRequest<BackupContext>): PlannedOpera
       return { data: await awaitBackups(request, plans, report, cancelled) };
     },
   };
-}
-
-/** Returns the last of these backups, once all have succeeded. */
-async function awaitBackups(
-  request: ApiRequest<BackupContext>,
-  plans: BackupPlan[],
-  report: OnProgress,
-  cancelled: AbortSignal,
-) {
-  report({ step: `backing up ${plans.map(({ name }) => name).join(', ')} to ${plans.at(-1)?.settings.to}` });
-  const uploadLines = watchBackupProgress(memberOf(request));
-  for (; ; await delay(LOOK_MS)) {
-    cancelled.throwIfAborted();
-    const outcomes = plans.map((plan) => readState(request, (state) => outcomeOf(state, plan)));
-    const progress = outcomes.flatMap((one) => one.progress ?? []);
-    const failures = outcomes.flatMap((one) => one.failure ?? []);
-    const info = outcomes.at(-1)?.info;
-    const running = plans.filter((_, at) => outcomes[at]?.progress);
-    if (progress.length > 0) report({ progress: [...progress, ...(await uploadLines(running))] });
-    else if (info && failures.length === 0) return info;
-    else throw new ApiError('NOT_RUNNING', failures.join('; '));
-  }
 }
 
 /** A client that cancels ends only its own wait, and the backup goes on (rule G14). */

@@ -13,7 +13,11 @@ import { previousSpecOf } from '../../../../protocol/model/services/last-edit.ts
 import type { Service } from '../../../../protocol/model/services/read.ts';
 import { isServiceOverwritten } from '../../../../protocol/model/services/rows.ts';
 import { SERVICE_BODY_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
-import { mergeDockerClientSpec, parseDockerClientSpec } from '../../../../protocol/views/swarm/given-spec.ts';
+import {
+  mergeDockerClientSpec,
+  parseDockerClientSpec,
+  unsaidSettingLabels,
+} from '../../../../protocol/views/swarm/given-spec.ts';
 import { OUT_OF_SEQUENCE_FAILURE } from '../../../../protocol/views/swarm/objects.ts';
 import { gatherVolumeFindings } from '../../../data/volumes/find.ts';
 import { withAnonymousVolumeNotes } from '../../../features/gather/anonymous-notes.ts';
@@ -26,7 +30,8 @@ import {
   type DockerRoutes,
   forAdmins,
 } from '../handler.ts';
-import { readSwarm, requireSwarmMember, swarmCommand, toSwarmError } from './core.ts';
+import { deployAfterBackup } from './backup-first.ts';
+import { readSwarm, requireSwarmMember, toSwarmError } from './core.ts';
 import { objectVersionParam, readSwarmBody } from './input.ts';
 import { registryLoginFiles, registryLoginIn, takeFailedTagLookup } from './registry.ts';
 import { namedService } from './services.ts';
@@ -70,14 +75,22 @@ async function update(request: DockerRequest): Promise<DockerReply> {
   const isRollback = rollback === 'previous';
   if (!isRollback && rollback !== 'none')
     throw new DockerError(400, `unrecognized rollback option ${rollback}: write previous`);
-  const spec = isRollback ? previousSpec(request, held) : changedSpec(request, held, body);
+  const { spec, kept } = isRollback
+    ? { spec: previousSpec(request, held), kept: [] }
+    : changedSpec(request, held, body);
   const edit = { id: held.id, version, isRollback };
-  const { changed, findings } = await store(request, spec, edit, !isRollback && dropsDigest(held.spec, spec));
+  const asksRegistry = !isRollback && dropsDigest(held.spec, spec);
+  const { changed, findings } = await store(request, spec, edit, asksRegistry).catch((error) => {
+    // A kept label may name a volume that the file no longer has.
+    if (error instanceof DockerError && error.status === 400)
+      error.message = [error.message, ...kept].join('; ');
+    throw error;
+  });
   // The neighbours have confirmed the change. A neighbour may have accepted a later change meanwhile, and the
   // client must be told.
   if (readSwarm(request, (state) => isServiceOverwritten(state, held.id, changed)))
     throw toSwarmError(OUT_OF_SEQUENCE_FAILURE);
-  const Warnings = [...warnings, ...warningsOf(findings)];
+  const Warnings = [...warnings, ...kept, ...warningsOf(findings)];
   return { body: { Warnings: Warnings.length > 0 ? Warnings : null } };
 }
 
@@ -94,10 +107,18 @@ function previousSpec(request: DockerRequest, held: Service): ServiceSpec {
   );
 }
 
-function changedSpec(request: DockerRequest, held: Service, body: Record<string, unknown>): ServiceSpec {
+/** `kept`: a note about the labels that stay although the client has not sent them. */
+function changedSpec(request: DockerRequest, held: Service, body: Record<string, unknown>) {
   const given = readSwarm(request, (state) => parseDockerClientSpec(state, { Name: held.name, ...body }));
   if (given.Name !== held.name) throw new DockerError(501, 'renaming services is not supported');
-  return readSwarm(request, (state) => mergeDockerClientSpec(state, held.spec, given, request.version));
+  const spec = readSwarm(request, (state) => mergeDockerClientSpec(state, held.spec, given, request.version));
+  return { spec, kept: keptLabelNotes(held.name, unsaidSettingLabels(held.spec, given)) };
+}
+
+function keptLabelNotes(service: string, keys: string[]): string[] {
+  if (keys.length === 0) return [];
+  const command = `docker service update ${keys.map((key) => `--label-rm ${key}`).join(' ')} ${service}`;
+  return [`${service} keeps the settings that your file may have under x-shoal: \`${command}\` removes them`];
 }
 
 /**
@@ -123,7 +144,7 @@ async function store(
     failed ?? (asksRegistry ? resolveImageTags(member, wanted, registryLoginIn(request)) : {}),
   ]);
   const platforms = await findImagePlatforms(member, wanted, tags);
-  const [stored] = await swarmCommand<[DeployResult]>(request, { ...wanted, volumes, tags, platforms });
+  const [stored] = await deployAfterBackup(request, { ...wanted, volumes, tags, platforms });
   const [result = stored] = await withAnonymousVolumeNotes(member, [spec], [stored], anonymousMountNote);
   return result;
 }

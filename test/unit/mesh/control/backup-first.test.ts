@@ -10,8 +10,6 @@ import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { BACKUP_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import type { BackupAction } from '../../../../protocol/control/duties/types/backup.ts';
-import { serviceNamed } from '../../../../protocol/model/services/find.ts';
-import { withImage } from '../../../../protocol/model/services/image.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { alive, command, commandOk, runFor } from '../../../../sim/mesh/mesh.ts';
 import { told } from '../findings.ts';
@@ -88,14 +86,6 @@ it('refuses the setting while a host runs the previous release', () => {
   const answer = command(mesh, alive(mesh)[0]!, withBackups({}));
   runFor(mesh, 100);
   expect(told(answer.result)).toContain('needs shoal 0.8 on every host');
-});
-
-it("only warns Docker's clients, which cannot repeat their request", () => {
-  const { state, give } = backedUpShop();
-  const { id, version, spec } = serviceNamed(state(), 'shop_db')!;
-  const edit = { id, version, isRollback: false };
-  const { result } = give({ command: 'deploy', stack: null, services: [withImage(spec, 'db:2')], edit });
-  expect(told(result)).toContain('shop gets this release without a new backup');
 });
 
 it('only warns the replacement of a Compose project, whose containers are stopped by then', () => {
