@@ -125,14 +125,18 @@ describe.skipIf(withoutSshd)('a project with relative bind mounts, over ssh', ()
     expect(await run(bob, 'deploy --detach')).toMatch(DONE);
   });
 
-  it('leaves the data of a removed stack alone and names it, if its folder has another name', async () => {
+  it('does not start empty beside the data of a removed stack, even if its folder has another name', async () => {
     const ann = checkOut('ann', 'code', { db }, { name: 'diary' });
     const bob = checkOut('bob', 'code', { db }, { name: 'diary' });
     expect(await run(ann, 'deploy')).toMatch(DONE);
     mkdirSync(`${ann}/data`, { recursive: true });
     writeFileSync(`${ann}/data/rows`, 'kept');
     expect(await run(ann, 'compose down')).toMatch(DONE);
-    expect(await run(bob, 'compose up -d')).toContain(`no service uses the data in ${ann}/data`);
+    const refusal = new RegExp(`^exit 1.*data is in ${ann}/data`, 's');
+    expect(await run(bob, 'compose up -d')).toMatch(refusal);
+    // A one-off command creates the folder, which is still not the stack's.
+    expect(await run(bob, 'compose run --rm db true')).toContain(`no service uses the data in ${ann}/data`);
+    expect(await run(bob, 'compose up -d')).toMatch(refusal);
     checkOut('bob', 'code', { db: { ...db, volumes: [`${ann}/data:/data`] } }, { name: 'diary' });
     expect(await run(bob, 'compose up -d')).toMatch(DONE);
     expect(await sourcesIn('diary_db')).toEqual([`${ann}/data`]);

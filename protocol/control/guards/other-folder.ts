@@ -16,7 +16,14 @@ import { checkedMountsOf } from '../../model/services/options/mounts.ts';
 import { isGlobal, isOneOff, type Service } from '../../model/services/read.ts';
 import { isDatabasePath } from '../../model/volumes/anonymous.ts';
 import { volumeExists, volumeHome } from '../../model/volumes/home.ts';
-import { sourcesByTarget, volumeSources } from '../../model/volumes/of-slot.ts';
+import { latestHomeRow } from '../../model/volumes/home-row.ts';
+import {
+  servicesUsingVolume,
+  sourcesByTarget,
+  volumeSources,
+  writtenSourcesOf,
+} from '../../model/volumes/of-slot.ts';
+import { removedFolders } from '../../model/volumes/removed-folders.ts';
 import { hostsWithData } from '../../model/volumes/search.ts';
 import type { Change, ChangeGuard } from './change.ts';
 import { faultsPerService, untouchedServices } from './change.ts';
@@ -27,10 +34,32 @@ export const swappedVolumeGuard: ChangeGuard = (state, change) =>
     const held = own ?? serviceNamed(state, spec.Labels?.[ONE_OFF_LABEL] ?? '');
     if (isGlobal(spec)) return null;
     if (!held)
-      return renamedFrom(state, change, spec).flatMap((former) => renameFaults(state, change, former, spec));
+      return [
+        ...renamedFrom(state, change, spec).flatMap((former) => renameFaults(state, change, former, spec)),
+        ...writtenSourcesOf(spec).map((source) => otherCheckoutFault(state, change, source)),
+      ];
     const swaps = swapFaults(state, change, held, spec);
     return own && change.origin === 'file' ? [...swaps, ...unmountFaults(state, change, own, spec)] : swaps;
   });
+
+/** Finds a relative path that meant another folder when a service of this stack was removed. */
+function otherCheckoutFault(
+  state: State,
+  { stack, facts, expiresMs }: Change,
+  source: string,
+): string | null {
+  const written = facts?.checkout?.[source];
+  if (written === undefined || isBindPath(written) || expiresMs) return null;
+  const tail = cleanPath(written.replace(/^~/, ''));
+  const old = removedFolders(state).findLast((one) => one.stack === stack && one.path.endsWith(tail))?.path;
+  const home = old !== undefined && volumeExists(state, old) ? volumeHome(state, old) : null;
+  if (old === source || home === null) return null;
+  const filled = facts?.volumes ? hostsWithData(facts.volumes, source) : [];
+  const isMoved = filled.length === 1 && filled[0] === home;
+  const isUsed = servicesUsingVolume(state, source).some((one) => one.stack === stack && !isOneOff(one));
+  if (isMoved || isUsed || latestHomeRow(state.table, source)?.isByOperator) return null;
+  return `its data is in ${old} on ${hostName(state, home)}, but ${written} is another folder in this checkout: write that path to use the data, or write ${source} to go on without it`;
+}
 
 const isSameProgram = (a: ServiceSpec, b: ServiceSpec): boolean =>
   imageRepository(specImage(a)) === imageRepository(specImage(b));

@@ -24,6 +24,7 @@ import { swarmSettingType } from './types/mesh-setting.ts';
 import { muteType } from './types/mute.ts';
 import { networkType } from './types/network.ts';
 import { acmeOrderType } from './types/order.ts';
+import { removedFoldersType } from './types/removed-folders.ts';
 import { secretType } from './types/secret.ts';
 import { stackDeploysType } from './types/stack-deploys.ts';
 import { composeFileType } from './types/stack-file.ts';
@@ -64,6 +65,7 @@ export const OBJECT_TYPES: ObjectType[] = [
   failoverType,
   dataRewindsType,
   abandonedCopyType,
+  removedFoldersType,
   stackDeploysType,
   composeFileType,
   publicZoneType,

@@ -34,6 +34,7 @@ import {
   servicesUsingVolume,
   volumeSources,
 } from '../../../model/volumes/of-slot.ts';
+import { removedFolders } from '../../../model/volumes/removed-folders.ts';
 import { hostsWithData, specsChangedBy, type VolumeFindings } from '../../../model/volumes/search.ts';
 import { isDeployerBarred } from './defaults.ts';
 
@@ -135,11 +136,23 @@ const isEmptyEverywhere = ({ volumes }: DeployCommand, path: string): boolean =>
   Boolean(volumes?.found[path]?.length && hostsWithData(volumes, path).length === 0);
 
 /**
+ * Lists the hosts whose tasks mount the path. If no service has the path, that is the host of a removed
+ * service, unless the files are gone from there.
+ */
+function hostsUsing(state: State, path: string, volumes: VolumeFindings | undefined): HostId[] {
+  if ([...state.services.values()].some(({ spec }) => !isGlobal(spec) && bindsPath(spec, path)))
+    return hostsMounting(state, path);
+  const last = removedFolders(state).findLast((one) => one.path === path);
+  const possible = volumes ? [...hostsWithData(volumes, path), ...volumes.silent] : [];
+  return possible.filter((host) => host === last?.host);
+}
+
+/**
  * Lists the hosts that could be the home of the path without moving a task. Readers count, since they follow
  * the writer. Once the path is a volume, only `joining` matters, the service that is to write it as well.
  */
 function hostsFor(deciding: Deciding, path: string, joining?: ServiceSpec): HostId[] {
-  const { state, specs } = deciding;
+  const { state, command, specs } = deciding;
   const isVolume = joining !== undefined && servicesUsingVolume(state, path).length > 0;
   const others = [...state.services.values()]
     .filter(({ ownName }) => !specs.some(({ Name }) => Name === ownName))
@@ -147,7 +160,9 @@ function hostsFor(deciding: Deciding, path: string, joining?: ServiceSpec): Host
   const users = (isVolume ? [joining] : [...specs, ...others]).filter(
     (spec) => !isGlobal(spec) && bindsPath(spec, path),
   );
-  const running = hostsMounting(state, path, isVolume ? joining.Name : undefined);
+  const running = isVolume
+    ? hostsMounting(state, path, joining.Name)
+    : hostsUsing(state, path, command.volumes);
   // Each replica has a folder of its own, and no single home can stand for those in use.
   if (hasTemplate(path)) return running.length > 0 ? [] : [state.self];
   const ofData = users.flatMap((spec) => hostsOfData(deciding, spec));
@@ -202,7 +217,7 @@ function findingsFor(deciding: Deciding, volumes: VolumeFindings, listed: string
   const found = Object.entries(volumes.found).flatMap(([name, hosts]): [string, HostId[]][] => {
     if (!isSystemPath(name)) return [[name, hosts]];
     if (!listed.some((path) => isVolumeOfSource(path, name))) return [];
-    const running = hostsMounting(state, name);
+    const running = hostsUsing(state, name, volumes);
     if (running.length > 0)
       return [[name, running.filter((host) => hosts.includes(host) || volumes.silent.includes(host))]];
     if (!isEmptyEverywhere(command, name)) return [[name, hosts]];
@@ -224,12 +239,13 @@ export function prepareFolderHomes(
   const paths = new Set(services.filter((spec) => !isGlobal(spec)).flatMap(systemPathsListedAsData));
   const homes = [...paths]
     .filter((path) => volumeHome(state, path) === null && !skipped.includes(path))
-    .map((path) => ({ path, hosts: hostsMounting(state, path) }));
+    .map((path) => ({ path, hosts: hostsUsing(state, path, volumes) }));
   return () => {
     for (const { path, hosts } of homes) {
       const [host] = hosts;
-      if (host && hosts.length === 1)
-        writeHome(state, path, host, volumes?.found[path]?.includes(host) ?? true);
+      if (!host || hosts.length > 1) continue;
+      const mayHaveFiles = volumes?.silent.includes(host) || (volumes?.found[path]?.includes(host) ?? true);
+      writeHome(state, path, host, mayHaveFiles);
     }
   };
 }

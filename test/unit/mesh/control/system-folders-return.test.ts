@@ -8,6 +8,7 @@ import { DATA_FOLDERS_LABEL } from '../../../../protocol/base/formats/labels.ts'
 import { planVolumeRestore } from '../../../../protocol/control/commands/volumes/refill.ts';
 import { volumeHome } from '../../../../protocol/model/volumes/home.ts';
 import { renew } from '../../../../sim/faults/upgrade.ts';
+import { cutPower } from '../../../../sim/machine/host.ts';
 import { type Mesh, runFor } from '../../../../sim/mesh/mesh.ts';
 import { DATABASE, foldersMesh, hostsOf, mounting } from './system-folders.ts';
 
@@ -94,15 +95,33 @@ describe('a stack that is removed after the upgrade, before a deploy has listed 
     return folders;
   }
 
-  it.each([`${DATA}:${DATABASE}`, '/library'])('returns to its files in %s', (mount) => {
+  it.each([`${DATA}:${DATABASE}`, '/library', DATA])('returns to its files in %s', (mount) => {
     const { mesh, deploy } = removed(mount);
     expect(deploy([mounting('db', [mount])]).refusal).toBe('');
     expect(hostsOf(mesh, 'db')).toEqual(['h2']);
   });
 
-  it('is told how to return to a folder of its project, which a removal cannot recognize', () => {
-    const { results } = removed(DATA).deploy([mounting('db', [DATA])]);
-    expect(results[0]?.notes?.join()).toContain(`ignores the files in that folder on h2 and h3`);
+  it('does not start on the files of another host while its own is down', () => {
+    const { mesh, deploy } = removed(DATA);
+    cutPower(mesh.hosts[1]!);
+    deploy([mounting('db', [DATA])]);
+    runFor(mesh, 60_000);
+    expect(hostsOf(mesh, 'db')).toEqual([]);
+  });
+
+  it('follows a folder that was moved away from its host', () => {
+    const { mesh, disks, deploy } = removed(DATA);
+    mesh.hosts[1]!.engine.volumes.delete(DATA);
+    disks.put(DATA, ['h1'], 'filled');
+    expect(deploy([mounting('db', [DATA])]).refusal).toBe('');
+    expect(hostsOf(mesh, 'db')).toEqual(['h1']);
+  });
+
+  it('is not tied to its host by a system folder that holds no data', () => {
+    const path = '/etc/letsencrypt';
+    const { deploy, state } = removed(path);
+    expect(deploy([mounting('db', [path])]).refusal).toBe('');
+    expect(volumeHome(state(), path)).toBeNull();
   });
 
   it.each([

@@ -1,0 +1,21 @@
+/**
+ * The folders that removed services have written, the oldest first (rule D20). One object holds all of them,
+ * so that many removed previews add no objects.
+ */
+import { list, nullable, object, text } from '../../../base/wire/shape.ts';
+import { type ObjectType, PLAIN_NAME_RULE } from '../type.ts';
+
+/** `host`: null unless exactly one host had tasks with this folder */
+const folder = object({ path: text(4_096), stack: nullable(text()), host: nullable(text()) });
+
+export type RemovedFolder = ReturnType<typeof folder>;
+
+export const removedFoldersType: ObjectType<RemovedFolder[]> = {
+  type: 'removed-folders',
+  shape: list(folder),
+  names: PLAIN_NAME_RULE,
+  equalNames: 'newer',
+  sealedFor: null,
+  wakes: 'nothing',
+  isInBackups: false,
+};
