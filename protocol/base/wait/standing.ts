@@ -104,8 +104,7 @@ export const assessProgress = (
   const isLost = isReplaced || hasStopped || (wentBack && update === null) || hasFailedTask;
   const hasFormer = own.some(({ state, isFormer }) => state === 'running' && isFormer);
   const surplus = own.find(({ isSurplus }) => isSurplus);
-  const isComplete =
-    update === null && troubled.length + jobs.length === 0 && !isShort && !hasFormer && !surplus;
+  const isComplete = !update && troubled.length + jobs.length === 0 && !isShort && !hasFormer && !surplus;
   const isNew = result.result === 'created' || groupsChangeGeneration(result.changed);
   // A new version of a job with `runs: once` may never get a container.
   const started = spec.Labels?.[RUN_POLICY_LABEL] === 'once' ? own.filter((task) => task.containerId) : own;

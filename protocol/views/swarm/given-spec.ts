@@ -211,8 +211,8 @@ const UNSAID = [
 ];
 
 /**
- * Lists the labels for protection and `autoscale` that stay, although `docker stack deploy` has not sent them:
- * its file may have them under `x-shoal` (rule A2).
+ * Lists the labels for protection and `autoscale` that stay, although `docker stack deploy` has not sent
+ * them: its file may have them under `x-shoal` (rule A2).
  */
 export function unsaidSettingLabels(held: ServiceSpec, given: ServiceSpec): string[] {
   if (!isOfFile(given)) return [];

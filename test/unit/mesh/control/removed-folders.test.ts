@@ -24,9 +24,9 @@ function removed(old: string, removal = REMOVALS[0]!) {
 
 describe.each(REMOVALS)('after $command', (removal) => {
   it.each([
-    ['/home/ann/code/data', '/home/bob/code/data', []],
+    ['/srv/ann/code/data', '/srv/bob/code/data', []],
     ['/srv/wiki/data', '/builds/17/data', ['h1']],
-    ['/usr/local/src/code/data', '/home/bob/other/data', ['h1', 'h2']],
+    ['/usr/local/src/code/data', '/srv/bob/other/data', ['h1', 'h2']],
   ])('the data in %s is not replaced by %s, which is empty on %j', (old, own, hosts) => {
     const { mesh, disks, from } = removed(old, removal);
     disks.put(own, hosts, 'empty');
@@ -37,12 +37,12 @@ describe.each(REMOVALS)('after $command', (removal) => {
   });
 });
 
-const [OLD, OWN] = ['/home/ann/code/data', '/home/bob/code/data'];
+const [OLD, OWN] = ['/srv/ann/code/data', '/srv/bob/code/data'];
 
 it.each([
   ['the same checkout', OLD, './data', 'filled', {}],
   ['a path in full', OWN, OWN, 'empty', {}],
-  ['another folder of the project', '/home/ann/code/fresh', './fresh', 'empty', {}],
+  ['another folder of the project', '/srv/ann/code/fresh', './fresh', 'empty', {}],
   ['a project that was moved with its data', OWN, './data', 'filled', {}],
   ['another stack', OWN, './data', 'empty', { stack: 'preview' }],
   ['a stack that expires', OWN, './data', 'empty', { expiresMs: 3_600_000 }],
