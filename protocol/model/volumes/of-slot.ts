@@ -83,6 +83,12 @@ export const volumeSources = (spec: ServiceSpec): string[] => mountsOf(spec).map
 export const writtenSourcesOf = (spec: ServiceSpec): string[] =>
   mountsOf(spec).flatMap(({ Source, ReadOnly }) => (ReadOnly ? [] : Source));
 
+/** Like `volumeSources`, but with the volumes and folders that several hosts may write at once. */
+export const allSourcesOf = (spec: ServiceSpec): string[] => allMountsOf(spec).map(({ Source }) => Source);
+
+export const allWrittenSourcesOf = (spec: ServiceSpec): string[] =>
+  allMountsOf(spec).flatMap(({ Source, ReadOnly }) => (ReadOnly ? [] : Source));
+
 /** Returns the writable bind mounts that are no volumes, since each host has its own (rule D6). */
 export const writableSystemPaths = (spec: ServiceSpec): string[] =>
   checkedMountsOf(spec.TaskTemplate).flatMap((mount) =>

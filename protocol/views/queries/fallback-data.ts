@@ -1,11 +1,25 @@
-/** Finds the data that only the last version that worked has, while that version may run (rule G13). */
+/**
+ * Finds the versions whose mounts hold a service's data. After a failed update, the wanted one need not be
+ * among them (rules D20, G13).
+ */
 
+import { isFallbackGeneration } from '../../auction/slots/rollout-rows.ts';
+import { firstKeptUnhealthy } from '../../auction/updates/left-running.ts';
+import { slotViewsOf } from '../../auction/updates/watch.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { specOfVersion } from '../../model/services/releases.ts';
-import { isVolumeUsedBy, multiHostSourcesOf, remoteVolumesOf } from '../../model/volumes/of-slot.ts';
-import { updateOutcome } from './update-outcome.ts';
+import {
+  allSourcesOf,
+  allWrittenSourcesOf,
+  isVolumeOfSource,
+  isVolumeUsedBy,
+  multiHostSourcesOf,
+  remoteVolumesOf,
+} from '../../model/volumes/of-slot.ts';
+import { hasTakenOver, updateOutcome } from './update-outcome.ts';
 
 /**
  * Returns the service with the specification of its last working version, if an update to other mounts has
@@ -18,6 +32,38 @@ export function fallbackWithOtherMounts(state: State, service: Service): Service
   if (!updateOutcome(state, service).isUnproven) return undefined;
   return { ...service, spec: specOfVersion(spec, fallback) };
 }
+
+/**
+ * Returns the service in the version that runs. It returns both versions if their tasks run side by side, or
+ * if none runs and either may have the latest writes.
+ */
+export function versionsInUse(state: State, service: Service): Service[] {
+  const former = fallbackWithOtherMounts(state, service);
+  if (!former) return [service];
+  if (!updateOutcome(state, service).hasData) return [former];
+  const views = slotViewsOf(state, service);
+  const notReplaced = views.filter(({ older, leaving }) =>
+    [...older, ...leaving].some(({ row }) => isFallbackGeneration(service, row.group)),
+  ).length;
+  // The old task keeps serving while the new one fails on another host.
+  if (notReplaced > 0 && notReplaced === views.length) return [former];
+  const runs = hasTakenOver(views) || firstKeptUnhealthy(state, service, views) !== undefined;
+  return runs && notReplaced === 0 ? [service] : [service, former];
+}
+
+/** Lists the volumes and folders that the service writes now, and that this specification does not mount. */
+export function sourcesHiddenBy(state: State, service: Service, spec: ServiceSpec): string[] {
+  const written = versionsInUse(state, service).flatMap((one) => allWrittenSourcesOf(one.spec));
+  const kept = allSourcesOf(spec);
+  return [...new Set(written)].filter((source) => !kept.includes(source));
+}
+
+/** Lists the services whose last working version may run, and mounts this volume. */
+export const fallbacksMounting = (state: State, volume: string): Service[] =>
+  [...state.services.values()].filter((service) => {
+    const former = fallbackWithOtherMounts(state, service);
+    return former && allSourcesOf(former.spec).some((source) => isVolumeOfSource(source, volume));
+  });
 
 /** Lists the services that have this volume on a single host, and only in their last working version. */
 export const fallbackUsersOf = (state: State, volume: string): Service[] =>

@@ -38,7 +38,7 @@ import {
   volumesSetAsideWith,
 } from '../../model/volumes/way-back.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
-import { fallbackUsersOf } from './fallback-data.ts';
+import { fallbacksMounting, fallbackUsersOf } from './fallback-data.ts';
 import { lostJobWorkWarnings } from './lost-jobs.ts';
 
 /** Volumes that have data, or a host that is to create them. */
@@ -53,7 +53,7 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
   const awaiting = [...state.services.values()].filter(
     ({ next }) => next?.spec && volumeSources(next.spec).some((source) => isVolumeOfSource(source, name)),
   );
-  const fallbacks = fallbackUsersOf(state, name);
+  const fallbacks = fallbacksMounting(state, name);
   const isEverywhere = isOnEachHost(state, name);
   const former = lostHostName(state, name);
   const home = isEverywhere || former !== null ? null : volumeHome(state, name);
@@ -78,7 +78,7 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
     services: [...new Set([...users, ...awaiting, ...fallbacks])].map((service) => service.name).sort(),
     usedBy: users
       .filter((service) => isVolumeUsedBy(state, service, name))
-      .concat(fallbacks)
+      .concat(fallbackUsersOf(state, name))
       .map((service) => service.name)
       .sort(),
     isRemote: isRemoteVolume(state, name),

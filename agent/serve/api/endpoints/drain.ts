@@ -22,6 +22,7 @@ import {
   pinnedTaskLines,
   volumesUsedOn,
 } from '../../../../protocol/base/words/moves.ts';
+import { refuseFallbackData } from '../../../../protocol/control/commands/volumes/move.ts';
 import {
   describeDataLeftBehind,
   hostForIdleVolume,
@@ -29,7 +30,6 @@ import {
 } from '../../../../protocol/control/commands/volumes/retire.ts';
 import { findHost, isFailure } from '../../../../protocol/model/services/find.ts';
 import { volumeHome } from '../../../../protocol/model/volumes/home.ts';
-import { fallbackUsersOf } from '../../../../protocol/views/queries/fallback-data.ts';
 import { hostInfo } from '../../../../protocol/views/queries/hosts.ts';
 import { listVolumes } from '../../../../protocol/views/queries/volumes.ts';
 import { ApiError } from '../../../base/api-error.ts';
@@ -140,7 +140,7 @@ async function moveData(
   // Volumes of one task move together, so list the volumes again after each move.
   for (;;) {
     cancelled.throwIfAborted();
-    readState(request, (state) => refuseFallbackData(state, host));
+    readState(request, (state) => checkUsedVolumes(state, host));
     const next = volumesUsedOn(readState(request, listVolumes), host).find(({ unnamed }) => !unnamed);
     if (!next) break;
     const moved = await runVolumeMove(request, { volume: next.name, bytesPerSecond }, report, cancelled);
@@ -151,16 +151,11 @@ async function moveData(
   for (const note of readState(request, (state) => describeDataLeftBehind(state, host))) report({ note });
 }
 
-/** A move takes along only the tasks of the wanted version, so an earlier one would lose its data. */
-function refuseFallbackData(state: State, host: HostId): void {
-  for (const { name } of volumesUsedOn(listVolumes(state), host)) {
-    const [user] = fallbackUsersOf(state, name);
-    if (user)
-      throw new ApiError(
-        'BUSY',
-        `the update of ${user.name} has not succeeded, and its previous version needs ${name}: roll back or deploy a working release first`,
-      );
-  }
+/** Refuses before the first move, so that the host is not left half drained. */
+function checkUsedVolumes(state: State, host: HostId): void {
+  const used = volumesUsedOn(listVolumes(state), host).map(({ name }) => name);
+  const refusal = refuseFallbackData(state, used);
+  if (refusal) throw new ApiError(refusal.code, refusal.message);
 }
 
 /** No task needs this volume now, so the drain goes on if it cannot move. */

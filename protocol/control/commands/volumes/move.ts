@@ -24,6 +24,7 @@ import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
 import { confirmedSiteOf } from '../../../membership/verdict/sites.ts';
 import { hostName, hostState, liveHosts } from '../../../membership/verdict/view.ts';
 import { isFailure } from '../../../model/services/find.ts';
+import type { Service } from '../../../model/services/read.ts';
 import { hostArgForCopy } from '../../../model/volumes/advice.ts';
 import { anonymousBlockingDrain } from '../../../model/volumes/anonymous.ts';
 import { closeFailoversOf } from '../../../model/volumes/aside.ts';
@@ -35,7 +36,9 @@ import {
   writeHome,
 } from '../../../model/volumes/home.ts';
 import { refuseUnmovable } from '../../../model/volumes/movable.ts';
+import { replicaVolumeName, servicesUsingVolume } from '../../../model/volumes/of-slot.ts';
 import { mustInstallStandby } from '../../../model/volumes/volume-failover.ts';
+import { fallbackUsersOf, sourcesHiddenBy } from '../../../views/queries/fallback-data.ts';
 import { refuseAnonymousVolume } from './volumes.ts';
 
 /** Volumes that move together, since their tasks need all of them. */
@@ -63,6 +66,8 @@ export function checkVolumeMove(state: State, volume: string, to: HostId): Volum
   if (anonymous) return anonymous;
   const users = tasksMovingWith(state, volume);
   const volumes = [...new Set([volume, ...users.flatMap(({ names }) => names)])];
+  const unproven = refuseFallbackData(state, volumes);
+  if (unproven) return unproven;
   const [database] = users.flatMap(({ slot }) => anonymousBlockingDrain(state, slot));
   const unmovable = database && refuseAnonymousVolume(state, database.volume);
   if (unmovable) return unmovable;
@@ -95,6 +100,28 @@ export function checkVolumeMove(state: State, volume: string, to: HostId): Volum
       `${target} has another copy of ${kept}, which ${saveBeforeDeleteAdvice(kept, hostArgForCopy(state, kept, to))}`,
     );
   return { volumes, filled: volumes.filter((name) => volumeExists(state, name)) };
+}
+
+/**
+ * A move takes along only the tasks and volumes of the wanted version. So an earlier one that has other
+ * volumes would lose its data or its host (rule D20).
+ */
+export function refuseFallbackData(state: State, volumes: readonly string[]): Failure | null {
+  const busy = ({ name }: Service, needed: string): Failure =>
+    failure(
+      'BUSY',
+      `the update of ${name} has not succeeded, and its previous version needs ${needed}: roll back or deploy a working release first`,
+    );
+  for (const volume of volumes) {
+    const [former] = fallbackUsersOf(state, volume);
+    if (former) return busy(former, volume);
+    for (const user of servicesUsingVolume(state, volume)) {
+      const hidden = sourcesHiddenBy(state, user, user.spec);
+      const needed = hidden.find((source) => fallbackUsersOf(state, replicaVolumeName(source, 1)).length > 0);
+      if (needed !== undefined) return busy(user, needed);
+    }
+  }
+  return null;
 }
 
 /** The host that suits the tasks of this volume best. */
