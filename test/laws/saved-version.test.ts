@@ -96,14 +96,15 @@ it.each([
   expect(savedImages(mesh)).toEqual([runs]);
 });
 
-it('a backup holds no version whose volumes it lacks', () => {
+it('a backup holds the version before a failed change of the mounts, with its volumes', () => {
   const mesh = releaseMesh(1, { image });
   for (const spec of [withVolume(service('app:good')), service('app:crashes')]) {
     release(mesh, mesh.hosts[0]!, [spec], undefined, 'shop');
     runFor(mesh, 45_000);
   }
   expect(infoOf(mesh, 'app')?.update).toBe('paused');
-  expect(savedImages(mesh)).toEqual(['app:crashes']);
+  expect(savedImages(mesh)).toEqual(['app:good']);
+  expect(saved(mesh).volumes).toMatchObject([{ name: 'data' }]);
 });
 
 it('a backup holds no version that was rejected before a rollback', () => {

@@ -31,6 +31,7 @@ import { fallbackWithOtherMounts } from '../queries/fallback-data.ts';
 import { volumeInfo } from '../queries/volumes.ts';
 import { type BackupPlan, servicesOfPlan } from './plans.ts';
 import { backupMemory } from './status.ts';
+import { savesFormerVersion } from './version.ts';
 
 /** Nobody expects these paths in a backup. */
 const WITHOUT_DATA = /^\/(proc|sys|dev|run|var\/run|etc\/localtime|etc\/timezone)(\/|$)|\.sock$/;
@@ -57,6 +58,22 @@ export const NO_DATA_YET_REASON = 'it has no data yet';
 const isOnlyRead = (spec: ServiceSpec, source: string): boolean =>
   volumeSources(spec).includes(source) && !writtenSourcesOf(spec).includes(source);
 
+/**
+ * Lists the mounts of a service, during an unproven update those of both versions. What only the version that
+ * is not saved reads may belong to someone else, so a restore must not replace it (rule G13).
+ */
+function mountsToBackUp(state: State, service: Service): { user: Service; source: string }[] {
+  const mountsOf = (user: Service) => dataMountsOf(user.spec).map((source) => ({ user, source }));
+  const former = fallbackWithOtherMounts(state, service);
+  if (!former) return mountsOf(service);
+  const [saved, other] = savesFormerVersion(state, service) ? [former, service] : [service, former];
+  const own = dataMountsOf(saved.spec);
+  const more = mountsOf(other).filter(
+    ({ source }) => !own.includes(source) && !isOnlyRead(other.spec, source),
+  );
+  return [...mountsOf(saved), ...more];
+}
+
 interface Contents extends Pick<BackupInfo, 'leftOut'> {
   volumes: VolumeInfo[];
 }
@@ -67,21 +84,16 @@ export function backupContents(state: State, plan: BackupPlan): Contents {
   const names = knownVolumeNames(state);
   const volumes = new Map<string, VolumeInfo>();
   const leftOut = new Map<string, string>();
-  const wanted = services.flatMap(({ spec }) => dataMountsOf(spec));
-  const fallbacks = services.flatMap((service) => fallbackWithOtherMounts(state, service) ?? []);
-  for (const service of [...services, ...fallbacks])
-    for (const source of dataMountsOf(service.spec)) {
-      if (only !== undefined && source !== only) continue;
-      if (fallbacks.includes(service) && (wanted.includes(source) || isOnlyRead(service.spec, source)))
-        continue;
-      const why = exclude.includes(source) ? 'it is excluded' : whyNotBackedUp(service, source);
-      const found = names
-        .filter((name) => isVolumeOfSource(source, name))
-        .map((name) => volumeInfo(state, name))
-        .filter(({ copies, lostOn }) => lostOn !== undefined || copies.some(({ isUsed }) => isUsed));
-      if (why !== null || found.length === 0) leftOut.set(source, why ?? NO_DATA_YET_REASON);
-      else for (const one of found) volumes.set(one.name, one);
-    }
+  for (const { user, source } of services.flatMap((service) => mountsToBackUp(state, service))) {
+    if (only !== undefined && source !== only) continue;
+    const why = exclude.includes(source) ? 'it is excluded' : whyNotBackedUp(user, source);
+    const found = names
+      .filter((name) => isVolumeOfSource(source, name))
+      .map((name) => volumeInfo(state, name))
+      .filter(({ copies, lostOn }) => lostOn !== undefined || copies.some(({ isUsed }) => isUsed));
+    if (why !== null || found.length === 0) leftOut.set(source, why ?? NO_DATA_YET_REASON);
+    else for (const one of found) volumes.set(one.name, one);
+  }
   for (const name of only === undefined ? names : []) {
     const { unnamed, usedBy } = volumeInfo(state, name);
     if (unnamed && services.some((one) => usedBy.includes(one.name)))

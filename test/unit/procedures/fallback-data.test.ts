@@ -8,7 +8,7 @@ import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
 import { listRisks } from '../../../protocol/views/risks/index.ts';
 import { ask } from './ask.ts';
 import { from, type Mesh, newMesh, service, successorOf } from './crm.ts';
-import { folderOf } from './fakes/engine.ts';
+import { folderOf, runningOn } from './fakes/engine.ts';
 import { readFiles, writeFiles } from './fakes/files.ts';
 import { fakeMachine } from './fakes/machine.ts';
 import { play } from './mesh.ts';
@@ -36,18 +36,18 @@ async function backUp(mesh: Mesh): Promise<string[]> {
   return backupInfo(mesh.state(), stackBackupPlan(mesh.state(), 'crm')!).volumes;
 }
 
-async function drain(mesh: Mesh, volume: string) {
+async function drain(mesh: Mesh, volume: string, withData = true) {
   const host = volumeInfo(mesh.state(), volume).host!;
   const machine = mesh.bed.machines.get(host)!;
   Object.assign(machine.member, { firewall: { known: () => [] } });
   const asked = ask(machine, {
     route: 'POST /hosts/:host/drain',
     params: { host },
-    body: { withData: true },
+    body: { withData },
   });
   await play(mesh.bed, 120_000, asked.end);
   await play(mesh.bed, 30_000);
-  return { end: asked.end(), said: asked.said.join('\n') };
+  return { end: asked.end(), said: asked.said.join('\n'), data: asked.data };
 }
 
 describe.each(['/srv/crm/data', 'crm_old'])('a release that replaces %s', (old) => {
@@ -59,13 +59,12 @@ describe.each(['/srv/crm/data', 'crm_old'])('a release that replaces %s', (old) 
     for (const isWhole of [true, false]) {
       const fresh = await successorOf(mesh);
       await (isWhole ? fresh.restoreAll() : fresh.restore('crm', { from }));
-      await fresh.deploy('crm', [web('v1', old)]);
       expect(fresh.running()).toEqual(['crm_web v1']);
       expect(readFiles(folderIn(fresh, old))).toEqual({ a: 'live' });
     }
     writeFiles(folderIn(mesh, old), { a: 'a mistake' });
     await mesh.restore('crm', { overwrite: true });
-    await mesh.deploy('crm', [web('v1', old)]);
+    expect(mesh.running()).toEqual(['crm_web v1']);
     expect(readFiles(folderIn(mesh, old))).toEqual({ a: 'live' });
   });
 
@@ -85,6 +84,13 @@ describe.each(['/srv/crm/data', 'crm_old'])('a release that replaces %s', (old) 
     expect(said).toMatch(/^h\d was not drained: .*roll back or deploy a working release first$/);
     await mesh.order('POST /services/:service/rollback', undefined, { service: 'crm_web' });
     expect([(await drain(mesh, old)).end, mesh.running()]).toEqual(['done', ['crm_web v1']]);
+  });
+
+  it.each([NEW, old])('and fails with %s ends a drain only when its host is empty', async (next) => {
+    const mesh = await released(old, web('bad', next));
+    const { docker } = mesh.bed.machines.get(volumeInfo(mesh.state(), old).host!)!;
+    const { data } = await drain(mesh, old, false);
+    expect(data).toMatchObject({ converged: runningOn(docker).length === 0 });
   });
 
   it('and keeps the mount does not hold up a drain when it fails', async () => {
