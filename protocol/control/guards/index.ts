@@ -17,6 +17,7 @@ import { accessBypassGuard } from './bypass.ts';
 import { CHANGE_ORIGINS, type Change, type ChangeGuard, type GuardFault, noOpChange } from './change.ts';
 import { closedPortGuard } from './closed-port.ts';
 import { unreachableDataGuard } from './data-apart.ts';
+import { dataInUseGuard } from './data-in-use.ts';
 import { compressionGuard, domainsGuard } from './domains.ts';
 import { drillSettingsGuard } from './drills.ts';
 import { encryptionGuard } from './encryption.ts';
@@ -26,7 +27,6 @@ import { imageNameGuard } from './image-name.ts';
 import { cloneIsolationGuard } from './isolation.ts';
 import { folderRollbackGuard } from './kept-folders.ts';
 import { lostFileVersionsGuard } from './lost-files.ts';
-import { swappedVolumeGuard } from './other-folder.ts';
 import { stackNameClashGuard } from './other-stack.ts';
 import { staleDeployGuard } from './overtaken.ts';
 import { portsGuard } from './ports.ts';
@@ -86,7 +86,7 @@ export const GUARDS: readonly Line[] = [
   [drillSettingsGuard,    'drills',           REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [stackExpiryGuard,      'expiry-settings',  REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [volumeSearchGuard,   'volume-search',    REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [swappedVolumeGuard,    'other-folder',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, SKIP,    REFUSE, REFUSE,   REFUSE],
+  [dataInUseGuard,        'other-folder',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, SKIP,    REFUSE, REFUSE,   REFUSE],
   [renamedStackGuard,     'renamed-stack',    REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [standbysGuard,         'standby-settings', REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [unreachableDataGuard,        'data-apart',       REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],

@@ -17,6 +17,7 @@ import { isGlobal, isOneOff, type Service, shortName } from '../../model/service
 import { volumeExists, volumeHome } from '../../model/volumes/home.ts';
 import { servicesUsingVolume, sourcesByTarget, volumeSources } from '../../model/volumes/of-slot.ts';
 import { hostsWithData, type VolumeFindings } from '../../model/volumes/search.ts';
+import { versionsInUse } from '../../views/queries/fallback-data.ts';
 import { listVolumes } from '../../views/queries/volumes.ts';
 import type { Change, ChangeStep } from '../guards/change.ts';
 import { keepVolumeAdvice } from '../guards/other-folder.ts';
@@ -121,6 +122,7 @@ function formerNames(
   const { stack, source, target } = mount;
   const ofServices = [...state.services.values()]
     .filter((service) => mayBeFormerSelf(service, mount, specs))
+    .flatMap((service) => versionsInUse(state, service))
     .flatMap(({ spec }) => sourcesByTarget(spec).get(target) ?? []);
   const key = stack !== null && source.startsWith(`${stack}_`) ? source.slice(stack.length) : null;
   const isAlike = (name: string): boolean =>

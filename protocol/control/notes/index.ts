@@ -32,7 +32,7 @@ import {
 } from './folders.ts';
 import { copyToBindNotes } from './former-copies.ts';
 import { platformNotes, refusedDigestNotes } from './images.ts';
-import { type NoteFinder, type NotePhase, perChange, perSpec, perStep } from './note.ts';
+import { type NoteFinder, type NotePhase, perChange, perSpec, perStep, perVersionInUse } from './note.ts';
 import {
   constraintNotes,
   forcedStopFirstNotes,
@@ -125,8 +125,8 @@ export const NOTE_TABLE: Record<NoteKind, [Level] | [Level, ChangeOrigin[], Note
   'kept-default':        [NOTE],
   'host-ports':          [NOTE],
   'empty-start':         [NOTE,        AUTHORED,     'before',  perStep(emptyStartNotes)],
-  'swapped-volume':      [NOTE,        MOUNTING,     'before',  perStep(swappedVolumeNotes)],
-  'lost-mount':          [ASK,         AUTHORED,     'before',  perStep(lostMountNotes)],
+  'swapped-volume':      [ASK,         MOUNTING,     'before',  perVersionInUse(swappedVolumeNotes)],
+  'lost-mount':          [ASK,         AUTHORED,     'before',  perVersionInUse(lostMountNotes)],
   'ignored-files':       [NOTE,        DEPLOYS,      'placed',  perStep(bindDataElsewhereNotes)],
   'missing-volume':      [NOTE,        DEPLOYS,      'before',  perStep(missingExternalVolumeNotes)],
   'weak-standby':        [NOTE,        DEPLOYS,      'placed',  perStep(weakStandbyNotes)],

@@ -41,7 +41,7 @@ const isRestarting = ({ table }: State, { id, generation, fallback, next }: Serv
  * True if the service's latest release has failed or is stuck. One that has written data has no safe way back
  * (rule C76).
  */
-function hasFailed(state: State, service: Service): boolean {
+export function hasFailedRelease(state: State, service: Service): boolean {
   if (service.back) return true;
   if (isRestarting(state, service) || updateOutcome(state, service).hasData) return false;
   const views = slotViewsOf(state, service);
@@ -56,7 +56,7 @@ function failedIn(state: State, deploys: readonly StoredDeploy[]): string[] {
   if (deploys.at(-1)?.undone) return [];
   return combinedChanges(deploys).flatMap(({ id, versions }) => {
     const service = state.services.get(id);
-    return service && versions?.[1] === askedVersionNumber(state, service) && hasFailed(state, service)
+    return service && versions?.[1] === askedVersionNumber(state, service) && hasFailedRelease(state, service)
       ? id
       : [];
   });
@@ -83,7 +83,7 @@ function hasChangedData(state: State, deploys: readonly StoredDeploy[]): boolean
   return changes.some(({ id, versions: [before] = [] }) => {
     const service = state.services.get(id);
     if (!service || before === undefined || service.next?.spec) return false;
-    if (isDeployJob(state, service) || hasFailed(state, service)) return false;
+    if (isDeployJob(state, service) || hasFailedRelease(state, service)) return false;
     if (changed.some(({ ownName }) => awaitsCompletion(service.spec, ownName))) return true;
     const former = versionNumbered(state, id, before);
     return former ? putsDataAtRisk(state, service, withSetup(service.spec, former)) : false;

@@ -3,9 +3,12 @@
 import { isDeployJob } from '../../auction/jobs/former-runs.ts';
 import type { RollbackOffer } from '../../base/contract/problems.ts';
 import type { State } from '../../base/state.ts';
+import { shortList } from '../../base/text/few-of.ts';
 import { blockedUpdateFixes, blockedUpdateMessage } from '../../base/words/held-back.ts';
 import { rollbackFix } from '../../base/words/rollback.ts';
+import type { Service } from '../../model/services/read.ts';
 import { preReleaseRestoreFixes } from '../backups/before-release.ts';
+import { sourcesHiddenBy } from '../queries/fallback-data.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import {
   DEPLOY_AGAIN_FIX,
@@ -19,12 +22,19 @@ import {
 import { isTaskHindered } from './late.ts';
 import { describeMixedReleases, rollbackOffer } from './rollback-offer.ts';
 
+/** A failed update may still complete by itself, and would then hide these writes (rule D20). */
+function describeFormerMounts(state: State, service: Service): string {
+  const sources = sourcesHiddenBy(state, service, service.next?.spec ?? service.spec);
+  if (sources.length === 0) return '';
+  return `; its data is still in ${shortList(sources, 3)}, which the new version does not mount`;
+}
+
 function adviceOf(state: State, { service, info }: ServiceReport) {
   // If the rollback itself has stopped, another one would lead back to the release that failed.
   const own: RollbackOffer | null = service.back ? null : { type: 'service', name: info.name };
   const rollback = rollbackOffer(state, service, own);
   const isJob = isDeployJob(state, service);
-  const stopped = `shoal replaces no more tasks, and ${info.name} ${runningCountText(info)}${describeMixedReleases(state, service)}`;
+  const stopped = `shoal replaces no more tasks, and ${info.name} ${runningCountText(info)}${describeMixedReleases(state, service)}${describeFormerMounts(state, service)}`;
   const done = isJob ? 'shoal updates no service that waits for this job' : stopped;
   const restores = isJob ? preReleaseRestoreFixes(state, service) : [];
   if (!rollback) return { done, fixes: [DEPLOY_AGAIN_FIX, ...restores] satisfies NonEmptyFixes };
