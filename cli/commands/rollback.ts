@@ -48,7 +48,8 @@ async function rollbackStack(context: Context, stack: string, options: Options):
   const { data: plan } = await context.call('GET /stacks/:stack/rollback', { params });
   for (const { service, to } of plan.returns) if (to !== null) await refuseGoneImage(context, service, to);
   if (plan.asks.length > 0 && !options.yes) {
-    const what = `gives ${plan.asks.join(', ')} a different image or different mounts, but does not roll back the data`;
+    const loss = plan.loses ? `, and hides ${plan.loses}` : '';
+    const what = `gives ${plan.asks.join(', ')} a different image or different mounts, but does not roll back the data${loss}`;
     if (!(await ask(context, what, `This ${what}. Continue?`))) return EXIT.failed;
   }
   const body = { deploy: plan.deploy.number, force: plan.asks.length > 0 };
@@ -70,6 +71,20 @@ async function rollbackStack(context: Context, stack: string, options: Options):
   throw new CommandError({ code: 'BAD_REQUEST', message });
 }
 
+/** Asks at a terminal before a rollback hides writes. A script is told, and goes on. */
+async function acceptsLoss(context: Context, service: string, { to, yes }: Options): Promise<boolean> {
+  const { io, json } = context;
+  const params = { service };
+  const { data: versions } = await context.call('GET /services/:service/history', { params });
+  const target = versions.find((one) => (to === undefined ? one.isRollbackTarget : one.number === to));
+  if (!target?.loses) return true;
+  const what = `hides ${target.loses}`;
+  if (!yes && !json && !io.env['CI'] && io.stdin?.isTTY && io.stderr.isTTY)
+    return ask(context, what, `This ${what}. Continue?`);
+  context.tell(`note: this ${what}`);
+  return true;
+}
+
 async function stackOf(context: Context, service: string): Promise<string> {
   const { data } = await context.call('GET /services/:service', { params: { service } });
   return data.stack ?? '';
@@ -89,13 +104,17 @@ export const define: CommandModule['define'] = (command, act) => {
       'for a service: version number from `shoal history` (default: the version before the last change, skipping failed updates)',
       parseNumber,
     )
-    .option('--yes', 'for a stack: do not ask before changing the image of a service that has data')
+    .option(
+      '--yes',
+      'do not ask before changing the mounts of a service, or the image of one with data in a stack',
+    )
     .action((service: string, options: Options) =>
       act(async (context) => {
         const stack = await stackNamed(context, service);
         if (stack !== null) return rollbackStack(context, stack, options);
         const { to } = options;
         if (to !== undefined) await refuseGoneImage(context, service, to);
+        if (!(await acceptsLoss(context, service, options))) return EXIT.failed;
         const body = to === undefined ? {} : { to };
         const waitOptions = await withEarlierProblems(context, { ...options, isQuiet: !context.json });
         const answer = await context.call('POST /services/:service/rollback', {

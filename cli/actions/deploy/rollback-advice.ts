@@ -82,11 +82,12 @@ export async function rollbackAdvice(
     const missed = causes.filter((one) => !covered.includes(one.name) && mayGoBack(one));
     const lines = [parts.join(', and '), ...missedLines(name, missed)];
     if (isFailedRename(results, causes)) return { name: undefined, lines, fix: PREVIOUS_FILE_FIX };
-    const { firstDeploy } = plan;
+    const { firstDeploy, loses } = plan;
     const fix = rollbackFix({
       type: 'stack',
       name: stack,
       ...(firstDeploy && { firstDeploy }),
+      ...(loses && { loses }),
       ...(name !== stack && { isAmbiguous: true }),
     });
     return { name: missed.some(isResumable) ? undefined : name, lines, fix };

@@ -2,26 +2,18 @@
 
 import type { RollbackOffer } from '../../base/contract/problems.ts';
 import type { State } from '../../base/state.ts';
-import { shortList } from '../../base/text/few-of.ts';
-import {
-  lastWorkingVersion,
-  type ServiceVersion,
-  serviceVersions,
-  versionNumbered,
-  withSetup,
-} from '../../model/services/history.ts';
+import { hiddenWritesText } from '../../base/words/rollback.ts';
+import { type ServiceVersion, versionNumbered, withSetup } from '../../model/services/history.ts';
 import { rollbackTarget } from '../../model/services/last-working.ts';
 import type { Service } from '../../model/services/read.ts';
-import { volumeSources, writtenSourcesOf } from '../../model/volumes/of-slot.ts';
-import { updateOutcome } from '../queries/update-outcome.ts';
+import { sourcesHiddenBy } from '../queries/fallback-data.ts';
 import { combinedChanges, deploysToUndo } from './deploys-to-undo.ts';
 
-/** Returns the text for the `loses` of a fix, or null if the rollback keeps all data in use. */
-export function rollbackLoss(state: State, service: Service, offer: RollbackOffer): string | null {
+/** Returns the text for the `loses` of a fix, or undefined if the rollback keeps all data in use. */
+export function rollbackLoss(state: State, service: Service, offer: RollbackOffer): string | undefined {
   const hidden =
     offer.type === 'stack' ? hiddenInStack(state, offer.name) : hiddenInService(state, service, offer.to);
-  if (hidden.length === 0) return null;
-  return `the writes to ${shortList([...new Set(hidden)], 3)}, which stay on disk but are no longer mounted`;
+  return hiddenWritesText(hidden);
 }
 
 function hiddenInService(state: State, service: Service, to: number | undefined): string[] {
@@ -37,13 +29,5 @@ const hiddenInStack = (state: State, stack: string): string[] =>
     return hiddenBy(state, service, versionNumbered(state, id, before));
   });
 
-/** Lists the volumes and folders that the last version to run has written, and that the target lacks. */
-function hiddenBy(state: State, service: Service, target: ServiceVersion | null | undefined): string[] {
-  const former = serviceVersions(state, service.id);
-  const current = former.pop();
-  if (!target || !current) return [];
-  const lastRun = lastWorkingVersion([...former, { ...current, ...updateOutcome(state, service) }]);
-  const kept = volumeSources(withSetup(service.spec, target));
-  const written = writtenSourcesOf(withSetup(service.spec, lastRun ?? current));
-  return written.filter((source) => !kept.includes(source));
-}
+const hiddenBy = (state: State, service: Service, target: ServiceVersion | null | undefined): string[] =>
+  target ? sourcesHiddenBy(state, service, withSetup(service.spec, target)) : [];

@@ -7,6 +7,7 @@ import type { ServiceVersionInfo, SpecDifference, UpdateStrategy } from '../../b
 import type { Right } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
+import { hiddenWritesText } from '../../base/words/rollback.ts';
 import type { ContainerSetup } from '../../model/services/changes.ts';
 import { specDifferences } from '../../model/services/differences.ts';
 import { serviceVersions, withSetup } from '../../model/services/history.ts';
@@ -18,16 +19,20 @@ import { historyOf } from '../../model/services/version-list.ts';
 import { anonymousVolumesOf, asksAndCanStartFirst } from '../../model/volumes/anonymous.ts';
 import { volumeSources } from '../../model/volumes/of-slot.ts';
 import { needsHostPort, replacementOf, usesHostNetOrDevice } from '../../model/volumes/replacement.ts';
+import { sourcesHiddenBy } from './fallback-data.ts';
 import { updateOutcome } from './update-outcome.ts';
 
 export function serviceHistory(state: State, service: Service): ServiceVersionInfo[] {
   const { updateFailure } = updateOutcome(state, service);
-  const target = rollbackTarget(state, service)?.number;
-  return historyOf(state, service.id).map((info) =>
-    info.current
-      ? { ...info, updateFailure }
-      : { ...info, isRollbackTarget: info.number === target || undefined },
-  );
+  // A plain rollback only drops a release that still waits.
+  const target = service.next?.spec ? undefined : rollbackTarget(state, service)?.number;
+  const versions = serviceVersions(state, service.id);
+  return historyOf(state, service.id).map((info) => {
+    if (info.current) return { ...info, updateFailure };
+    const version = versions.find(({ number }) => number === info.number)!;
+    const loses = hiddenWritesText(sourcesHiddenBy(state, service, withSetup(service.spec, version)));
+    return { ...info, isRollbackTarget: info.number === target || undefined, ...(loses && { loses }) };
+  });
 }
 
 export function detailedHistory(state: State, service: Service, right: Right): ServiceVersionInfo[] {

@@ -39,6 +39,31 @@ it('a deploy that drops a mount asks at a terminal, and gives a script a note', 
   expect(await deploy([], '', '--yes')).toMatchObject({ code: 0 });
 });
 
+it('a deploy or rollback to another volume asks at a terminal, and gives a script a note', async () => {
+  const host = await startMesh();
+  function run(words: string[], typed?: string) {
+    const stdin = Object.assign(new PassThrough().end(typed), { isTTY: true });
+    return shoal(words, { socket: host.socket, ...(typed !== undefined && { isTerminal: true, stdin }) });
+  }
+  function deploy(volumes: string[], typed?: string) {
+    const file = join(host.dir, 'desk.yml');
+    const web = { image: 'x', command: ['sleep', '1000'], volumes };
+    writeFileSync(file, JSON.stringify({ services: { web }, volumes: { a: {}, b: {} } }));
+    return run(['deploy', '-f', file, 'desk'], typed);
+  }
+  await deploy(['a:/data', 'b:/copy']);
+  expect((await deploy(['b:/data', 'b:/copy'], '\n')).err).toMatch(/kept in desk_a.*nothing was changed/);
+  expect(await deploy(['b:/data'])).toMatchObject({ code: 0 });
+  expect(await run(['rollback', 'desk_web'], '')).toMatchObject({ code: 0 });
+  const asked = { code: 1, err: expect.stringMatching(/hides the writes to desk_a.*Continue/) };
+  expect(await run(['rollback', 'desk_web', '--to', '2'], '\n')).toMatchObject(asked);
+  expect(await run(['rollback', 'desk_web'], '\n')).toMatchObject(asked);
+  expect(await run(['rollback', 'desk_web', '-d'])).toMatchObject({
+    code: 0,
+    err: expect.stringContaining('note: this hides the writes to desk_a'),
+  });
+});
+
 it.each([
   ['kept', 'unchanged', [], 1, /^shoal: nothing was restored.*--overwrite/m],
   ['kept', 'restored', [], 0, /^note: no data was restored.*--overwrite/m],

@@ -44,7 +44,7 @@ export function Rollback({ service, to, onClose }: ActionProps & { to?: number |
       run={run}
       onClose={onClose}
       isReady={Boolean(effects) && !isGone && !(chosen?.builtId && images.isLoading)}
-      isDanger={isDisruptive(effects)}
+      isDanger={isDisruptive(effects) || chosen?.loses !== undefined}
     >
       {change.history.data && !chosen && <Notice tone="idle">{name} has no previous version.</Notice>}
       {chosen && (
@@ -60,6 +60,7 @@ export function Rollback({ service, to, onClose }: ActionProps & { to?: number |
         </Field>
       )}
       {chosen?.failed && <Notice tone="warn">This version has failed before: {chosen.failed}</Notice>}
+      {chosen?.loses && <Notice tone="warn">You lose {chosen.loses}.</Notice>}
       {isGone && (
         <Notice tone="bad">
           No host has the built image of this version. Choose another one, or build its sources again.

@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
+import { planStackRollback } from '../../../../protocol/control/commands/services/stack-rollback.ts';
 import { overallStatus } from '../../../../protocol/views/overview/status.ts';
 import { type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { deployFile, order, overlayMesh, service, start } from './stack.ts';
@@ -46,6 +47,9 @@ it.each([
   runFor(mesh, 240_000);
   expect(rollbacksIn(mesh)[0]).toMatchObject({
     command: `shoal rollback ${name}`,
+    loses: expect.stringContaining('writes to new'),
+  });
+  expect(planStackRollback(stateOf(mesh.hosts[0]!), 's')).toMatchObject({
     loses: expect.stringContaining('writes to new'),
   });
 });
