@@ -1,26 +1,9 @@
-/** Tells whether the services that an earlier deploy has waited for work by now (rule C91). */
+/** Tells whether a change leaves the removals of an earlier deploy waiting (rule C91). */
 
-import { slotViewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
-import { serviceNamed } from '../../model/services/find.ts';
 import type { Service } from '../../model/services/read.ts';
-import { serviceInfo } from '../../views/queries/services.ts';
-import { updateProgressInfo } from '../../views/queries/update.ts';
-import { repeatedCrashes } from '../../views/trial/crashes.ts';
+import { awaitedServices, isServiceFailing } from '../../views/queries/failing.ts';
 import type { ChangeStep } from '../guards/change.ts';
-
-export const hasUnfinishedUpdate = (state: State, service: Service): boolean =>
-  updateProgressInfo(state, service, slotViewsOf(state, service)).update !== null;
-
-export function isServiceFailing(state: State, service: Service): boolean {
-  const { running, desired } = serviceInfo(state, service);
-  return (
-    service.back !== undefined ||
-    running < desired ||
-    hasUnfinishedUpdate(state, service) ||
-    repeatedCrashes(state, service) !== undefined
-  );
-}
 
 /**
  * True if the service has deferred removals that wait for another service, which still fails and is not among
@@ -28,11 +11,10 @@ export function isServiceFailing(state: State, service: Service): boolean {
  */
 export function waitsForFailingService(
   state: State,
-  { deferred }: Service,
-  steps: readonly ChangeStep[],
+  service: Service,
+  steps: readonly Pick<ChangeStep, 'spec'>[],
 ): boolean {
-  return (deferred?.awaits ?? [])
-    .filter((name) => steps.every(({ spec }) => spec.Name !== name))
-    .flatMap((name) => serviceNamed(state, name) ?? [])
+  return awaitedServices(state, service)
+    .filter(({ ownName }) => steps.every(({ spec }) => spec.Name !== ownName))
     .some((other) => isServiceFailing(state, other));
 }

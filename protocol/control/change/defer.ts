@@ -21,8 +21,10 @@ import { publishedAddresses } from '../../model/services/published.ts';
 import { isGlobal, replicasOf, type Service } from '../../model/services/read.ts';
 import { writeGroup } from '../../model/services/write.ts';
 import { rowSizeFault } from '../../rows/records/write.ts';
+import { hasUnfinishedUpdate, isServiceFailing } from '../../views/queries/failing.ts';
 import { type Change, type ChangeStep, untouchedServices } from '../guards/change.ts';
-import { hasUnfinishedUpdate, isServiceFailing, waitsForFailingService } from './awaited-services.ts';
+import { waitsForFailingService } from './awaited-services.ts';
+import { deferDroppedAddresses, withoutClosedAddresses } from './dropped-addresses.ts';
 import { addressesForSuccessors, deferAddressRemovals, deferNetworkRemovals } from './kept-parts.ts';
 import { servicesPrunedLast } from './pruned-last.ts';
 import { groupsToWrite } from './spec-rows.ts';
@@ -45,17 +47,35 @@ export function planDeferredRemovals(state: State, change: Change): Deferral {
   const isDeploy = origin === 'file' && stack !== null;
   if (origin === 'restore' || (isDeploy && meshLevel(state) < SINCE_0_8.level))
     return { removals: new Map(held.map((one) => [one, NO_REMOVALS])), awaits: [] };
-  if (!isDeploy)
-    return origin === 'rollback' ? { removals: new Map(), awaits: [] } : keepYielded(state, held);
+  if (!isDeploy) return { removals: removalsAfterCommand(state, change, held), awaits: [] };
   const mates = untouchedServices(state, change).filter((one) => one.stack === stack);
   const deferral = deferRemovals(state, change, mates);
-  // With `--only`, a service keeps its deferred removals while they wait for a failing service outside this
-  // deploy.
   for (const service of held)
-    if (waits && !service.deferred?.pruned && waitsForFailingService(state, service, steps))
-      deferral.removals.delete(service);
+    if (waits && keepsWaiting(state, change, service, deferral)) deferral.removals.delete(service);
   for (const mate of mates) takeOver(state, deferral, mate, change);
   return { ...deferral, awaits: [...new Set(deferral.awaits)] };
+}
+
+/**
+ * True if the service keeps its deferred removals as they are, since they wait for a failing service outside
+ * this deploy. Dropped addresses also stay if the deploy only repeats that service.
+ */
+function keepsWaiting(state: State, change: Change, service: Service, { removals }: Deferral): boolean {
+  const { services: steps, removed = [] } = change;
+  const { pruned, dropped = [] } = service.deferred ?? {};
+  if (pruned) return false;
+  const hasOnlyEarlier = dropped.length > 0 && isEmpty(removals.get(service) ?? NO_REMOVALS);
+  const repairs = hasOnlyEarlier ? steps.filter((step) => isUpdating(state, step)) : steps;
+  return waitsForFailingService(state, service, [...repairs, ...removed]);
+}
+
+function removalsAfterCommand(state: State, change: Change, held: readonly Service[]): Deferral['removals'] {
+  const removals = change.origin === 'rollback' ? new Map() : keepYielded(state, held);
+  for (const step of change.services) {
+    const left = withoutClosedAddresses(step);
+    if (left) removals.set(step.held, left);
+  }
+  return removals;
 }
 
 /**
@@ -80,7 +100,7 @@ function takeOver(
  * A change to a rolled-back service omits the addresses that now belong to other services. Their removal is
  * deferred, so the service keeps those that it still serves.
  */
-function keepYielded(state: State, held: readonly Service[]): Deferral {
+function keepYielded(state: State, held: readonly Service[]): Deferral['removals'] {
   const removals = new Map<Service, DeferredRemovals>();
   for (const service of held.filter(({ failedSpec, deferred }) => failedSpec && !deferred)) {
     const mates = [...state.services.values()].filter(
@@ -91,7 +111,7 @@ function keepYielded(state: State, held: readonly Service[]): Deferral {
       deferAddressRemovals(state, service, mates.map(specWithWantedAddresses).flatMap(publishedAddresses)),
     );
   }
-  return { removals, awaits: [] };
+  return removals;
 }
 
 function deferRemovals(state: State, change: Change, mates: readonly Service[]): Deferral {
@@ -123,9 +143,10 @@ function deferRemovals(state: State, change: Change, mates: readonly Service[]):
   const awaits = [...[...updating, ...successors].map(({ spec }) => spec), ...newOwners].map(
     ({ Name }) => Name,
   );
+  const addressesOf = deferDroppedAddresses(state, change, updating, awaits);
   const networksOf = deferNetworkRemovals(change, updating, waits && awaits.length > 0);
   for (const step of steps)
-    if (step.held) removals.set(step.held, networksOf(step, removals.get(step.held)!));
+    if (step.held) removals.set(step.held, networksOf(step, addressesOf(step, removals.get(step.held)!)));
   return { removals, awaits };
 }
 
@@ -160,6 +181,7 @@ export function writeDeployDeferral(
   state: State,
   { removals, awaits }: Deferral,
 ): UnfinishedDeploy | undefined {
-  for (const [service, kept] of removals) writeDeferredRemovals(state, service, { ...kept, awaits });
+  for (const [service, kept] of removals)
+    writeDeferredRemovals(state, service, awaits.length > 0 ? { ...kept, awaits } : kept);
   return [...removals.values()].some(hasDeferredRemovals) ? { stamp: state.meta.hlc, awaits } : undefined;
 }

@@ -24,8 +24,8 @@ import {
 } from '../../network/domains/served.ts';
 import { encryptedNetworks } from '../../network/overlay/needs-encryption.ts';
 import { labelGroup } from '../../rows/records/label.ts';
+import { isServiceFailing } from '../../views/queries/failing.ts';
 import type { Change, ChangeStep } from '../guards/change.ts';
-import { isServiceFailing } from './awaited-services.ts';
 
 /** Keeps those of the service's addresses that other services have `asked` for, if it has a serving task. */
 export function deferAddressRemovals(

@@ -1,8 +1,11 @@
 /** Reads what a service keeps until a deploy has worked, although the deploy's file removes it (rule C91). */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { DOMAINS_LABEL } from '../../base/formats/labels.ts';
+import { routeKey } from '../../base/formats/route.ts';
 import type { Hlc } from '../../base/time.ts';
 import { list, object, oneOf, optional, plainObject, readIfValid, text } from '../../base/wire/shape.ts';
+import { generationFloor } from '../../rows/records/rollout.ts';
 import { latestEntry, type Table } from '../../rows/records/table.ts';
 import {
   aliasesOf,
@@ -11,9 +14,12 @@ import {
   networksOf,
   withAttachments,
 } from './attachments.ts';
+import { ingressPortsOf } from './parts.ts';
+import { portKey, withoutAddresses } from './published.ts';
 import type { Service } from './read.ts';
 import { withReleaseSettings } from './release-settings.ts';
 import { withFormerAccessRule } from './releases.ts';
+import { routesInLabel } from './routes.ts';
 
 /** Hosts report no events for groups that begin with `Former.`. */
 export const DEFERRED_REMOVALS_GROUP = 'Former.deferred';
@@ -33,7 +39,14 @@ const shape = object({
   handedOver: names,
   /** the addresses that another service gets, such as `8080/tcp` and `a.example.com/api` */
   moved: names,
-  /** the ports, domains and proxy options of the `moved` addresses, and which of `networks` are encrypted */
+  /** the addresses that no service gets */
+  dropped: names,
+  /** the addresses that have come in place of the `dropped` ones, and that no deploy has worked with */
+  added: names,
+  /**
+   * the ports, domains and proxy options of the `moved` and `dropped` addresses, and which of `networks` are
+   * encrypted
+   */
   settings: plainObject,
   accessRule: optional(text(100_000)),
   /**
@@ -41,6 +54,8 @@ const shape = object({
    * file
    */
   pruned: optional(oneOf('running', 'stopped')),
+  /** no second request comes, so the row counts only until an update from this generation is complete */
+  endsAfter: optional(text(200)),
 });
 
 export type DeferredRemovals = ReturnType<typeof shape>;
@@ -52,9 +67,12 @@ export const NO_REMOVALS: DeferredRemovals = {
   early: [],
   handedOver: [],
   moved: [],
+  dropped: [],
+  added: [],
   settings: {},
   accessRule: undefined,
   pruned: undefined,
+  endsAfter: undefined,
 };
 
 /** `stamp` is that of the deploy. */
@@ -66,11 +84,17 @@ export function readDeferredRemovals(
   const removals = entry?.body.value
     ? readIfValid(shape, entry.body.value, DEFERRED_REMOVALS_GROUP)
     : undefined;
+  if (removals?.endsAfter !== undefined && generationFloor(table, id) > removals.endsAfter) return undefined;
   return entry && removals && { ...removals, stamp: entry.row.hlc };
 }
 
-export const hasDeferredRemovals = ({ networks, aliases, moved, pruned }: DeferredRemovals): boolean =>
-  networks.length + aliases.length + moved.length > 0 || pruned !== undefined;
+export const deferredAddresses = ({ moved, dropped }: DeferredRemovals = NO_REMOVALS): string[] => [
+  ...moved,
+  ...dropped,
+];
+
+export const hasDeferredRemovals = (one: DeferredRemovals): boolean =>
+  one.networks.length + one.aliases.length + deferredAddresses(one).length > 0 || one.pruned !== undefined;
 
 function servedNames(
   service: Service,
@@ -116,5 +140,10 @@ export function specWithDeferredAddresses(service: Service): ServiceSpec {
   const { spec, deferred } = service;
   if (!deferred) return spec;
   const addressed = withReleaseSettings(spec, { ...deferred.settings, Networks: spec.Networks });
-  return withDeferredNetworks(service, withFormerAccessRule(addressed, deferred.accessRule));
+  const named = routesInLabel(addressed.Labels?.[DOMAINS_LABEL]).map(routeKey);
+  const closed = [...ingressPortsOf(addressed).map(portKey), ...named].filter(
+    (address) => !deferredAddresses(deferred).includes(address),
+  );
+  const open = withoutAddresses(addressed, closed);
+  return withDeferredNetworks(service, withFormerAccessRule(open, deferred.accessRule));
 }

@@ -1,0 +1,78 @@
+/**
+ * A service that works keeps its old addresses while another service fails the deploy, and that makes no
+ * ordinary change worse (rule C91).
+ */
+
+import { expect, it } from 'vitest';
+import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
+import { type Mesh, runFor } from '../../../../sim/mesh/mesh.ts';
+import { infoOf } from '../releases.ts';
+import { begin, behind, deployFile, openPorts, order, service, servicesIn, start } from './stack.ts';
+
+const api = (published?: number, image = 'one-80') => service(`api:${image}`, published);
+const web = (version: string) => service(`web:${version}-80`, 9000);
+
+function afterFailure(): Mesh {
+  const mesh = start(api(8080), web('one'));
+  expect(deployFile(mesh, [api(8081), web('bad')])).toBe(false);
+  return mesh;
+}
+
+it.each<[string, ServiceSpec[], boolean]>([
+  ['the whole file', [api(8081), web('fix')], true],
+  ['only the failed service', [web('fix')], false],
+])('the old port is listed as kept, until a deploy of %s has worked', (_, fix, prune) => {
+  const mesh = afterFailure();
+  expect(behind(mesh, 8080)).toEqual(['api:one-80']);
+  expect(infoOf(mesh, 's_api')?.kept).toEqual([{ kind: 'port', name: '8080/tcp' }]);
+  expect(deployFile(mesh, fix, { prune })).toBe(true);
+  expect(openPorts(mesh)).toEqual([8081, 9000]);
+});
+
+it('the old port stays if a deploy with a new service that crashes is repeated', () => {
+  const mesh = start(api(8080));
+  for (const _ of [1, 2]) expect(deployFile(mesh, [api(8081), service('worker:bad')])).toBe(false);
+  expect(behind(mesh, 8080)).toEqual(['api:one-80']);
+  expect(deployFile(mesh, [api(8081)])).toBe(true);
+  expect(openPorts(mesh)).toEqual([8081]);
+});
+
+it('after a rollback of the stack nothing is kept', () => {
+  const mesh = afterFailure();
+  order(mesh, { command: 'rollbackStack', stack: 's' });
+  runFor(mesh, 1_000);
+  expect([openPorts(mesh), servicesIn(mesh).flatMap(({ deferred }) => deferred ?? [])]).toEqual([
+    [8080, 9000],
+    [],
+  ]);
+});
+
+it('a command that closes a kept port after its return closes it at once', () => {
+  const mesh = afterFailure();
+  for (const published of [8080, 8082]) {
+    const { id, version, spec } = servicesIn(mesh).find(({ name }) => name === 's_api')!;
+    const services = [{ ...spec, EndpointSpec: api(published).EndpointSpec! }];
+    order(mesh, { command: 'deploy', stack: null, services, edit: { id, version, isRollback: false } });
+  }
+  runFor(mesh, 1_000);
+  expect(openPorts(mesh)).toEqual([8082, 9000]);
+});
+
+it('a port that only a failed release has opened is not kept', () => {
+  const mesh = start(service('db:good-5432'), web('one'));
+  deployFile(mesh, [service('db:bad-5432', 5432), web('one')]);
+  begin(mesh, [service('db:good-5432'), web('bad')]);
+  runFor(mesh, 30_000);
+  expect(behind(mesh, 5432)).toEqual([]);
+});
+
+it('new containers are not exposed at a port that their file has closed', () => {
+  const mesh = start(api(8080), web('one'));
+  const eachLook = () => expect(behind(mesh, 8080)).not.toContain('api:two-80');
+  deployFile(mesh, [api(undefined, 'two-80'), web('bad')], { eachLook });
+});
+
+it('a service that is updated alone closes its old port without a second request', () => {
+  const mesh = start(api(8080), web('one'));
+  expect(begin(mesh, [api(8081, 'two-80'), web('one')])[0]?.unfinished).toBeUndefined();
+});
