@@ -3,7 +3,20 @@
 import { expect, it } from 'vitest';
 import type { DeployedService, DeployResult } from '../../../../protocol/base/contract/results.ts';
 import { type Mesh, runFor } from '../../../../sim/mesh/mesh.ts';
-import { deployFile, finish, needs, on, order, overlayMesh, reaches, service, start } from './stack.ts';
+import { infoOf } from '../releases.ts';
+import {
+  behind,
+  deployFile,
+  finish,
+  needs,
+  on,
+  order,
+  overlayMesh,
+  reaches,
+  service,
+  servicesIn,
+  start,
+} from './stack.ts';
 
 const CACHE = service('cache:good-6379', undefined, on('side'));
 const ALONE = service('web:one-80', 8080, on('front'));
@@ -12,6 +25,11 @@ const joined = (tag: string) =>
 
 function rollBack(mesh: Mesh, what: string, waits: boolean): DeployResult[] {
   if (what === 'service') return [order(mesh, { command: 'rollback', service: 's_web', waits })];
+  if (what !== 'stack') {
+    const { id, version, spec } = servicesIn(mesh).find(({ name }) => name === 's_web')!;
+    const edit = { id, version, isRollback: true };
+    return order(mesh, { command: 'deploy', stack: null, services: [spec], edit });
+  }
   const done = order<{ services: DeployedService[] }>(mesh, { command: 'rollbackStack', stack: 's', waits });
   return done.services.map(({ result }) => result);
 }
@@ -26,8 +44,21 @@ it.each(['service', 'stack'])('the rollback of a %s keeps a network until its se
   expect([finish(mesh, results), reaches(mesh, 'web', 'cache')]).toEqual([true, false]);
 });
 
+it.each(['service', 'stack', "Docker's client"])(
+  'a rollback that nobody waits for keeps a network until its tasks are replaced (%s)',
+  (what) => {
+    const mesh = start(CACHE, ALONE);
+    deployFile(mesh, [CACHE, joined('two')]);
+    expect(rollBack(mesh, what, false)[0]?.unfinished).toBeUndefined();
+    for (let looks = 0; looks < 60; looks++) {
+      runFor(mesh, 500);
+      if (behind(mesh, 8080).includes('web:two-80')) expect(reaches(mesh, 'web:two', 'cache')).toBe(true);
+    }
+    expect([reaches(mesh, 'web', 'cache'), infoOf(mesh, 's_web')?.kept]).toEqual([false, undefined]);
+  },
+);
+
 it.each([
-  ['does not wait', 'two', false, []],
   ['replaces no container', 'one', true, []],
   ['follows a release that never served', 'bad', true, []],
   ['runs beside a host of the previous release', 'two', true, ['h2']],
