@@ -3,15 +3,16 @@
 import type { AccessRuleChange } from '../../../base/contract/access.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { formatAccessRule, readAccessRule } from '../../../base/formats/access.ts';
+import { accessRuleOf, formatAccessRule, readAccessRule } from '../../../base/formats/access.ts';
 import { DOMAIN_ACCESS_LABEL } from '../../../base/formats/labels.ts';
 import { domainNameFault, normalizeDomain } from '../../../base/formats/route.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { didYouMean } from '../../../base/text/nearest.ts';
 import { domainRuleType, type StoredAccessRule } from '../../../model/objects/types/access.ts';
-import { type AccessPolicy, currentAccessPolicy, domainRuleFaults } from './fit.ts';
-import type { DomainAccessRule } from './names.ts';
+import { servedReleases } from '../served.ts';
+import { type AccessPolicy, currentAccessPolicy, domainRuleFaults, passwordRuleConflict } from './fit.ts';
+import { type DomainAccessRule, nonRedirectRoutes } from './names.ts';
 
 type Attaching = Pick<AccessRuleChange, 'name' | 'domains' | 'removeDomains' | 'except'>;
 type ObjectCommand = Extract<Command, { command: 'putObject' | 'removeObject' }>;
@@ -34,9 +35,24 @@ function inputFault(
   return stray === undefined ? null : `the rule ${name} is not attached to ${stray}${didYouMean(stray, own)}`;
 }
 
+/** An earlier release may still have a rule that its service has dropped (rule E28). */
+function conflictsOfEarlierReleases(state: State, policy: AccessPolicy): string[] {
+  return [...state.services.values()].flatMap((service) => {
+    const [, ...earlier] = servedReleases(state, service);
+    return earlier.flatMap(({ spec }) =>
+      nonRedirectRoutes(spec).flatMap(({ name }) => {
+        const conflict = passwordRuleConflict(policy, name, accessRuleOf(spec)?.rule);
+        return conflict ? `the earlier release of ${service.name}: ${conflict}` : [];
+      }),
+    );
+  });
+}
+
 function newMisfit(state: State, before: AccessPolicy, after: AccessPolicy): string | undefined {
-  const misfitsOf = (policy: AccessPolicy) =>
-    policy.locks.flatMap((accessRule) => domainRuleFaults(state, policy, accessRule));
+  const misfitsOf = (policy: AccessPolicy) => [
+    ...policy.locks.flatMap((accessRule) => domainRuleFaults(state, policy, accessRule)),
+    ...conflictsOfEarlierReleases(state, policy),
+  ];
   const old = misfitsOf(before);
   return misfitsOf(after).find((misfit) => !old.includes(misfit));
 }

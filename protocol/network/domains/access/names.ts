@@ -70,6 +70,17 @@ export const routesUnder = (domain: string, spec: ServiceSpec) =>
 export const domainAccessRulesOf = (state: State, spec: ServiceSpec): DomainAccessRule[] =>
   domainAccessRules(state).filter(({ domain }) => routesUnder(domain, spec).length > 0);
 
+/** Lists the container ports behind the names that have a rule. */
+export const portsUnderDomainRules = (state: State, spec: ServiceSpec): number[] =>
+  domainAccessRules(state).flatMap(({ domain }) => routesUnder(domain, spec).map(({ port }) => port));
+
+/** Returns the rule of the first name, if all names have one. */
+export function ruleOfAllNames(state: State, spec: ServiceSpec): DomainAccessRule | undefined {
+  const all = domainAccessRules(state);
+  const rules = nonRedirectRoutes(spec).map(({ name }) => accessRulesCovering(all, name)[0]);
+  return rules.includes(undefined) ? undefined : rules[0];
+}
+
 export const hasAccessRule = (state: State, spec: ServiceSpec): boolean =>
   accessRuleText(spec) !== undefined || domainAccessRulesOf(state, spec).length > 0;
 

@@ -150,6 +150,13 @@ export function setAccessRuleCommands(
 
 export function removeRuleCommand(state: State, name: string): Command | Failure {
   const [guard] = allRuleBindings(state).filter(({ rule }) => rule === name);
+  const held = domainsOf(state)
+    .flatMap(({ routes }) => routes)
+    .find(({ spec }) => accessRuleOf(spec)?.rule === name);
+  if (!guard && held)
+    return refused(
+      `the access rule ${name} still protects the earlier release of ${held.service.name}: first deploy a release that works`,
+    );
   if (!guard) return { command: 'removeObject', type: accessRuleType.type, name };
   if (guard.ofDomain)
     return refused(
