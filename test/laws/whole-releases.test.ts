@@ -63,6 +63,7 @@ it.each<[string, Partial<Scenario>]>([
   ['brings autoscale, and rolls back', { edits: ['shoal.autoscale'], action: 'rollback' }],
   ['adds an access rule', { edits: ['access rule'] }],
   ['adds an access rule, and waits for its migration', { edits: ['access rule'], failure: 'migration' }],
+  ['adds an access rule, and changes a proxy option', { edits: ['access rule', 'proxy option'] }],
   ['drops an access rule, and moves the domain', { edits: ['no access rule', 'domain'] }],
   ['drops an access rule', { edits: ['no access rule'] }],
   ['drops an access rule, and rolls back', { edits: ['no access rule'], action: 'rollback' }],
@@ -71,6 +72,14 @@ it.each<[string, Partial<Scenario>]>([
   ['has a new owner with another port', { edits: ['new owner', 'published port'] }],
   ['renames a service with a volume', { edits: ['rename with a volume'] }],
   ['continues after its failure', { edits: ['both ports', 'domain'], action: 'continue' }],
+  ['moves a neighbour to another port and network', { edits: ['port of a neighbour', 'network'] }],
+  ['moves a neighbour, and is repeated', { edits: ['image and port of a neighbour'], ending: 'same file' }],
+  [
+    'moves a neighbour, and waits for its migration',
+    { edits: ['domain of a neighbour'], failure: 'migration' },
+  ],
+  ['leaves a private name for a public one', { edits: ['public name'] }],
+  ['leaves a private name for a port', { edits: ['port for a private name'] }],
   ['renames a service and all its addresses', { edits: ['rename', 'published port', 'domain'] }],
   [
     'changes the password, rolls back, and is followed by another',
@@ -89,3 +98,6 @@ it.each([
 ])('the rollback of a good release is whole after the edits %s and %s', (...edits) =>
   playScenario({ ...PLAIN, edits, failure: 'none' }),
 );
+
+it('a rollback that nobody waits for is whole after a good release has joined a network', () =>
+  playScenario({ ...PLAIN, edits: ['joins a network'], failure: 'none', ending: 'detached rollback' }));

@@ -33,6 +33,8 @@ export interface OpenAddress {
   options: string[];
 }
 
+export const isNeighbour = ({ plan }: Task): boolean => plan.image.startsWith('api:');
+
 /** Lists the running containers that packets from this host can get to. */
 export function tasksAround(mesh: Mesh, from: Host): Task[] {
   return mesh.hosts
@@ -69,7 +71,7 @@ export function openAddresses(mesh: Mesh, host: Host): OpenAddress[] {
     routes.map((route) => ({
       address: name + route.path,
       targets: targetsOfRoute(host, tasks, route),
-      isPrivate: route.lock !== undefined,
+      isPrivate: route.lock !== undefined || route.domainLocks !== undefined,
       options: route.options ?? [],
     })),
   );

@@ -3,7 +3,7 @@
 import * as label from '../../../protocol/base/formats/labels.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { labelGroup } from '../../../protocol/rows/records/label.ts';
-import type { FileChange } from './files.ts';
+import { type FileChange, PRIVATE_NAME } from './files.ts';
 
 export interface Edit {
   /** a key of `releaseSettings`, the group of a label, or another part of the file */
@@ -26,6 +26,19 @@ const DOMAINS = labelGroup(label.DOMAINS_LABEL);
 const ACCESS = labelGroup(label.DOMAIN_ACCESS_LABEL);
 const STAFF_ONLY = { labels: { [label.DOMAIN_ACCESS_LABEL]: 'staff' }, published: null };
 const withVolume = (volume: string | null): FileChange => ({ volume, replicas: 1 });
+
+const PRIVATE_BY_NAME = {
+  domain: `${PRIVATE_NAME}/api`,
+  published: null,
+  labels: { [label.DOMAIN_ACCESS_LABEL]: 'public' },
+};
+const ADDRESSES = ['port', 'admin', 'access', 'domain', 'options'];
+
+function ofNeighbour(key: string, name: string, change: Partial<FileChange['neighbour']>): Edit {
+  const neighbour = { version: 'first', published: 7_070, domain: 'api.test' };
+  const after = { neighbour: { ...neighbour, ...change } };
+  return { key, name: `${name} of a neighbour`, before: { neighbour }, after, groups: ['neighbour'] };
+}
 
 /** The edits that change what visitors get, or what tasks reach. */
 // biome-ignore format: one edit a line
@@ -68,6 +81,11 @@ export const VISIBLE_EDITS: Edit[] = [
     isLasting: true,
     groups: ['port', 'admin', 'access'],
   },
+  { key: DOMAINS, name: 'public name', before: PRIVATE_BY_NAME, after: { domain: 'b.test/api' }, groups: ADDRESSES },
+  { key: 'Ports', name: 'port for a private name', before: PRIVATE_BY_NAME, after: { domain: null, published: 8_080 }, groups: ADDRESSES },
+  ofNeighbour('Ports', 'port', { published: 7_071 }),
+  ofNeighbour(DOMAINS, 'domain', { domain: 'api2.test' }),
+  ofNeighbour('Ports', 'image and port', { version: 'next', published: 7_071 }),
 ];
 
 function ofLabel(key: string, value: string, more: FileChange = {}, groups: string[] = []): Edit {

@@ -9,6 +9,9 @@ export const STACK = 's';
 /** Every web container also listens here. Only a file that says so may publish this port. */
 export const ADMIN_PORT = 9_000;
 const PUBLISHED_ADMIN_PORT = 9_090;
+/** An access rule is attached to this name. */
+export const PRIVATE_NAME = 'private.test';
+export const NEIGHBOUR_PORT = 7_000;
 
 export interface StackFile {
   /** part of the image of the service in front; the containers crash if it contains `bad` */
@@ -39,6 +42,8 @@ export interface StackFile {
   labels: Record<string, string>;
   databaseLabels: Record<string, string>;
   migrationLabels: Record<string, string>;
+  /** a service beside the one in front, which has addresses of its own and never fails */
+  neighbour: { version: string; published: number; domain: string } | null;
 }
 
 export const FIRST_FILE: StackFile = {
@@ -63,6 +68,7 @@ export const FIRST_FILE: StackFile = {
   labels: {},
   databaseLabels: {},
   migrationLabels: {},
+  neighbour: null,
 };
 
 type Maps = 'update' | 'labels' | 'databaseLabels';
@@ -91,6 +97,11 @@ export function imageModel(name: string): Partial<ImageModel> {
 
 export const isPrivate = ({ labels }: StackFile): boolean => labels[label.DOMAIN_ACCESS_LABEL] === 'staff';
 
+export const hasPrivateName = ({ domain }: StackFile): boolean => domain?.startsWith(PRIVATE_NAME) ?? false;
+
+export const neighbourAddresses = ({ neighbour }: StackFile): string[] =>
+  neighbour ? [`port ${neighbour.published}`, neighbour.domain] : [];
+
 function portsOf({ published, port, publishesAdmin }: StackFile) {
   const ports = published === null ? [] : [{ PublishedPort: published, TargetPort: port }];
   if (publishesAdmin) ports.push({ PublishedPort: PUBLISHED_ADMIN_PORT, TargetPort: ADMIN_PORT });
@@ -101,6 +112,7 @@ function portsOf({ published, port, publishesAdmin }: StackFile) {
 export function openedBy(file: StackFile): Map<string, number> {
   const opened = new Map(portsOf(file).map((one) => [`port ${one.PublishedPort}`, one.TargetPort]));
   if (file.domain !== null) opened.set(file.domain, file.port);
+  for (const address of neighbourAddresses(file)) opened.set(address, NEIGHBOUR_PORT);
   return opened;
 }
 
@@ -145,6 +157,19 @@ function innerFile({ network, usesCache, replicas, update, labels: given }: Stac
   return { ...FIRST_FILE, labels, network, usesCache, replicas, update, published: null, domain: null };
 }
 
+function neighbourSpecs(file: StackFile): ServiceSpec[] {
+  if (!file.neighbour) return [];
+  const { version, published, domain } = file.neighbour;
+  const spec: ServiceSpec = {
+    Name: 's_api',
+    Labels: { ...OF_STACK, [label.DOMAINS_LABEL]: `http://${domain}:${NEIGHBOUR_PORT}` },
+    ...networksOf(file),
+    EndpointSpec: { Ports: [{ PublishedPort: published, TargetPort: NEIGHBOUR_PORT }] },
+    TaskTemplate: { ContainerSpec: { Image: `api:${version}-${NEIGHBOUR_PORT}` } },
+  };
+  return [spec];
+}
+
 export function specsOf(file: StackFile): ServiceSpec[] {
   const Mounts = [{ Type: 'volume', Source: 's_rows', Target: '/rows' }];
   const database: ServiceSpec = {
@@ -169,5 +194,5 @@ export function specsOf(file: StackFile): ServiceSpec[] {
     },
   };
   const inner = file.front === 'edge' ? [webSpec('web', innerFile(file))] : [];
-  return [database, cache, migration, ...inner, webSpec(file.front, file)];
+  return [database, cache, migration, ...neighbourSpecs(file), ...inner, webSpec(file.front, file)];
 }

@@ -13,6 +13,7 @@ import {
 import type { Command } from '../../../protocol/base/input.ts';
 import { pairSpecsWithResults, type ServiceProgress } from '../../../protocol/base/wait/standing.ts';
 import { createDeployWait } from '../../../protocol/base/wait/waiting.ts';
+import { domainRuleType } from '../../../protocol/model/objects/types/access.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import {
   command,
@@ -28,11 +29,17 @@ import { lookAt } from '../../unit/mesh/deploy-and-wait.ts';
 import { STAFF } from '../../unit/mesh/network/route-changes.ts';
 import { content } from '../../unit/mesh/users.ts';
 import { FOLDER, SITE } from './edits.ts';
-import { imageModel, STACK, type StackFile, specsOf } from './files.ts';
+import { imageModel, PRIVATE_NAME, STACK, type StackFile, specsOf } from './files.ts';
 
 export const LOOK_EVERY_MS = 500;
 const MAX_DEPLOY_MS = 600_000;
 const ENCRYPT: Command = { command: 'putObject', type: 'encryption', name: 'overlay', value: { isOn: true } };
+const ATTACH: Command = {
+  command: 'putObject',
+  type: domainRuleType.type,
+  name: PRIVATE_NAME,
+  value: { rule: 'staff', except: [] },
+};
 
 /** Makes a mesh with the overlay network, and with all that these files need of it. */
 export function meshFor(files: readonly StackFile[], hosts: number, seed: number): Mesh {
@@ -51,6 +58,7 @@ export function meshFor(files: readonly StackFile[], hosts: number, seed: number
   });
   runFor(mesh, 5_000);
   commandOk(mesh, mesh.hosts[0]!, STAFF);
+  commandOk(mesh, mesh.hosts[0]!, ATTACH);
   if (hasLabel(ENCRYPTED_NETWORKS_LABEL)) {
     commandOk(mesh, mesh.hosts[0]!, ENCRYPT);
     runFor(mesh, 10_000);

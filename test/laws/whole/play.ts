@@ -40,6 +40,7 @@ import {
 const RECOVERY_MS = 40_000;
 
 const STACK_ROLLBACK: Command = { command: 'rollbackStack', stack: STACK, force: true, waits: true };
+const DETACHED_ROLLBACK: Command = { command: 'rollbackStack', stack: STACK, force: true };
 
 interface Play {
   story: Story;
@@ -140,9 +141,11 @@ function release(play: Play): void {
   expectFresh(story, released);
 }
 
-function carryOut({ story, host }: Play, command: Command): void {
+function carryOut({ story, host, scenario }: Play, command: Command): void {
   note(story, JSON.stringify(command));
   allowGaps(story);
+  // Without a second request, only a service that gets other containers keeps an alias (rule C91).
+  if (command === DETACHED_ROLLBACK && scenario.edits.includes('alias')) story.promised.hasReachGap = true;
   const answer = order(story.mesh, host, command) as Partial<DeployResult> & { services?: DeployedService[] };
   settle(story);
   const { unfinished } = answer.services?.[0]?.result ?? answer;
@@ -251,11 +254,11 @@ function updateImage(play: Play): void {
 }
 
 /** After a good release a rollback may close its addresses. It revives no service, so a rename stays. */
-function undoGoodRelease(play: Play): void {
+function undoGoodRelease(play: Play, rollback: Command = STACK_ROLLBACK): void {
   const { story, first, released } = play;
   if (released.front === 'app') return;
   announce(story, changed(first, { labels: released.labels }), true);
-  carryOut(play, STACK_ROLLBACK);
+  carryOut(play, rollback);
   expectFirstFile(play);
 }
 
@@ -263,6 +266,10 @@ const AFTER_FAILURE: Record<Ending, (play: Play) => void> = {
   'advised rollback': pasteAdvice,
   'stack rollback': (play) => {
     carryOut(play, STACK_ROLLBACK);
+    expectFirstFile(play);
+  },
+  'detached rollback': (play) => {
+    carryOut(play, DETACHED_ROLLBACK);
     expectFirstFile(play);
   },
   // It may be refused, and it leaves the other services as they are. Still, it must take nothing away.
@@ -281,6 +288,7 @@ const AFTER_FAILURE: Record<Ending, (play: Play) => void> = {
 const AFTER_SUCCESS: Partial<Record<Ending, (play: Play) => void>> = {
   'advised rollback': undoGoodRelease,
   'stack rollback': undoGoodRelease,
+  'detached rollback': (play) => undoGoodRelease(play, DETACHED_ROLLBACK),
   'second bad file': deploySecondBadFile,
   update: updateImage,
 };

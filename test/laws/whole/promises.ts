@@ -5,13 +5,14 @@ import { alive, type Mesh } from '../../../sim/mesh/mesh.ts';
 import {
   areConnected,
   dataOf,
+  isNeighbour,
   type OpenAddress,
   openAddresses,
   reaches,
   type Task,
   tasksAround,
 } from './clients.ts';
-import { imageOf, isPrivate, openedBy, type StackFile } from './files.ts';
+import { imageOf, isPrivate, neighbourAddresses, openedBy, type StackFile } from './files.ts';
 
 export interface Promised {
   /** the last file that has worked, and all that were deployed since */
@@ -46,6 +47,8 @@ function exposures(promised: Promised, open: OpenAddress): string[] {
   return targets.flatMap(({ task, port }) => {
     if (!task) return [];
     const { image } = task.plan;
+    if (isNeighbour(task))
+      return files.flatMap(neighbourAddresses).includes(address) ? [] : `${address} exposes ${image}`;
     const own = fileOf(promised, task);
     if (!own || ![...openedBy(own).values()].includes(port)) return `${address} exposes ${port} of ${image}`;
     // An access rule belongs to its service, so an old owner does not get that of the new one.

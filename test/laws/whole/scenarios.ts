@@ -12,6 +12,7 @@ const ENDINGS = [
   'advised rollback',
   'advised rollback',
   'stack rollback',
+  'detached rollback',
   'service rollback',
   'second bad file',
   'same file',

@@ -3,8 +3,8 @@
 import { expect } from 'vitest';
 import type { Host } from '../../../sim/machine/host.ts';
 import { alive, type Mesh, runFor } from '../../../sim/mesh/mesh.ts';
-import { dataOf, openAddresses, tasksAround } from './clients.ts';
-import { imageOf, isPrivate, openedBy, type StackFile } from './files.ts';
+import { dataOf, isNeighbour, openAddresses, tasksAround } from './clients.ts';
+import { hasPrivateName, imageOf, isPrivate, openedBy, type StackFile } from './files.ts';
 import { deployFile, type Ended, LOOK_EVERY_MS, meshFor } from './operator.ts';
 import { brokenPromises, type Promised } from './promises.ts';
 import { snapshotOf } from './snapshot.ts';
@@ -116,13 +116,13 @@ export function adopt(story: Story, file: StackFile): void {
   const { mesh, promised } = story;
   const host = alive(mesh)[0]!;
   const serving = openAddresses(mesh, host).flatMap(({ targets }) =>
-    targets.flatMap(({ task }) => task ?? []),
+    targets.flatMap(({ task }) => (task && !isNeighbour(task) ? task : [])),
   );
   const database = tasksAround(mesh, host).find(({ plan }) => plan.image.startsWith('db:'));
   if (file.volume !== null && file.volume === promised.files[0]?.volume && promised.data && serving[0])
     expect(dataOf(serving[0]), toldSoFar(story)).toBe(promised.data.text);
   promised.files = [file];
-  promised.keepsRule = isPrivate(file);
+  promised.keepsRule = isPrivate(file) || hasPrivateName(file);
   promised.addresses = [...openedBy(file).keys()];
   promised.data = serving[0] ? { text: dataOf(serving[0]), host: serving[0].host } : null;
   promised.databaseHost ??= database?.host ?? null;
