@@ -45,7 +45,7 @@ import { standbysGuard } from './standbys.ts';
 import { startOrderGuard } from './start-order.ts';
 import { unhealthySettingGuard } from './unhealthy.ts';
 import { volumeSearchGuard } from './volume-search.ts';
-import { rollbackClashGuard } from './way-back.ts';
+import { rollbackClashGuard, takeoverGuard } from './way-back.ts';
 
 const REFUSE = 'refuse';
 const WARN = 'warn';
@@ -64,6 +64,7 @@ type Line = [ChangeGuard, GuardKind, ...OneForEach<typeof CHANGE_ORIGINS>];
  * - A rollback is wanted in an emergency. It is refused only if it could not run, would harm another service,
  *   or would expose data. It has a note of its own for another volume.
  * - `rollbackClashGuard` only warns, because the update that it concerns may be the very repair.
+ * - Only a file's deploy has `--yes`, so the other origins get a warning in place of `takeoverGuard`.
  * - Nothing may keep an operator from taking a domain off the internet.
  * - Docker's clients may move a service to another stack.
  * - A release waits in one row only after a deploy, and `lostFileVersionsGuard` and `folderRollbackGuard`
@@ -113,6 +114,7 @@ export const GUARDS: readonly Line[] = [
   [domainsGuard,          'domains',          REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
   [compressionGuard,      'domains',          REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, SKIP,    REFUSE, REFUSE,   SKIP],
   [addedDomainLossGuard,      'added-domains',    REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
+  [takeoverGuard,         'way-back',         REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
   [rollbackClashGuard,    'way-back',         WARN,   WARN,   WARN,   WARN,   WARN,   WARN,   WARN,    WARN,   WARN,     WARN],
   [accessRulesGuard,      'access-rules',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
   [accessBypassGuard,     'bypass',           REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],

@@ -10,9 +10,10 @@ import type { State } from '../../base/state.ts';
 import { describeDeferredParts } from '../../base/words/kept.ts';
 import { specWithWantedAddresses } from '../../model/services/owners.ts';
 import { portKey } from '../../model/services/published.ts';
-import { portsOf } from '../../model/services/read.ts';
+import { portsOf, type Service } from '../../model/services/read.ts';
 import { routesOf } from '../../model/services/routes.ts';
 import { servingClaims } from '../../network/domains/served.ts';
+import { awaitedServices, isReleaseStuck } from '../../views/queries/failing.ts';
 import { oldReleasePartsField } from '../../views/queries/kept.ts';
 import {
   type Change,
@@ -28,8 +29,28 @@ import { autoRollbackSpecs } from './upcoming.ts';
 
 export const rollbackClashGuard: ChangeGuard = (state, change) => [
   ...clashesAfterFailure(state, change),
-  ...faultsPerService(change, (step) => takenFromOldOwners(state, change, step)),
+  ...faultsPerService(change, (step) =>
+    takenFromOldOwners(state, change, step).map(
+      ({ old, parts }) =>
+        `it takes ${parts} from ${old.name}, which still serves there because its last deploy has not worked yet: if that is not intended, choose another address`,
+    ),
+  ),
 ];
+
+/** An update that is still on its way frees its addresses soon, so a script may move them at once. */
+export const takeoverGuard: ChangeGuard = (state, change) => {
+  if (change.dropsDomains) return [];
+  const isStuck = (old: Service): boolean =>
+    [old, ...awaitedServices(state, old)].some((one) => isReleaseStuck(state, one));
+  return faultsPerService(change, (step) =>
+    takenFromOldOwners(state, change, step)
+      .filter(({ old }) => isStuck(old))
+      .map(
+        ({ old, parts }) =>
+          `it would take ${parts} from ${old.name}, which still serves there because its last deploy has failed: choose another address, or pass --yes to take it anyway`,
+      ),
+  );
+};
 
 const addressesOf = (spec: ServiceSpec): string[] => [
   ...portsOf(spec).map(portKey),
@@ -37,7 +58,7 @@ const addressesOf = (spec: ServiceSpec): string[] => [
 ];
 
 /** No file asks for these addresses any more, so the guards of ports and domains let them pass. */
-function takenFromOldOwners(state: State, change: Change, { held, spec }: ChangeStep): string[] {
+function takenFromOldOwners(state: State, change: Change, { held, spec }: ChangeStep) {
   const before = held ? addressesOf(specWithWantedAddresses(held)) : [];
   const gained = addressesOf(spec).filter((address) => !before.includes(address));
   if (gained.length === 0) return [];
@@ -50,7 +71,7 @@ function takenFromOldOwners(state: State, change: Change, { held, spec }: Change
       ({ kind, name }) => (kind === 'port' || kind === 'domain') && gained.includes(name),
     );
     if (taken.length === 0 || servingClaims(state, old).length === 0) return [];
-    return `it takes ${describeDeferredParts(taken)} from ${old.name}, which still serves there because its last deploy has not worked yet: if that is not intended, choose another address`;
+    return { old, parts: describeDeferredParts(taken) };
   });
 }
 

@@ -1,5 +1,6 @@
 /** Tells whether the services that a deploy has waited for work by now (rule C91). */
 
+import { isUnplaceable } from '../../auction/slots/unplaceable.ts';
 import { slotViewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
 import { serviceNamed } from '../../model/services/find.ts';
@@ -13,6 +14,13 @@ const updateOf = (state: State, service: Service) =>
 
 export const hasUnfinishedUpdate = (state: State, service: Service): boolean =>
   updateOf(state, service) !== null;
+
+/** Unlike `isServiceFailing`, this is false for a release that is still on its way. */
+export const isReleaseStuck = (state: State, service: Service): boolean =>
+  service.back !== undefined ||
+  updateOf(state, service) === 'paused' ||
+  isUnplaceable(state, service) ||
+  repeatedCrashes(state, service) !== undefined;
 
 export function isServiceFailing(state: State, service: Service): boolean {
   const { running, desired } = serviceInfo(state, service);

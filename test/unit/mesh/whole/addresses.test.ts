@@ -104,7 +104,7 @@ it.each(['two', 'bad'])('a script moves a port to another stack, beside the rele
 it('an update after an automatic rollback leaves a port with the stack that has it by now', () => {
   const mesh = start(service('web:one-80', 8080, RETURNS));
   deployFile(mesh, [service('web:bad-80', 8081, RETURNS)]);
-  begin(mesh, [SHOP], { stack: 't' });
+  begin(mesh, [SHOP], { stack: 't', dropsDomains: true });
   order(mesh, { command: 'update', service: 's_web', change: { image: 'web:fix-80' } });
   runFor(mesh, 60_000);
   expect(behind(mesh, 8080)).toEqual(['shop:good-80']);

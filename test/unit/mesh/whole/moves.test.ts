@@ -15,11 +15,12 @@ const warningsIn = (results: DeployResult[]): string[] =>
     .map(({ text }) => text);
 
 it.each([{}, RETURNS])(
-  'a deploy warns once if it takes what a failed service still serves (%j)',
+  'a deploy needs --yes to take what a failed service still serves, and then warns once (%j)',
   (policy) => {
     const mesh = start(service('web:one-80', 8080, { ...at('a.test'), ...policy }));
     deployFile(mesh, [service('web:bad-80', 8081, { ...at('b.test'), ...policy })]);
-    const results = begin(mesh, [SHOP], { stack: 't' });
+    expect(() => begin(mesh, [SHOP], { stack: 't' })).toThrow(/port 8080\/tcp, domain a.test.*s_web.*--yes/);
+    const results = begin(mesh, [SHOP], { stack: 't', dropsDomains: true });
     runFor(mesh, 30_000);
     expect(behind(mesh, 8080)).toEqual(['shop:good-80']);
     expect(warningsIn(results)).toEqual([
@@ -28,6 +29,19 @@ it.each([{}, RETURNS])(
     expect(warningsIn(begin(mesh, [SHOP], { stack: 't' }))).toEqual([]);
   },
 );
+
+it('a deploy needs --yes to take what the neighbour of a failed service keeps', () => {
+  const mesh = start(service('web:one-80', 8080), service('api:one-80'));
+  deployFile(mesh, [service('web:one-80', 8081), service('api:bad-80')]);
+  expect(() => begin(mesh, [SHOP], { stack: 't' })).toThrow(/port 8080\/tcp.*s_web.*--yes/);
+});
+
+it('a deploy only warns while the update that frees the address is under way', () => {
+  const mesh = start(service('web:one-80', 8080));
+  begin(mesh, [service('web:two-80', 8081)], { waits: false });
+  runFor(mesh, 3_000);
+  expect(warningsIn(begin(mesh, [SHOP], { stack: 't' }))).toHaveLength(1);
+});
 
 it('no warning comes after a good deploy has freed the address', () => {
   const mesh = start(service('web:one-80', 8080, at('a.test')));
