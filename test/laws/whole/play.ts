@@ -17,6 +17,7 @@ import { passwordOf, tasksAround } from './clients.ts';
 import { editNamed } from './edits.ts';
 import { changed, FIRST_FILE, type FileChange, imageOf, isPrivate, STACK, type StackFile } from './files.ts';
 import { advisedRollback, ask, meshFor, order } from './operator.ts';
+import { expectSavedNeighbour } from './saved.ts';
 import type { Ending, Failure, Scenario } from './scenarios.ts';
 import { NO_ANSWER } from './snapshot.ts';
 import {
@@ -133,7 +134,7 @@ function release(play: Play): void {
   if (failure !== 'none' || !endAccident) expect(isGood, toldSoFar(story)).toBe(failure === 'none');
   if (accident !== 'none') (endAccident ?? haveAccident(play))();
   settle(story);
-  if (failure !== 'none') return;
+  if (failure !== 'none') return expectSavedNeighbour(story, host);
   // An accident may have broken the command off, and then its user repeats it.
   if (endAccident) deployWorking(story, host, released);
   else adopt(story, released);
@@ -218,6 +219,7 @@ function deploySecondBadFile(play: Play): void {
   const working = story.promised.files[0]!;
   const second = withFailure(edited(working === first ? first : play.edited, edits), failure, 'second');
   deployFailing(play, second);
+  expectSavedNeighbour(story, host);
   const advice = advisedRollback(host, failingService(second, failure));
   if (!advice) return note(story, 'no rollback is advised');
   carryOut(play, advice);

@@ -5,9 +5,22 @@
 
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { type Mesh, runFor } from '../../../../sim/mesh/mesh.ts';
+import { PROXY_OPTIONS_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { specToBackUp } from '../../../../protocol/views/backups/version.ts';
+import { type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { infoOf } from '../releases.ts';
-import { begin, behind, deployFile, openPorts, order, service, servicesIn, start } from './stack.ts';
+import {
+  at,
+  begin,
+  behind,
+  deployFile,
+  openPorts,
+  order,
+  routeAt,
+  service,
+  servicesIn,
+  start,
+} from './stack.ts';
 
 const api = (published?: number, image = 'one-80') => service(`api:${image}`, published);
 const web = (version: string) => service(`web:${version}-80`, 9000);
@@ -16,6 +29,12 @@ function afterFailure(): Mesh {
   const mesh = start(api(8080), web('one'));
   expect(deployFile(mesh, [api(8081), web('bad')])).toBe(false);
   return mesh;
+}
+
+function restoreBackup(mesh: Mesh): void {
+  const services = servicesIn(mesh).map((one) => specToBackUp(stateOf(mesh.hosts[0]!), one) ?? one.spec);
+  order(mesh, { command: 'deploy', stack: null, exact: true, services });
+  runFor(mesh, 5_000);
 }
 
 it.each<[string, ServiceSpec[], boolean]>([
@@ -35,6 +54,34 @@ it('the old port stays if a deploy with a new service that crashes is repeated',
   expect(behind(mesh, 8080)).toEqual(['api:one-80']);
   expect(deployFile(mesh, [api(8081)])).toBe(true);
   expect(openPorts(mesh)).toEqual([8081]);
+});
+
+it('a restore after two failed deploys returns the old port, and closes the new ones', () => {
+  const mesh = afterFailure();
+  deployFile(mesh, [api(8082), web('bad2')]);
+  expect(behind(mesh, 8080)).toEqual(['api:one-80']);
+  restoreBackup(mesh);
+  expect([openPorts(mesh), behind(mesh, 8080)]).toEqual([[8080, 9000], ['api:one-80']]);
+});
+
+it('a restore returns the old domain with its own options', () => {
+  const named = (name: string, option: string) => {
+    const Labels = { ...at(name).Labels, [PROXY_OPTIONS_LABEL]: `${option}=${name}` };
+    return service('api:one-80', undefined, { Labels });
+  };
+  const mesh = start(named('a.test', 'sticky'), web('one'));
+  deployFile(mesh, [named('b.test', 'compress'), web('bad')]);
+  restoreBackup(mesh);
+  expect([routeAt(mesh, 'a.test')?.options, routeAt(mesh, 'b.test')]).toEqual([['sticky'], undefined]);
+  expect(servicesIn(mesh)[0]?.spec.Labels?.[PROXY_OPTIONS_LABEL]).toBe('sticky=a.test');
+});
+
+it('a backup has both ports if the deploy has worked, but its command was interrupted', () => {
+  const mesh = start(api(8080), web('one'));
+  begin(mesh, [api(8081), web('two')]);
+  runFor(mesh, 40_000);
+  restoreBackup(mesh);
+  expect(openPorts(mesh)).toEqual([8080, 8081, 9000]);
 });
 
 it('after a rollback of the stack nothing is kept', () => {
