@@ -78,6 +78,7 @@ it.each<[string, Partial<Scenario>]>([
     'moves a neighbour, and waits for its migration',
     { edits: ['domain of a neighbour'], failure: 'migration' },
   ],
+  ['moves a neighbour beside a renamed service', { edits: ['port of a neighbour', 'rename'] }],
   ['leaves a private name for a public one', { edits: ['public name'] }],
   ['leaves a private name for a port', { edits: ['port for a private name'] }],
   ['renames a service and all its addresses', { edits: ['rename', 'published port', 'domain'] }],

@@ -2,7 +2,7 @@
 
 import { routeKey } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
-import type { DeferredRemovals } from '../../model/services/deferred.ts';
+import { type DeferredRemovals, deferredAddresses } from '../../model/services/deferred.ts';
 import { containerPortsByAddress, portKey, publishedAddresses } from '../../model/services/published.ts';
 import { hostPortsOf, type Service } from '../../model/services/read.ts';
 import { routesOf } from '../../model/services/routes.ts';
@@ -35,9 +35,8 @@ export function deferDroppedAddresses(
   updating: readonly ChangeStep[],
   awaits: readonly string[],
 ) {
-  return (step: ChangeStep, kept: DeferredRemovals): DeferredRemovals => {
-    const { held, spec } = step;
-    if (!held || !change.waits || awaits.length === 0) return kept;
+  function withDropped(step: ChangeStep, held: Service, kept: DeferredRemovals): DeferredRemovals {
+    const { spec } = step;
     if (awaits.every((name) => name === spec.Name) && !held.deferred?.dropped.length) return kept;
     const wanted = containerPortsByAddress(spec);
     const answering = answeringAddresses(state, held, change);
@@ -50,7 +49,13 @@ export function deferDroppedAddresses(
     if (dropped.length === 0) return kept;
     const deferred = deferAddressRemovals(state, held, [...kept.moved, ...dropped]);
     if (deferred.moved.length === 0) return kept;
-    return { ...deferred, moved: kept.moved, dropped, added: unprovenAddresses(state, held, spec) };
+    return { ...deferred, moved: kept.moved, dropped };
+  }
+  return (step: ChangeStep, kept: DeferredRemovals): DeferredRemovals => {
+    const { held, spec } = step;
+    if (!held || !change.waits || awaits.length === 0) return kept;
+    const all = withDropped(step, held, kept);
+    return deferredAddresses(all).length > 0 ? { ...all, added: unprovenAddresses(state, held, spec) } : all;
   };
 }
 

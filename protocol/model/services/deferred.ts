@@ -41,7 +41,7 @@ const shape = object({
   moved: names,
   /** the addresses that no service gets */
   dropped: names,
-  /** the addresses that have come in place of the `dropped` ones, and that no deploy has worked with */
+  /** the addresses that have come in place of the kept ones, and that no deploy has worked with */
   added: names,
   /**
    * the ports, domains and proxy options of the `moved` and `dropped` addresses, and which of `networks` are

@@ -25,7 +25,7 @@ export function withKeptAddresses(state: State, service: Service, spec: ServiceS
   const own = publishedAddresses(withoutYieldedAddresses(state, service, kept));
   const gone = deferred.dropped.filter((address) => !own.includes(address));
   const hasFailed = awaitedServices(state, service).some((one) => isServiceFailing(state, one));
-  const goesBack = hasFailed && gone.length < deferred.dropped.length;
+  const goesBack = hasFailed && gone.length < deferredAddresses(deferred).length;
   const all = withPortsAndRoutes(spec, ingressPortsOf(kept), routesOf(kept));
   const saved = withoutAddresses(all, goesBack ? [...gone, ...deferred.added] : gone);
   return withFormerAccessRule(withOptionsOf(saved, spec, kept), deferred.accessRule);
