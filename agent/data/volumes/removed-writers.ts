@@ -1,6 +1,6 @@
 /**
  * Finds containers of removed services that still write a volume. The claims of such a service are void, so
- * only the engines can tell (rule F5).
+ * only the engines can tell (rule D16).
  */
 
 import { specifiedSlots } from '../../../protocol/auction/slots/slots.ts';

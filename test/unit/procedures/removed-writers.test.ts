@@ -1,4 +1,4 @@
-/** No command after a removal finds a task of the removed service still writing (rule F5). */
+/** No command after a removal finds a task of the removed service still writing (rule D16). */
 
 import { mkdirSync } from 'node:fs';
 import { expect, it } from 'vitest';
