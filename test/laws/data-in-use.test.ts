@@ -7,15 +7,28 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { stackDefinition } from '../../agent/data/backups/definition.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import { BACKUP_LABEL, DEPENDS_ON_LABEL, STANDBY_LABEL } from '../../protocol/base/formats/labels.ts';
 import type { Command } from '../../protocol/base/input.ts';
 import { checkVolumeMove } from '../../protocol/control/commands/volumes/move.ts';
+import { checkChange } from '../../protocol/control/guards/index.ts';
 import { volumeSources } from '../../protocol/model/volumes/of-slot.ts';
 import { overallStatus } from '../../protocol/views/overview/status.ts';
+import { volumeInfo } from '../../protocol/views/queries/volumes.ts';
+import { cutPower } from '../../sim/machine/host.ts';
 import { command, type Mesh, runFor, stateOf } from '../../sim/mesh/mesh.ts';
 import { withFindings } from '../../sim/workload/search.ts';
 import { ofKind, told } from '../unit/mesh/findings.ts';
 import { releaseMesh } from '../unit/mesh/releases.ts';
-import { containersOf, MIGRATED, order, RETURNS, service, servicesIn } from '../unit/mesh/whole/stack.ts';
+import {
+  containersOf,
+  deployFile,
+  MIGRATED,
+  order,
+  RETURNS,
+  reboot,
+  service,
+  servicesIn,
+} from '../unit/mesh/whole/stack.ts';
 import { draw, SEEDS } from './projects.ts';
 
 function image(name: string) {
@@ -155,4 +168,158 @@ it('a failed release that only adds a volume is mended without a stop', () => {
   }
   for (const spec of [db('good', 'old'), withUploads('crashes'), withUploads('mended')]) deploy(mesh, [spec]);
   expect(mountedIn(mesh)).toEqual(['old', 'up']);
+});
+
+function push(mesh: Mesh, name: string): void {
+  for (const { engine } of mesh.hosts) engine.images.add(name);
+  runFor(mesh, 330_000);
+}
+
+it.each(SEEDS.flatMap((seed) => [seed, -seed]))('a late image completes no switch, with seed %i', (seed) => {
+  const { mesh, file, old, next, more, about } = failedSwitch('missing', seed);
+  push(mesh, 'db:missing');
+  expect(mountedIn(mesh), about).toEqual([old]);
+  reboot(mesh);
+  expect(mountedIn(mesh), about).toEqual([old]);
+  const advice = more === RETURNS ? 'deploy again' : '`shoal update --force s_db` and `shoal start s_db`';
+  expect(deploy(mesh, file('missing', next)), about).toMatch(ofKind('other-folder', advice));
+  said(mesh, { command: 'stop', names: ['s_db'] });
+  if (more === RETURNS) deploy(mesh, file('missing', next));
+  else forceAndStart(mesh);
+  expect(mountedIn(mesh), about).toEqual([next]);
+});
+
+function forceAndStart(mesh: Mesh): void {
+  said(mesh, { command: 'update', service: 's_db', change: { force: true } });
+  said(mesh, { command: 'start', names: ['s_db'] });
+}
+
+/** Returns a mesh in which a release has failed that replaces the volume `old` with the copy `new`. */
+function failedWith(tag: string, more: (source: string) => Partial<ServiceSpec>, ...others: ServiceSpec[]) {
+  const mesh = releaseMesh(2, { image });
+  const file = { kind: 'secret', name: 'pw', bytes: Uint8Array.of(97), isFolder: false } as const;
+  order(mesh, { command: 'setFile', file, stack: null });
+  deploy(mesh, [db('good', 'old', more('old')), ...others]);
+  homeOf(mesh, 'old').engine.volumes.set('new', 0);
+  return { mesh, answer: deploy(mesh, [db(tag, 'new', more('new')), ...others]) };
+}
+
+it.each([1, 3])('a switch of %i replicas without its image fails, and stays a problem', (Replicas) => {
+  const mesh = releaseMesh(2, { image });
+  const more = { Mode: { Replicated: { Replicas } } };
+  deploy(mesh, [db('good', 'old', more)]);
+  homeOf(mesh, 'old').engine.volumes.set('new', 0);
+  const before = containersOf(mesh);
+  expect(deployFile(mesh, [db('missing', 'new', more)])).toBe(false);
+  push(mesh, 'db:missing');
+  expect(containersOf(mesh)).toEqual(before);
+  expect(JSON.stringify(overallStatus(stateOf(mesh.hosts[0]!)))).toContain('still in old');
+});
+
+it('a late image completes an update that keeps its volume, or only adds one', () => {
+  const mesh = releaseMesh(1, { image });
+  deploy(mesh, [db('good', 'old')]);
+  const spec = db('missing', 'old');
+  const { ContainerSpec } = spec.TaskTemplate;
+  ContainerSpec.Mounts = [ContainerSpec.Mounts, { Type: 'volume', Source: 'up', Target: '/up' }].flat();
+  deploy(mesh, [spec]);
+  push(mesh, 'db:missing');
+  expect(mountedIn(mesh)).toEqual(['old', 'up']);
+});
+
+it('a switch away from a host that is lost for good completes', () => {
+  const mesh = releaseMesh(2, { image });
+  const [first, second] = mesh.hosts;
+  second!.engine.volumes.set('old', 0);
+  deploy(mesh, [db('good', 'old')]);
+  first!.engine.volumes.set('new', 0);
+  deploy(mesh, [db('missing', 'new')]);
+  cutPower(second!);
+  runFor(mesh, 60_000);
+  said(mesh, { command: 'removeHost', host: second!.id, force: true });
+  expect(deploy(mesh, [db('missing', 'new')])).not.toMatch(/other-folder/);
+  push(mesh, 'db:missing');
+  expect(mountedIn(mesh)).toEqual(['new']);
+});
+
+it.each<Command>([
+  { command: 'update', service: 's_migrate', change: { image: 'migrate:mended' } },
+  { command: 'deploy', stack: 's', services: [service('migrate:mended')] },
+  { command: 'removeServices', services: ['s_migrate'] },
+])('$command of a failed migration completes a switch only after a stop', (wanted) => {
+  const { mesh, old, next } = failedSwitch('migration', 3);
+  expect(said(mesh, wanted)).toMatch(ofKind('other-folder', '`shoal stop s_db`', '`shoal start s_db`'));
+  expect(mountedIn(mesh)).toEqual([old]);
+  said(mesh, { command: 'stop', names: ['s_db'] });
+  said(mesh, wanted);
+  said(mesh, { command: 'start', names: ['s_db'] });
+  expect(mountedIn(mesh)).toEqual([next]);
+});
+
+it('a restart after a dependency tries no failed switch again', () => {
+  const Labels = { [DEPENDS_ON_LABEL]: 's_cache:service_started:restart' };
+  const { mesh } = failedWith('missing', () => ({ Labels }), service('cache:1'));
+  push(mesh, 'db:missing');
+  expect(said(mesh, { command: 'update', service: 's_cache', change: { image: 'cache:2' } })).toBe('');
+  expect(mountedIn(mesh)).toEqual(['old']);
+});
+
+it("Docker's client may scale a failed switch, but not resume it", () => {
+  const state = stateOf(failedWith('missing', () => ({})).mesh.hosts[0]!);
+  const [held] = state.services.values();
+  const check = (more: Partial<ServiceSpec>) =>
+    told(checkChange(state, { origin: 'docker', services: [{ held, spec: { ...held!.spec, ...more } }] }));
+  expect(check({})).toMatch(ofKind('other-folder', 'new', 'old'));
+  expect(check({ Mode: { Replicated: { Replicas: 0 } } })).toBe('');
+});
+
+it('the advice retries a switch whose task has gone back, which the same file does not', () => {
+  const broken = { now: true };
+  const mesh = releaseMesh(1, { image: (name) => (broken.now ? image(name) : {}) });
+  deploy(mesh, [db('good', 'old')]);
+  homeOf(mesh, 'old').engine.volumes.set('new', 0);
+  deploy(mesh, [db('crashes', 'new')]);
+  const advice = ['`shoal stop s_db`', '`shoal update --force s_db`', '`shoal start s_db`'];
+  expect(deploy(mesh, [db('crashes', 'new')])).toMatch(ofKind('other-folder', ...advice));
+  said(mesh, { command: 'stop', names: ['s_db'] });
+  broken.now = false;
+  forceAndStart(mesh);
+  expect(mountedIn(mesh)).toEqual(['new']);
+});
+
+const backupOf = (volume: string) => [{ volume, to: '/mnt/backups', schedule: '0 3 * * *', password: 'pw' }];
+
+it.each([
+  ['standby', (source: string) => ({ [STANDBY_LABEL]: `${source}:copies=1` })],
+  ['backup', (source: string) => ({ [BACKUP_LABEL]: JSON.stringify(backupOf(source)) })],
+])('a switch says that the old volume loses its %s', (what, labels) => {
+  const { mesh, answer } = failedWith('crashes', (source) => ({ Labels: labels(source) }));
+  expect(answer).toMatch(ofKind('swapped-volume', 'old', what, 'even if the update fails'));
+  expect(JSON.stringify(overallStatus(stateOf(mesh.hosts[0]!)))).toMatch(RegExp(`${what} covers only new`));
+});
+
+it.each<[string, Partial<ServiceSpec>, object]>([
+  ['global', { Mode: { Global: {} } }, {}],
+  [
+    'remote',
+    {},
+    {
+      VolumeOptions: {
+        DriverConfig: { Name: 'local', Options: { type: 'nfs', o: 'addr=127.0.0.1', device: ':/old' } },
+      },
+    },
+  ],
+])('the old volume of a failed %s switch is listed with its service', (_, more, options) => {
+  const mesh = releaseMesh(2, { image });
+  const spec = db('good', 'old', more);
+  Object.assign([spec.TaskTemplate.ContainerSpec.Mounts].flat()[0]!, options);
+  deploy(mesh, [spec]);
+  homeOf(mesh, 'old').engine.volumes.set('new', 0);
+  const answer = deploy(mesh, [db('missing', 'new', more)]);
+  expect(
+    servicesIn(mesh).flatMap((one) => volumeSources(one.spec)),
+    answer,
+  ).toEqual(['new']);
+  expect(mountedIn(mesh)).toContain('old');
+  expect(volumeInfo(stateOf(mesh.hosts[0]!), 'old').services).toEqual(['s_db']);
 });

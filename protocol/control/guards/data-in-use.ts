@@ -10,11 +10,19 @@ import { allSourcesOf } from '../../model/volumes/of-slot.ts';
 import { hasFailedRelease } from '../../views/problems/deploys-to-undo.ts';
 import { sourcesHiddenBy, versionsInUse } from '../../views/queries/fallback-data.ts';
 import { hasFailedUpdate } from '../../views/queries/update-outcome.ts';
-import { type Change, type ChangeGuard, type ChangeStep, faultsPerService } from './change.ts';
+import {
+  type Change,
+  type ChangeGuard,
+  type ChangeStep,
+  faultsPerService,
+  type GuardFault,
+  untouchedServices,
+} from './change.ts';
 import { swappedVolumeGuard } from './other-folder.ts';
 
 export const dataInUseGuard: ChangeGuard = (state, change) => [
   ...faultsPerService(change, (step) => staleCopyFault(state, change, step)),
+  ...waitingReleaseFaults(state, change),
   ...swappedVolumeGuard(state, {
     ...change,
     services: change.services.flatMap((step) => stepsFromVersionsInUse(state, step)),
@@ -25,23 +33,71 @@ export const dataInUseGuard: ChangeGuard = (state, change) => [
 export const stepsFromVersionsInUse = (state: State, step: ChangeStep): ChangeStep[] =>
   step.held ? versionsInUse(state, step.held).map((held) => ({ ...step, held })) : [step];
 
+/** True if this step starts the containers of its specification, or tries them again. */
+function startsRelease({ origin }: Change, { held, spec, part }: ChangeStep): boolean {
+  if (!held || part || spec === held.spec) return false;
+  if (origin === 'file' || !sameValue(spec.TaskTemplate, held.spec.TaskTemplate)) return true;
+  // A Docker client resumes an update with an unchanged service. It also sends the whole service to scale it.
+  return origin === 'docker' && sameValue(spec, held.spec);
+}
+
+function staleCopyFault(state: State, change: Change, step: ChangeStep): string | null {
+  const { held, spec } = step;
+  if (!held || !startsRelease(change, step)) return null;
+  return describeStaleCopy(state, held, spec, retryAdvice(change, held, spec));
+}
+
+function retryAdvice({ origin }: Change, held: Service, spec: ServiceSpec): string {
+  // The same containers get no second try once the earlier version has the slot again (rules C75, D8).
+  if (sameValue(spec.TaskTemplate, held.spec.TaskTemplate))
+    return `run \`shoal update --force ${held.name}\` and \`shoal start ${held.name}\``;
+  return origin === 'file' || origin === 'automatic' ? 'deploy again' : repeatAndStart(held);
+}
+
+const repeatAndStart = ({ name }: Service): string => `repeat this command and run \`shoal start ${name}\``;
+
+/** A release that waits for a failed service goes on once that service is mended or removed (rule C27). */
+function waitingReleaseFaults(state: State, change: Change): GuardFault[] {
+  const renewed = change.services.filter(
+    (step) => startsRelease(change, step) && !sameValue(step.spec.TaskTemplate, step.held?.spec.TaskTemplate),
+  );
+  const names = [
+    ...renewed.map(({ spec }) => spec.Name),
+    ...(change.removed ?? []).map((one) => one.ownName),
+  ];
+  const services = untouchedServices(state, change).flatMap((held) => {
+    const { spec, awaits = [] } = held.next ?? {};
+    return spec && awaits.some(({ service }) => names.includes(service)) ? { held, spec } : [];
+  });
+  return faultsPerService(
+    { ...change, services },
+    ({ held, spec }) => held && describeStaleCopy(state, held, spec, repeatAndStart(held)),
+  );
+}
+
+/** True if a restart of the service would try a failed update to an outdated copy again. */
+export const awaitsFreshCopy = (state: State, service: Service): boolean =>
+  staleCopyOf(state, service, service.spec) !== null;
+
+function describeStaleCopy(state: State, held: Service, spec: ServiceSpec, retry: string): string | null {
+  const found = staleCopyOf(state, held, spec);
+  if (!found) return null;
+  const [old, copy] = [shortList(found.hidden, 3), shortList(found.stale, 3)];
+  return `its update to ${copy} has failed, and ${old} may have later writes: run \`shoal stop ${held.name}\`, bring ${copy} up to date, then ${retry}; or keep ${old} mounted`;
+}
+
 /**
  * A copy that was made for a failed release lacks all later writes. Only a service that is stopped can get a
  * complete one.
  */
-function staleCopyFault(state: State, { origin }: Change, { held, spec, part }: ChangeStep): string | null {
-  if (!held || part || spec === held.spec || !hasWriters(held)) return null;
-  // The same file tries a failed update again. Other commands do that only with a change to the containers.
-  if (origin !== 'file' && sameValue(spec.TaskTemplate, held.spec.TaskTemplate)) return null;
-  const hidden = sourcesHiddenBy(state, held, spec);
+function staleCopyOf(state: State, held: Service, spec: ServiceSpec) {
+  const hidden = hasWriters(held) ? sourcesHiddenBy(state, held, spec) : [];
   if (hidden.length === 0) return null;
   const inUse = versionsInUse(state, held).map((one) => allSourcesOf(one.spec));
   const stale = allSourcesOf(spec)
     .filter((source) => !inUse.every((sources) => sources.includes(source)))
     .filter((source) => hasLastReleaseFailed(state, held, source));
-  if (stale.length === 0) return null;
-  const [old, copy] = [shortList(hidden, 3), shortList(stale, 3)];
-  return `its update to ${copy} has failed, and ${old} may have later writes: run \`shoal stop ${held.name}\`, bring ${copy} up to date and deploy again, or keep ${old} mounted`;
+  return stale.length === 0 ? null : { hidden, stale };
 }
 
 const hasWriters = (service: Service): boolean =>

@@ -17,7 +17,7 @@ import { isGlobal, isOneOff, type Service, shortName } from '../../model/service
 import { volumeExists, volumeHome } from '../../model/volumes/home.ts';
 import { servicesUsingVolume, sourcesByTarget, volumeSources } from '../../model/volumes/of-slot.ts';
 import { hostsWithData, type VolumeFindings } from '../../model/volumes/search.ts';
-import { versionsInUse } from '../../views/queries/fallback-data.ts';
+import { safeguardsOf, versionsInUse } from '../../views/queries/fallback-data.ts';
 import { listVolumes } from '../../views/queries/volumes.ts';
 import type { Change, ChangeStep } from '../guards/change.ts';
 import { keepVolumeAdvice } from '../guards/other-folder.ts';
@@ -67,7 +67,9 @@ export function swappedVolumeNotes(state: State, { held, spec }: ChangeStep, { f
     const old = before.get(target);
     if (old === undefined || old === source || isFresh(source, facts?.volumes) || !volumeExists(state, old))
       return [];
-    return `${spec.Name}: ${target} now mounts ${source}. Its previous data is kept in ${old}`;
+    const ended = safeguardsOf(held.spec, old).filter((one) => !safeguardsOf(spec, old).includes(one));
+    const loss = ended.length > 0 ? `, which loses its ${ended.join(' and ')} even if the update fails` : '';
+    return `${spec.Name}: ${target} now mounts ${source}. Its previous data is kept in ${old}${loss}`;
   });
 }
 

@@ -7,8 +7,9 @@ import { shortList } from '../../base/text/few-of.ts';
 import { blockedUpdateFixes, blockedUpdateMessage } from '../../base/words/held-back.ts';
 import { rollbackFix } from '../../base/words/rollback.ts';
 import type { Service } from '../../model/services/read.ts';
+import { volumeSources } from '../../model/volumes/of-slot.ts';
 import { preReleaseRestoreFixes } from '../backups/before-release.ts';
-import { sourcesHiddenBy } from '../queries/fallback-data.ts';
+import { safeguardsOf, sourcesHiddenBy } from '../queries/fallback-data.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import {
   DEPLOY_AGAIN_FIX,
@@ -22,11 +23,17 @@ import {
 import { isTaskHindered } from './late.ts';
 import { describeMixedReleases, rollbackOffer } from './rollback-offer.ts';
 
-/** A failed update may still complete by itself, and would then hide these writes (rule D20). */
+/** The update would hide these writes, and has taken the safeguards of a volume along (rule D20). */
 function describeFormerMounts(state: State, service: Service): string {
   const sources = sourcesHiddenBy(state, service, service.next?.spec ?? service.spec);
   if (sources.length === 0) return '';
-  return `; its data is still in ${shortList(sources, 3)}, which the new version does not mount`;
+  const { spec } = service;
+  const guarded = volumeSources(spec).filter(
+    (source) => !sources.includes(source) && safeguardsOf(spec, source).length > 0,
+  );
+  const safeguards = [...new Set(guarded.flatMap((source) => safeguardsOf(spec, source)))].join(' or ');
+  const gap = guarded.length > 0 ? `, and its ${safeguards} covers only ${shortList(guarded, 3)}` : '';
+  return `; its data is still in ${shortList(sources, 3)}, which the new version does not mount${gap}`;
 }
 
 function adviceOf(state: State, { service, info }: ServiceReport) {

@@ -4,11 +4,13 @@
  */
 
 import { isFallbackGeneration } from '../../auction/slots/rollout-rows.ts';
+import { standbySettingsOf } from '../../auction/standby/sets.ts';
 import { firstKeptUnhealthy } from '../../auction/updates/left-running.ts';
 import { slotViewsOf } from '../../auction/updates/watch.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
+import { backupSettingsOf } from '../../model/services/backups.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { specOfVersion } from '../../model/services/releases.ts';
 import {
@@ -57,6 +59,12 @@ export function sourcesHiddenBy(state: State, service: Service, spec: ServiceSpe
   const kept = allSourcesOf(spec);
   return [...new Set(written)].filter((source) => !kept.includes(source));
 }
+
+/** Names the safeguards that a specification has for this one volume, and that end with its mount. */
+export const safeguardsOf = (spec: ServiceSpec, source: string): string[] => [
+  ...(standbySettingsOf(spec).has(source) ? ['standby'] : []),
+  ...(backupSettingsOf(spec).some(({ volume }) => volume === source) ? ['own backup'] : []),
+];
 
 /** Lists the services whose last working version may run, and mounts this volume. */
 export const fallbacksMounting = (state: State, volume: string): Service[] =>
