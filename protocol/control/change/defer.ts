@@ -20,11 +20,11 @@ import { specWithWantedAddresses } from '../../model/services/owners.ts';
 import { publishedAddresses } from '../../model/services/published.ts';
 import { isGlobal, replicasOf, type Service } from '../../model/services/read.ts';
 import { writeGroup } from '../../model/services/write.ts';
-import { rowSizeFault } from '../../rows/records/write.ts';
+import { rowSizeFault, withEarlierStamp } from '../../rows/records/write.ts';
 import { hasUnfinishedUpdate, isServiceFailing } from '../../views/queries/failing.ts';
 import { type Change, type ChangeStep, untouchedServices } from '../guards/change.ts';
 import { waitsForFailingService } from './awaited-services.ts';
-import { deferDroppedAddresses, withoutClosedAddresses } from './dropped-addresses.ts';
+import { deferDroppedAddresses, stillAwaitedNames, withoutClosedAddresses } from './dropped-addresses.ts';
 import { addressesForSuccessors, deferAddressRemovals, deferNetworkRemovals } from './kept-parts.ts';
 import { servicesPrunedLast } from './pruned-last.ts';
 import { groupsToWrite } from './spec-rows.ts';
@@ -36,46 +36,46 @@ interface Deferral {
   awaits: string[];
 }
 
+interface PlannedDeferral extends Deferral {
+  /** what is left of an earlier deploy's removals, where the change closes some of their addresses */
+  reduced: Map<Service, DeferredRemovals>;
+}
+
 /** An update that is unfinished or has failed counts too, so that a repeated deploy keeps the same things. */
 const isUpdating = (state: State, { held, spec }: ChangeStep): boolean =>
   !held || groupsChangeGeneration(groupsToWrite(state, held.id, spec)) || hasUnfinishedUpdate(state, held);
 
 /** Call this before the change is written. */
-export function planDeferredRemovals(state: State, change: Change): Deferral {
-  const { origin, services: steps, stack = null, waits } = change;
+export function planDeferredRemovals(state: State, change: Change): PlannedDeferral {
+  const deferral = newDeferral(state, change);
+  const reduced = new Map<Service, DeferredRemovals>();
+  for (const step of change.services) {
+    if (!step.held?.deferred?.dropped.length || deferral.removals.has(step.held)) continue;
+    const isRenewed =
+      change.origin === 'file' && groupsChangeGeneration(groupsToWrite(state, step.held.id, step.spec));
+    const left = withoutClosedAddresses(step, isRenewed);
+    if (left) reduced.set(step.held, left);
+  }
+  return { ...deferral, reduced };
+}
+
+function newDeferral(state: State, change: Change): Deferral {
+  const { origin, services: steps, removed = [], stack = null, waits } = change;
   const held = steps.flatMap((step) => step.held ?? []);
   const isDeploy = origin === 'file' && stack !== null;
   if (origin === 'restore' || (isDeploy && meshLevel(state) < SINCE_0_8.level))
     return { removals: new Map(held.map((one) => [one, NO_REMOVALS])), awaits: [] };
-  if (!isDeploy) return { removals: removalsAfterCommand(state, change, held), awaits: [] };
+  if (!isDeploy)
+    return { removals: origin === 'rollback' ? new Map() : keepYielded(state, held), awaits: [] };
   const mates = untouchedServices(state, change).filter((one) => one.stack === stack);
   const deferral = deferRemovals(state, change, mates);
+  // With `--only`, a service keeps its deferred removals while they wait for a failing service outside this
+  // deploy.
   for (const service of held)
-    if (waits && keepsWaiting(state, change, service, deferral)) deferral.removals.delete(service);
+    if (waits && !service.deferred?.pruned && waitsForFailingService(state, service, [...steps, ...removed]))
+      deferral.removals.delete(service);
   for (const mate of mates) takeOver(state, deferral, mate, change);
   return { ...deferral, awaits: [...new Set(deferral.awaits)] };
-}
-
-/**
- * True if the service keeps its deferred removals as they are, since they wait for a failing service outside
- * this deploy. Dropped addresses also stay if the deploy only repeats that service.
- */
-function keepsWaiting(state: State, change: Change, service: Service, { removals }: Deferral): boolean {
-  const { services: steps, removed = [] } = change;
-  const { pruned, dropped = [] } = service.deferred ?? {};
-  if (pruned) return false;
-  const hasOnlyEarlier = dropped.length > 0 && isEmpty(removals.get(service) ?? NO_REMOVALS);
-  const repairs = hasOnlyEarlier ? steps.filter((step) => isUpdating(state, step)) : steps;
-  return waitsForFailingService(state, service, [...repairs, ...removed]);
-}
-
-function removalsAfterCommand(state: State, change: Change, held: readonly Service[]): Deferral['removals'] {
-  const removals = change.origin === 'rollback' ? new Map() : keepYielded(state, held);
-  for (const step of change.services) {
-    const left = withoutClosedAddresses(step);
-    if (left) removals.set(step.held, left);
-  }
-  return removals;
 }
 
 /**
@@ -143,11 +143,12 @@ function deferRemovals(state: State, change: Change, mates: readonly Service[]):
   const awaits = [...[...updating, ...successors].map(({ spec }) => spec), ...newOwners].map(
     ({ Name }) => Name,
   );
-  const addressesOf = deferDroppedAddresses(state, change, updating, awaits);
+  const stillAwaited = stillAwaitedNames(state, steps);
+  const addressesOf = deferDroppedAddresses(state, change, updating, awaits, stillAwaited);
   const networksOf = deferNetworkRemovals(change, updating, waits && awaits.length > 0);
   for (const step of steps)
     if (step.held) removals.set(step.held, networksOf(step, addressesOf(step, removals.get(step.held)!)));
-  return { removals, awaits };
+  return { removals, awaits: [...awaits, ...stillAwaited] };
 }
 
 const isEmpty = (removals: DeferredRemovals): boolean =>
@@ -179,9 +180,11 @@ export function writeDeferredRemovals(
  */
 export function writeDeployDeferral(
   state: State,
-  { removals, awaits }: Deferral,
+  { removals, awaits, reduced = new Map() }: Deferral & Partial<PlannedDeferral>,
 ): UnfinishedDeploy | undefined {
-  for (const [service, kept] of removals)
-    writeDeferredRemovals(state, service, awaits.length > 0 ? { ...kept, awaits } : kept);
+  for (const [service, kept] of removals) writeDeferredRemovals(state, service, { ...kept, awaits });
+  // These rows still belong to their own deploy, so this one's second request must not find them.
+  for (const [service, left] of reduced)
+    withEarlierStamp(state, service.deferred!.stamp + 1, () => writeDeferredRemovals(state, service, left));
   return [...removals.values()].some(hasDeferredRemovals) ? { stamp: state.meta.hlc, awaits } : undefined;
 }

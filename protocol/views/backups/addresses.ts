@@ -1,16 +1,25 @@
 /** Chooses the ports and domains that a backup saves while a deploy keeps some (rules G13, C91). */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { accessRuleText } from '../../base/formats/access.ts';
 import { PROXY_OPTIONS_LABEL } from '../../base/formats/labels.ts';
 import { routeKey } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
 import { deferredAddresses } from '../../model/services/deferred.ts';
 import { withoutYieldedAddresses } from '../../model/services/owners.ts';
 import { publishedAddresses, withoutAddresses, withPortsAndRoutes } from '../../model/services/published.ts';
-import { ingressPortsOf, type Service } from '../../model/services/read.ts';
+import { ingressPortsOf, portsOf, type Service } from '../../model/services/read.ts';
 import { withFormerAccessRule } from '../../model/services/releases.ts';
-import { proxyOptionsOf, routesFromCompose, routesOf } from '../../model/services/routes.ts';
+import {
+  defaultRoutePort,
+  proxyOptionsOf,
+  routedPorts,
+  routesFromCompose,
+  routesOf,
+} from '../../model/services/routes.ts';
 import { withSpecLabels } from '../../model/services/write.ts';
+import { portBypassFault } from '../../network/domains/access/fit.ts';
+import { portsUnderDomainRules } from '../../network/domains/access/names.ts';
 import { servedReleases } from '../../network/domains/served.ts';
 import { awaitedServices, isServiceFailing } from '../queries/failing.ts';
 
@@ -28,7 +37,24 @@ export function withKeptAddresses(state: State, service: Service, spec: ServiceS
   const goesBack = hasFailed && gone.length < deferredAddresses(deferred).length;
   const all = withPortsAndRoutes(spec, ingressPortsOf(kept), routesOf(kept));
   const saved = withoutAddresses(all, goesBack ? [...gone, ...deferred.added] : gone);
-  return withFormerAccessRule(withOptionsOf(saved, spec, kept), deferred.accessRule);
+  const ordered = withPortFirst(withOptionsOf(saved, spec, kept), defaultRoutePort(spec));
+  const merged = withFormerAccessRule(ordered, deferred.accessRule);
+  // A restore refuses a private name beside a port that bypasses its rule.
+  return bypassesRule(state, merged) && !bypassesRule(state, spec) ? spec : merged;
+}
+
+function bypassesRule(state: State, spec: ServiceSpec): boolean {
+  const locked = accessRuleText(spec) === undefined ? portsUnderDomainRules(state, spec) : routedPorts(spec);
+  return locked.length > 0 && portBypassFault(spec, locked) !== null;
+}
+
+/** A domain that names no port leads to the first published one. */
+function withPortFirst(spec: ServiceSpec, target: number): ServiceSpec {
+  if (defaultRoutePort(spec) === target) return spec;
+  const Ports = portsOf(spec).toSorted(
+    (a, b) => Number(b.TargetPort === target) - Number(a.TargetPort === target),
+  );
+  return { ...spec, EndpointSpec: { ...spec.EndpointSpec, Ports } };
 }
 
 /** Gives each route the proxy options of the release that it comes from. */
