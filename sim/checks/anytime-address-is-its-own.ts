@@ -1,11 +1,13 @@
 import type { HostId } from '../../protocol/base/identity.ts';
 import { slotService } from '../../protocol/base/slot.ts';
+import type { State } from '../../protocol/base/state.ts';
 import type { Millis } from '../../protocol/base/time.ts';
+import { containerJoins } from '../../protocol/model/services/options/joins.ts';
 import type { Host } from '../machine/host.ts';
 import { type Mesh, stateOf } from '../mesh/mesh.ts';
 import { type Check, remembering } from './check.ts';
 import { FAR_MS, isHeardOnly, isReachedFrom, overdue, secondVerdictMs, sidesOf } from './steady.ts';
-import { type Answer, answered, begun, isDoubled, runningOn } from './truth.ts';
+import { type Answer, answered, begun, isDoubled } from './truth.ts';
 
 const recall = remembering(() => new Map<string, Millis>());
 const recallFar = remembering(() => new Map<string, Millis>());
@@ -27,11 +29,11 @@ export const addressIsItsOwn: Check = {
     // A host that is cut off cannot report what it starts. Its old DNS records last until it is judged
     // failed.
     const far: string[] = [];
-    for (const { host } of begun(mesh)) {
+    for (const { host, state } of begun(mesh)) {
       if (!sides.has(host.id)) continue;
       for (const answer of answered(host)) {
         const { service, task } = answer;
-        const taken = takenPlace(owners.get(task.host), answer);
+        const taken = takenPlace(state, owners.get(task.host), answer);
         if (taken === undefined || isHeardOnly(mesh, sides, host.id, task.host)) continue;
         (isReachedFrom(mesh, sides, host.id, task.host) ? wrong : far).push(
           `${host.name} answers ${service.fullName} with ${task.hostName} ${taken}, which another service has`,
@@ -48,17 +50,26 @@ export const addressIsItsOwn: Check = {
 
 /** The service that has each address and each port of one host. */
 interface Owners {
-  addresses: Map<string, string>;
+  addresses: Map<string, { service: string; container: string }>;
   ports: Map<number, string>;
 }
 
 /** Returns the address or port of this answer if another service has it by now. */
-function takenPlace(owners: Owners | undefined, { service, task }: Answer): string | undefined {
+function takenPlace(state: State, owners: Owners | undefined, { service, task }: Answer): string | undefined {
   const isOthers = (owner: string | undefined): boolean => owner !== undefined && owner !== service.id;
   if (!owners) return undefined;
-  if (isOthers(owners.addresses.get(task.containerAddress ?? ''))) return task.containerAddress;
+  const owner = owners.addresses.get(task.containerAddress ?? '');
+  if (owner && isOthers(owner.service) && !usesNetworkOf(state, service.id, owner.container))
+    return task.containerAddress;
   const port = task.ports.find(({ published }) => isOthers(owners.ports.get(published)));
   return port && `:${port.published}`;
+}
+
+/** A sidecar has the address of the service whose network it uses (rule C40). */
+function usesNetworkOf({ services }: State, id: string, container: string): boolean {
+  const spec = services.get(id)?.spec;
+  const joins = spec ? containerJoins(spec) : [];
+  return joins.some(({ part, service }) => part === 'network' && container.startsWith(`${service}.`));
 }
 
 /**
@@ -74,9 +85,11 @@ function ownersOf(mesh: Mesh): Map<HostId, Owners> {
   for (const host of mesh.hosts) {
     if (isDoubled(mesh, host.id) || isUncounted(mesh, host)) continue;
     const owners: Owners = { addresses: new Map(), ports: new Map() };
-    for (const { address, claim, ports } of runningOn(host)) {
+    for (const { seen, plan } of host.engine.containers.values()) {
+      if (seen.state !== 'running') continue;
+      const { address, claim, ports } = seen;
       const service = slotService(claim);
-      if (address) owners.addresses.set(address, service);
+      if (address) owners.addresses.set(address, { service, container: plan.name });
       for (const port of ports) owners.ports.set(port.published, service);
     }
     all.set(host.id, owners);
