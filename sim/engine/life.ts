@@ -12,8 +12,11 @@ import { about, type Container, type EngineModel, imageOf } from './model.ts';
 const FIRST_FREE_PORT = 32_768;
 const UNHEALTHY_MS = 3_000;
 
+/** The running containers with their real addresses, including those that Docker does not report. */
 export const running = (engine: EngineModel): ObservedContainer[] =>
-  [...engine.containers.values()].map(({ seen }) => seen).filter(({ state }) => state === 'running');
+  [...engine.containers.values()]
+    .filter(({ seen }) => seen.state === 'running')
+    .map(({ seen, sharedAddress }) => (sharedAddress ? { ...seen, address: sharedAddress } : seen));
 
 /** Whether a container on this host accepts connections at that port. */
 export const listens = (engine: EngineModel, port: number): boolean =>
@@ -97,16 +100,24 @@ const lasting = ({
   ...(unnamed === undefined ? {} : { unnamed }),
 });
 
+/** The overlay address of the container whose network this one uses (rule C40). */
+function sharedAddressOf({ containers }: EngineModel, { options }: ContainerPlan): string | undefined {
+  const [mode, name = ''] = String(options.HostConfig?.['NetworkMode']).split(':');
+  return mode === 'container' ? containers.get(name)?.plan.attach?.address : undefined;
+}
+
 export function launch(engine: EngineModel, container: Container): void {
   container.isStartedByHand = false;
   const { plan } = container;
   const serial = ++engine.created;
+  const address = plan.attach?.address ?? `172.17.${serial >> 8}.${serial & 255}`;
   container.run += 1;
+  container.sharedAddress = sharedAddressOf(engine, plan);
   container.seen = {
     ...lasting(container.seen),
     state: 'running',
     health: isChecked(plan) ? 'starting' : 'none',
-    address: plan.attach?.address ?? `172.17.${serial >> 8}.${serial & 255}`,
+    ...(container.sharedAddress === undefined && { address }),
     ...(plan.files && { livePaths: livePathsOf(engine, plan) }),
     ports: plan.ports.map((port) => ({
       ...port,

@@ -52,6 +52,8 @@ interface EngineWorld {
 export interface Container {
   plan: ContainerPlan;
   seen: ObservedContainer;
+  /** the overlay address of the container whose network it uses; Docker then reports no address for it */
+  sharedAddress?: string | undefined;
   /** changes with every start and end, so that timers of an earlier run do nothing */
   run: number;
   /** the container's health check fails, whatever the image says */

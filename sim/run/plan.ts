@@ -107,8 +107,7 @@ function unlikeOf(seed: number, { operations, faults }: PlanOptions): string[] {
 
 /**
  * A sixth of the seeds with equal hosts has failing releases, by a random stream of its own, unless the
- * caller chooses what happens. Hosts that differ get sidecars, whose addresses on the overlay network are not
- * simulated.
+ * caller chooses what happens.
  */
 function hasReleases(seed: number, options: PlanOptions): boolean {
   if (options.operations || options.faults || options.unlike || unlikeOf(seed, options).length > 0)

@@ -1,8 +1,10 @@
 /** Tasks that live together on one host (rule C40). */
 import { expect, it } from 'vitest';
+import { parseAddressRange } from '../../../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { dryRunDeploy } from '../../../../protocol/control/commands/dry-run.ts';
 import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
+import { answered } from '../../../../sim/checks/truth.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { cutPower, type Host } from '../../../../sim/machine/host.ts';
 import {
@@ -93,6 +95,21 @@ it('gives a task a new container when the one that it has joined was replaced', 
   expect(joinedOn(now!, 'client')).toBe(
     running(now!.engine).find(({ name }) => nameOf(name) === 'vpn')?.name,
   );
+});
+
+it('leads the name of a sidecar to the overlay address of the container that it has joined', () => {
+  const mesh = readyMesh(2, { range: parseAddressRange('10.208.0.0/21')! });
+  deploy(mesh, hostOf(mesh, 1), joining('client', 'network=vpn'));
+  for (const Image of ['vpn:1', 'vpn:2']) {
+    deploy(mesh, hostOf(mesh, 1), serviceSpec('vpn', 1, { TaskTemplate: { ContainerSpec: { Image } } }));
+    atRest(mesh, 30_000, 5_000);
+    const [home] = hostsOf(mesh, 'vpn');
+    const vpn = running(home!.engine).find(({ name }) => nameOf(name) === 'vpn');
+    for (const host of mesh.hosts) {
+      const tasks = answered(host).flatMap(({ service, task }) => (service.name === 'client' ? task : []));
+      expect(tasks).toMatchObject([{ containerAddress: vpn?.address, flat: true }]);
+    }
+  }
 });
 
 it('keeps each replica with the one of its number', () => {
