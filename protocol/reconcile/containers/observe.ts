@@ -17,6 +17,8 @@ import { slotService, splitClaimId } from '../../base/slot.ts';
 import { log, type State } from '../../base/state.ts';
 import { emitEvent } from '../../membership/verdict/mesh-event.ts';
 import { displayedAddress } from '../../membership/verdict/view.ts';
+import { isAddressInHostBlock } from '../../model/leases.ts';
+import { containerJoins } from '../../model/services/options/joins.ts';
 import { ingressPortsOf, isOneOff, type Service } from '../../model/services/read.ts';
 import { recordCopiesInUse } from '../../model/volumes/home.ts';
 import { claimedHostname } from '../../network/dns/task-names.ts';
@@ -192,7 +194,7 @@ function onRunning(
     startLimitMs: healthy || failure ? undefined : startupDeadlineMs(state, service, work, entry.body, seen),
     imageId: seen.image?.id,
     digests: digestOf(entry.body.image) === null ? seen.image?.digests : undefined,
-    address: seen.address ?? sharedAddress(state, service, work),
+    address: seen.address ?? sharedAddress(state, service, entry, seen),
     ports: [...seen.ports.map((port) => claimPort(state, port)), ...entryPorts(service)],
     reason: healthy ? moveOfferIn(entry) : (failure ?? { kind: 'not-healthy-yet', ports: missing }),
     ...(healthy && { lastFailure: undefined, listenedBefore: undefined }),
@@ -238,10 +240,23 @@ const entryPorts = ({ spec }: Service): ClaimPort[] =>
     entry: PublishedPort || undefined,
   }));
 
-/** The address of the container whose network this one uses. */
-const sharedAddress = (state: State, service: Service, { slot }: ClaimWork): string | null =>
-  joinedContainers(state, service, slot)?.find(({ join }) => join.part === 'network')?.container.address ??
-  null;
+/**
+ * The address of the container whose network this one uses. While that container is down, the claim keeps its
+ * overlay address, which rule L8 reserves. Without one, the name would lead to other services at the host's
+ * ports (rule P4).
+ */
+function sharedAddress(
+  state: State,
+  service: Service,
+  { row, body }: ClaimEntry,
+  seen: ObservedContainer,
+): string | null {
+  if (!containerJoins(service.spec).some(({ part }) => part === 'network')) return null;
+  const joined = joinedContainers(state, service, row.id)?.find(({ join }) => join.part === 'network');
+  if (joined) return joined.container.address ?? null;
+  const isKept = body.containerId === seen.id && isAddressInHostBlock(state, state.self, body.address);
+  return isKept ? body.address : null;
+}
 
 function onEnded(
   state: State,

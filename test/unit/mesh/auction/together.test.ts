@@ -6,7 +6,8 @@ import { dryRunDeploy } from '../../../../protocol/control/commands/dry-run.ts';
 import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
 import { answered } from '../../../../sim/checks/truth.ts';
 import { running } from '../../../../sim/engine/engine.ts';
-import { cutPower, type Host } from '../../../../sim/machine/host.ts';
+import { die } from '../../../../sim/engine/hands.ts';
+import { cutPower, type Host, killAgent, startAgent } from '../../../../sim/machine/host.ts';
 import {
   command,
   commandOk,
@@ -110,6 +111,22 @@ it('leads the name of a sidecar to the overlay address of the container that it 
       expect(tasks).toMatchObject([{ containerAddress: vpn?.address, flat: true }]);
     }
   }
+});
+
+it('does not lead the name of a sidecar to its host while the container that it has joined is down', () => {
+  const mesh = readyMesh(1, { range: parseAddressRange('10.208.0.0/21')! });
+  const host = hostOf(mesh, 1);
+  const TaskTemplate = { ContainerSpec: { Image: 'vpn' }, RestartPolicy: { Condition: 'none' } } as const;
+  deploy(mesh, host, serviceSpec('vpn', 1, { TaskTemplate }));
+  deploy(mesh, host, joining('client', 'network=vpn'));
+  atRest(mesh, 10_000);
+  const vpn = running(host.engine).find(({ name }) => nameOf(name) === 'vpn');
+  die(host.engine, vpn!.name, 1);
+  killAgent(host);
+  startAgent(host);
+  runFor(mesh, 15_000);
+  expect(places(mesh)).toEqual({ h1: ['client'] });
+  expect(answered(host)).toMatchObject([{ task: { containerAddress: vpn?.address, flat: true } }]);
 });
 
 it('keeps each replica with the one of its number', () => {
