@@ -8,6 +8,7 @@ import type { Command } from '../../../protocol/base/input.ts';
 import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
 import { serviceNamed } from '../../../protocol/model/services/find.ts';
 import { bindMountPlansOf } from '../../../protocol/model/volumes/folders.ts';
+import { formerFoldersOf } from '../../../protocol/model/volumes/removed-folders.ts';
 import {
   externalVolumesToFind,
   specsChangedBy,
@@ -24,15 +25,30 @@ import { volumeWritersCall } from './call-writers.ts';
 const SEARCH_MS = 2_000;
 
 export async function gatherVolumeFindings(member: VolumeContext, wanted: Command): Promise<VolumeFindings> {
-  const [findings, writers, folders] = await Promise.all([
+  const [findings, { writers }, folders, vacated] = await Promise.all([
     findCopies(member, wanted),
     findVolumeWriters(
       member,
       member.loop.read((state) => volumesOfDeploy(state, wanted)),
     ),
     findFolders(member, wanted),
+    findVacatedFolders(member, wanted),
   ]);
-  return { ...findings, writers, ...folders };
+  return { ...findings, writers, ...folders, vacated };
+}
+
+/** A checkout that was moved or deleted has no data that a deploy could leave behind (rule D20). */
+async function findVacatedFolders(member: VolumeContext, wanted: Command): Promise<string[]> {
+  if (wanted.command !== 'deploy' || !wanted.checkout) return [];
+  const { stack, checkout } = wanted;
+  const former = member.loop.read((state) =>
+    specsChangedBy(state, wanted).flatMap((spec) => formerFoldersOf(state, spec, stack, checkout)),
+  );
+  const vacated = former.map(async ({ old, home }) => {
+    const [asked] = answeredOnly(await askVolumes(member, [home], SEARCH_MS, [old]));
+    return asked?.answer.every(({ isEmpty }) => isEmpty) ? [old] : [];
+  });
+  return (await Promise.all(vacated)).flat();
 }
 
 async function findFolders(
@@ -59,8 +75,8 @@ async function findFolders(
 export async function findVolumeWriters(
   member: VolumeContext,
   names: string[],
-): Promise<NonNullable<VolumeFindings['writers']>> {
-  if (names.length === 0) return [];
+): Promise<{ writers: NonNullable<VolumeFindings['writers']>; silent: string[] }> {
+  if (names.length === 0) return { writers: [], silent: [] };
   const asked = await volumeWritersCall.ask(
     member,
     [...member.loop.read(liveHosts)],
@@ -68,7 +84,10 @@ export async function findVolumeWriters(
     { names },
     { isOptional: true },
   );
-  return answeredOnly(asked).flatMap(({ host, answer }) => answer.map((writer) => ({ ...writer, host })));
+  return {
+    writers: answeredOnly(asked).flatMap(({ host, answer }) => answer.map((writer) => ({ ...writer, host }))),
+    silent: asked.flatMap((one) => ('reason' in one ? one.host : [])),
+  };
 }
 
 async function findCopies(member: VolumeContext, wanted: Command): Promise<VolumeFindings> {

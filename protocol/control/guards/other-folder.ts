@@ -17,13 +17,8 @@ import { isGlobal, isOneOff, type Service } from '../../model/services/read.ts';
 import { isDatabasePath } from '../../model/volumes/anonymous.ts';
 import { volumeExists, volumeHome } from '../../model/volumes/home.ts';
 import { latestHomeRow } from '../../model/volumes/home-row.ts';
-import {
-  servicesUsingVolume,
-  sourcesByTarget,
-  volumeSources,
-  writtenSourcesOf,
-} from '../../model/volumes/of-slot.ts';
-import { removedFolders } from '../../model/volumes/removed-folders.ts';
+import { servicesUsingVolume, sourcesByTarget, volumeSources } from '../../model/volumes/of-slot.ts';
+import { formerFoldersOf } from '../../model/volumes/removed-folders.ts';
 import { hostsWithData } from '../../model/volumes/search.ts';
 import type { Change, ChangeGuard } from './change.ts';
 import { faultsPerService, untouchedServices } from './change.ts';
@@ -36,29 +31,23 @@ export const swappedVolumeGuard: ChangeGuard = (state, change) =>
     if (!held)
       return [
         ...renamedFrom(state, change, spec).flatMap((former) => renameFaults(state, change, former, spec)),
-        ...writtenSourcesOf(spec).map((source) => otherCheckoutFault(state, change, source)),
+        ...otherCheckoutFaults(state, change, spec),
       ];
     const swaps = swapFaults(state, change, held, spec);
     return own && change.origin === 'file' ? [...swaps, ...unmountFaults(state, change, own, spec)] : swaps;
   });
 
-/** Finds a relative path that meant another folder when a service of this stack was removed. */
-function otherCheckoutFault(
-  state: State,
-  { stack, facts, expiresMs }: Change,
-  source: string,
-): string | null {
-  const written = facts?.checkout?.[source];
-  if (written === undefined || isBindPath(written) || expiresMs) return null;
-  const tail = cleanPath(written.replace(/^~/, ''));
-  const old = removedFolders(state).findLast((one) => one.stack === stack && one.path.endsWith(tail))?.path;
-  const home = old !== undefined && volumeExists(state, old) ? volumeHome(state, old) : null;
-  if (old === source || home === null) return null;
-  const filled = facts?.volumes ? hostsWithData(facts.volumes, source) : [];
-  const isMoved = filled.length === 1 && filled[0] === home;
-  const isUsed = servicesUsingVolume(state, source).some((one) => one.stack === stack && !isOneOff(one));
-  if (isMoved || isUsed || latestHomeRow(state.table, source)?.isByOperator) return null;
-  return `its data is in ${old} on ${hostName(state, home)}, but ${written} is another folder in this checkout: write that path to use the data, or write ${source} to go on without it`;
+/** Finds the relative paths that would start empty, while the checkout of the removed service has data. */
+function otherCheckoutFaults(state: State, { stack, facts, expiresMs }: Change, spec: ServiceSpec): string[] {
+  if (expiresMs) return [];
+  return formerFoldersOf(state, spec, stack, facts?.checkout).flatMap(({ written, path, old, home }) => {
+    if (facts?.volumes?.vacated?.includes(old)) return [];
+    const filled = facts?.volumes ? hostsWithData(facts.volumes, path) : [];
+    const isCopied = filled.length === 1 && filled[0] === home;
+    const isUsed = servicesUsingVolume(state, path).some((one) => one.stack === stack && !isOneOff(one));
+    if (isCopied || isUsed || latestHomeRow(state.table, path)?.isByOperator) return [];
+    return `its data is in ${old} on ${hostName(state, home)}, but ${written} is another folder in this checkout: write that path to use the data, or write ${path} to go on without it`;
+  });
 }
 
 const isSameProgram = (a: ServiceSpec, b: ServiceSpec): boolean =>

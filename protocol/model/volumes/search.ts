@@ -33,6 +33,8 @@ export interface VolumeFindings {
   lacking?: Record<string, HostId[]>;
   /** volumes of Compose projects that have the key of a new volume, whatever the name of the project */
   ofCompose?: { name: string; host: HostId }[];
+  /** folders of removed services in another checkout, whose host has answered that they hold no files */
+  vacated?: string[];
   /** hosts that did not answer */
   silent: HostId[];
   /** running containers that write volumes of a deploy (rule D16) */

@@ -2,6 +2,7 @@
 
 import { mkdirSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import type { RemovalResult } from '../../../protocol/base/contract/stacks.ts';
 import { CLAIM_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { volumeWriterFromLabels } from '../../../protocol/model/volumes/writers.ts';
 import { ask, carryOut, type Order } from './ask.ts';
@@ -9,7 +10,7 @@ import { newMesh, service } from './crm.ts';
 import { type Dockerd, folderOf, runningOn } from './fakes/engine.ts';
 import { writeFiles } from './fakes/files.ts';
 import { fakeMachine } from './fakes/machine.ts';
-import { play } from './mesh.ts';
+import { play, pullPlug } from './mesh.ts';
 
 fakeMachine();
 
@@ -55,6 +56,31 @@ it.each([
   const { bed, h1, running } = await deployed(volumes, 'h2', stopMs);
   await carryOut(bed, h1, REMOVALS['stack rm']!);
   expect(running()).toHaveLength(1);
+});
+
+it.each([1, 2, 5])('a removal still waits if the engine fails to answer look %i', async (failing) => {
+  const { bed, h1, running } = await deployed(['crm_db'], 'h2', 8_000);
+  const { docker, member } = bed.machines.get('h2')!;
+  let looks = 0;
+  member.engine.writers = async (names) => {
+    if (++looks === failing) throw new Error('no answer');
+    return writersOn(docker, names);
+  };
+  const { notes } = await carryOut<RemovalResult>(bed, h1, REMOVALS['stack rm']!);
+  expect([running(), notes]).toEqual([[], undefined]);
+});
+
+it('a removal that gives up says where the data may still be written', async () => {
+  const { bed, h1 } = await deployed(['crm_db'], 'h2', 3_600_000);
+  const { notes } = await carryOut<RemovalResult>(bed, h1, REMOVALS['stack rm']!);
+  expect(notes).toEqual([expect.stringMatching(/h2 may still write/)]);
+});
+
+it('a removal does not wait out its limit for a host that has just died', async () => {
+  const { bed, h1 } = await deployed(['crm_db'], 'h2', 8_000);
+  pullPlug(bed, bed.machines.get('h2')!);
+  const { notes } = await carryOut<RemovalResult>(bed, h1, REMOVALS['stack rm']!);
+  expect(notes).toBeUndefined();
 });
 
 it('`volume use` is refused while the task of an interrupted removal writes', async () => {

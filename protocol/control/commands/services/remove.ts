@@ -6,15 +6,12 @@ import type { User } from '../../../base/contract/rights.ts';
 import type { RemovalResult } from '../../../base/contract/stacks.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import { accessRuleOf } from '../../../base/formats/access.ts';
-import { isBindPath } from '../../../base/formats/folder.ts';
 import { restrictedUser } from '../../../base/formats/rights.ts';
 import type { State } from '../../../base/state.ts';
 import type { RemovedFolder } from '../../../model/objects/types/removed-folders.ts';
 import { findService, findStack, isFailure } from '../../../model/services/find.ts';
 import { isGlobal, isOneOff, type Service } from '../../../model/services/read.ts';
-import { unlistedDataPaths } from '../../../model/volumes/folders.ts';
-import { writtenSourcesOf } from '../../../model/volumes/of-slot.ts';
-import { rememberRemovedFolders } from '../../../model/volumes/removed-folders.ts';
+import { rememberRemovedFolders, writtenFolderMounts } from '../../../model/volumes/removed-folders.ts';
 import { moveRulesToDomains, rulesEndingWithService } from '../../../network/domains/access/kept.ts';
 import { domainsAddedByCommand } from '../../../network/domains/routes.ts';
 import { undeletableVolumes, volumesOrphanedBy } from '../../../views/queries/volumes.ts';
@@ -53,9 +50,9 @@ function lostDomains(service: Service) {
 function writtenFolders(state: State, service: Service): RemovedFolder[] {
   const { spec, stack } = service;
   if (isGlobal(spec) || isOneOff(service)) return [];
-  return [...writtenSourcesOf(spec).filter(isBindPath), ...unlistedDataPaths(spec)].map((path) => {
+  return writtenFolderMounts(spec).map(({ path, target }) => {
     const [host = null, ...others] = hostsMounting(state, path);
-    return { path, stack, host: others.length === 0 ? host : null };
+    return { path, stack, service: spec.Name, target, host: others.length === 0 ? host : null };
   });
 }
 

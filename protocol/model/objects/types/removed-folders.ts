@@ -5,8 +5,15 @@
 import { list, nullable, object, text } from '../../../base/wire/shape.ts';
 import { type ObjectType, PLAIN_NAME_RULE } from '../type.ts';
 
-/** `host`: null unless exactly one host had tasks with this folder */
-const folder = object({ path: text(4_096), stack: nullable(text()), host: nullable(text()) });
+const folder = object({
+  path: text(4_096),
+  stack: nullable(text()),
+  service: text(),
+  /** the path in the container */
+  target: text(4_096),
+  /** null unless exactly one host had tasks with this folder */
+  host: nullable(text()),
+});
 
 export type RemovedFolder = ReturnType<typeof folder>;
 
