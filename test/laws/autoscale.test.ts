@@ -19,6 +19,7 @@ import {
   visitedMesh,
   web,
 } from '../unit/mesh/autoscaled.ts';
+import { deployAndWait } from '../unit/mesh/deploy-and-wait.ts';
 import { imagesOf } from '../unit/mesh/releases.ts';
 import { draw, SEEDS } from './projects.ts';
 
@@ -159,6 +160,12 @@ const WAYS_ON = {
     const before = imagesOf(mesh, 'web');
     release('web:2');
     runFor(mesh, 5 * MINUTE);
+    expect(imagesOf(mesh, 'web')).toEqual(before.map(() => 'web:2'));
+  },
+  'a deploy waits for its release': ({ mesh }) => {
+    const before = imagesOf(mesh, 'web');
+    const { isGood, text } = deployAndWait(mesh, [web(2, 'max=9', 'web:2')]);
+    expect(isGood, text).toBe(true);
     expect(imagesOf(mesh, 'web')).toEqual(before.map(() => 'web:2'));
   },
   'the lost hosts are removed, and the visitors leave': ({ mesh, visit }, lost, grown) => {

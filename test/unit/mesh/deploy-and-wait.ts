@@ -8,9 +8,8 @@ import { createDeployWait, type WaitLimits, type WaitSnapshot } from '../../../p
 import { listServices } from '../../../protocol/views/queries/services.ts';
 import { serviceTasks } from '../../../protocol/views/queries/tasks.ts';
 import { withReleaseOutcome } from '../../../protocol/views/release/outcome.ts';
-import { type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
+import { alive, type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { release } from './releases.ts';
-import { hostOf } from './scenario.ts';
 
 export const lookAt = (state: State): WaitSnapshot => ({
   services: listServices(state).map((info) => withReleaseOutcome(state, info)),
@@ -25,7 +24,7 @@ export function deployAndWait(
   limits: WaitLimits = {},
   meanwhile = () => {},
 ) {
-  const host = hostOf(mesh, 1);
+  const host = alive(mesh)[0]!;
   const from = mesh.world.now;
   const wanted = pairSpecsWithResults(specs, release(mesh, host, specs, limits.monitorMs));
   const judgeNow = createDeployWait(wanted, limits);
