@@ -16,7 +16,7 @@ import { fakeMachine } from './fakes/machine.ts';
 
 fakeMachine();
 
-const [OLD, NEW] = ['/home/ann/code', '/builds/17'];
+const [OLD, NEW] = ['/srv/ann/code', '/builds/17'];
 
 /** Each changes the disk while the stack is removed, and returns the checkout of the next deploy. */
 const MEANWHILE = {
