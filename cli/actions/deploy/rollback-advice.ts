@@ -66,7 +66,9 @@ export async function rollbackAdvice(
     const { data: meant } = await context.call('GET /targets/:names', { params: { names: stack } });
     const name = meant[0]?.kind === 'stack' ? stack : `stack:${stack}`;
     const renewed = plan.returns.filter(({ keepsContainers }) => !keepsContainers);
-    const stopped = causes.filter(isResumable).map((one) => one.name);
+    const stopped = causes
+      .filter(({ update, wentBack }) => update === 'paused' || wentBack)
+      .map((one) => one.name);
     const begun = renewed.flatMap(({ service, to }) => (to === null ? [] : service));
     const waiting = renewed.flatMap(({ service, to }) => (to === null ? service : []));
     const took = begun.filter((service) => !stopped.includes(service));

@@ -183,7 +183,7 @@ const adviceFor = (causes: readonly ServiceProgress[]): string => {
     ({ state, isLeftRunning, isFormer }) => state === 'unhealthy' && isLeftRunning && !isFormer,
   );
   if (left) return leftRunningAdvice(left);
-  if (causes.some(isResumable)) return 'repeating this command resumes the update';
+  if (causes.some(isResumable)) return resumeAdvice(causes.filter(isResumable));
   const down = paused.find(({ running }) => running === 0);
   if (down)
     return `the update has stopped, and no task is running: \`shoal why ${down.name}\` shows the reason`;
@@ -196,6 +196,15 @@ const adviceFor = (causes: readonly ServiceProgress[]): string => {
   const next = first.state === 'unhealthy' ? 'its container was left running' : 'shoal keeps trying';
   return `\`shoal why ${first.name}\` shows the reason; ${next}`;
 };
+
+/** The previous version does not return by itself once the new one has had the data (rule C75). */
+function resumeAdvice(paused: readonly ServiceProgress[]): string {
+  const down = paused.filter(({ running, desired }) => running === 0 && desired > 0);
+  const lines = down.map(
+    ({ name }) => `${name} is down, and may stay down until you roll back or deploy a fix`,
+  );
+  return [...lines, 'repeating this command resumes the update'].join('; ');
+}
 
 /** A deploy with another `start_period` replaces the container, so that advice is for the next release. */
 function leftRunningAdvice({ name, isCheckRefused }: TaskInfo): string {

@@ -83,7 +83,9 @@ function describeStaleCopy(state: State, held: Service, spec: ServiceSpec, retry
   const found = staleCopyOf(state, held, spec);
   if (!found) return null;
   const [old, copy] = [shortList(found.hidden, 3), shortList(found.stale, 3)];
-  return `its update to ${copy} has failed, and ${old} may have later writes: run \`shoal stop ${held.name}\`, bring ${copy} up to date, then ${retry}; or keep ${old} mounted`;
+  // A stopped service has no task that could go back (rule D8).
+  const risk = `if that fails too, it may stay down until you run \`shoal rollback ${held.name}\``;
+  return `its update to ${copy} has failed, and ${old} may have later writes: run \`shoal stop ${held.name}\`, bring ${copy} up to date, then ${retry} (${risk}); or keep ${old} mounted`;
 }
 
 /**

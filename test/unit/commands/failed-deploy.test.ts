@@ -1,0 +1,56 @@
+/** A failed deploy says what runs now, and its advice works when followed. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { shoal } from '../../cli/run.ts';
+import { endMesh, startMesh, type VirtualHost } from './mesh.ts';
+
+let host: VirtualHost;
+beforeAll(async () => {
+  host = await startMesh();
+});
+afterAll(endMesh);
+
+const run = (line: string) => shoal(line.split(' '), { socket: host.socket });
+
+function deploy(stack: string, image: string, volume: string, ...more: string[]) {
+  const file = join(host.dir, `${stack}.yml`);
+  const web = {
+    image,
+    volumes: [`${volume}:/data`, ...more],
+    labels: image.startsWith('bad') ? { exit: '1' } : {},
+  };
+  writeFileSync(file, JSON.stringify({ services: { web }, volumes: { a: {}, b: {} } }));
+  return run(`deploy -f ${file} ${stack}`);
+}
+
+it('does not say that a task which went back got the new version', async () => {
+  await deploy('shop', 'good', 'a');
+  const { err } = await deploy('shop', 'bad', 'a');
+  expect(err).toContain('the old version is still running');
+  expect(err).not.toContain('got the new version');
+  expect(err).toContain('fix:   shoal rollback shop_web\n');
+});
+
+it.each([
+  ['cal', 'bad:2', 'printed'],
+  ['wiki', 'bad:2', 'announced'],
+  ['desk', 'bad:1', 'printed'],
+])('a failed retry leaves %s down with %s, until the %s rollback', async (stack, image, which) => {
+  const name = `${stack}_web`;
+  await deploy(stack, 'good', 'a', 'b:/copy');
+  await deploy(stack, 'good', 'a');
+  await deploy(stack, 'bad:1', 'b');
+  const advice = (await deploy(stack, image, 'b')).err;
+  await run(`stop ${name}`);
+  const isForced = advice.includes('--force');
+  if (isForced) await run(`update --force ${name}`);
+  const failed = await (isForced ? run(`start ${name}`) : deploy(stack, image, 'b'));
+  expect((await run(`ps ${name}`)).out).not.toContain('good');
+  expect.soft(advice).toContain(`may stay down until you run \`shoal rollback ${name}\``);
+  expect.soft(failed.err).toContain(`${name} is down`);
+  const printed = /^fix: +shoal (.*)/m.exec(failed.err)![1]!;
+  const back = await run(which === 'printed' ? `${printed} --yes` : `rollback ${name}`);
+  expect(back.code, back.err).toBe(0);
+  expect((await run(`ps ${name}`)).out).toMatch(/running .* good/);
+});
