@@ -88,7 +88,7 @@ const start = async ({ routes }: RestoreRun, names: string[]): Promise<DeployedS
 
 /** Replaces the release of the stopped stack, and starts what ran at the time of the backup. */
 async function startRelease(work: RestoreRun, definition: SavedStack, added: string[], backupAt: number) {
-  const { member, routes } = work;
+  const { member } = work;
   const { stack, stored } = definition;
   const { read } = member.loop;
   if (!read((state) => stackServices(state, stack).every(isStopped)))
@@ -97,7 +97,7 @@ async function startRelease(work: RestoreRun, definition: SavedStack, added: str
   const before = jobsNow();
   await submitCommand(member, { command: 'settleRestore', stack, jobs: [] });
   await restoreRelease(
-    routes,
+    work,
     mapSavedSpecs(definition, (spec) => withSpecLabels(spec, { [STOPPED_LABEL]: STOP_MODES.restored })),
     false,
   );
@@ -137,7 +137,7 @@ function undoNote(stack: string, filled: string[], reported: string[], commands:
 }
 
 export async function revertStackToBackup(work: RestoreRun, backup: StackBackup, supplies: VolumeBackup[]) {
-  const { member, routes, dryRun } = work;
+  const { member, dryRun } = work;
   const { stack, stored } = backup.definition;
   const members = member.loop.read((state) => stackServices(state, stack));
   const definition = mapSavedSpecs(backup.definition, (spec) =>
@@ -150,7 +150,7 @@ export async function revertStackToBackup(work: RestoreRun, backup: StackBackup,
   const specs = definition.stored.services.map(({ spec }) => spec);
   refuseShared(work, definition);
   const steps = await planRestoreSteps(work, specs, supplies);
-  const release = await restoreRelease(routes, definition, true);
+  const release = await restoreRelease(work, definition, true);
   const items = [...(await restoreImages(work, backup)), ...release, ...removals];
   if (dryRun) return { steps, items, notes: [], services: [] };
   const commands = member.loop.read((state) => commandsToRepeat(state, release));

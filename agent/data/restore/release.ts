@@ -3,16 +3,16 @@
  * backup (rule D36).
  */
 
-import type { StateBackup } from '../../../protocol/base/contract/api.ts';
+import type { ServiceInBackup, StateBackup } from '../../../protocol/base/contract/api.ts';
 import type { RepoRestoreItem } from '../../../protocol/base/contract/recover.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
+import { sameValue } from '../../../protocol/base/wire/same.ts';
 import { fileUses } from '../../../protocol/model/files/uses.ts';
 import { backupSecretsOf } from '../../../protocol/model/services/backups.ts';
 import { listChanges } from '../../../protocol/model/services/changes.ts';
 import { lostHostName } from '../../../protocol/model/volumes/lost.ts';
-import { volumesForBackup } from '../../../protocol/views/queries/backup.ts';
+import { servicesForBackup, volumesForBackup } from '../../../protocol/views/queries/backup.ts';
 import { stackServices } from '../../../protocol/views/queries/stacks.ts';
-import type { LocalApi } from '../../between/operations/own-routes.ts';
 import { submitCommand } from '../../loop/core.ts';
 import { deployFromBackup } from '../mesh-backup/carry-out.ts';
 import type { RestoreChange } from '../mesh-backup/change.ts';
@@ -39,12 +39,15 @@ function withDetail(
   change: RestoreChange,
   { stored }: SavedStack,
   held: StateBackup,
+  wanted: readonly ServiceInBackup[],
   files: readonly RestoreChange[],
 ): RestoreChange {
-  const present = held.services.find(({ name }) => name === change.name);
+  const [present, saved] = [wanted, held.services].map((all) => all.find(({ name }) => name === change.name));
   if (!present || change.action === 'impossible') return change;
+  // After a failed deploy, a backup has the earlier release (rule G13), but the restore replaces the wanted one.
+  const isSame = change.action === 'same' && sameValue(present.spec, saved?.spec);
   const texts = listChanges(present.spec, stored.services[change.at]!.spec).flatMap((one) => {
-    if (one.kind !== 'config' && one.kind !== 'secret') return change.action === 'same' ? [] : one.text;
+    if (one.kind !== 'config' && one.kind !== 'secret') return isSame ? [] : one.text;
     const written = files.filter(({ type, action }) => type === one.kind && action === 'update');
     const names = (one.names ?? []).filter((name) => written.some((file) => file.name === name));
     return names.length > 0 ? `${one.kind} ${names.join(', ')}` : [];
@@ -54,12 +57,13 @@ function withDetail(
 
 /** Writes all services in one command, after their files. */
 export async function restoreRelease(
-  routes: LocalApi,
+  { member, routes }: Pick<RestoreRun, 'member' | 'routes'>,
   definition: SavedStack,
   dryRun: boolean,
 ): Promise<RepoRestoreItem[]> {
   const { stack, stored } = definition;
   const { data: held } = await routes.call('GET /backup');
+  const wanted = member.loop.read(servicesForBackup);
   const changes = (await planStackRestore(routes, definition)).map(
     (change): RestoreChange =>
       change.action === 'newer' && goesBack(change, stack, held)
@@ -74,7 +78,7 @@ export async function restoreRelease(
     action === 'impossible' ? [] : stored.services[at]!.spec,
   );
   if (!dryRun) await deployFromBackup(routes, stored, specs);
-  return [...results, ...services.map((one) => withDetail(one, definition, held, others))].map(
+  return [...results, ...services.map((one) => withDetail(one, definition, held, wanted, others))].map(
     toRepoRestoreItem,
   );
 }
@@ -101,5 +105,5 @@ export async function restoreReleaseIfWaiting(
   const added = (stored.volumes ?? []).filter(({ name }) => saved.includes(name) && !lost.includes(name));
   for (const { name: volume, hostName, isShared } of dryRun ? [] : added)
     await submitCommand(member, { command: 'loseVolume', volume, hostName, isShared });
-  return restoreRelease(routes, definition, dryRun);
+  return restoreRelease({ member, routes }, definition, dryRun);
 }
