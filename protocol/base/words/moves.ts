@@ -96,15 +96,29 @@ export function drainLossLines(volumes: readonly VolumeInfo[], host: string, wit
   );
 }
 
-/** Names the tasks that wait until the host is active again, and what would move them. */
-export function pinnedTaskLines(volumes: readonly VolumeInfo[], { id, name: host }: HostInfo): string[] {
+/**
+ * Names the tasks that wait until the host is active again, and what would move them. `isHeld` is true for a
+ * volume that cannot move because of an update (rule D20).
+ */
+export function pinnedTaskLines(
+  volumes: readonly VolumeInfo[],
+  { id, name: host }: HostInfo,
+  isHeld: (volume: string) => boolean,
+): string[] {
   const used = volumesUsedOn(volumes, id);
   const staying = used.filter(({ unnamed }) => !unnamed);
   const lines = staying.map(({ name, usedBy }) => {
-    const advice = `\`shoal volume move ${shellQuote(name)} --to HOST\` moves it`;
+    const advice = isHeld(name)
+      ? 'it cannot move while an update to other volumes has not succeeded'
+      : `\`shoal volume move ${shellQuote(name)} --to HOST\` moves it`;
     return `${usedBy.join(', ')} stops, since its data is in ${name} on ${host}: ${advice}`;
   });
-  if (staying.length > 0) lines.push(`\`shoal host drain ${host} --with-data\` moves all of them`);
+  const drain = `\`shoal host drain ${host} --with-data\``;
+  if (staying.some(({ name }) => isHeld(name)))
+    lines.push(
+      `to move the data, run \`shoal host activate ${host}\`, roll back or deploy a working release, and then run ${drain}`,
+    );
+  else if (staying.length > 0) lines.push(`${drain} moves all of them`);
   return [...anonymousDataLines(used), ...lines];
 }
 

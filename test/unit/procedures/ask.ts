@@ -21,6 +21,8 @@ export interface Asked {
   end(): 'done' | 'failed' | 'lost' | null;
   /** the failure, and all notes */
   said: string[];
+  /** the lines that an operation prints as it goes */
+  messages?: string[];
   data?: unknown;
   plannedAt?: number;
   /** the kind of the failure */
@@ -44,6 +46,7 @@ export function ask(
     if ('result' in line) asked.data = Object(line.result).data;
     if ('result' in line) asked.plannedAt = Object(line.result).plannedAt;
     if ('error' in line) asked.kind = line.error.kind;
+    if ('message' in line) asked.messages = [...(asked.messages ?? []), line.message];
     if ('note' in line) asked.said.push(line.note);
     if ('error' in line) asked.said.push(line.error.message);
     if ('error' in line || 'result' in line) end = 'error' in line ? 'failed' : 'done';

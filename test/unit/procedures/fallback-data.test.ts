@@ -1,12 +1,14 @@
 /** The data of the last version that worked is the service's data while that version may run (rule G13). */
 import { describe, expect, it } from 'vitest';
+import { parseAddressRange } from '../../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { MESH_BACKUP_NAME } from '../../../protocol/base/formats/backups.ts';
 import { backupInfo } from '../../../protocol/views/backups/info.ts';
 import { stackBackupPlan } from '../../../protocol/views/backups/plans.ts';
 import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
 import { listRisks } from '../../../protocol/views/risks/index.ts';
-import { ask } from './ask.ts';
+import { commandOk } from '../../../sim/mesh/mesh.ts';
+import { ask, carryOut } from './ask.ts';
 import { from, type Mesh, newMesh, service, successorOf } from './crm.ts';
 import { folderOf, runningOn } from './fakes/engine.ts';
 import { readFiles, writeFiles } from './fakes/files.ts';
@@ -47,7 +49,7 @@ async function drain(mesh: Mesh, volume: string, withData = true) {
   });
   await play(mesh.bed, 120_000, asked.end);
   await play(mesh.bed, 30_000);
-  return { end: asked.end(), said: asked.said.join('\n'), data: asked.data };
+  return { end: asked.end(), said: [...asked.said, ...(asked.messages ?? [])].join('\n'), data: asked.data };
 }
 
 describe.each(['/srv/crm/data', 'crm_old'])('a release that replaces %s', (old) => {
@@ -86,6 +88,21 @@ describe.each(['/srv/crm/data', 'crm_old'])('a release that replaces %s', (old) 
     expect([(await drain(mesh, old)).end, mesh.running()]).toEqual(['done', ['crm_web v1']]);
   });
 
+  it('and fails gets advice from a plain drain that works when followed', async () => {
+    const mesh = await released(old, web('bad', NEW));
+    const host = volumeInfo(mesh.state(), old).host!;
+    const { said } = await drain(mesh, old, false);
+    expect(said).not.toMatch(/shoal volume move|moves all of them/);
+    expect(said).toMatch(/`shoal host activate h\d`, roll back .*`shoal host drain h\d --with-data`/);
+    commandOk(mesh.bed.mesh, mesh.bed.machines.get(host)!.host, {
+      command: 'setAvailability',
+      host,
+      availability: 'active',
+    });
+    await mesh.order('POST /services/:service/rollback', undefined, { service: 'crm_web' });
+    expect([(await drain(mesh, old)).end, mesh.running()]).toEqual(['done', ['crm_web v1']]);
+  });
+
   it.each([NEW, old])('and fails with %s ends a drain only when its host is empty', async (next) => {
     const mesh = await released(old, web('bad', next));
     const { docker } = mesh.bed.machines.get(volumeInfo(mesh.state(), old).host!)!;
@@ -106,4 +123,33 @@ describe.each(['/srv/crm/data', 'crm_old'])('a release that replaces %s', (old) 
     expect(volumeInfo(mesh.state(), old)).toMatchObject({ services: [], usedBy: [] });
     expect([(await drain(mesh, old)).end, mesh.running()]).toEqual(['done', ['crm_web v2']]);
   });
+});
+
+it('a restore after a failed deploy names the release and the ports that it takes back', async () => {
+  const front = (PublishedPort: number): ServiceSpec => ({
+    ...service('crm_front', 'v1', []),
+    EndpointSpec: { Ports: [{ Protocol: 'tcp', TargetPort: 80, PublishedPort, PublishMode: 'ingress' }] },
+  });
+  const mesh = await newMesh(1, { range: parseAddressRange('10.208.0.0/21')! });
+  await mesh.deploy('crm', [web('v1', NEW), front(8081)]);
+  const services = [web('bad', NEW), front(8082)];
+  await carryOut(mesh.bed, mesh.homeOf(NEW), {
+    route: 'POST /deploy',
+    query: { waits: 'true' },
+    body: { stack: 'crm', services },
+  });
+  await play(mesh.bed, 60_000);
+  await backUp(mesh);
+  async function restored(dryRun: boolean) {
+    const { items } = await mesh.restore('crm', { overwrite: true, dryRun });
+    return items.flatMap(({ type, name, result, detail }) =>
+      type === 'service' ? [[name, result, detail]] : [],
+    );
+  }
+  for (const dryRun of [true, false])
+    expect(await restored(dryRun)).toEqual([
+      ['crm_front', 'restored', 'ports 8082:80 -> 8081:80'],
+      ['crm_web', 'restored', 'labels'],
+    ]);
+  expect(await restored(true)).toContainEqual(['crm_front', 'unchanged', null]);
 });

@@ -96,7 +96,8 @@ export function beginHostDrain(
         availability: 'drain',
       });
       report({ drained: withFreshness(request, answer) });
-      for (const message of pinnedTaskLines(readState(request, listVolumes), host)) report({ message });
+      for (const message of readState(request, (state) => describePinnedTasks(state, host)))
+        report({ message });
       const { warnings } = await offlineDomainWarnings(memberOf(request), [id]);
       for (const warning of warnings) report({ message: `warning: ${warning}` });
       const look = (waitedMs: number): DrainRemainder =>
@@ -111,6 +112,9 @@ export function beginHostDrain(
     },
   };
 }
+
+const describePinnedTasks = (state: State, host: HostInfo): string[] =>
+  pinnedTaskLines(listVolumes(state), host, (volume) => refuseFallbackData(state, [volume]) !== null);
 
 async function warn(
   request: ApiRequest<WhatIfContext>,

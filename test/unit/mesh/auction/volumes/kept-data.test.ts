@@ -128,9 +128,9 @@ describe('an anonymous volume', () => {
     const { mesh, home, other } = started(at('/var/lib/mysql'));
     const before = running(home.engine)[0]?.unnamed;
     const state = stateOf(other);
-    const [advice] = pinnedTaskLines(listVolumes(state), hostInfo(state, home.id));
+    const [advice] = pinnedTaskLines(listVolumes(state), hostInfo(state, home.id), () => false);
     expect(advice).toContain(`\`shoal deploy --detach\` and \`shoal host drain ${home.name} --with-data\``);
-    expect(pinnedTaskLines(listVolumes(state), hostInfo(state, home.id))).toEqual([
+    expect(pinnedTaskLines(listVolumes(state), hostInfo(state, home.id), () => false)).toEqual([
       expect.stringMatching(/^db.1 stops, .*external: true/),
     ]);
     commandOk(mesh, other, { command: 'setAvailability', host: home.name, availability: 'drain' });
