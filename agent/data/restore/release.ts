@@ -44,7 +44,7 @@ function withDetail(
 ): RestoreChange {
   const [present, saved] = [wanted, held.services].map((all) => all.find(({ name }) => name === change.name));
   if (!present || change.action === 'impossible') return change;
-  // After a failed deploy, a backup has the earlier release (rule G13), but the restore replaces the wanted one.
+  // After a failed deploy, `held` has the earlier release (rule G13), but the wanted one is replaced.
   const isSame = change.action === 'same' && sameValue(present.spec, saved?.spec);
   const texts = listChanges(present.spec, stored.services[change.at]!.spec).flatMap((one) => {
     if (one.kind !== 'config' && one.kind !== 'secret') return isSame ? [] : one.text;
