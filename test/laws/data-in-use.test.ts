@@ -3,7 +3,6 @@
  * saying so first (rule D20).
  */
 
-import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { stackDefinition } from '../../agent/data/backups/definition.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
@@ -15,83 +14,20 @@ import { volumeSources } from '../../protocol/model/volumes/of-slot.ts';
 import { overallStatus } from '../../protocol/views/overview/status.ts';
 import { volumeInfo } from '../../protocol/views/queries/volumes.ts';
 import { cutPower } from '../../sim/machine/host.ts';
-import { command, type Mesh, runFor, stateOf } from '../../sim/mesh/mesh.ts';
-import { withFindings } from '../../sim/workload/search.ts';
+import { type Mesh, runFor, stateOf } from '../../sim/mesh/mesh.ts';
 import { ofKind, told } from '../unit/mesh/findings.ts';
 import { releaseMesh } from '../unit/mesh/releases.ts';
 import {
   containersOf,
   deployFile,
-  MIGRATED,
   order,
   RETURNS,
   reboot,
   service,
   servicesIn,
 } from '../unit/mesh/whole/stack.ts';
-import { draw, SEEDS } from './projects.ts';
-
-function image(name: string) {
-  if (name.startsWith('migrate')) return { exitMs: 1_000, exitCode: Number(name.includes('bad')) };
-  if (name.includes('sick')) return { healthyMs: null };
-  if (name.includes('crashes')) return { exitMs: 200, exitCode: 1 };
-  return { missing: name.includes('missing'), refusal: name.includes('refused') ? 'no such program' : null };
-}
-
-function db(tag: string, Source: string, more: Partial<ServiceSpec> = {}): ServiceSpec {
-  const spec = service(`db:${tag}`, undefined, more);
-  const Type = Source.startsWith('/') ? 'bind' : 'volume';
-  spec.TaskTemplate.ContainerSpec.Mounts = [{ Type, Source, Target: '/data' }];
-  return spec;
-}
-
-/** Returns the refusal or the notes. */
-function said(mesh: Mesh, wanted: Command): string {
-  const host = mesh.hosts[0]!;
-  const asked = command(mesh, host, withFindings(mesh, host, wanted));
-  runFor(mesh, 45_000);
-  return told(asked.result);
-}
-
-const deploy = (mesh: Mesh, services: ServiceSpec[]): string =>
-  said(mesh, { command: 'deploy', stack: 's', services });
-
-const mountedIn = (mesh: Mesh): string[] =>
-  containersOf(mesh).flatMap(({ plan }) => (plan.volumes ?? []).map(({ name }) => name));
-
-const homeOf = (mesh: Mesh, volume: string) => mesh.hosts.find(({ engine }) => engine.volumes.has(volume))!;
-
-const story = fc.record({
-  hosts: fc.integer({ min: 2, max: 3 }),
-  old: fc.constantFrom('old', '/srv/old'),
-  next: fc.constantFrom('new', '/srv/new'),
-  more: fc.constantFrom<Partial<ServiceSpec>>({}, RETURNS),
-  isElsewhere: fc.boolean(),
-  rollsBack: fc.boolean(),
-});
-
-const FAULTS = ['crashes', 'refused', 'missing', 'migration'];
-const CASES = SEEDS.flatMap((seed) => FAULTS.map((fault, at) => [fault, seed * FAULTS.length + at] as const));
-
-/** The operator copies the data beside the old one, and releases a version that mounts the copy and fails. */
-function failedSwitch(fault: string, seed: number) {
-  const drawn = draw(story, seed);
-  const { hosts, old, next, more, isElsewhere } = drawn;
-  const mesh = releaseMesh(hosts, { image, seed });
-  const file = (tag: string, source: string): ServiceSpec[] =>
-    fault === 'migration'
-      ? [db('good', source, MIGRATED), service(`migrate:${tag === fault ? 'bad' : tag}`)]
-      : [db(tag, source, more)];
-  deploy(mesh, file('good', old));
-  // A folder is only replaced by one on its own host, and a crash on another host brings no old task back.
-  const isApart = isElsewhere && fault !== 'crashes' && (old === 'old' || next === 'new');
-  const copier = mesh.hosts.find((host) => isApart !== (host === homeOf(mesh, old)))!;
-  copier.engine.volumes.set(next, 0);
-  deploy(mesh, file(fault, next));
-  const about = JSON.stringify(drawn);
-  expect(mountedIn(mesh), about).toEqual([old]);
-  return { ...drawn, mesh, file, about };
-}
+import { SEEDS } from './projects.ts';
+import { CASES, db, deploy, failedSwitch, homeOf, image, mountedIn, said } from './switches.ts';
 
 it.each(CASES)('after a switch that %s, a deploy needs a stop first, with seed %i', (fault, seed) => {
   const { mesh, file, old, next, rollsBack, about } = failedSwitch(fault, seed);

@@ -20,6 +20,7 @@ import { latestHomeRow } from '../../model/volumes/home-row.ts';
 import { servicesUsingVolume, sourcesByTarget, volumeSources } from '../../model/volumes/of-slot.ts';
 import { formerFoldersOf } from '../../model/volumes/removed-folders.ts';
 import { hostsWithData } from '../../model/volumes/search.ts';
+import { versionsInUse } from '../../views/queries/fallback-data.ts';
 import type { Change, ChangeGuard } from './change.ts';
 import { faultsPerService, untouchedServices } from './change.ts';
 
@@ -53,21 +54,28 @@ function otherCheckoutFaults(state: State, { stack, facts, expiresMs }: Change, 
 const isSameProgram = (a: ServiceSpec, b: ServiceSpec): boolean =>
   imageRepository(specImage(a)) === imageRepository(specImage(b));
 
-/**
- * Finds the services of the same image that have left the file, with a volume that no other service of the
- * file takes over.
- */
-function renamedFrom(state: State, change: Change, spec: ServiceSpec): Service[] {
+/** Lists the services of the stack that have left its file. A new service may be one of them. */
+export function servicesLeavingFile(state: State, change: Change): Service[] {
   const { origin, stack, services, removed = [], kept = [] } = change;
   if (origin !== 'file' || !stack) return [];
   // A file that has none of the stack's services may only add to it.
   const isSameFile = kept.length > 0 || services.some(({ held }) => held);
-  const mounted = services.flatMap((step) => volumeSources(step.spec));
+  return [...removed, ...(isSameFile ? untouchedServices(state, change) : [])].filter(
+    (one) => one.stack === stack && !kept.includes(one) && !isGlobal(one.spec) && !isOneOff(one),
+  );
+}
+
+/**
+ * Finds the services of the same image that have left the file, with a volume that no other service of the
+ * file takes over. It returns them in the versions that run.
+ */
+export function renamedFrom(state: State, change: Change, spec: ServiceSpec): Service[] {
+  const mounted = change.services.flatMap((step) => volumeSources(step.spec));
   const targets = sourcesByTarget(spec);
   const leavesData = (one: Service): boolean =>
     [...sourcesByTarget(one.spec)].some(([target, old]) => targets.has(target) && !mounted.includes(old));
-  return [...removed, ...(isSameFile ? untouchedServices(state, change) : [])]
-    .filter((one) => one.stack === stack && !kept.includes(one) && !isGlobal(one.spec) && !isOneOff(one))
+  return servicesLeavingFile(state, change)
+    .flatMap((one) => versionsInUse(state, one))
     .filter((one) => isSameProgram(one.spec, spec) && leavesData(one));
 }
 

@@ -16,27 +16,34 @@ import { specImage } from '../../model/services/image.ts';
 import { isGlobal, isOneOff, type Service, shortName } from '../../model/services/read.ts';
 import { volumeExists, volumeHome } from '../../model/volumes/home.ts';
 import { servicesUsingVolume, sourcesByTarget, volumeSources } from '../../model/volumes/of-slot.ts';
+import { lastWrittenBy, removedFolders, writtenMountsOf } from '../../model/volumes/removed-folders.ts';
 import { hostsWithData, type VolumeFindings } from '../../model/volumes/search.ts';
 import { safeguardsOf, versionsInUse } from '../../views/queries/fallback-data.ts';
 import { listVolumes } from '../../views/queries/volumes.ts';
-import type { Change, ChangeStep } from '../guards/change.ts';
-import { keepVolumeAdvice } from '../guards/other-folder.ts';
+import { type Change, type ChangeStep, specsAfterChange } from '../guards/change.ts';
+import { keepVolumeAdvice, renamedFrom } from '../guards/other-folder.ts';
 
 /** Tells of each new volume whose data may exist under another name. */
-export function emptyStartNotes(
-  state: State,
-  { spec }: ChangeStep,
-  { services, kept = [], facts }: Change,
-): string[] {
+export function emptyStartNotes(state: State, { held, spec }: ChangeStep, change: Change): string[] {
+  const { services, kept = [], facts } = change;
+  const removed = held ? [] : dataBeforeRemoval(state, spec, change);
   const inFile = [...services, ...kept].map((one) => one.spec);
   const stack = spec.Labels?.[STACK_LABEL] ?? null;
   const fresh = [...sourcesByTarget(spec)].filter(([, source]) => isFresh(source, facts?.volumes));
   return fresh.flatMap(([target, source]) => {
-    const former = formerNames(state, { spec, stack, target, source }, inFile, facts?.volumes);
+    const last = removed.filter((one) => one.target === cleanPath(target)).map(({ path }) => path);
+    const former = formerNames(state, { spec, stack, target, source, last }, inFile, facts?.volumes);
     return former.length === 0
       ? []
       : `${spec.Name}: ${source} is new and starts empty, ${dataElsewhere(former)}`;
   });
+}
+
+function dataBeforeRemoval(state: State, spec: ServiceSpec, change: Change) {
+  if (change.expiresMs) return [];
+  return lastWrittenBy(removedFolders(state), spec, specsAfterChange(state, change)).filter(
+    ({ path }) => !change.facts?.volumes?.vacated?.includes(path),
+  );
 }
 
 function mountTargets({ TaskTemplate }: ServiceSpec): string[] {
@@ -60,8 +67,9 @@ export function lostMountNotes(state: State, { held, spec }: ChangeStep): string
  * Tells of each path at which a service gets another volume in place of one with data. `emptyStartNotes` has
  * the new volumes.
  */
-export function swappedVolumeNotes(state: State, { held, spec }: ChangeStep, { facts }: Change): string[] {
-  if (!held) return [];
+export function swappedVolumeNotes(state: State, { held, spec }: ChangeStep, change: Change): string[] {
+  if (!held) return leftDataNotes(state, spec, change);
+  const { facts } = change;
   const before = sourcesByTarget(held.spec);
   return [...sourcesByTarget(spec)].flatMap(([target, source]) => {
     const old = before.get(target);
@@ -73,6 +81,24 @@ export function swappedVolumeNotes(state: State, { held, spec }: ChangeStep, { f
   });
 }
 
+/** Like `swappedVolumeNotes`, for a service that was renamed, or removed before. */
+function leftDataNotes(state: State, spec: ServiceSpec, change: Change): string[] {
+  const renamed = renamedFrom(state, change, spec).flatMap((one) =>
+    writtenMountsOf(one.spec).map((mount) => ({ ...mount, service: one.name })),
+  );
+  const former = renamed.length > 0 ? renamed : dataBeforeRemoval(state, spec, change);
+  return writtenMountsOf(spec)
+    .filter(({ path }) => !isFresh(path, change.facts?.volumes))
+    .flatMap(({ path, target }) =>
+      former
+        .filter((old) => old.target === target && old.path !== path && volumeExists(state, old.path))
+        .map(
+          (old) =>
+            `${spec.Name}: ${target} mounts ${path}, but ${old.service} last wrote its data in ${old.path}`,
+        ),
+    );
+}
+
 /** True if the search has found no files for a volume that has no home yet. */
 const isFresh = (source: string, findings: VolumeFindings | undefined): boolean =>
   findings?.found[source] !== undefined && hostsWithData(findings, source).length === 0;
@@ -82,6 +108,8 @@ interface NewMount {
   stack: string | null;
   target: string;
   source: string;
+  /** what the service wrote at this path before it was removed */
+  last: string[];
 }
 
 interface Former {
@@ -121,7 +149,7 @@ function formerNames(
   specs: readonly ServiceSpec[],
   findings: VolumeFindings | undefined,
 ): Former[] {
-  const { stack, source, target } = mount;
+  const { stack, source, target, last } = mount;
   const ofServices = [...state.services.values()]
     .filter((service) => mayBeFormerSelf(service, mount, specs))
     .flatMap((service) => versionsInUse(state, service))
@@ -131,7 +159,7 @@ function formerNames(
     key !== null && !isBindPath(name) && (name.endsWith(key) || name.startsWith(`${stack}_`));
   const unused = listVolumes(state).filter(({ name, services }) => services.length === 0 && isAlike(name));
   const kept = specs.flatMap(volumeSources);
-  const known = [...new Set([...ofServices, ...unused.map(({ name }) => name)])].flatMap((name) => {
+  const known = [...new Set([...last, ...ofServices, ...unused.map(({ name }) => name)])].flatMap((name) => {
     const home = volumeExists(state, name) ? volumeHome(state, name) : null;
     return home === null ? [] : { name, host: home };
   });

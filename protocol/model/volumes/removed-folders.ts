@@ -1,16 +1,21 @@
-/** Remembers the folders of removed services, so that a later deploy finds their data (rule D20). */
+/** Remembers the folders and volumes of removed services, so that a later deploy finds their data (rule D20). */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { cleanPath, isBindPath, isPathWithin } from '../../base/formats/folder.ts';
+import { imageRepository } from '../../base/formats/image-name.ts';
+import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
+import { sameValue } from '../../base/wire/same.ts';
 import { loadObject, saveObject } from '../objects/store.ts';
 import { type RemovedFolder, removedFoldersType } from '../objects/types/removed-folders.ts';
 import { serviceNamed } from '../services/find.ts';
+import { specImage } from '../services/image.ts';
 import { checkedMountsOf } from '../services/options/mounts.ts';
+import { isGlobal, isOneOff } from '../services/read.ts';
 import { unlistedDataPaths } from './folders.ts';
 import { volumeExists, volumeHome } from './home.ts';
-import { writtenSourcesOf } from './of-slot.ts';
+import { volumeSources, writtenSourcesOf } from './of-slot.ts';
 
 const NAME = 'all';
 const MAX_REMEMBERED = 100;
@@ -18,11 +23,11 @@ const MAX_REMEMBERED = 100;
 export const removedFolders = (state: State): RemovedFolder[] =>
   loadObject(state, removedFoldersType, NAME) ?? [];
 
-/** Lists the bind mounts to which a service may write its data. */
-export function writtenFolderMounts(spec: ServiceSpec): { path: string; target: string }[] {
+/** Lists the folders and volumes to which a service may write its data. */
+export function writtenMountsOf(spec: ServiceSpec): { path: string; target: string }[] {
   const paths = [...writtenSourcesOf(spec), ...unlistedDataPaths(spec)];
   return checkedMountsOf(spec.TaskTemplate).flatMap((mount) =>
-    mount.Type === 'bind' && !mount.ReadOnly && paths.includes(mount.Source)
+    mount.Type !== 'tmpfs' && !mount.ReadOnly && paths.includes(mount.Source)
       ? { path: mount.Source, target: cleanPath(mount.Target) }
       : [],
   );
@@ -44,7 +49,7 @@ export function formerFoldersOf(
   checkout: Record<string, string> = {},
 ): FormerFolder[] {
   if (serviceNamed(state, spec.Name)) return [];
-  return writtenFolderMounts(spec).flatMap(({ path, target }) => {
+  return writtenMountsOf(spec).flatMap(({ path, target }) => {
     const written = checkout[path];
     if (written === undefined || isBindPath(written)) return [];
     const old = removedFolders(state)
@@ -58,13 +63,48 @@ export function formerFoldersOf(
   });
 }
 
-export function rememberRemovedFolders(state: State, folders: readonly RemovedFolder[]): void {
-  if (folders.length === 0) return;
-  const isRepeated = (old: RemovedFolder): boolean =>
-    folders.some((one) =>
-      (['path', 'stack', 'service', 'target'] as const).every((key) => one[key] === old[key]),
-    );
-  const all = [...removedFolders(state).filter((old) => !isRepeated(old)), ...folders].slice(-MAX_REMEMBERED);
+/**
+ * Finds what a new service wrote before its removal, at the paths that it writes now. Under another name, it
+ * is taken for the last removed service of its stack and image, unless that service or a user of its data stays.
+ */
+export function lastWrittenBy(
+  remembered: readonly RemovedFolder[],
+  spec: ServiceSpec,
+  remaining: readonly ServiceSpec[],
+): RemovedFolder[] {
+  if (isGlobal(spec) || isOneOff({ spec })) return [];
+  const stack = spec.Labels?.[STACK_LABEL] ?? null;
+  const others = remaining.filter(({ Name }) => Name !== spec.Name);
+  const mayBeRenamed = ({ service, program, path }: RemovedFolder): boolean =>
+    stack !== null &&
+    program === imageRepository(specImage(spec)) &&
+    others.every((one) => one.Name !== service && !volumeSources(one).includes(path));
+  return writtenMountsOf(spec).flatMap(({ target }) => {
+    const atTarget = remembered.filter((one) => one.stack === stack && one.target === target);
+    const last = atTarget.findLast(({ service }) => service === spec.Name) ?? atTarget.findLast(mayBeRenamed);
+    return atTarget.filter(({ service }) => service === last?.service);
+  });
+}
+
+/**
+ * Replaces what was known about the mounts of these services. A record passes to the service of `created` that
+ * succeeds its own, since it would otherwise outlast that service's later switches.
+ */
+export function rememberRemovedFolders(
+  state: State,
+  folders: readonly RemovedFolder[],
+  created: readonly ServiceSpec[] = [],
+  remaining: readonly ServiceSpec[] = [],
+): void {
+  const isOutdated = (old: RemovedFolder): boolean =>
+    folders.some((one) => (['stack', 'service', 'target'] as const).every((key) => one[key] === old[key]));
+  const before = removedFolders(state);
+  let all = [...before.filter((old) => !isOutdated(old)), ...folders].slice(-MAX_REMEMBERED);
+  for (const spec of created) {
+    const inherited = lastWrittenBy(all, spec, remaining);
+    all = all.map((one) => (inherited.includes(one) ? { ...one, service: spec.Name } : one));
+  }
+  if (sameValue(all, before)) return;
   // A full row loses its oldest folders.
   for (const at of all.keys()) if (saveObject(state, removedFoldersType, NAME, all.slice(at)) === null) break;
 }

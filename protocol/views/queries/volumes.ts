@@ -137,7 +137,7 @@ const describeStandby = ({
 export function volumesOrphanedBy(state: State, services: readonly { id: string }[]): string[] {
   const removed = new Set(services.map(({ id }) => id));
   return knownVolumeNames(state).filter((name) => {
-    const users = servicesUsingVolume(state, name);
+    const users = [...servicesUsingVolume(state, name), ...fallbacksMounting(state, name)];
     const hasData =
       copiesOf(state, name).length > 0 ||
       (homeWithData(state, name) !== null && lostHostName(state, name) === null);

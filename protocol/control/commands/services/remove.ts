@@ -1,6 +1,5 @@
 /** Removes services, or all of a stack. The data of their volumes stays. */
 
-import { hostsMounting } from '../../../auction/slots/task-hosts.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { User } from '../../../base/contract/rights.ts';
 import type { RemovalResult } from '../../../base/contract/stacks.ts';
@@ -8,10 +7,8 @@ import { failure } from '../../../base/failures/errors.ts';
 import { accessRuleOf } from '../../../base/formats/access.ts';
 import { restrictedUser } from '../../../base/formats/rights.ts';
 import type { State } from '../../../base/state.ts';
-import type { RemovedFolder } from '../../../model/objects/types/removed-folders.ts';
 import { findService, findStack, isFailure } from '../../../model/services/find.ts';
-import { isGlobal, isOneOff, type Service } from '../../../model/services/read.ts';
-import { rememberRemovedFolders, writtenFolderMounts } from '../../../model/volumes/removed-folders.ts';
+import type { Service } from '../../../model/services/read.ts';
 import { moveRulesToDomains, rulesEndingWithService } from '../../../network/domains/access/kept.ts';
 import { domainsAddedByCommand } from '../../../network/domains/routes.ts';
 import { undeletableVolumes, volumesOrphanedBy } from '../../../views/queries/volumes.ts';
@@ -21,6 +18,7 @@ import { noteFindings, toNoteFields } from '../../notes/findings.ts';
 import { userRefusal } from '../../users/host-access.ts';
 import { openedPathNotes } from '../../users/opened-path-notes.ts';
 import { prepareHomesOfRemoved } from '../deploy/data-folders.ts';
+import { prepareRemovedFolders } from '../deploy/former-data.ts';
 import { removeStackRecords } from './stack-records.ts';
 
 export function removeServices(state: State, names: string[], user?: User): { removed: string[] } | Failure {
@@ -47,15 +45,6 @@ function lostDomains(service: Service) {
   return domainsAddedByCommand(service).map((domain) => ({ domain, accessRule }));
 }
 
-function writtenFolders(state: State, service: Service): RemovedFolder[] {
-  const { spec, stack } = service;
-  if (isGlobal(spec) || isOneOff(service)) return [];
-  return writtenFolderMounts(spec).map(({ path, target }) => {
-    const [host = null, ...others] = hostsMounting(state, path);
-    return { path, stack, service: spec.Name, target, host: others.length === 0 ? host : null };
-  });
-}
-
 function remove(state: State, services: Service[], user: User | undefined): RemovalResult | Failure {
   const volumes = volumesOrphanedBy(state, services);
   const outside = undeletableVolumes(state, volumes);
@@ -74,11 +63,11 @@ function remove(state: State, services: Service[], user: User | undefined): Remo
   // After a deployer's removal, the stack's grants keep the rule.
   const ending = deployer ? [] : services.flatMap((one) => rulesEndingWithService(state, one, services));
   const writeFolderHomes = prepareHomesOfRemoved(state, services);
-  const folders = services.flatMap((one) => writtenFolders(state, one));
+  const rememberFolders = prepareRemovedFolders(state, change);
   const applied = applyChange(state, change);
   if (isFailure(applied)) return applied;
   writeFolderHomes();
-  rememberRemovedFolders(state, folders);
+  rememberFolders();
   removeStackRecords(state, services);
   const ofRules = [...Map.groupBy(ending, ({ route }) => route.name)].flatMap(([name, rules]) =>
     noteFindings('ended-rule', { type: 'domain', name }, moveRulesToDomains(state, rules)),

@@ -1,0 +1,31 @@
+/** Records where the services that a change removes have their data (rule D20). */
+
+import { hostsMounting } from '../../../auction/slots/task-hosts.ts';
+import { imageRepository } from '../../../base/formats/image-name.ts';
+import type { State } from '../../../base/state.ts';
+import type { RemovedFolder } from '../../../model/objects/types/removed-folders.ts';
+import { specImage } from '../../../model/services/image.ts';
+import { isGlobal, isOneOff, type Service } from '../../../model/services/read.ts';
+import { rememberRemovedFolders, writtenMountsOf } from '../../../model/volumes/removed-folders.ts';
+import { versionsInUse } from '../../../views/queries/fallback-data.ts';
+import { type Change, specsAfterChange } from '../../guards/change.ts';
+
+/** Call this before the change is written, and the function that it returns afterwards. */
+export function prepareRemovedFolders(state: State, change: Change): () => void {
+  const folders = (change.removed ?? [])
+    .flatMap((service) => versionsInUse(state, service))
+    .flatMap((version) => writtenFolders(state, version));
+  const created = change.services.filter(({ held }) => !held).map(({ spec }) => spec);
+  const remaining = specsAfterChange(state, change);
+  return () => rememberRemovedFolders(state, folders, created, remaining);
+}
+
+function writtenFolders(state: State, service: Service): RemovedFolder[] {
+  const { spec, stack } = service;
+  if (isGlobal(spec) || isOneOff(service)) return [];
+  const program = imageRepository(specImage(spec));
+  return writtenMountsOf(spec).map(({ path, target }) => {
+    const [host = null, ...others] = hostsMounting(state, path);
+    return { path, stack, service: spec.Name, program, target, host: others.length === 0 ? host : null };
+  });
+}
