@@ -1,4 +1,4 @@
-/** Remembers the folders and volumes of removed services, so that a later deploy finds their data (rule D20). */
+/** Remembers where removed services have their data, so that a later deploy finds it (rule D20). */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { cleanPath, isBindPath, isPathWithin } from '../../base/formats/folder.ts';
@@ -65,7 +65,8 @@ export function formerFoldersOf(
 
 /**
  * Finds what a new service wrote before its removal, at the paths that it writes now. Under another name, it
- * is taken for the last removed service of its stack and image, unless that service or a user of its data stays.
+ * is taken for the last removed service of its stack and image, unless that one or a user of its
+ * data stays.
  */
 export function lastWrittenBy(
   remembered: readonly RemovedFolder[],
@@ -87,8 +88,8 @@ export function lastWrittenBy(
 }
 
 /**
- * Replaces what was known about the mounts of these services. A record passes to the service of `created` that
- * succeeds its own, since it would otherwise outlast that service's later switches.
+ * Replaces what was known about the mounts of these services. A record passes to the service of `created`
+ * that succeeds its own, since it would otherwise outlast that service's later switches.
  */
 export function rememberRemovedFolders(
   state: State,
