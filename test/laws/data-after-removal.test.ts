@@ -7,7 +7,7 @@ import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import type { Command } from '../../protocol/base/input.ts';
 import { command, type Mesh, runFor } from '../../sim/mesh/mesh.ts';
-import { ofKind } from '../unit/mesh/findings.ts';
+import { ofKind, told } from '../unit/mesh/findings.ts';
 import { releaseMesh } from '../unit/mesh/releases.ts';
 import { service } from '../unit/mesh/whole/stack.ts';
 import { SEEDS } from './projects.ts';
@@ -35,7 +35,7 @@ it.each(CASES)('after a switch that %s, a rename needs a stop first, with seed %
   said(mesh, { command: 'stop', names: ['s_db'] });
   const answer = prune(mesh, [named('store', next)]);
   expect(answer, about).toMatch(ofKind('swapped-volume', next, old));
-  expect(answer, about).toMatch(RegExp(`removed services is kept in ${old}$`, 'm'));
+  expect(answer, about).toMatch(ofKind('kept-data', old));
   expect(mountedIn(mesh), about).toEqual([next]);
 });
 
@@ -44,6 +44,7 @@ it.each(CASES)('after a switch that %s and a removal, the data is named, with se
   const removal = command(mesh, mesh.hosts[0]!, REMOVALS[seed % REMOVALS.length]!);
   runFor(mesh, 15_000);
   expect.soft(JSON.stringify(removal.result), about).toMatch(RegExp(`[" ]${old}\\b`));
+  expect(told(removal.result), about).not.toMatch(ofKind('kept-data', next));
   const answer = deploy(mesh, [named(isRenamed ? 'store' : 'db', next)]);
   expect(answer, about).toMatch(ofKind('swapped-volume', next, old));
 });
