@@ -214,9 +214,10 @@ describe.skipIf(!ready.ok)('a domain', () => {
     for (const index of [1, 3])
       ok(await bed.exec(index, ['ip', 'address', 'add', `2001:db8::${index}/64`, 'dev', 'eth0', 'nodad']));
     await shoal('expose', 'shop_api', 'http://plain.test', ...LONG_TIMEOUT);
-    const ask = `printf 'GET / HTTP/1.0\\r\\nHost: plain.test\\r\\n\\r\\n' | busybox nc -w 5 2001:db8::1 80`;
+    // Not `nc`: it closes its sending side, which Caddy takes for a visitor who has left.
+    const ask = ['busybox', 'wget', '-qO-', '--header', 'Host: plain.test', 'http://[2001:db8::1]/'];
     await expect
-      .poll(async () => (await bed.exec(3, ['sh', '-c', ask])).stdout, { timeout: HEAL_MS, interval: 500 })
+      .poll(async () => (await bed.exec(3, ask)).stdout, { timeout: HEAL_MS, interval: 500 })
       .toContain('"api.1"');
   });
 
