@@ -93,8 +93,7 @@ export async function withWorld<T>(
   const sites = home && { home, line: HOME_LINE, decoy: true };
   const bed = await raiseBed({ name: freeName('chaos'), hosts: 4, apps: APPS, xfs: ON_XFS, sites });
   stack.defer(() => bed.down());
-  weighContainers(8);
-  stack.defer(() => weighContainers(1));
+  weighContainers(bed.name, 8);
   const receiver = await startReceiver(outsideOf(bed));
   stack.defer(() => receiver.close());
   const bind = await startBind(bed.host(1).dir, outsideOf(bed), 53, 'test');

@@ -1,6 +1,7 @@
 // The control groups of a bed's containers, which the kernel keeps after a host was killed.
-import { existsSync, mkdirSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { tryOr } from '../../protocol/base/failures/try-or.ts';
 import { countContainers } from './processor-time.ts';
 import { HEAL_MS, until } from './run.ts';
 
@@ -17,9 +18,10 @@ export async function removeCgroups(bedName: string, index?: number): Promise<vo
   const path = index === undefined ? `${BEDS}/${bedName}` : cgroupOf(bedName, index);
   if (index === undefined) countContainers(path);
   for (const group of groupsAt(path)) await until(`${group} is empty`, HEAL_MS, () => removed(group));
+  if (index === undefined) weighParent();
 }
 
-/** Removes the group that holds those of all beds, with the weight that a test may have given it. */
+/** Removes the group that holds those of all beds. */
 export function removeParentCgroup(): void {
   for (const group of groupsAt(BEDS)) {
     try {
@@ -79,13 +81,29 @@ export function throttle(bedName: string, index: number, pid: number, share: num
 }
 
 /**
- * Sets the weight of the containers of all beds together; the default is 1. The kernel gives each agent,
- * engine and command that weight too, so on a busy machine an application under constant load would starve.
+ * Sets the weight of a bed's containers until the bed is down. By default those of all beds together weigh as
+ * much as one agent, engine or command, so on a busy machine an application under constant load would starve.
  */
-export function weighContainers(weight: number): void {
-  const isFirstVersion = existsSync(join(ROOT, 'cpu', 'cpu.shares'));
-  const group = join(ROOT, isFirstVersion ? 'cpu' : '', BEDS);
+export function weighContainers(bedName: string, weight: number): void {
+  const { parent, file, unit } = weightFiles();
+  const group = join(parent, bedName);
   mkdirSync(group, { recursive: true });
-  const [file, unit] = isFirstVersion ? ['cpu.shares', 1_024] : ['cpu.weight', 100];
   if (existsSync(join(group, file))) writeFileSync(join(group, file), `${weight * unit}`);
+  weighParent();
+}
+
+function weightFiles() {
+  const isFirstVersion = existsSync(join(ROOT, 'cpu', 'cpu.shares'));
+  return isFirstVersion
+    ? { parent: join(ROOT, 'cpu', BEDS), file: 'cpu.shares', unit: 1_024 }
+    : { parent: join(ROOT, BEDS), file: 'cpu.weight', unit: 100 };
+}
+
+/** Gives the group of all beds the weight of the heaviest. Other beds may end meanwhile. */
+function weighParent(): void {
+  const { parent, file, unit } = weightFiles();
+  const weightOf = (bed: string): number =>
+    tryOr(unit, () => Number(readFileSync(join(parent, bed, file), 'utf8')));
+  const weights = tryOr([], () => directoriesIn(parent)).map(weightOf);
+  tryOr(undefined, () => writeFileSync(join(parent, file), `${Math.max(unit, ...weights)}`));
 }

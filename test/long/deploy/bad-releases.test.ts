@@ -9,6 +9,7 @@ import { copyExample, type Example } from '../../hosts/apps/examples.ts';
 import { lostOrders, SHOP_APPS, untilRunning, writeVersion } from '../../hosts/apps/shop.ts';
 import * as faults from '../../hosts/apps/shop-faults.ts';
 import { type Bed, ok, type Result, until } from '../../hosts/bed.ts';
+import { weighContainers } from '../../hosts/cgroups.ts';
 import { type Container, running } from '../../hosts/containers.ts';
 import { type Registry, registryAvailable, registryOf } from '../../hosts/registry.ts';
 import { type Behaviour, type Relay, relayOf } from '../../hosts/registry-relay.ts';
@@ -149,6 +150,7 @@ describe.skipIf(!ready.ok)('the shop', () => {
     // The agents watch new tasks for as long as those of users do.
     vi.stubEnv('SHOAL_MONITOR', '');
     bed = await mesh('long-bad-releases', 2, { apps: SHOP_APPS });
+    weighContainers(bed.name, 16);
     registry = registryOf(bed, 5009);
     relay = relayOf(bed, registry, 5010);
     await registry.start();

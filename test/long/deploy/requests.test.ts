@@ -5,6 +5,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Bed, BUSYBOX_IMAGE } from '../../hosts/bed.ts';
+import { weighContainers } from '../../hosts/cgroups.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { CADDY_IMAGE, prepareCaddyImage } from '../../hosts/public/images.ts';
 import { visit } from '../../hosts/public/visitor.ts';
@@ -59,6 +60,7 @@ describe.skipIf(!ready.ok)('two hosts', () => {
     // The agents watch new tasks for as long as those of users do.
     vi.stubEnv('SHOAL_MONITOR', '');
     bed = await mesh('long-requests', 2);
+    weighContainers(bed.name, 16);
   });
   afterAll(() => bed?.down());
 
@@ -113,7 +115,7 @@ function releases(): void {
 
   it('end a healthy release that answers 500 with 1, and the former one serves', async () => {
     const { code, err } = await release('2', 100);
-    expect([code, err]).toEqual([1, expect.stringContaining('shop.test')]);
+    expect([code, err], err).toEqual([1, expect.stringContaining('shop.test')]);
     await expect.poll(() => failuresOfNext(40), WAIT).toBeLessThan(4);
     expect(await problemsAt(bed.host(2), 'shop')).toContainEqual(
       expect.objectContaining({ kind: 'update-stopped', subject: { type: 'service', name: 'shop_app' } }),
