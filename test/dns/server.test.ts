@@ -2,6 +2,7 @@
 import { fork } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
+import type { Worker } from 'node:worker_threads';
 import { afterEach, expect, test, vi } from 'vitest';
 import { frameDnsMessage } from '../../agent/drivers/dns/framing.ts';
 import { type Dns, type DnsOptions, startDns } from '../../agent/drivers/dns/server.ts';
@@ -9,13 +10,16 @@ import { freePorts } from '../../cli/demo/ports.ts';
 import { DOMAIN, hosts, question, services } from '../unit/naming/mesh.ts';
 import { askTcp, askUdp } from './client.ts';
 
-const threads = vi.hoisted(() => [] as { terminate(): Promise<number> }[]);
+const threads = vi.hoisted(() => [] as Worker[]);
+/** The threads that have sent a message, which they do once they have loaded. */
+const heard = vi.hoisted(() => new Set<Worker>());
 vi.mock('node:worker_threads', async (original) => {
   const actual = await original<typeof import('node:worker_threads')>();
   class Watched extends actual.Worker {
     constructor(...given: ConstructorParameters<typeof actual.Worker>) {
       super(...given);
       threads.push(this);
+      this.once('message', () => heard.add(this));
     }
   }
   return { ...actual, Worker: Watched };
@@ -89,8 +93,17 @@ test('a dead thread is replaced on the same port with the whole zone', async () 
   expect(said).toEqual([expect.stringContaining('is being restarted')]);
 });
 
+test('a new thread is ended only once it has loaded', async () => {
+  await start();
+  await threads[0]!.terminate();
+  await expect.poll(() => threads.length, { interval: 1 }).toBe(2);
+  await dns!.close();
+  expect(heard.has(threads[1]!)).toBe(true);
+});
+
 test('no port is lost when threads die one after the other', async () => {
-  const port = await start();
+  // These threads die while they load, which the native module for batches would not survive.
+  const port = await start({ batch: false });
   load();
   await expect.poll(() => rcode(port)).toBe('NOERROR');
   for (let death = 1; death <= 4; death++) {

@@ -41,6 +41,10 @@ export function startDnsThread({ listened, ended }: DnsThreadEvents): DnsThread 
       return promise;
     },
     tell: (message) => worker.postMessage(message),
-    end: () => worker.terminate(),
+    async end() {
+      // Ending a thread while it loads koffi's native module aborts the whole process.
+      await Promise.allSettled([promise]);
+      return worker.terminate();
+    },
   };
 }
