@@ -51,6 +51,7 @@ import { changeAllowsDowntime } from '../../model/services/downtime.ts';
 import type { Service } from '../../model/services/read.ts';
 import { isStopped } from '../../model/services/read.ts';
 import { type UpdatePolicy, updatePolicyOf } from '../../model/services/update-policy.ts';
+import { isIdleSwitch } from '../../model/volumes/switch.ts';
 import { hasWon, isHealthy, MAX_CLAIM_TEXT } from '../../rows/records/claim.ts';
 import { currentGeneration, type Generation } from '../../rows/records/generation.ts';
 import { isWorker } from '../../rows/records/member.ts';
@@ -78,7 +79,7 @@ export function stewardOf(state: State, service: string): string {
 export function driveRollout(state: State, service: Service): void {
   // A run of a scheduled job ends in its own version, and the next one has the new version.
   // Without slots the update of a stopped service would count as complete.
-  if (!state.local.isReady || service.schedule || isStopped(service)) return;
+  if (!state.local.isReady || service.schedule || isStopped(service) || isIdleSwitch(service)) return;
   // A proxy may report failed requests just after the update has ended.
   if (!hasOlderClaims(state, service) && !updateFailures(state, service).isOfRequests) return;
   const steward = stewardOf(state, service.id);

@@ -73,6 +73,17 @@ export const fallbacksMounting = (state: State, volume: string): Service[] =>
     return former && allSourcesOf(former.spec).some((source) => isVolumeOfSource(source, volume));
   });
 
+/**
+ * Lists the last working versions that keep this volume from being deleted: those with a task that has it,
+ * and those whose wanted version drops it, however few replicas they have.
+ */
+export const fallbacksNeeding = (state: State, volume: string): Service[] =>
+  fallbacksMounting(state, volume).flatMap((service) => {
+    const former = fallbackWithOtherMounts(state, service)!;
+    const isDropped = !allSourcesOf(service.spec).some((source) => isVolumeOfSource(source, volume));
+    return isDropped || isVolumeUsedBy(state, former, volume) ? former : [];
+  });
+
 /** Lists the services that have this volume on a single host, and only in their last working version. */
 export const fallbackUsersOf = (state: State, volume: string): Service[] =>
   [...state.services.values()].filter((service) => {

@@ -16,6 +16,7 @@ import { elideMiddle } from '../../base/text/shorten.ts';
 import type { VersionOutcome } from '../../model/services/history.ts';
 import { isStopped, type Service } from '../../model/services/read.ts';
 import { writesData } from '../../model/volumes/of-slot.ts';
+import { isIdleSwitch } from '../../model/volumes/switch.ts';
 import { type ClaimBody, isHealthy, MAX_CLAIM_TEXT } from '../../rows/records/claim.ts';
 import { entriesOfService } from '../../rows/records/table.ts';
 import { updateProgressInfo } from './update.ts';
@@ -30,7 +31,8 @@ export function updateOutcome(state: State, service: Service): VersionOutcome {
   // A release that still waits says nothing about this version.
   const { update, progress } = updateProgressInfo(state, { ...service, next: undefined }, views);
   const hasFailed = update === 'paused' || hadFailedAtStop(state, service);
-  if (!hasFailed && (update === null || hasTakenOver(views))) return { isUnproven: false };
+  const isOpen = (update !== null && !hasTakenOver(views)) || isIdleSwitch(service);
+  if (!hasFailed && !isOpen) return { isUnproven: false };
   const why = updateFailures(state, service).why ?? progress ?? 'a new task has failed';
   const hasStarted = entriesOfService(state.table, service.id)
     .filter(({ row }) => row.kind === 'claim' && row.group === service.generation)

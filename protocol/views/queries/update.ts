@@ -34,6 +34,7 @@ import type { NextRelease } from '../../model/services/next-release.ts';
 import type { Service } from '../../model/services/read.ts';
 import { isStopped } from '../../model/services/read.ts';
 import { monitorTimesOf, updatePolicyOf } from '../../model/services/update-policy.ts';
+import { isIdleSwitch } from '../../model/volumes/switch.ts';
 import { hasOlderClaims } from '../../reconcile/containers/rollout.ts';
 import { isHealthy } from '../../rows/records/claim.ts';
 import { isRolloutComplete } from '../../rows/records/rollout.ts';
@@ -45,7 +46,7 @@ export function updateProgressInfo(state: State, service: Service, views: readon
   const about = { wentBack: service.back !== undefined, isWatched: false };
   if (isStopped(service)) return { ...about, update: null, progress: null };
   if (service.next?.spec) return { ...nextInfo(state, service.next), wentBack: false, isWatched: false };
-  if (service.schedule) return { ...about, update: null, progress: null };
+  if (service.schedule || isIdleSwitch(service)) return { ...about, update: null, progress: null };
   const failures = updateFailures(state, service);
   if (failures.isOfRequests && !rollsBackOnFailure(state, service))
     return {

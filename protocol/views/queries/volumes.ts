@@ -38,7 +38,7 @@ import {
   volumesSetAsideWith,
 } from '../../model/volumes/way-back.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
-import { fallbacksMounting, fallbackUsersOf } from './fallback-data.ts';
+import { fallbacksMounting, fallbacksNeeding } from './fallback-data.ts';
 import { lostJobWorkWarnings } from './lost-jobs.ts';
 
 /** Volumes that have data, or a host that is to create them. */
@@ -54,6 +54,8 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
     ({ next }) => next?.spec && volumeSources(next.spec).some((source) => isVolumeOfSource(source, name)),
   );
   const fallbacks = fallbacksMounting(state, name);
+  const mounting = users.filter((service) => isVolumeUsedBy(state, service, name));
+  const returning = fallbacksNeeding(state, name);
   const isEverywhere = isOnEachHost(state, name);
   const former = lostHostName(state, name);
   const home = isEverywhere || former !== null ? null : volumeHome(state, name);
@@ -76,11 +78,7 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
     host: home === null ? null : hostName(state, home),
     hostId: home,
     services: [...new Set([...users, ...awaiting, ...fallbacks])].map((service) => service.name).sort(),
-    usedBy: users
-      .filter((service) => isVolumeUsedBy(state, service, name))
-      .concat(fallbackUsersOf(state, name))
-      .map((service) => service.name)
-      .sort(),
+    usedBy: [...new Set([...mounting, ...returning].map((service) => service.name))].sort(),
     isRemote: isRemoteVolume(state, name),
     ...(former !== null && { lostOn: former }),
     ...(use && {
@@ -153,7 +151,7 @@ export const undeletableVolumes = (state: State, volumes: readonly string[]): st
   volumes.filter(
     (name) =>
       isBindPath(name) ||
-      servicesUsingVolume(state, name).some(({ spec }) =>
+      [...servicesUsingVolume(state, name), ...fallbacksNeeding(state, name)].some(({ spec }) =>
         volumeDrivers(spec).some(
           ([source, made]) => isVolumeOfSource(source, name) && made?.options['device'] !== undefined,
         ),
