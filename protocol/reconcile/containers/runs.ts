@@ -10,7 +10,7 @@ import type { FailureReason } from '../../base/reasons/reason.ts';
 import { claimId, type Slot, slotIndex, slotOf, splitClaimId } from '../../base/slot.ts';
 import { type State, scheduleEvaluation } from '../../base/state.ts';
 import { elideMiddle } from '../../base/text/shorten.ts';
-import { isoText, type Millis } from '../../base/time.ts';
+import { isoText, type Millis, nanosToMs } from '../../base/time.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { emitEvent } from '../../membership/verdict/mesh-event.ts';
 import { clampToPast } from '../../membership/verdict/past.ts';
@@ -142,12 +142,26 @@ function watchRun(
     }
     if (now < clampToPast(state, run.startedAt, now) + timeoutMs) return;
     patchRun(state, service, run, { result: 'timed-out', why: `was stopped after ${timeoutMs / 1_000} s` });
+    stopIfStarting(state, service, claim);
     giveUp(state, claim);
-  } else if (isRunning(state, slot)) return;
+  } else if (isRunning(state, slot) || awaitsStop(state, run.container)) return;
   else if (run.result !== undefined) patchRun(state, service, run, { endedAt: Math.max(now, run.startedAt) });
   // The end of a lost task is not known, so it counts as having skipped no tick.
   else patchRun(state, service, run, { result: 'lost', endedAt: run.startedAt });
 }
+
+/** A container may run although the engine has not answered its start. `sweep.ts` does not know of it. */
+function stopIfStarting({ local, config, now }: State, { spec }: Service, { row }: ClaimEntry): void {
+  const claim = claimId(row.id, row.group);
+  const work = local.work.get(claim);
+  if (work?.phase !== 'starting') return;
+  const { StopGracePeriod } = spec.TaskTemplate.ContainerSpec;
+  const graceMs = StopGracePeriod === undefined ? config.tunables.stopGraceMs : nanosToMs(StopGracePeriod);
+  local.ending.set(work.container, { claim, stopAt: now, graceMs, asked: false });
+}
+
+const awaitsStop = ({ local }: State, container: string): boolean =>
+  local.ending.has(container) && local.containers.get(container)?.state !== 'exited';
 
 const isRunning = ({ local }: State, slot: Slot): boolean =>
   [...local.containers.values()].some(
