@@ -18,7 +18,7 @@ import { digestOf, withoutDigest } from '../../base/formats/image-name.ts';
 import { type Slot, slotIndex } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
-import { isoText, type Millis } from '../../base/time.ts';
+import { isoText } from '../../base/time.ts';
 import { hostName, presentHosts } from '../../membership/verdict/view.ts';
 import { colocatedServices } from '../../model/services/groups.ts';
 import { concurrencyOf, reservationsOf, type Service } from '../../model/services/read.ts';
@@ -52,12 +52,6 @@ export function multiSlotForecast(state: State, service: Service): AuctionForeca
   };
 }
 
-/** A lost host has not released its claim, so no row says since when its slot is open. */
-function isLostAfter(state: State, claim: ClaimEntry, at: Millis): boolean {
-  const verdictAt = state.membership.peers.get(claim.row.origin)?.stateSince ?? state.now;
-  return hasWon(claim.body) && isClaimLost(state, claim) && state.now - verdictAt < state.wall - at;
-}
-
 export function openSlotTaskInfo(
   state: State,
   service: Service,
@@ -68,7 +62,8 @@ export function openSlotTaskInfo(
   const { slot } = view;
   const best = view.current[0];
   const latest = entries.filter((e) => isReleased(e.body)).sort((a, b) => b.body.since - a.body.since)[0];
-  const isOpenSinceRelease = latest && !entries.some((claim) => isLostAfter(state, claim, latest.body.since));
+  // A lost host has not released its claim, so no row says since when its slot is open.
+  const hasLostClaim = entries.some((claim) => hasWon(claim.body) && isClaimLost(state, claim));
   return {
     name: taskName(state, slot),
     service: service.name,
@@ -79,7 +74,7 @@ export function openSlotTaskInfo(
     state: best ? 'bidding' : 'pending',
     image: withoutDigest(service.spec.TaskTemplate.ContainerSpec.Image),
     digest: digestOf(service.spec.TaskTemplate.ContainerSpec.Image),
-    since: isOpenSinceRelease ? isoText(latest.body.since) : null,
+    since: latest && !hasLostClaim ? isoText(latest.body.since) : null,
     containerId: null,
     ports: [],
     address: null,

@@ -12,7 +12,7 @@ import { entriesOf } from '../../../../protocol/rows/records/table.ts';
 import { serviceInfo } from '../../../../protocol/views/queries/services.ts';
 import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
 import { placementInfo } from '../../../../protocol/views/queries/why.ts';
-import { boot, cutPower } from '../../../../sim/machine/host.ts';
+import { boot, cutPower, killAgent, startAgent } from '../../../../sim/machine/host.ts';
 import {
   commandOk,
   deploy,
@@ -187,6 +187,26 @@ it('a task whose host is lost is not pending since an earlier move', () => {
   cutPower(hostOf(mesh, 2));
   runFor(mesh, 20_000);
   expect(tasksIn(mesh)).toMatchObject([{ state: 'pending', since: null }]);
+});
+
+it('the time of a pending task does not depend on when an agent has learnt of a lost host', () => {
+  const mesh = readyMesh(2);
+  const h1 = hostOf(mesh, 1);
+  const setAvailability = (availability: 'active' | 'drain') =>
+    commandOk(mesh, h1, { command: 'setAvailability', host: 'h1', availability });
+  setAvailability('drain');
+  deploy(mesh, h1, serviceSpec('web', 1));
+  atRest(mesh, 10_000);
+  setAvailability('active');
+  cutPower(hostOf(mesh, 2));
+  runFor(mesh, 60_000);
+  setAvailability('drain');
+  runFor(mesh, 60_000);
+  const [before] = tasksIn(mesh);
+  killAgent(h1);
+  startAgent(h1);
+  runFor(mesh, 120_000);
+  expect(tasksIn(mesh)).toMatchObject([{ state: 'pending', since: before?.since }]);
 });
 
 describe('a task that ended on purpose', () => {
