@@ -71,14 +71,17 @@ function emptierHosts(state: State, service: Service, slot: Slot, news: Row[]): 
 }
 
 /**
- * Returns the hosts that run a slot, or are about to. A release among the `news` of this turn may have come
- * after the bid.
+ * Returns the hosts that run a slot, or are about to. Another host's release or bid among the `news` of
+ * this turn may have come after this host's bid, for which the slot still counted on its planned winner.
  */
 function placesOf(state: State, slot: Slot, news: Row[]): Set<HostId> {
   const claims = entriesOf(state.table, 'claim', slot).filter((claim) => reservesCapacity(state, claim));
   const hosts = new Set(claims.map(({ row }) => row.origin));
+  const planned = state.openSlots.get(slot)?.planned?.plan.winners.get(slot);
   for (const { kind, id, origin } of news) {
-    if (kind === 'claim' && id === slot && origin !== state.self) hosts.add(origin);
+    if (kind !== 'claim' || id !== slot || origin === state.self) continue;
+    hosts.add(origin);
+    if (planned && planned !== state.self) hosts.add(planned);
   }
   const expected = state.openSlots.get(slot)?.expected;
   const hasBid = [...state.local.work.values()].some(
