@@ -8,7 +8,7 @@ import { notePullEnded } from '../../auction/images/pull.ts';
 import { isDeployJob } from '../../auction/jobs/former-runs.ts';
 import { newContainerName } from '../../auction/placement/bid.ts';
 import { moveOfferIn } from '../../auction/placement/moves.ts';
-import { mayStartGeneration } from '../../auction/slots/rollout-rows.ts';
+import { mayStartGeneration, serviceAtGeneration } from '../../auction/slots/rollout-rows.ts';
 import { isFrozen, whyFrozen } from '../../auction/standby/fence.ts';
 import type { ObservedContainer, ObservedPort } from '../../base/engine.ts';
 import { digestOf, withoutDigest } from '../../base/formats/image-name.ts';
@@ -209,7 +209,9 @@ function onRunning(
  * of the present volumes, which could not be created any more once noted (rule D2).
  */
 function noteVolumes(state: State, service: Service, work: ClaimWork, seen: ObservedContainer): void {
-  storeVolumeHostname(state, serviceForTask(state, service, work), work.slot, seen);
+  const isPresent = work.generation === service.generation;
+  const version = isPresent ? service : serviceAtGeneration(state, service, work.generation);
+  storeVolumeHostname(state, version, work.slot, seen);
   if (mayStartGeneration(state, service, work.slot, work.generation))
     recordCopiesInUse(state, serviceForTask(state, service, work), work.slot);
 }

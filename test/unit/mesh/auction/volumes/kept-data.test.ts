@@ -20,12 +20,14 @@ import {
   deploy,
   type Mesh,
   runFor,
+  runUntilTrue,
   serviceSpec,
   stateOf,
 } from '../../../../../sim/mesh/mesh.ts';
 import { withStandbys } from '../../../../../sim/workload/standbys.ts';
 import { AUTO, problemsAt, story, taskAt } from '../../../standby/story.ts';
 import { dataAdviceAt, fixesText } from '../../advice.ts';
+import { releaseMesh } from '../../releases.ts';
 import { readyMesh } from '../../scenario.ts';
 import { shutDown } from '../../shutdown.ts';
 
@@ -85,6 +87,21 @@ describe('the hostname of a task with a volume', () => {
     deploy(mesh, home, withMounts('b', [DATA]));
     runFor(mesh, 20_000);
     expect(hostnames(mesh)).toEqual(before);
+  });
+
+  it('is not taken from a container of an earlier version that lacks the volume', () => {
+    const mesh = releaseMesh();
+    const home = mesh.hosts[0]!;
+    deploy(mesh, home, withMounts('db', []));
+    runFor(mesh, 20_000);
+    const unplaceable = withMounts('db', [DATA]);
+    unplaceable.TaskTemplate.Resources = { Reservations: { MemoryBytes: 2 ** 50 } };
+    deploy(mesh, home, withMounts('db', [], { Image: 'db:2' }));
+    runUntilTrue(mesh, 10_000, () => hostnames(mesh).length === 2);
+    deploy(mesh, home, unplaceable);
+    runFor(mesh, 70_000);
+    expect(hostnames(mesh)).toHaveLength(2);
+    expect(volumeHostnames(stateOf(home), 'data')).toEqual([]);
   });
 
   it.each([
