@@ -1,15 +1,16 @@
 import { ipBlockOf } from '../../protocol/base/addresses/range.ts';
+import type { ObservedContainer } from '../../protocol/base/engine.ts';
 import { slotService, splitClaimId } from '../../protocol/base/slot.ts';
 import { applyDelta, createMeshZone } from '../../protocol/network/dns/zone.ts';
 import type { Host } from '../machine/host.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { addressesOf } from './ask.ts';
 import type { Check } from './check.ts';
-import { isHalfBroken, isNear, serving } from './truth.ts';
+import { answered, isHalfBroken, isNear, serving } from './truth.ts';
 
 /**
  * Each host's DNS, asked through a real zone, gives the addresses of exactly those hosts where the service
- * runs. On the overlay network it gives the addresses of the containers there.
+ * runs. On the overlay network it gives the addresses of the containers there, one for each slot.
  */
 export const dnsAnswers: Check = {
   name: 'DNS answers match what runs',
@@ -27,11 +28,25 @@ const isOf = ({ address, net }: Host, data: string): boolean =>
  * Addresses that DNS should give for a machine which runs the service. `isFlat`: the asking host is on the
  * overlay network.
  */
-function addressesOn(machine: Host, service: string, isFlat: boolean): string[] {
+function addressesOn(machine: Host, containers: ObservedContainer[], isFlat: boolean): string[] {
+  if (containers.length === 0) return [];
   if (machine.net.block === null || !isFlat) return [machine.address];
-  return serving(machine)
-    .filter(({ claim }) => claim.startsWith(`${service}.`))
-    .flatMap(({ address }) => address ?? []);
+  return containers.flatMap(({ address }) => address ?? []);
+}
+
+/**
+ * True if the host's DNS names a serving container of another version in this slot. Old containers run beside
+ * their successors for as long as an update is not trusted (rule C28), and names lead to only one of them.
+ */
+function isInReserve(mesh: Mesh, host: Host, { claim }: ObservedContainer): boolean {
+  const { slot } = splitClaimId(claim);
+  return mesh.hosts.some((machine) =>
+    serving(machine)
+      .filter((other) => other.claim !== claim && splitClaimId(other.claim).slot === slot)
+      .some(({ address }) =>
+        answered(host).some(({ task }) => task.host === machine.id && task.containerAddress === address),
+      ),
+  );
 }
 
 const slotsOn = (machine: Host, service: string): string[] =>
@@ -61,7 +76,11 @@ function askAll(mesh: Mesh, host: Host): string[] {
     const spare = machines.filter((machine) => slotsOn(machine, service.id).every((slot) => held.has(slot)));
     const open = [...broken, ...spare];
     const near = machines.filter((machine) => isNear(mesh, machine) && !open.includes(machine));
-    const wanted = near.flatMap((machine) => addressesOn(machine, service.id, isFlat)).sort();
+    const inUse = (machine: Host): ObservedContainer[] =>
+      serving(machine).filter(
+        (one) => slotService(one.claim) === service.id && !isInReserve(mesh, host, one),
+      );
+    const wanted = near.flatMap((machine) => addressesOn(machine, inUse(machine), isFlat)).sort();
     const name = `${service.name}.${config.domain}`;
     const answers = addressesOf(zone, name, isFlat ? host.address : STRANGER);
     if (answers === null) return [`${host.name} does not know ${service.name}`];

@@ -1,7 +1,8 @@
 import { candidatesOf, placementRequest } from '../../protocol/auction/candidates/candidates.ts';
 import { filterRefusal } from '../../protocol/auction/filters/index.ts';
 import { preferredSite } from '../../protocol/auction/placement/stack-site.ts';
-import { slotService } from '../../protocol/base/slot.ts';
+import type { ClaimId } from '../../protocol/base/engine.ts';
+import { slotService, splitClaimId } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { colocationLeader } from '../../protocol/model/services/groups.ts';
 import { hasJobMode, type Service } from '../../protocol/model/services/read.ts';
@@ -50,5 +51,15 @@ function containersByHost(mesh: Mesh, state: State, service: Service): number[] 
     .filter((one) => !one.paused && (site === null || one.site === site))
     .filter((one) => filterRefusal({ ...one, dataElsewhere: () => null }, item) === null)
     .flatMap((one) => alive(mesh).filter(({ id }) => id === one.host))
-    .map((host) => runningOn(host).filter(({ claim }) => slotService(claim) === service.id).length);
+    .map((host) => runningOn(host).filter(({ claim }) => slotService(claim) === service.id))
+    .map((containers) => containers.filter(({ claim }) => !hasSuccessor(mesh, claim)).length);
+}
+
+/** An old container that runs beside its successor is no further replica (rule C28). */
+function hasSuccessor(mesh: Mesh, claim: ClaimId): boolean {
+  const { slot, generation } = splitClaimId(claim);
+  return alive(mesh)
+    .flatMap(runningOn)
+    .map((other) => splitClaimId(other.claim))
+    .some((other) => other.slot === slot && other.generation > generation);
 }
