@@ -1,7 +1,7 @@
 /** Changes to containers of a simulated engine that do not come from the agent. */
 import { inTurn } from './calls.ts';
 import { inventory, observe } from './driver.ts';
-import { end, launch, refusalOf, setHealth, setPaused } from './life.ts';
+import { end, launch, refusalOf, running, setHealth, setPaused } from './life.ts';
 import { type EngineModel, imageOf } from './model.ts';
 
 /** Ends a container, as by a crash or by hand. */
@@ -53,6 +53,9 @@ export function takeAway(engine: EngineModel, name: string): void {
 export function startByHand(engine: EngineModel, name: string): void {
   const container = engine.containers.get(name);
   if (!container || container.seen.state === 'running' || refusalOf(engine, container)) return;
+  // Docker refuses an address that is in use, and the slot's next container may have taken it (rule L14).
+  const address = container.plan.attach?.address;
+  if (address !== undefined && running(engine).some((other) => other.address === address)) return;
   launch(engine, container);
   container.isStartedByHand = true;
   observe(engine, name);
