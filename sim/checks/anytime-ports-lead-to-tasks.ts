@@ -1,6 +1,6 @@
 import type { State } from '../../protocol/base/state.ts';
 import type { Millis } from '../../protocol/base/time.ts';
-import { hostState } from '../../protocol/membership/verdict/view.ts';
+import { hostBody, hostState } from '../../protocol/membership/verdict/view.ts';
 import { blockOfHost } from '../../protocol/model/leases.ts';
 import { CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
 import { entriesOf, rowIds } from '../../protocol/rows/records/table.ts';
@@ -23,7 +23,9 @@ export const portsLeadToTasks: Check = {
       const led = [...entries, ...backends].flatMap(({ to }) => to);
       // A removed host has no lease, and so no plan. With a full disk it cannot leave either (rule V19).
       const isStranded = host.disk.isFull && blockOfHost(state, state.self) === undefined;
-      if (led.length === 0 || isStranded) return [];
+      // Nor has a host that has left, for the moment until its agent ends.
+      const hasLeft = hostBody(state, state.self)?.left === true;
+      if (led.length === 0 || isStranded || hasLeft) return [];
       const reported = reportedIn(state);
       const gone = led.filter((address) => !reported.has(address));
       return gone.map((address) => `${host.name} leads a port to ${address}, which is gone`);
