@@ -6,7 +6,9 @@ import { countsAsNeverRun } from '../../protocol/auction/slots/dependencies.ts';
 import {
   hasRolledBackSlot,
   isSlotFallingBack,
+  isUpdateGivenUp,
   rolloutAllows,
+  updateFailures,
 } from '../../protocol/auction/slots/rollout-rows.ts';
 import { desiredSlots, servingClaim, viewSlot } from '../../protocol/auction/slots/slots.ts';
 import { hasLeaderMovedAway } from '../../protocol/auction/slots/together.ts';
@@ -86,6 +88,14 @@ const hasReturned = (state: State, service: Service): boolean =>
     (slot) => isSlotFallingBack(state, service, slot) && viewSlot(state, service, slot).holder,
   );
 
+/** True if `failure_action: pause` has stopped the update before it reached the slot (rule C24). */
+function isLeftByPause(state: State, service: Service, slot: Slot): boolean {
+  if (updatePolicyOf(service).onFailure !== 'pause') return false;
+  if (viewSlot(state, service, slot).older.length === 0 || rolloutAllows(state, service, slot)) return false;
+  const failed = updateFailures(state, service).slots;
+  return isUpdateGivenUp(service, failed.size, desiredSlots(state, service).length);
+}
+
 /**
  * True if the slot's old task serves, and would have to stop first while another replica is down (rule C80).
  */
@@ -107,6 +117,7 @@ export function isHeldBack(state: State, service: Service, slot: Slot): boolean 
  */
 export const isAdmitted = (state: State, service: Service, slot: Slot): boolean =>
   !(hasReturned(state, service) && viewSlot(state, service, slot).older.length > 0) &&
+  !isLeftByPause(state, service, slot) &&
   !isHeldBack(state, service, slot) &&
   Object.keys(nominate(withIdleHosts(state), service, [slot])[0]?.loads ?? {}).length > 0;
 

@@ -11,7 +11,7 @@ import { entryOf } from '../../../protocol/rows/records/table.ts';
 import { writeRow } from '../../../protocol/rows/records/write.ts';
 import { createMemory } from '../../../sim/checks/check.ts';
 import { die, perform } from '../../../sim/engine/engine.ts';
-import { type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
+import { createMesh, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { claimOf, containerOf, dropRow, hostOf, peerOf, rowsOf } from './edit.ts';
 import { checkNamed, smallMesh } from './proof.ts';
 
@@ -31,6 +31,24 @@ const faultsOf = (mesh: Mesh, wrote: ReturnType<typeof letBothMove>): string[] |
   checkNamed('an update replaces one task at a time').wrote?.(mesh, createMemory(), wrote);
 
 describe('a check does not report', () => {
+  it.each([true, false])('an old task that a paused update has not reached (paused: %s)', (isPaused) => {
+    let isBroken = true;
+    const image = (name: string) => (name === 'web:2' && isBroken ? { exitMs: 300, exitCode: 1 } : {});
+    const mesh = createMesh({ hosts: 2, image });
+    const host = hostOf(mesh, 1);
+    const UpdateConfig = { FailureAction: 'pause' } as const;
+    for (const Image of ['web:1', 'web:2']) {
+      runFor(mesh, 8_000);
+      deploy(mesh, host, serviceSpec('web', 2, { TaskTemplate: { ContainerSpec: { Image } }, UpdateConfig }));
+    }
+    runFor(mesh, 3_000);
+    isBroken = false;
+    runFor(mesh, 60_000);
+    if (!isPaused) for (const row of rowsOf(host, 'rollout')) dropRow(host, row);
+    const found = checkNamed('every slot that some host can run is held').look(mesh, createMemory());
+    expect(found).toHaveLength(isPaused ? 0 : 1);
+  });
+
   it.each([true, false])(
     'slots that a steward had allowed before it lost its store (before: %s)',
     (isBefore) => {
