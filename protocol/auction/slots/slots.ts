@@ -13,7 +13,6 @@ import { type DueTask, dueJobTasks } from '../../model/schedules/due.ts';
 import { hostAttributes } from '../../model/services/constraints/describe.ts';
 import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import { isGlobal, isStopped, type Service } from '../../model/services/read.ts';
-import { runsOnOutdatedCopy } from '../../model/volumes/home.ts';
 import { isRunLostByFailover } from '../../model/volumes/repeat.ts';
 import {
   hasWon,
@@ -30,6 +29,7 @@ import { claimStatus, isClaimAwaited, isDnsLastResort } from '../claims/status.t
 import { hasTurnedUnhealthy } from '../claims/unhealthy.ts';
 import { awaitedDependencyOfSlot } from './dependencies.ts';
 import { isRunningJob } from './one-off.ts';
+import { isClaimOnOutdatedCopy } from './outdated-copy.ts';
 import {
   isInFailingRelease,
   isWantedGeneration,
@@ -138,7 +138,7 @@ export function viewSlot(state: State, service: Service, slot: Slot): SlotView {
     } else if (
       isRunning &&
       ((isCurrent && body.placed === 'leaves') ||
-        isMisplaced(state, service, slot, row.origin) ||
+        isMisplaced(state, service, entry) ||
         leavesForShutdown(state, service, entry))
     )
       leaving.push(entry);
@@ -170,8 +170,8 @@ const isRunBegun = (state: State, service: Service, slot: Slot): boolean =>
 const leavesForShutdown = (state: State, service: Service, { row, body }: ClaimEntry): boolean =>
   isShuttingDown(state, row.origin) && !body.finished && !isGlobal(service.spec);
 
-const isMisplaced = (state: State, service: Service, slot: Slot, host: HostId): boolean =>
-  runsOnOutdatedCopy(state, service, slot, host) || hasLeaderMovedAway(state, slot, host);
+const isMisplaced = (state: State, service: Service, entry: ClaimEntry): boolean =>
+  isClaimOnOutdatedCopy(state, service, entry) || hasLeaderMovedAway(state, entry.row.id, entry.row.origin);
 
 /**
  * Returns true if a host that is not heard yet has replaced this claim. Starting its task now could make two
