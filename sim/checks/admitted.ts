@@ -18,6 +18,7 @@ import type { Slot } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { lacksAgentOrEngine } from '../../protocol/membership/verdict/endpoints.ts';
 import { isDrained, membershipView } from '../../protocol/membership/verdict/view.ts';
+import { isAutoscaledReplica } from '../../protocol/model/services/autoscale.ts';
 import { isGlobal, type Service } from '../../protocol/model/services/read.ts';
 import { updateConfigKeyOf, updatePolicyOf } from '../../protocol/model/services/update-policy.ts';
 import { runsOnOutdatedCopy } from '../../protocol/model/volumes/home.ts';
@@ -119,11 +120,17 @@ export const isAdmitted = (state: State, service: Service, slot: Slot): boolean 
   !(hasReturned(state, service) && viewSlot(state, service, slot).older.length > 0) &&
   !isLeftByPause(state, service, slot) &&
   !isHeldBack(state, service, slot) &&
-  Object.keys(nominate(withIdleHosts(state), service, [slot])[0]?.loads ?? {}).length > 0;
+  hasWillingHost(state, service, slot);
+
+/** Only a replica that `autoscale` has added waits for memory (rule U21). */
+function hasWillingHost(state: State, service: Service, slot: Slot): boolean {
+  const asked = isAutoscaledReplica(service, slot) ? state : withIdleHosts(state);
+  return Object.keys(nominate(asked, service, [slot])[0]?.loads ?? {}).length > 0;
+}
 
 /**
- * No load excuses an open slot (rule C66), so the checks ask which hosts could take it if all were idle and
- * well.
+ * No load excuses another open slot (rule C66), so the checks ask which hosts could take it if all were idle
+ * and well.
  */
 function withIdleHosts(state: State): State {
   membershipView(state);

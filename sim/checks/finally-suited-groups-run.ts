@@ -2,10 +2,12 @@ import { slotIndex } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { availabilityOf } from '../../protocol/membership/verdict/view.ts';
 import { whyFileUsesUnreadable } from '../../protocol/model/objects/readers.ts';
+import { isAutoscaledReplica } from '../../protocol/model/services/autoscale.ts';
 import { colocatedSlots } from '../../protocol/model/services/groups.ts';
 import type { Host } from '../machine/host.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { type Check, createMemory } from './check.ts';
+import { surelyLacksRoom } from './room.ts';
 import {
   areDependenciesMet,
   hasRoom,
@@ -60,8 +62,13 @@ export const isPlacing = (mesh: Mesh): boolean =>
   alive(mesh).some((host) => awaitsLook(stateOf(host))) ||
   suitedGroupsRun.look(mesh, createMemory()).length > 0;
 
+/** A replica that `autoscale` has added waits for a host that can spare its memory (rule U21). */
+const waitsForMemory = (host: Host, { service, slot }: Task): boolean =>
+  isAutoscaledReplica(service, slot) && surelyLacksRoom(stateOf(host), slot);
+
 const canRun = (mesh: Mesh, state: State, host: Host, group: Task[]): boolean =>
   availabilityOf(state, host.id) === 'active' &&
   hasRoom(host, group) &&
+  !group.some((task) => waitsForMemory(host, task)) &&
   group.every((task) => suits(state, host, task) && !isBoundElsewhere(mesh, state, host, task)) &&
   group.every(({ service }) => whyFileUsesUnreadable(state, service, host.id) === null);

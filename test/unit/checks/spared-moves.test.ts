@@ -11,7 +11,9 @@ import { entryOf } from '../../../protocol/rows/records/table.ts';
 import { writeRow } from '../../../protocol/rows/records/write.ts';
 import { createMemory } from '../../../sim/checks/check.ts';
 import { die, perform } from '../../../sim/engine/engine.ts';
+import { cutPower } from '../../../sim/machine/host.ts';
 import { createMesh, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
+import { MINUTE, SHORT_WAITS, visitedMesh, web } from '../mesh/autoscaled.ts';
 import { claimOf, containerOf, dropRow, hostOf, peerOf, rowsOf } from './edit.ts';
 import { checkNamed, smallMesh } from './proof.ts';
 
@@ -31,6 +33,28 @@ const faultsOf = (mesh: Mesh, wrote: ReturnType<typeof letBothMove>): string[] |
   checkNamed('an update replaces one task at a time').wrote?.(mesh, createMemory(), wrote);
 
 describe('a check does not report', () => {
+  it('an added replica that waits for memory, unless a host has it', () => {
+    const visited = visitedMesh(2, { tunables: SHORT_WAITS });
+    const { mesh, others } = visited;
+    const survivor = hostOf(mesh, 1);
+    visited.deploy(web(1, 'max=4'));
+    visited.visit(4);
+    runFor(mesh, 6 * MINUTE);
+    expect(visited.count()).toBe(4);
+    others.set(survivor, { memoryMille: 990 });
+    runFor(mesh, 10_000);
+    cutPower(hostOf(mesh, 2));
+    runFor(mesh, MINUTE);
+    const checks = ['every slot that some host can run is held', 'a group runs if a host suits it'];
+    const reports = () => checks.map((name) => checkNamed(name).look(mesh, createMemory()).length > 0);
+    expect(reports()).toEqual([false, false]);
+
+    const { membership } = stateOf(survivor);
+    membership.load = { ...membership.load, memoryMille: 100 };
+    membership.sentLoad = null;
+    expect(reports()).toEqual([true, true]);
+  });
+
   it.each([true, false])('an old task that a paused update has not reached (paused: %s)', (isPaused) => {
     let isBroken = true;
     const image = (name: string) => (name === 'web:2' && isBroken ? { exitMs: 300, exitCode: 1 } : {});
