@@ -1,7 +1,7 @@
 /**
- * Rolls a task back to its old version if the new version crashes or cannot start, and both write the same
- * volumes or take no requests (rule D8). Most other tasks need no such step: their old container runs until
- * the new one serves.
+ * Rolls a task back to its old version if the new version crashes or cannot start, and both write volumes or
+ * take no requests (rule D8). Most other tasks need no such step: their old container runs until the new one
+ * serves.
  */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
@@ -22,12 +22,14 @@ import {
 } from '../../auction/slots/rollout-rows.ts';
 import { desiredSlots } from '../../auction/slots/slots.ts';
 import { isDependencyDown } from '../../auction/start-order/dependency-down.ts';
+import { switchRollbackTarget } from '../../auction/updates/returns-to.ts';
 import type { FailureReason } from '../../base/reasons/reason.ts';
 import { claimId } from '../../base/slot.ts';
 import { log, type State } from '../../base/state.ts';
 import { versionOfGeneration } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
 import { updatePolicyOf } from '../../model/services/update-policy.ts';
+import { writesVolumes } from '../../model/volumes/of-slot.ts';
 import { CLAIM_PHASE, CLAIM_WITHOUT_CONTAINER } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf } from '../../rows/records/table.ts';
@@ -47,7 +49,10 @@ export function rollBackTask(
   if (updatePolicyOf(service).onFailure === 'continue') return false;
   if (work.generation !== service.generation) return false;
   const former = formerClaim(state, work);
-  const group = former?.row.group ?? formerWithoutData(state, service, entry, reason);
+  // Other hosts may have a missing image, and rule C75 ends such a switch.
+  const switchedFrom =
+    reason.kind === 'image-failed' ? undefined : switchRollbackTarget(state, service, entry);
+  const group = former?.row.group ?? switchedFrom ?? formerWithoutData(state, service, entry, reason);
   if (group === undefined || !versionOfGeneration(state.table, service.id, group)) return false;
   log(
     state,
@@ -58,7 +63,7 @@ export function rollBackTask(
   const failed = { row: entry.row, body: { ...entry.body, lastFailure } };
   releaseClaim(state, failed, { kind: 'put-back', to: group, hasEnded: former ? undefined : false });
   state.local.work.delete(claimId(work.slot, work.generation));
-  // Without data any host may run the old version, so the auction places it.
+  // The old version may run on another host, so the auction places it.
   if (!former) return true;
   updateClaim(state, former, {
     ...CLAIM_WITHOUT_CONTAINER,
@@ -91,7 +96,7 @@ function formerWithoutData(
 ): Generation | undefined {
   const { returnsTo } = entry.body;
   if (returnsTo === undefined || !canRollBackStateless(state, service, returnsTo)) return undefined;
-  if (!mayRollBackSlot(state, entry, returnsTo)) return undefined;
+  if (writesVolumes(service) || !mayRollBackSlot(state, entry, returnsTo)) return undefined;
   const runsOnce = isJobOrNeverRestarts(state, service);
   const isTolerated = !isUpdatePaused(service, 1, desiredSlots(state, service).length);
   const endsOften = entriesOf(state.table, 'claim', entry.row.id).some(

@@ -13,6 +13,7 @@ import {
 import type { ClaimWork } from '../../auction/claims/work.ts';
 import { desiredSlots, servingClaim } from '../../auction/slots/slots.ts';
 import { whyKeptIfUnhealthy } from '../../auction/updates/left-running.ts';
+import { isOldVolumeServing } from '../../auction/updates/returns-to.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
 import { UNHEALTHY_POLICY_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
@@ -93,7 +94,10 @@ export function mustStopUnhealthy(
   if (service.spec.Labels?.[UNHEALTHY_POLICY_LABEL] === 'restart' && !isOfPorts) return true;
   // The task's previous container still runs, and takes over again.
   if (work.replaces !== undefined) return true;
-  if (whyUnhealthyStays(state, service, entry, failure) !== null) return false;
+  const whyStays = whyUnhealthyStays(state, service, entry, failure);
+  // Its copy gets older while the old task serves, so a late recovery would hide writes (rule D20).
+  if (whyStays === 'data' && isOldVolumeServing(state, service, entry)) return true;
+  if (whyStays !== null) return false;
   if (failure.kind === 'never-healthy') return true;
   if (!isNextToReplace(state, service, entry)) {
     work.replacedAt = undefined;
