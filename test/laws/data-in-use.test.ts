@@ -225,13 +225,20 @@ it('the advice retries a switch whose task has gone back, which the same file do
 
 const backupOf = (volume: string) => [{ volume, to: '/mnt/backups', schedule: '0 3 * * *', password: 'pw' }];
 
+it('a switch says that the old volume loses its standby', () => {
+  const withStandby = (source: string) => ({ Labels: { [STANDBY_LABEL]: `${source}:copies=1` } });
+  const { mesh, answer } = failedWith('crashes', withStandby);
+  expect(answer).toMatch(ofKind('swapped-volume', 'old', 'standby', 'even if the update fails'));
+  expect(JSON.stringify(overallStatus(stateOf(mesh.hosts[0]!)))).toContain('standby covers only new');
+});
+
 it.each([
-  ['standby', (source: string) => ({ [STANDBY_LABEL]: `${source}:copies=1` })],
-  ['backup', (source: string) => ({ [BACKUP_LABEL]: JSON.stringify(backupOf(source)) })],
-])('a switch says that the old volume loses its %s', (what, labels) => {
-  const { mesh, answer } = failedWith('crashes', (source) => ({ Labels: labels(source) }));
-  expect(answer).toMatch(ofKind('swapped-volume', 'old', what, 'even if the update fails'));
-  expect(JSON.stringify(overallStatus(stateOf(mesh.hosts[0]!)))).toMatch(RegExp(`${what} covers only new`));
+  [['old'], true],
+  [['old', 'new'], false],
+])('a switch with backups of %j says that the old one ends: %s', (saved, isSaid) => {
+  const withBackup = (source: string) =>
+    saved.includes(source) ? { Labels: { [BACKUP_LABEL]: JSON.stringify(backupOf(source)) } } : {};
+  expect(failedWith('crashes', withBackup).answer.includes('loses its own backup')).toBe(isSaid);
 });
 
 it.each<[string, Partial<ServiceSpec>, object]>([

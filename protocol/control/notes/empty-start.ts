@@ -75,7 +75,10 @@ export function swappedVolumeNotes(state: State, { held, spec }: ChangeStep, cha
     const old = before.get(target);
     if (old === undefined || old === source || isFresh(source, facts?.volumes) || !volumeExists(state, old))
       return [];
-    const ended = safeguardsOf(held.spec, old).filter((one) => !safeguardsOf(spec, old).includes(one));
+    const stays = (one: string): boolean =>
+      safeguardsOf(spec, old).includes(one) ||
+      (one !== 'standby' && safeguardsOf(spec, source).includes(one));
+    const ended = safeguardsOf(held.spec, old).filter((one) => !stays(one));
     const loss = ended.length > 0 ? `, which loses its ${ended.join(' and ')} even if the update fails` : '';
     return `${spec.Name}: ${target} now mounts ${source}. Its previous data is kept in ${old}${loss}`;
   });

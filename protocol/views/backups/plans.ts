@@ -20,6 +20,7 @@ import { stackVolumesAndExpiryType } from '../../model/objects/types/stack-volum
 import { backupPlanId, backupSettingsOf } from '../../model/services/backups.ts';
 import { clonedFrom } from '../../model/services/options/clone.ts';
 import { isOneOff, type Service } from '../../model/services/read.ts';
+import { fallbackWithOtherMounts } from '../queries/fallback-data.ts';
 
 export interface BackupPlan {
   /** name of the stack or volume */
@@ -58,10 +59,19 @@ function leaderOf(members: BackupPlan['members']): BackupPlan['members'][number]
   return alike.reduce((most, one) => (one.length > most.length ? one : most))[0]!;
 }
 
-function plansOfLabels({ services }: State): BackupPlan[] {
+/** Until a switch of volumes has succeeded, the old volume keeps its own backup (rule D20). */
+function backupsOfService(state: State, service: Service): readonly BackupSettings[] {
+  const wanted = backupSettingsOf(service.spec);
+  const former = wanted.some(({ volume }) => volume) && fallbackWithOtherMounts(state, service);
+  if (!former) return wanted;
+  const isOnlyFormer = ({ volume }: BackupSettings): boolean => wanted.every((one) => one.volume !== volume);
+  return [...wanted, ...backupSettingsOf(former.spec).filter(isOnlyFormer)];
+}
+
+function plansOfLabels(state: State): BackupPlan[] {
   const all: BackupPlan['members'] = [];
-  for (const service of services.values())
-    for (const settings of backupSettingsOf(service.spec)) all.push({ service, settings });
+  for (const service of state.services.values())
+    for (const settings of backupsOfService(state, service)) all.push({ service, settings });
   return [...Map.groupBy(all, ({ service, settings }) => backupPlanName(service.spec, settings))].map(
     ([name, members]): BackupPlan => {
       const { service, settings } = leaderOf(members);

@@ -1,6 +1,7 @@
 /** An update has paused, waits for a replica that is down, or cannot start a new task. */
 
 import { isDeployJob } from '../../auction/jobs/former-runs.ts';
+import { standbySettingsOf } from '../../auction/standby/sets.ts';
 import type { RollbackOffer } from '../../base/contract/problems.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
@@ -9,7 +10,7 @@ import { rollbackFix } from '../../base/words/rollback.ts';
 import type { Service } from '../../model/services/read.ts';
 import { volumeSources } from '../../model/volumes/of-slot.ts';
 import { preReleaseRestoreFixes } from '../backups/before-release.ts';
-import { safeguardsOf, sourcesHiddenBy } from '../queries/fallback-data.ts';
+import { sourcesHiddenBy } from '../queries/fallback-data.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import {
   DEPLOY_AGAIN_FIX,
@@ -23,16 +24,15 @@ import {
 import { isTaskHindered } from './late.ts';
 import { describeMixedReleases, rollbackOffer } from './rollback-offer.ts';
 
-/** The update would hide these writes, and has taken the safeguards of a volume along (rule D20). */
+/** The update would hide these writes, and has taken the standby of a volume along (rule D20). */
 function describeFormerMounts(state: State, service: Service): string {
   const sources = sourcesHiddenBy(state, service, service.next?.spec ?? service.spec);
   if (sources.length === 0) return '';
   const { spec } = service;
   const guarded = volumeSources(spec).filter(
-    (source) => !sources.includes(source) && safeguardsOf(spec, source).length > 0,
+    (source) => !sources.includes(source) && standbySettingsOf(spec).has(source),
   );
-  const safeguards = [...new Set(guarded.flatMap((source) => safeguardsOf(spec, source)))].join(' or ');
-  const gap = guarded.length > 0 ? `, and its ${safeguards} covers only ${shortList(guarded, 3)}` : '';
+  const gap = guarded.length > 0 ? `, and its standby covers only ${shortList(guarded, 3)}` : '';
   return `; its data is still in ${shortList(sources, 3)}, which the new version does not mount${gap}`;
 }
 

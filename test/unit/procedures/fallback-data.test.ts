@@ -1,8 +1,10 @@
 /** The data of the last version that worked is the service's data while that version may run (rule G13). */
+import { mkdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parseAddressRange } from '../../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { MESH_BACKUP_NAME } from '../../../protocol/base/formats/backups.ts';
+import { BACKUP_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { backupInfo } from '../../../protocol/views/backups/info.ts';
 import { stackBackupPlan } from '../../../protocol/views/backups/plans.ts';
 import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
@@ -123,6 +125,28 @@ describe.each(['/srv/crm/data', 'crm_old'])('a release that replaces %s', (old) 
     expect(volumeInfo(mesh.state(), old)).toMatchObject({ services: [], usedBy: [] });
     expect([(await drain(mesh, old)).end, mesh.running()]).toEqual(['done', ['crm_web v2']]);
   });
+});
+
+it('the own backup of a volume goes on after a failed switch', async () => {
+  function saved(release: string, volume: string): ServiceSpec {
+    const backup = [{ volume, to: '/mnt/backups', schedule: '0 3 * * *', password: 'pw' }];
+    const spec = service('crm_web', release, [volume], {}, { [BACKUP_LABEL]: JSON.stringify(backup) });
+    Object.assign([spec.TaskTemplate.ContainerSpec.Mounts].flat()[0]!, { Target: '/data' });
+    return spec;
+  }
+  const mesh = await newMesh(1);
+  const file = { kind: 'secret', name: 'pw', bytes: Uint8Array.of(97), isFolder: false } as const;
+  commandOk(mesh.bed.mesh, mesh.bed.mesh.hosts[0]!, { command: 'setFile', file, stack: null });
+  await mesh.deploy('crm', [saved('v1', 'crm_old')]);
+  const { docker } = mesh.homeOf('crm_old');
+  mkdirSync(folderOf(docker, NEW), { recursive: true });
+  writeFiles(folderOf(docker, NEW), { a: 'copy' });
+  await mesh.deploy('crm', [saved('bad', NEW)]);
+  await play(mesh.bed, 60_000);
+  expect(mesh.running()).toEqual(['crm_web v1']);
+  writeFiles(folderIn(mesh, 'crm_old'), { a: 'live' });
+  await mesh.backUp('crm_old');
+  expect(JSON.stringify(mesh.bed.repository.snapshots)).toContain('crm_old');
 });
 
 it('a restore after a failed deploy names the release and the ports that it takes back', async () => {
