@@ -9,6 +9,7 @@ import { CommandError } from '../../base/failure.ts';
 import { isResumable } from '../../base/words/end-words.ts';
 import type { Context } from '../../connection/context.ts';
 import type { RollbackAdvice } from '../../follow/wait/settle.ts';
+import { renameLine, undoRename } from './undo-rename.ts';
 
 /** A rollback must not undo an automatic rollback, or run the old version of a job such as a migration. */
 const mayGoBack = ({ wentBack, hasOutput, troubled }: ServiceProgress): boolean =>
@@ -49,7 +50,7 @@ function isFailedRename(results: readonly DeployResult[], causes: readonly Servi
 
 /**
  * Says what a rollback of the stack would take back, and which of the `causes` of the failure it would miss.
- * Null: nothing.
+ * Null: nothing. After a failed rename it may carry that rollback out.
  */
 export async function rollbackAdvice(
   context: Context,
@@ -57,7 +58,7 @@ export async function rollbackAdvice(
   results: readonly DeployResult[],
   causes: readonly ServiceProgress[],
 ): Promise<RollbackAdvice | null> {
-  if (results.every(({ result }) => result !== 'updated')) return null;
+  const isUpdate = results.some(({ result }) => result === 'updated');
   // A rollback undoes the last deploy. If another deploy has replaced ours, it would undo that one.
   if (causes.some(({ isReplaced }) => isReplaced)) return null;
   try {
@@ -65,7 +66,11 @@ export async function rollbackAdvice(
     if (!isOwn(plan.deploy, results)) return null;
     const { data: meant } = await context.call('GET /targets/:names', { params: { names: stack } });
     const name = meant[0]?.kind === 'stack' ? stack : `stack:${stack}`;
-    const renewed = plan.returns.filter(({ keepsContainers }) => !keepsContainers);
+    const undone = await undoRename(context, stack, plan, results);
+    if (undone) return undone;
+    const ofRename = renameLine(plan, name);
+    if (!isUpdate && !ofRename) return null;
+    const renewed = plan.returns.filter(({ keepsContainers, replaces }) => !keepsContainers && !replaces);
     const stopped = causes
       .filter(({ update, wentBack }) => update === 'paused' || wentBack)
       .map((one) => one.name);
@@ -78,12 +83,13 @@ export async function rollbackAdvice(
       failed.length > 0 && `the update has stopped for ${shortList(failed, 10)}`,
       waiting.length > 0 && `the update is still pending for ${shortList(waiting, 10)}`,
     ].filter(Boolean);
-    if (parts.length === 0) return null;
+    if (parts.length === 0 && !ofRename) return null;
     const created = results.filter(({ result }) => result === 'created');
     const covered = [...plan.returns, ...created].map(({ service }) => service);
     const missed = causes.filter((one) => !covered.includes(one.name) && mayGoBack(one));
-    const lines = [parts.join(', and '), ...missedLines(name, missed)];
-    if (isFailedRename(results, causes)) return { name: undefined, lines, fix: PREVIOUS_FILE_FIX };
+    const lines = [parts.join(', and '), ofRename ?? '', ...missedLines(name, missed)].filter(Boolean);
+    if (!ofRename && isFailedRename(results, causes))
+      return { name: undefined, lines, fix: PREVIOUS_FILE_FIX };
     const { firstDeploy, loses } = plan;
     const fix = rollbackFix({
       type: 'stack',

@@ -52,8 +52,8 @@ export interface RollbackAdvice {
   /** the name that `shoal rollback` takes for the stack; undefined if that would miss a failed update */
   name: string | undefined;
   lines: string[];
-  /** the rollback of the stack, or what to do if that would not help */
-  fix: Fix;
+  /** the rollback of the stack, or what to do if that would not help; absent: the command has rolled back itself */
+  fix?: Fix;
 }
 
 export const parseTimeout = (text: string): number => {
@@ -120,8 +120,9 @@ async function wait(
  * rolled back.
  */
 function fixesAfter(standings: readonly ServiceProgress[], back?: RollbackAdvice | null): Fix[][] {
+  if (back && !back.fix) return [];
   const { fixes } = shortfallOf(standings, back?.name);
-  return fixes.flat().length === 0 && back ? [[back.fix]] : fixes;
+  return fixes.flat().length === 0 && back?.fix ? [[back.fix]] : fixes;
 }
 
 /** The problems of `shoal status`, then the reason, and last the fixes. */
@@ -134,7 +135,7 @@ function failureLines(
   const lines = [
     ...problems,
     `shoal: ${what} after ${durationText(waitedMs)}: ${why}`,
-    advice,
+    ...(back && !back.fix ? [] : [advice]),
     ...(back?.lines ?? []),
   ];
   return [...lines.map(oneLine), ...fixLines(fixesAfter(standings, back))];
@@ -166,7 +167,8 @@ export async function awaitOutcome(
   );
   const wanted = answers.map(({ data }) => unchangedService(data));
   const { standings, isDone, waitedMs } = await wait(context, wanted, limits, true);
-  return { failure: isDone ? [] : failureLines(standings, waitedMs), keys: outcomeKeys(standings) };
+  const failure = isDone ? [] : failureLines(standings, waitedMs);
+  return { failure, standings, keys: outcomeKeys(standings) };
 }
 
 /** Prints the last lines of a command, and returns its exit code. */

@@ -10,6 +10,7 @@ import type { Slot } from '../../base/slot.ts';
 import { type State, scheduleEvaluation } from '../../base/state.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';
 import { clampToPast } from '../../membership/verdict/past.ts';
+import { isRevivedVersion } from '../../model/services/predecessors.ts';
 import { type Service, stopChangedAt } from '../../model/services/read.ts';
 import { type ClaimBody, highestStartedTerm, isReleased } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
@@ -77,10 +78,9 @@ export function awaitedKnownDependency(state: State, service: Service): ReasonOf
     if (!status || status[one.condition] || (!one.required && status.hasFailed)) return false;
     // A version that has run before does not wait for a job that runs again, or that fails in a later
     // release.
-    return (
-      one.condition !== 'service_completed_successfully' ||
-      !hasWantedTaskRun(state, service, service.generation, true)
-    );
+    if (one.condition !== 'service_completed_successfully') return true;
+    if (isRevivedVersion(state.table, service.id, service.generation)) return false;
+    return !hasWantedTaskRun(state, service, service.generation, true);
   });
   return unmet ? waitsForReason(unmet) : null;
 }

@@ -28,6 +28,7 @@ import {
 import { LEGACY_DEFAULTS_GROUP } from '../../model/services/kept-defaults.ts';
 import { FILE_ORIGINS_GROUP } from '../../model/services/origins.ts';
 import { PLATFORMS_GROUP } from '../../model/services/platforms.ts';
+import { PREDECESSORS_GROUP } from '../../model/services/predecessors.ts';
 import { readService, SERVICE_GROUPS, type Service } from '../../model/services/read.ts';
 import { specOfVersion } from '../../model/services/releases.ts';
 import { isNoOpRow, isServiceOrObjectRow } from '../../model/services/rows.ts';
@@ -62,6 +63,7 @@ const NOTES = [
   LEGACY_DEFAULTS_GROUP,
   FILE_ORIGINS_GROUP,
   PLATFORMS_GROUP,
+  PREDECESSORS_GROUP,
   VOLUME_SHARERS_GROUP,
   FORMER_WRITERS_GROUP,
 ];

@@ -8,12 +8,14 @@ import { rollbackTarget } from '../../model/services/last-working.ts';
 import type { Service } from '../../model/services/read.ts';
 import { sourcesHiddenBy } from '../queries/fallback-data.ts';
 import { combinedChanges, deploysToUndo } from './deploys-to-undo.ts';
+import { renamesToUndo, sourcesHiddenByRename } from './undone-renames.ts';
 
 /** Returns the text for the `loses` of a fix, or undefined if the rollback keeps all data in use. */
 export function rollbackLoss(state: State, service: Service, offer: RollbackOffer): string | undefined {
   const hidden =
     offer.type === 'stack' ? hiddenInStack(state, offer.name) : hiddenInService(state, service, offer.to);
-  return hiddenWritesText(hidden);
+  const renames = offer.type === 'stack' ? renamesToUndo(state, offer.name) : [];
+  return hiddenWritesText([...hidden, ...renames.flatMap((one) => sourcesHiddenByRename(state, one))]);
 }
 
 function hiddenInService(state: State, service: Service, to: number | undefined): string[] {

@@ -21,6 +21,7 @@ import {
   serviceVersions,
 } from '../../model/services/history.ts';
 import { skipFailedVersions } from '../../model/services/last-working.ts';
+import { predecessorsOf } from '../../model/services/predecessors.ts';
 import type { Service } from '../../model/services/read.ts';
 import { isJobOrHasEnded } from '../queries/runs-once.ts';
 import { isVersionRolledBack, stackServices } from '../queries/stacks.ts';
@@ -36,6 +37,7 @@ import {
 } from './deploys-to-undo.ts';
 import { DEPLOY_AGAIN_FIX, type NonEmptyFixes } from './finding.ts';
 import { rollbackLoss } from './rollback-loss.ts';
+import { renamesToUndo } from './undone-renames.ts';
 
 const NEW_MS = 24 * 3_600_000;
 
@@ -45,12 +47,19 @@ export function rollbackOffer(
   service: Service,
   fallback: RollbackOffer | null = null,
 ): RollbackOffer | null {
-  if (replacesRemovedService(state, service)) return null;
-  const offer = chooseRollback(state, service) ?? fallback;
+  const ofRename = renameOffer(state, service);
+  if (!ofRename && replacesRemovedService(state, service)) return null;
+  const offer = ofRename ?? chooseRollback(state, service) ?? fallback;
   const loses = offer && rollbackLoss(state, service, offer);
   if (!offer || !loses) return offer;
   // The data of an older version may have been out of use for a long time.
   return offer.to === undefined ? { ...offer, loses } : null;
+}
+
+/** Only the rollback of the stack brings back the service whose place this one has taken. */
+function renameOffer(state: State, { id, stack }: Service): RollbackOffer | null {
+  if (stack === null || predecessorsOf(state.table, id).length === 0) return null;
+  return renamesToUndo(state, stack).length > 0 ? stackOffer(state, stack) : null;
 }
 
 function chooseRollback(state: State, service: Service): RollbackOffer | null {
@@ -78,7 +87,7 @@ function chooseRollback(state: State, service: Service): RollbackOffer | null {
 
 /**
  * True if the last deploy has created the service and has already removed another one, as in a rename with
- * data. A rollback would leave both as they are.
+ * data. Unless that one is kept, a rollback would leave both as they are.
  */
 function replacesRemovedService(state: State, { id, stack }: Service): boolean {
   if (stack === null || serviceVersions(state, id).length > 1) return false;

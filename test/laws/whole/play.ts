@@ -31,7 +31,6 @@ import {
   giveUpIfContinued,
   note,
   pass,
-  prunesAtOnce,
   type Story,
   settle,
   toldSoFar,
@@ -167,7 +166,7 @@ function expectOnePassword({ story, host }: Play): void {
  */
 function expectFirstFile(play: Play, alsoKept: FileChange = {}): void {
   const { story, scenario, first, released } = play;
-  if (scenario.start === 'failed release' || prunesAtOnce(first, released)) return expectOnePassword(play);
+  if (scenario.start === 'failed release') return expectOnePassword(play);
   const isCreated = released.front !== first.front;
   const lasting = scenario.edits.map(editNamed).filter(({ isLasting }) => isLasting);
   // The labels of the service in front are those of the created service.

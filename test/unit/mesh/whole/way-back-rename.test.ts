@@ -1,4 +1,4 @@
-/** No rollback brings back a service that a failed rename has removed (rule C92). */
+/** No rollback brings back a service that a failed rename has removed if nobody has waited (rule C92). */
 
 import { expect, it } from 'vitest';
 import { rollbackAdvice } from '../../../../cli/actions/deploy/rollback-advice.ts';
@@ -24,7 +24,7 @@ const PREVIOUS_FILE = { command: null, does: expect.stringContaining('previous f
 function failedRename() {
   const mesh = start(...previousFile());
   const file = [withData('store:bad-80'), service('web:two-80')];
-  const results = begin(mesh, file);
+  const results = begin(mesh, file, { waits: false });
   runFor(mesh, 90_000);
   return { mesh, file, results, state: stateOf(mesh.hosts[0]!) };
 }

@@ -1,0 +1,75 @@
+/** The part of a stack's rollback that puts removed services in the place of their successors (rule C91). */
+
+import type { DeployResult } from '../../../base/contract/results.ts';
+import type { StackRollbackPlan } from '../../../base/contract/stacks.ts';
+import { STOPPED_LABEL } from '../../../base/formats/labels.ts';
+import type { State } from '../../../base/state.ts';
+import { isFailure } from '../../../model/services/find.ts';
+import { REVIVED_GROUP } from '../../../model/services/predecessors.ts';
+import type { Service } from '../../../model/services/read.ts';
+import { withSpecLabels, writeGroup } from '../../../model/services/write.ts';
+import { currentGeneration } from '../../../rows/records/generation.ts';
+import { putsDataAtRisk } from '../../../views/problems/deploys-to-undo.ts';
+import {
+  hasFailedEarly,
+  renamesToUndo,
+  sourcesHiddenByRename,
+  type UndoneRename,
+} from '../../../views/problems/undone-renames.ts';
+import type { ChangeStep } from '../../guards/change.ts';
+import { checkChange } from '../../guards/index.ts';
+
+export interface RenameRollback {
+  renames: UndoneRename[];
+  /** creates the old services, in the order of `renames` */
+  services: ChangeStep[];
+  removed: Service[];
+  /** why the old services cannot return, although they are kept */
+  refusal?: string;
+}
+
+/** `others`: the services that the rollback changes too. A refusal must not block their rollback. */
+export function planRenameRollback(state: State, stack: string, others: ChangeStep[]): RenameRollback {
+  const renames = renamesToUndo(state, stack);
+  const services = renames.map(({ spec }) => ({
+    held: undefined,
+    spec: withSpecLabels(spec, { [STOPPED_LABEL]: undefined }),
+  }));
+  const removed = [...new Set(renames.flatMap(({ successors }) => successors))];
+  if (renames.length === 0) return { renames, services, removed };
+  const staying = others.filter(({ held }) => removed.every((one) => one !== held));
+  const checked = checkChange(state, { origin: 'rollback', services: [...staying, ...services], removed });
+  if (isFailure(checked)) return { renames: [], services: [], removed: [], refusal: checked.message };
+  return { renames, services, removed };
+}
+
+export function describeRenameRollback(state: State, { renames, removed }: RenameRollback) {
+  const returns = renames.map(({ spec, successors }): StackRollbackPlan['returns'][number] => {
+    const replaces = successors.map(({ name }) => name);
+    const changes = [`created again in place of ${replaces.join(', ')}`];
+    return { service: spec.Name, to: null, changes, replaces };
+  });
+  const atRisk = renames.filter(
+    ({ spec, successors, isOutdated }) =>
+      isOutdated || successors.some((one) => putsDataAtRisk(state, one, spec) && !hasFailedEarly(state, one)),
+  );
+  const goesBack = (one: Service): boolean =>
+    hasFailedEarly(state, one) && one.spec.UpdateConfig?.FailureAction !== 'continue';
+  // As in an update, nothing goes back by itself to a version that was stopped.
+  const hasRun = renames.every(({ spec }) => spec.Labels?.[STOPPED_LABEL] === undefined);
+  return {
+    returns,
+    asks: atRisk.map(({ spec }) => spec.Name),
+    hidden: renames.flatMap((one) => sourcesHiddenByRename(state, one)),
+    isDue: hasRun && removed.some(goesBack),
+  };
+}
+
+/** `results` are those of the rollback, which has created the old services. */
+export function restoreKeptGroups(state: State, { renames }: RenameRollback, results: DeployResult[]): void {
+  for (const { spec, groups } of renames) {
+    const { id } = results.find(({ service }) => service === spec.Name)!;
+    for (const [group, value] of Object.entries(groups)) writeGroup(state, id, group, value);
+    writeGroup(state, id, REVIVED_GROUP, currentGeneration(state.table, id));
+  }
+}

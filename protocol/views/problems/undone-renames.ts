@@ -1,0 +1,50 @@
+/** Finds the removed services that a rollback of their stack creates again (rule C91). */
+
+import { wantedVersionClaims } from '../../auction/slots/rollout-rows.ts';
+import { desiredSlots } from '../../auction/slots/slots.ts';
+import type { State } from '../../base/state.ts';
+import { fileUses } from '../../model/files/uses.ts';
+import { readFileVersion } from '../../model/objects/files/versions.ts';
+import { serviceNamed } from '../../model/services/find.ts';
+import { serviceVersions } from '../../model/services/history.ts';
+import { type Predecessor, predecessorsOf } from '../../model/services/predecessors.ts';
+import { isStopped, type Service } from '../../model/services/read.ts';
+import { sourcesHiddenBy } from '../queries/fallback-data.ts';
+import { stackServices } from '../queries/stacks.ts';
+import { serviceTasks } from '../queries/tasks.ts';
+
+export interface UndoneRename extends Predecessor {
+  /** the services that have taken its place, and that the rollback removes */
+  successors: Service[];
+}
+
+export function renamesToUndo(state: State, stack: string): UndoneRename[] {
+  const renames = new Map<string, UndoneRename>();
+  for (const service of stackServices(state, stack))
+    for (const old of predecessorsOf(state.table, service.id)) {
+      const { Name } = old.spec;
+      const hasFiles = fileUses(old.spec).every(({ id }) => readFileVersion(state.table, id));
+      if (!hasFiles || serviceNamed(state, Name)) continue;
+      renames.set(Name, { ...old, successors: [...(renames.get(Name)?.successors ?? []), service] });
+    }
+  return [...renames.values()];
+}
+
+/**
+ * True if the service is down, and none of its containers has run for long. As after an early crash in an
+ * update, the previous version may then have the data again (rule D8).
+ */
+export function hasFailedEarly(state: State, service: Service): boolean {
+  if (isStopped(service) || serviceVersions(state, service.id).length > 1) return false;
+  const tasks = serviceTasks(state, service);
+  const claims = desiredSlots(state, service).flatMap((slot) => wantedVersionClaims(state, service, slot));
+  return (
+    tasks.length > 0 &&
+    tasks.every((task) => task.state === 'failed' || task.state === 'pending') &&
+    claims.every(({ body }) => !body.lastExit?.lateCrashes.length)
+  );
+}
+
+/** Lists the volumes and folders that the successors may have written, and that the old service lacks. */
+export const sourcesHiddenByRename = (state: State, { spec, successors }: UndoneRename): string[] =>
+  successors.flatMap((one) => (hasFailedEarly(state, one) ? [] : sourcesHiddenBy(state, one, spec)));
