@@ -49,6 +49,37 @@ it.each(CASES)('after a switch that %s and a removal, the data is named, with se
   expect(answer, about).toMatch(ofKind('swapped-volume', next, old));
 });
 
+it.each(CASES)('after a switch that %s, a rename may keep the data in use, with seed %i', (fault, seed) => {
+  const { mesh, old, about } = failedSwitch(fault, seed);
+  expect(prune(mesh, [named('store', old)]), about).not.toMatch(/other-folder/);
+  expect(mountedIn(mesh), about).toEqual([old]);
+});
+
+it('a rename may go back to an earlier volume after a good switch, and hears of the later one', () => {
+  const mesh = releaseMesh(1, { image });
+  mesh.hosts[0]!.engine.volumes.set('new', 0);
+  for (const source of ['old', 'new']) deploy(mesh, [named('db', source)]);
+  expect(prune(mesh, [named('store', 'old')])).toMatch(ofKind('swapped-volume', 'old', 'new'));
+  expect(mountedIn(mesh)).toEqual(['old']);
+});
+
+it('two new services may take over both volumes of a failed switch', () => {
+  const { mesh, old, next } = failedSwitch('crashes', 1);
+  expect(prune(mesh, [named('a', old), named('b', next)])).not.toMatch(/other-folder/);
+  expect(mountedIn(mesh).sort()).toEqual([next, old].sort());
+});
+
+it('a rename follows its advice while both volumes may have the latest writes', () => {
+  const mesh = releaseMesh(1, { image });
+  mesh.hosts[0]!.engine.volumes.set('new', 0);
+  deploy(mesh, [named('db', 'old')]);
+  said(mesh, { command: 'stop', names: ['s_db'] });
+  deploy(mesh, [named('db', 'new', 'crashes')]);
+  expect(prune(mesh, [named('store', 'new')])).toContain('or keep old mounted');
+  expect(prune(mesh, [named('store', 'old')])).toMatch(ofKind('swapped-volume', 'old', 'new'));
+  expect(mountedIn(mesh)).toEqual(['old']);
+});
+
 const RETURNING = SEEDS.flatMap((seed) =>
   ['/a/data', '/b/data', '/b/other', '/a/data4'].map((path, at) => [path, seed * 4 + at] as const),
 );

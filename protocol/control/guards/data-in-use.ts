@@ -18,10 +18,11 @@ import {
   type GuardFault,
   untouchedServices,
 } from './change.ts';
-import { swappedVolumeGuard } from './other-folder.ts';
+import { servicesLeavingFile, swappedVolumeGuard } from './other-folder.ts';
 
 export const dataInUseGuard: ChangeGuard = (state, change) => [
   ...faultsPerService(change, (step) => staleCopyFault(state, change, step)),
+  ...faultsPerService(change, (step) => staleRenameFaults(state, change, step)),
   ...waitingReleaseFaults(state, change),
   ...swappedVolumeGuard(state, {
     ...change,
@@ -45,6 +46,19 @@ function staleCopyFault(state: State, change: Change, step: ChangeStep): string 
   const { held, spec } = step;
   if (!held || !startsRelease(change, step)) return null;
   return describeStaleCopy(state, held, spec, retryAdvice(change, held, spec));
+}
+
+/** A new service may be one that has left the file, under another name. */
+function staleRenameFaults(state: State, change: Change, { held, spec }: ChangeStep): string[] {
+  if (held) return [];
+  const mounted = change.services.flatMap((step) => allSourcesOf(step.spec));
+  return servicesLeavingFile(state, change).flatMap((former) => {
+    const { hidden = [], stale = [] } = staleCopyOf(state, former, spec) ?? {};
+    const left = hidden.filter((source) => !mounted.includes(source));
+    if (left.length === 0) return [];
+    const [old, copy] = [shortList(left, 3), shortList(stale, 3)];
+    return `the update of ${former.name} to ${copy} has failed, and ${old} may have later writes: run \`shoal stop ${former.name}\`, bring ${copy} up to date, then deploy again; or keep ${old} mounted`;
+  });
 }
 
 function retryAdvice({ origin }: Change, held: Service, spec: ServiceSpec): string {

@@ -11,10 +11,9 @@ import { ONE_OFF_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import { serviceNamed } from '../../model/services/find.ts';
-import { serviceVersions, withSetup } from '../../model/services/history.ts';
 import { specImage } from '../../model/services/image.ts';
 import { checkedMountsOf } from '../../model/services/options/mounts.ts';
-import { isGlobal, isOneOff, isStopped, type Service } from '../../model/services/read.ts';
+import { isGlobal, isOneOff, type Service } from '../../model/services/read.ts';
 import { isDatabasePath } from '../../model/volumes/anonymous.ts';
 import { volumeExists, volumeHome } from '../../model/volumes/home.ts';
 import { latestHomeRow } from '../../model/volumes/home-row.ts';
@@ -32,7 +31,6 @@ export const swappedVolumeGuard: ChangeGuard = (state, change) =>
     if (isGlobal(spec)) return null;
     if (!held)
       return [
-        ...servicesLeavingFile(state, change).flatMap((former) => outdatedCopyFaults(state, former, spec)),
         ...renamedFrom(state, change, spec).flatMap((former) => renameFaults(state, change, former, spec)),
         ...otherCheckoutFaults(state, change, spec),
       ];
@@ -57,7 +55,7 @@ const isSameProgram = (a: ServiceSpec, b: ServiceSpec): boolean =>
   imageRepository(specImage(a)) === imageRepository(specImage(b));
 
 /** Lists the services of the stack that have left its file. A new service may be one of them. */
-function servicesLeavingFile(state: State, change: Change): Service[] {
+export function servicesLeavingFile(state: State, change: Change): Service[] {
   const { origin, stack, services, removed = [], kept = [] } = change;
   if (origin !== 'file' || !stack) return [];
   // A file that has none of the stack's services may only add to it.
@@ -79,20 +77,6 @@ export function renamedFrom(state: State, change: Change, spec: ServiceSpec): Se
   return servicesLeavingFile(state, change)
     .flatMap((one) => versionsInUse(state, one))
     .filter((one) => isSameProgram(one.spec, spec) && leavesData(one));
-}
-
-/** What a running service has mounted only in another of its versions lacks its later writes. */
-function outdatedCopyFaults(state: State, former: Service, spec: ServiceSpec): string[] {
-  if (isStopped(former) || former.slots.length === 0) return [];
-  const history = serviceVersions(state, former.id).map((one) => withSetup(former.spec, one));
-  const versions = [...history, former.spec, former.next?.spec ?? former.spec].map(sourcesByTarget);
-  const inUse = versionsInUse(state, former).flatMap((one) => [...sourcesByTarget(one.spec)]);
-  return inUse.flatMap(([target, old]) => {
-    const copy = sourcesByTarget(spec).get(target);
-    if (copy === undefined || volumeSources(spec).includes(old)) return [];
-    if (!versions.some((sources) => sources.get(target) === copy)) return [];
-    return `${former.name} runs on ${old}, which may have later writes than ${copy}: run \`shoal stop ${former.name}\`, bring ${copy} up to date, then deploy again; or mount ${old}`;
-  });
 }
 
 /** The rename is a guess: the other service may belong to an inactive profile or to another file. */
