@@ -33,6 +33,14 @@ function missedLines(stack: string, missed: readonly ServiceProgress[]): string[
   ];
 }
 
+/** `updated`: the services that keep their new version. */
+const closedLines = (results: readonly DeployResult[], updated: readonly string[]): string[] =>
+  results.flatMap(({ service, closes }) =>
+    closes && updated.includes(service)
+      ? `the new version of ${service} does not answer at ${shortList(closes, 5)}: a rollback of the stack brings that back`
+      : [],
+  );
+
 /** False if the recorded deploy has changed a service that this command has left alone. */
 const isOwn = ({ services }: StackDeployInfo, results: readonly DeployResult[]): boolean =>
   services.every(({ service }) =>
@@ -87,7 +95,12 @@ export async function rollbackAdvice(
     const created = results.filter(({ result }) => result === 'created');
     const covered = [...plan.returns, ...created].map(({ service }) => service);
     const missed = causes.filter((one) => !covered.includes(one.name) && mayGoBack(one));
-    const lines = [parts.join(', and '), ofRename ?? '', ...missedLines(name, missed)].filter(Boolean);
+    const lines = [
+      parts.join(', and '),
+      ...closedLines(results, took),
+      ofRename ?? '',
+      ...missedLines(name, missed),
+    ].filter(Boolean);
     if (!ofRename && isFailedRename(results, causes))
       return { name: undefined, lines, fix: PREVIOUS_FILE_FIX };
     const { firstDeploy, loses } = plan;

@@ -75,3 +75,16 @@ it.each([
   expect(back.out).not.toContain('unfinished');
   expect((await run('status', stack)).out).not.toContain('until a deploy has worked');
 });
+
+it('a failed deploy names the address that a working neighbour has closed, and the fix reopens it', async () => {
+  const file = (version: number, port: number, labels = {}) => ({
+    api: { image: `api:${version}`, ports: [`${9000 + port}:${port}`] },
+    web: { image: `web:${version}`, expose: [80], labels },
+  });
+  expect((await deploy('desk', file(1, 80))).code).toBe(0);
+  const { err } = await deploy('desk', file(2, 81, { exit: '1' }));
+  expect(err).toContain('the new version of desk_api does not answer at 9080/tcp');
+  expect(err).toContain('fix:   shoal rollback desk\n');
+  expect((await run('rollback', 'desk')).code).toBe(0);
+  expect((await run('service', 'ls')).out).toContain('9080');
+});
