@@ -1,4 +1,4 @@
-/** Rolls back a failed deploy that has removed a service, if its successor is down too (rule C91). */
+/** Rolls back a failed deploy that has removed a service, if its successor is down too (rule C94). */
 
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { StackRollbackPlan } from '../../../protocol/base/contract/stacks.ts';

@@ -52,7 +52,7 @@ export interface RollbackAdvice {
   /** the name that `shoal rollback` takes for the stack; undefined if that would miss a failed update */
   name: string | undefined;
   lines: string[];
-  /** the rollback of the stack, or what to do if that would not help; absent: the command has rolled back itself */
+  /** the rollback of the stack, or what to do if that would not help; absent: it is done already */
   fix?: Fix;
 }
 

@@ -1,6 +1,6 @@
 /**
  * Keeps the services that a deploy has had to remove before their successor could start, as in a rename with
- * data. Until that deploy has worked, a rollback of the stack creates them again (rule C91).
+ * data. Until that deploy has worked, a rollback of the stack creates them again (rule C94).
  */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
@@ -27,7 +27,7 @@ export interface Predecessor {
   isOutdated?: boolean | undefined;
 }
 
-export interface Predecessors {
+interface Predecessors {
   /** the stamp of the deploy whose second request deletes this record */
   stamp: Hlc;
   services: Predecessor[];

@@ -1,4 +1,4 @@
-/** Finds the removed services that a rollback of their stack creates again (rule C91). */
+/** Finds the removed services that a rollback of their stack creates again (rule C94). */
 
 import { wantedVersionClaims } from '../../auction/slots/rollout-rows.ts';
 import { desiredSlots } from '../../auction/slots/slots.ts';

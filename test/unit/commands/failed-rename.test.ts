@@ -1,4 +1,4 @@
-/** A service that must not run twice comes back if the deploy that renames it fails (rule C91). */
+/** A service that must not run twice comes back if the deploy that renames it fails (rule C94). */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';

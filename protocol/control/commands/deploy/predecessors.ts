@@ -1,4 +1,4 @@
-/** Records the services that a deploy removes before their successors work (rule C91). */
+/** Records the services that a deploy removes before their successors work (rule C94). */
 
 import type { DeployResult } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';

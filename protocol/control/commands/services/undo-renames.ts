@@ -1,4 +1,4 @@
-/** The part of a stack's rollback that puts removed services in the place of their successors (rule C91). */
+/** The part of a stack's rollback that puts removed services in the place of their successors (rule C94). */
 
 import type { DeployResult } from '../../../base/contract/results.ts';
 import type { StackRollbackPlan } from '../../../base/contract/stacks.ts';

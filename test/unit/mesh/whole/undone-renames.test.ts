@@ -1,4 +1,4 @@
-/** Until a rename with data has worked, the rollback of its stack brings the old service back (rule C91). */
+/** Until a rename with data has worked, the rollback of its stack brings the old service back (rule C94). */
 
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
