@@ -3,19 +3,34 @@
 import { wantedVersionClaims } from '../../auction/slots/rollout-rows.ts';
 import { desiredSlots } from '../../auction/slots/slots.ts';
 import type { State } from '../../base/state.ts';
+import { hlcOfStamp } from '../../base/time.ts';
 import { fileUses } from '../../model/files/uses.ts';
 import { readFileVersion } from '../../model/objects/files/versions.ts';
 import { serviceNamed } from '../../model/services/find.ts';
 import { serviceVersions } from '../../model/services/history.ts';
-import { type Predecessor, predecessorsOf } from '../../model/services/predecessors.ts';
+import { type Predecessor, predecessorsOf, readPredecessors } from '../../model/services/predecessors.ts';
 import { isStopped, type Service } from '../../model/services/read.ts';
+import { currentGeneration } from '../../rows/records/generation.ts';
+import { isServiceFailing } from '../queries/failing.ts';
 import { sourcesHiddenBy } from '../queries/fallback-data.ts';
 import { stackServices } from '../queries/stacks.ts';
 import { serviceTasks } from '../queries/tasks.ts';
+import { deploysToUndo } from './deploys-to-undo.ts';
 
 export interface UndoneRename extends Predecessor {
   /** the services that have taken its place, and that the rollback removes */
   successors: Service[];
+}
+
+/**
+ * A deploy that was interrupted leaves its record behind. A successor that works then belongs only to the
+ * rollback of that very deploy, and one that another command has updated belongs to none.
+ */
+function isRenameOpen(state: State, service: Service, stack: string): boolean {
+  const stamp = readPredecessors(state.table, service.id)?.stamp ?? 0;
+  if (hlcOfStamp(currentGeneration(state.table, service.id)) > stamp) return false;
+  const touched = deploysToUndo(state, stack).flatMap(({ services }) => services);
+  return touched.some(({ id }) => id === service.id) || isServiceFailing(state, service);
 }
 
 export function renamesToUndo(state: State, stack: string): UndoneRename[] {
@@ -24,7 +39,7 @@ export function renamesToUndo(state: State, stack: string): UndoneRename[] {
     for (const old of predecessorsOf(state.table, service.id)) {
       const { Name } = old.spec;
       const hasFiles = fileUses(old.spec).every(({ id }) => readFileVersion(state.table, id));
-      if (!hasFiles || serviceNamed(state, Name)) continue;
+      if (!hasFiles || serviceNamed(state, Name) || !isRenameOpen(state, service, stack)) continue;
       renames.set(Name, { ...old, successors: [...(renames.get(Name)?.successors ?? []), service] });
     }
   return [...renames.values()];

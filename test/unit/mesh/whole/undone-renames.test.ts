@@ -9,7 +9,7 @@ import { type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { db, image, mountedIn } from '../../../laws/switches.ts';
 import { releaseMesh } from '../releases.ts';
 import { CI, content, deploying, secret, spec, usersMesh, volume } from '../users.ts';
-import { containersOf, deployFile, namesIn, order, service } from './stack.ts';
+import { begin, containersOf, deployFile, namesIn, order, service } from './stack.ts';
 
 function named(name: string, tag: string, source = 'data', more: Partial<ServiceSpec> = {}): ServiceSpec {
   const spec = db(tag, source, { Name: `s_${name}`, ...more });
@@ -75,6 +75,14 @@ it.each([[['next']], [['crashes', 'next']]])('the rename stays once it has worke
   const mesh = running();
   for (const tag of tags) expect(deployFile(mesh, [named('store', tag)])).toBe(tag === 'next');
   expect(planIn(mesh).returns.filter(({ replaces }) => replaces)).toEqual([]);
+});
+
+it('the rollback of a later deploy leaves a rename whose command was interrupted', () => {
+  const mesh = running();
+  begin(mesh, [named('store', 'good'), service('web:1')]);
+  runFor(mesh, 60_000);
+  deployFile(mesh, [service('web:2')], { named: ['s_web'], alsoInFile: ['s_store'] });
+  expect(planIn(mesh).returns.map((one) => one.service)).toEqual(['s_web']);
 });
 
 it('the previous file ends a failed rename too', () => {
