@@ -61,6 +61,22 @@ it('a switch to another host that works is not taken back by a later crash', () 
   expect(mountedIn(mesh)).toEqual(['new']);
 });
 
+it.each([
+  [60, 'running', 'new'],
+  [400, 'running', 'old'],
+  [400, 'stopped', 'new'],
+])('a start of %i s on another host leaves a %s service on %s', (seconds, before, volume) => {
+  const mesh = releaseMesh(2, {
+    image: (name) => (name === 'db:sick' ? { healthyMs: seconds * 1_000 } : {}),
+  });
+  deploy(mesh, [db('good', 'old')]);
+  mesh.hosts.find((host) => host !== homeOf(mesh, 'old'))!.engine.volumes.set('new', 0);
+  if (before === 'stopped') said(mesh, { command: 'stop', names: ['s_db'] });
+  deploy(mesh, [release('sick', 'new', {})]);
+  runFor(mesh, 900_000);
+  expect(mountedIn(mesh)).toEqual([volume]);
+});
+
 it.each(['crashes', 'sick'])('db:%s keeps trying if the host of the old volume is lost', (tag) => {
   const { mesh, fault } = beforeSwitch(db('good', 'old'));
   cutPower(homeOf(mesh, 'old'));
