@@ -31,6 +31,7 @@ import {
   giveUpIfContinued,
   note,
   pass,
+  prunesAtOnce,
   type Story,
   settle,
   toldSoFar,
@@ -168,6 +169,9 @@ function expectFirstFile(play: Play, alsoKept: FileChange = {}): void {
   const { story, scenario, first, released } = play;
   if (scenario.start === 'failed release') return expectOnePassword(play);
   const isCreated = released.front !== first.front;
+  // The service that returns gets the access rule of its successor.
+  if (prunesAtOnce(first, released) && isPrivate(released) && !isPrivate(first))
+    return expectOnePassword(play);
   const lasting = scenario.edits.map(editNamed).filter(({ isLasting }) => isLasting);
   // The labels of the service in front are those of the created service.
   const kept = lasting.map(({ after }) =>

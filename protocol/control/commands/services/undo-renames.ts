@@ -1,12 +1,16 @@
 /** The part of a stack's rollback that puts removed services in the place of their successors (rule C94). */
 
 import type { DeployResult } from '../../../base/contract/results.ts';
+import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import type { StackRollbackPlan } from '../../../base/contract/stacks.ts';
+import { accessRuleText } from '../../../base/formats/access.ts';
 import { STOPPED_LABEL } from '../../../base/formats/labels.ts';
 import type { State } from '../../../base/state.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import { REVIVED_GROUP } from '../../../model/services/predecessors.ts';
+import { portKey, portsBypassingRule, withoutAddresses } from '../../../model/services/published.ts';
 import type { Service } from '../../../model/services/read.ts';
+import { routedPorts } from '../../../model/services/routes.ts';
 import { withSpecLabels, writeGroup } from '../../../model/services/write.ts';
 import { currentGeneration } from '../../../rows/records/generation.ts';
 import { putsDataAtRisk } from '../../../views/problems/deploys-to-undo.ts';
@@ -16,8 +20,10 @@ import {
   sourcesHiddenByRename,
   type UndoneRename,
 } from '../../../views/problems/undone-renames.ts';
+import { copyAccessRule } from '../../change/labels.ts';
 import type { ChangeStep } from '../../guards/change.ts';
 import { checkChange } from '../../guards/index.ts';
+import { withEffectiveAccessRule } from './access-rules.ts';
 
 export interface RenameRollback {
   renames: UndoneRename[];
@@ -28,13 +34,20 @@ export interface RenameRollback {
   refusal?: string;
 }
 
+/** A successor's access rule stays, so a port that would bypass it does not return. */
+function returningSpec({ spec, successors }: UndoneRename): ServiceSpec {
+  const started = withSpecLabels(spec, { [STOPPED_LABEL]: undefined });
+  const locked = successors.find((one) => accessRuleText(one.spec) !== undefined);
+  const ports = routedPorts(spec);
+  if (!locked || ports.length === 0) return started;
+  const guarded = withEffectiveAccessRule(undefined, copyAccessRule(locked.spec, started), false);
+  return withoutAddresses(guarded, portsBypassingRule(guarded, ports).map(portKey));
+}
+
 /** `others`: the services that the rollback changes too. A refusal must not block their rollback. */
 export function planRenameRollback(state: State, stack: string, others: ChangeStep[]): RenameRollback {
   const renames = renamesToUndo(state, stack);
-  const services = renames.map(({ spec }) => ({
-    held: undefined,
-    spec: withSpecLabels(spec, { [STOPPED_LABEL]: undefined }),
-  }));
+  const services = renames.map((one) => ({ held: undefined, spec: returningSpec(one) }));
   const removed = [...new Set(renames.flatMap(({ successors }) => successors))];
   if (renames.length === 0) return { renames, services, removed };
   const staying = others.filter(({ held }) => removed.every((one) => one !== held));

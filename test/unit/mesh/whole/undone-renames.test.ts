@@ -9,7 +9,19 @@ import { type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { db, image, mountedIn } from '../../../laws/switches.ts';
 import { releaseMesh } from '../releases.ts';
 import { CI, content, deploying, secret, spec, usersMesh, volume } from '../users.ts';
-import { begin, containersOf, deployFile, namesIn, order, service } from './stack.ts';
+import {
+  at,
+  begin,
+  behindDomain,
+  containersOf,
+  deployFile,
+  namesIn,
+  openPorts,
+  order,
+  routeAt,
+  service,
+  start,
+} from './stack.ts';
 
 function named(name: string, tag: string, source = 'data', more: Partial<ServiceSpec> = {}): ServiceSpec {
   const spec = db(tag, source, { Name: `s_${name}`, ...more });
@@ -83,6 +95,22 @@ it('the rollback of a later deploy leaves a rename whose command was interrupted
   runFor(mesh, 60_000);
   deployFile(mesh, [service('web:2')], { named: ['s_web'], alsoInFile: ['s_store'] });
   expect(planIn(mesh).returns.map((one) => one.service)).toEqual(['s_web']);
+});
+
+it('the old service returns behind an access rule that the rename has added', () => {
+  const withData = (spec: ServiceSpec): ServiceSpec => {
+    spec.TaskTemplate.ContainerSpec.Mounts = [{ Type: 'volume', Source: 'data', Target: '/data' }];
+    return spec;
+  };
+  const mesh = start(withData(service('web:good-80', 8080, at('a.test'))));
+  const value = { allow: ['192.0.2.0/24'], users: [], ask: null, headers: [] };
+  order(mesh, { command: 'putObject', type: 'access-rule', name: 'staff', value });
+  deployFile(mesh, [withData(service('app:bad-80', undefined, at('a.test', 'staff')))]);
+  order(mesh, { command: 'rollbackStack', stack: 's' });
+  runFor(mesh, 30_000);
+  expect([namesIn(mesh), openPorts(mesh)]).toEqual([['s_web'], []]);
+  expect(routeAt(mesh, 'a.test')?.lock).toMatchObject({ rule: 'staff' });
+  expect(behindDomain(mesh, 'a.test')).toEqual(['web:good-80']);
 });
 
 it('the previous file ends a failed rename too', () => {
