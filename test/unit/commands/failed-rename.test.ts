@@ -59,7 +59,7 @@ it('the clients of the old service go back with it, and --json prints one answer
 it('if only a client fails, the printed rollback brings back the name that its old version uses', async () => {
   await deploy('wiki', { db: GOOD, web: { image: 'web:1' } });
   const failed = await deploy('wiki', { store: GOOD, web: { image: 'web:2', labels: { exit: '1' } } });
-  expect(await runningIn('wiki')).toContain('wiki_store db:1');
+  await expect.poll(() => runningIn('wiki'), { timeout: 20_000 }).toContain('wiki_store db:1');
   await followFix(failed.err);
   expect(await runningIn('wiki')).toEqual(['wiki_db db:1', 'wiki_web web:1']);
 });

@@ -1,5 +1,7 @@
 /** The part of a stack's rollback that puts removed services in the place of their successors (rule C94). */
 
+import { wantedVersionClaims } from '../../../auction/slots/rollout-rows.ts';
+import { desiredSlots } from '../../../auction/slots/slots.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import type { StackRollbackPlan } from '../../../base/contract/stacks.ts';
@@ -14,12 +16,14 @@ import { routedPorts } from '../../../model/services/routes.ts';
 import { withSpecLabels, writeGroup } from '../../../model/services/write.ts';
 import { currentGeneration } from '../../../rows/records/generation.ts';
 import { putsDataAtRisk } from '../../../views/problems/deploys-to-undo.ts';
+import { isTaskHindered } from '../../../views/problems/late.ts';
 import {
   hasFailedEarly,
   renamesToUndo,
   sourcesHiddenByRename,
   type UndoneRename,
 } from '../../../views/problems/undone-renames.ts';
+import { serviceTasks } from '../../../views/queries/tasks.ts';
 import { copyAccessRule } from '../../change/labels.ts';
 import type { ChangeStep } from '../../guards/change.ts';
 import { checkChange } from '../../guards/index.ts';
@@ -56,6 +60,14 @@ export function planRenameRollback(state: State, stack: string, others: ChangeSt
   return { renames, services, removed };
 }
 
+/** False if the service is only about to start, or waits until the old container has stopped. */
+function isStuck(state: State, service: Service): boolean {
+  const claims = desiredSlots(state, service).flatMap((slot) => wantedVersionClaims(state, service, slot));
+  if (claims.some(({ body }) => body.reason?.kind === 'other-writer')) return false;
+  const tasks = serviceTasks(state, service);
+  return service.next !== undefined || tasks.some((task) => isTaskHindered(state, service, task));
+}
+
 export function describeRenameRollback(state: State, { renames, removed }: RenameRollback) {
   const returns = renames.map(({ spec, successors }): StackRollbackPlan['returns'][number] => {
     const replaces = successors.map(({ name }) => name);
@@ -67,7 +79,7 @@ export function describeRenameRollback(state: State, { renames, removed }: Renam
       isOutdated || successors.some((one) => putsDataAtRisk(state, one, spec) && !hasFailedEarly(state, one)),
   );
   const goesBack = (one: Service): boolean =>
-    hasFailedEarly(state, one) && one.spec.UpdateConfig?.FailureAction !== 'continue';
+    hasFailedEarly(state, one) && isStuck(state, one) && one.spec.UpdateConfig?.FailureAction !== 'continue';
   // As in an update, nothing goes back by itself to a version that was stopped.
   const hasRun = renames.every(({ spec }) => spec.Labels?.[STOPPED_LABEL] === undefined);
   return {

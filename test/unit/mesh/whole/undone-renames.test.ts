@@ -76,6 +76,15 @@ it.each(['store', 'third'])('it returns after a second try as %s has failed too'
   expectReturn(mesh);
 });
 
+it('a successor that is on its way is never rolled back', () => {
+  const mesh = running();
+  begin(mesh, [named('store', 'next')]);
+  for (let looks = 0; looks < 400; looks++) {
+    runFor(mesh, 10);
+    expect(planIn(mesh).isDue).toBeUndefined();
+  }
+});
+
 it('nothing goes back by itself with `failure_action: continue`', () => {
   const mesh = running();
   deployFile(mesh, [named('store', 'crashes', 'data', { UpdateConfig: { FailureAction: 'continue' } })]);
