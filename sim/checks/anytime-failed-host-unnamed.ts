@@ -5,8 +5,8 @@ import { isWell, overdue } from './steady.ts';
 import { answered, begun } from './truth.ts';
 
 const recall = remembering(() => new Map<string, Millis>());
-/** One turn of the loop, which a slow disk may delay. */
-const TURN_MS = 1_500;
+/** One turn of the loop, which the slowest disk delays by two seconds. */
+const TURN_MS = 2_500;
 
 /** The DNS of a host names no endpoint of hosts that it judges failed. */
 export const failedHostUnnamed: Check = {
