@@ -62,6 +62,14 @@ it.each([
   expect(oldVolume(mesh)).toMatchObject({ services: [], usedBy: [] });
 });
 
+it.each(['crashes', 'missing'])(
+  'a stop warns that Docker could prune the old volume of a switch that %s',
+  (fault) => {
+    const mesh = released(db('good', 'old'), db(fault, 'new'));
+    expect(said(mesh, STOP)).toMatch(/could now delete [^:]*\bold\b/);
+  },
+);
+
 it.each(['crashes', 'missing'])('scaling to 0 completes no switch that %s', (fault) => {
   const mesh = released(db('good', 'old'), db(fault, 'new'));
   said(mesh, scale(0));

@@ -97,7 +97,7 @@ function leftDataNotes(state: State, spec: ServiceSpec, change: Change): string[
         .filter((old) => old.target === target && old.path !== path && volumeExists(state, old.path))
         .map(
           (old) =>
-            `${spec.Name}: ${target} mounts ${path}, but ${old.service} last wrote its data in ${old.path}`,
+            `${spec.Name}: ${target} mounts ${path}, but ${old.service} last wrote its data in ${old.path}. Unless you have copied that since, ${keepVolumeAdvice(old.path)}`,
         ),
     );
 }

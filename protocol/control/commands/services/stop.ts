@@ -24,6 +24,7 @@ import {
 import { withSpecLabels } from '../../../model/services/write.ts';
 import { copyHostsOf } from '../../../model/volumes/home.ts';
 import { servicesUsingVolume, volumeDrivers } from '../../../model/volumes/of-slot.ts';
+import { versionsInUse } from '../../../views/queries/fallback-data.ts';
 import { serviceInfo } from '../../../views/queries/services.ts';
 import { updateOutcome } from '../../../views/queries/update-outcome.ts';
 import { applyChange } from '../../change/apply.ts';
@@ -156,10 +157,11 @@ function startsOldVersion(state: State, service: Service): boolean {
  * containers first.
  */
 function pruneNotes(state: State, services: readonly Service[]): string[] {
-  const made = services.flatMap(({ spec }) =>
+  const versions = services.flatMap((one) => [one, ...versionsInUse(state, one)]);
+  const made = versions.flatMap(({ spec }) =>
     volumeDrivers(spec).flatMap(([name, how]) => (how ? name : [])),
   );
-  const volumes = [...new Set(services.flatMap((one) => serviceVolumes(state, one)))].filter(
+  const volumes = [...new Set(versions.flatMap((one) => serviceVolumes(state, one)))].filter(
     (name) =>
       !isBindPath(name) &&
       !made.includes(name) &&
