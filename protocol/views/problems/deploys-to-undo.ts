@@ -77,7 +77,7 @@ export function putsDataAtRisk(state: State, service: Service, spec: ServiceSpec
  * True if these deploys have left a service on a version that its data may need by now: one with a new image
  * for its volumes, or one that has followed a migration.
  */
-function hasChangedData(state: State, deploys: readonly StoredDeploy[]): boolean {
+export function hasChangedData(state: State, deploys: readonly StoredDeploy[]): boolean {
   const changes = combinedChanges(deploys);
   const changed = changes.flatMap(({ id }) => state.services.get(id) ?? []);
   return changes.some(({ id, versions: [before] = [] }) => {

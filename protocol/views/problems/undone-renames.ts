@@ -10,6 +10,7 @@ import { serviceNamed } from '../../model/services/find.ts';
 import { serviceVersions } from '../../model/services/history.ts';
 import { type Predecessor, predecessorsOf, readPredecessors } from '../../model/services/predecessors.ts';
 import { isStopped, type Service } from '../../model/services/read.ts';
+import { type ClaimBody, isHealthy } from '../../rows/records/claim.ts';
 import { currentGeneration } from '../../rows/records/generation.ts';
 import { isServiceFailing } from '../queries/failing.ts';
 import { sourcesHiddenBy } from '../queries/fallback-data.ts';
@@ -45,6 +46,9 @@ export function renamesToUndo(state: State, stack: string): UndoneRename[] {
   return [...renames.values()];
 }
 
+/** No claim tells how long a container ran before a reboot, so an older service may have worked. */
+const MAX_EARLY_MS = 10 * 60_000;
+
 /**
  * True if the service is down, and none of its containers has run for long. As after an early crash in an
  * update, the previous version may then have the data again (rule D8).
@@ -53,10 +57,14 @@ export function hasFailedEarly(state: State, service: Service): boolean {
   if (isStopped(service) || serviceVersions(state, service.id).length > 1) return false;
   const tasks = serviceTasks(state, service);
   const claims = desiredSlots(state, service).flatMap((slot) => wantedVersionClaims(state, service, slot));
+  const isYoung = state.wall - service.createdAt < MAX_EARLY_MS;
+  // A task is also pending while its host is down, however well it has worked there.
+  const hasOnlyFailed = (body: ClaimBody): boolean =>
+    isYoung && body.lastFailure !== undefined && !isHealthy(body) && !body.lastExit?.lateCrashes.length;
   return (
     tasks.length > 0 &&
     tasks.every((task) => task.state === 'failed' || task.state === 'pending') &&
-    claims.every(({ body }) => !body.lastExit?.lateCrashes.length)
+    claims.every(({ body }) => !body.ran || hasOnlyFailed(body))
   );
 }
 

@@ -8,6 +8,8 @@ import type { StackRollbackPlan } from '../../../base/contract/stacks.ts';
 import { accessRuleText } from '../../../base/formats/access.ts';
 import { STOPPED_LABEL } from '../../../base/formats/labels.ts';
 import type { State } from '../../../base/state.ts';
+import { type FileUse, withFileVersions } from '../../../model/files/uses.ts';
+import { declaringStack, newestFileVersion } from '../../../model/objects/files/versions.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import { REVIVED_GROUP } from '../../../model/services/predecessors.ts';
 import { portKey, portsBypassingRule, withoutAddresses } from '../../../model/services/published.ts';
@@ -48,10 +50,19 @@ function returningSpec({ spec, successors }: UndoneRename): ServiceSpec {
   return withoutAddresses(guarded, portsBypassingRule(guarded, ports).map(portKey));
 }
 
+/** As in any rollback, an external secret keeps its present value, since an earlier one may be revoked. */
+function fileVersionOnReturn({ table }: State, { kind, name, id }: FileUse): string {
+  if (kind !== 'secret' || declaringStack(table, kind, name) !== undefined) return id;
+  return newestFileVersion(table, kind, name)?.id ?? id;
+}
+
 /** `others`: the services that the rollback changes too. A refusal must not block their rollback. */
 export function planRenameRollback(state: State, stack: string, others: ChangeStep[]): RenameRollback {
   const renames = renamesToUndo(state, stack);
-  const services = renames.map((one) => ({ held: undefined, spec: returningSpec(one) }));
+  const services = renames.map((one) => ({
+    held: undefined,
+    spec: withFileVersions(returningSpec(one), (use) => fileVersionOnReturn(state, use)),
+  }));
   const removed = [...new Set(renames.flatMap(({ successors }) => successors))];
   if (renames.length === 0) return { renames, services, removed };
   const staying = others.filter(({ held }) => removed.every((one) => one !== held));

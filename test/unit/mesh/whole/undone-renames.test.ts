@@ -149,7 +149,7 @@ it('a deployer brings the old service back, with its own secret and its domain',
   runFor(mesh, 30_000);
   expect(release('shop_store', 'db:crashes')).toBe('');
   runFor(mesh, 600_000);
-  expect(tell({ command: 'rollbackStack', stack: 'shop' }, CI)).toBe('');
+  expect(tell({ command: 'rollbackStack', stack: 'shop', force: true }, CI)).toBe('');
   runFor(mesh, 30_000);
   expect(containersOf(mesh).map(({ plan }) => plan.image)).toEqual(['db:good']);
   expect(held('shop_db')?.spec.Labels?.['shoal.host']).toBe('a.preview.test:80');

@@ -1,0 +1,62 @@
+/** The return of a renamed service is as careful as any other rollback (rule C94). */
+
+import { expect, it } from 'vitest';
+import type { StackRollbackPlan } from '../../../../protocol/base/contract/stacks.ts';
+import { planStackRollback } from '../../../../protocol/control/commands/services/stack-rollback.ts';
+import { fileUses } from '../../../../protocol/model/files/uses.ts';
+import { newestFileVersion } from '../../../../protocol/model/objects/files/versions.ts';
+import { boot, cutPower } from '../../../../sim/machine/host.ts';
+import { alive, type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
+import { db, homeOf, image } from '../../../laws/switches.ts';
+import { releaseMesh } from '../releases.ts';
+import { content, secret } from '../users.ts';
+import { begin, deployFile, MIGRATED, namesIn, order, service, servicesIn } from './stack.ts';
+
+const store = (tag: string, source = 'data', more = {}) => db(tag, source, { Name: 's_store', ...more });
+const planIn = (mesh: Mesh) => planStackRollback(stateOf(alive(mesh)[0]!), 's') as StackRollbackPlan;
+
+it.each([
+  ['is down', 60_000],
+  ['reboots into crashes', 900_000],
+])('the writes of a successor that has worked count if its host %s', (fault, workedMs) => {
+  let isBroken = false;
+  const mesh = releaseMesh(3, { image: (name) => image(isBroken ? 'crashes' : name) });
+  deployFile(mesh, [db('good', 'old')]);
+  homeOf(mesh, 'old').engine.volumes.set('new', 0);
+  begin(mesh, [store('next', 'new')]);
+  runFor(mesh, workedMs);
+  const home = homeOf(mesh, 'new');
+  cutPower(home);
+  isBroken = true;
+  if (fault !== 'is down') boot(home);
+  runFor(mesh, 100_000);
+  const { isDue, asks, loses } = planIn(mesh);
+  expect([isDue, asks, loses]).toEqual([undefined, ['s_db'], expect.stringContaining('new')]);
+});
+
+it.each([
+  ['2', undefined],
+  ['bad', true],
+])('after migration %s, the command rolls back only if no service needs its result', (tag, isDue) => {
+  const mesh = releaseMesh(2, { image });
+  deployFile(mesh, [service('migrate:1'), service('web:1', undefined, MIGRATED), db('good', 'data')]);
+  deployFile(mesh, [service(`migrate:${tag}`), service('web:2', undefined, MIGRATED), store('crashes')]);
+  runFor(mesh, 30_000);
+  expect(planIn(mesh).returns.map((one) => one.service)).toEqual(['s_web', 's_db']);
+  expect(planIn(mesh).isDue).toBe(isDue);
+});
+
+it('the old service returns with the present value of an external secret', () => {
+  const mesh = releaseMesh(2, { image });
+  const old = db('good', 'data');
+  Object.assign(old.TaskTemplate.ContainerSpec, secret('key'));
+  order(mesh, { command: 'setFile', file: content('key', 'revoked'), stack: null });
+  deployFile(mesh, [old]);
+  deployFile(mesh, [store('crashes')]);
+  order(mesh, { command: 'setFile', file: content('key', 'present'), stack: null });
+  runFor(mesh, 5_000);
+  const present = newestFileVersion(stateOf(mesh.hosts[0]!).table, 'secret', 'key');
+  order(mesh, { command: 'rollbackStack', stack: 's' });
+  expect(namesIn(mesh)).toEqual(['s_db']);
+  expect(fileUses(servicesIn(mesh)[0]!.spec).map(({ id }) => id)).toEqual([present?.id]);
+});
