@@ -69,6 +69,13 @@ it('two new services may take over both volumes of a failed switch', () => {
   expect(mountedIn(mesh).sort()).toEqual([next, old].sort());
 });
 
+it('a service that only reads the data in use does not take it over', () => {
+  const { mesh, old, next } = failedSwitch('crashes', 1);
+  const reader = named('dump', old);
+  Object.assign((reader.TaskTemplate.ContainerSpec.Mounts as object[])[0]!, { ReadOnly: true });
+  expect(prune(mesh, [named('store', next), reader])).toContain(`or keep ${old} mounted`);
+});
+
 it('a rename follows its advice while both volumes may have the latest writes', () => {
   const mesh = releaseMesh(1, { image });
   mesh.hosts[0]!.engine.volumes.set('new', 0);

@@ -6,7 +6,7 @@ import { shortList } from '../../base/text/few-of.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { serviceVersions, withSetup } from '../../model/services/history.ts';
 import { isGlobal, isStopped, type Service } from '../../model/services/read.ts';
-import { allSourcesOf } from '../../model/volumes/of-slot.ts';
+import { allSourcesOf, allWrittenSourcesOf } from '../../model/volumes/of-slot.ts';
 import { hasFailedRelease } from '../../views/problems/deploys-to-undo.ts';
 import { sourcesHiddenBy, versionsInUse } from '../../views/queries/fallback-data.ts';
 import { hasFailedUpdate } from '../../views/queries/update-outcome.ts';
@@ -51,10 +51,10 @@ function staleCopyFault(state: State, change: Change, step: ChangeStep): string 
 /** A new service may be one that has left the file, under another name. */
 function staleRenameFaults(state: State, change: Change, { held, spec }: ChangeStep): string[] {
   if (held) return [];
-  const mounted = change.services.flatMap((step) => allSourcesOf(step.spec));
+  const takenOver = change.services.flatMap((step) => allWrittenSourcesOf(step.spec));
   return servicesLeavingFile(state, change).flatMap((former) => {
     const { hidden = [], stale = [] } = staleCopyOf(state, former, spec) ?? {};
-    const left = hidden.filter((source) => !mounted.includes(source));
+    const left = hidden.filter((source) => !takenOver.includes(source));
     if (left.length === 0) return [];
     const [old, copy] = [shortList(left, 3), shortList(stale, 3)];
     return `the update of ${former.name} to ${copy} has failed, and ${old} may have later writes: run \`shoal stop ${former.name}\`, bring ${copy} up to date, then deploy again; or keep ${old} mounted`;
