@@ -20,6 +20,7 @@ import { publishedAddresses } from '../../../model/services/published.ts';
 import { isStopped, type Service } from '../../../model/services/read.ts';
 import { fieldGroupRow } from '../../../model/services/rows.ts';
 import { writeGroup } from '../../../model/services/write.ts';
+import { anonymousDatabaseVolumes } from '../../../model/volumes/anonymous.ts';
 import { allWrittenSourcesOf } from '../../../model/volumes/of-slot.ts';
 import { servingClaims } from '../../../network/domains/served.ts';
 import { rowSizeFault } from '../../../rows/records/write.ts';
@@ -47,6 +48,8 @@ function versionsToKeep(state: State, service: Service, members: Service[]): Pre
     return hasFailedEarly(state, service) ? earlier : earlier.map((one) => ({ ...one, isOutdated: true }));
   if (service.schedule || service.deferred?.pruned || isJobOrHasEnded(state, service, members)) return [];
   if (!isStopped(service) && servingClaims(state, service).length === 0) return [];
+  // A service that is created again gets empty anonymous volumes, and its clients would write to those.
+  if (service.slots.some((slot) => anonymousDatabaseVolumes(state, slot).length > 0)) return [];
   const spec = { ...(specToBackUp(state, service) ?? service.spec), Name: service.ownName };
   const rows = KEPT_GROUPS.flatMap((group) => fieldGroupRow(state.table, service.id, group) ?? []);
   return [{ spec, groups: Object.fromEntries(rows.map(({ row, body }) => [row.group, body.value])) }];

@@ -7,7 +7,7 @@ import { fileUses } from '../../../../protocol/model/files/uses.ts';
 import { newestFileVersion } from '../../../../protocol/model/objects/files/versions.ts';
 import { boot, cutPower } from '../../../../sim/machine/host.ts';
 import { alive, type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
-import { db, homeOf, image } from '../../../laws/switches.ts';
+import { db, homeOf, image, mountedIn } from '../../../laws/switches.ts';
 import { releaseMesh } from '../releases.ts';
 import { content, secret } from '../users.ts';
 import { begin, deployFile, MIGRATED, namesIn, order, service, servicesIn } from './stack.ts';
@@ -59,4 +59,27 @@ it('the old service returns with the present value of an external secret', () =>
   order(mesh, { command: 'rollbackStack', stack: 's' });
   expect(namesIn(mesh)).toEqual(['s_db']);
   expect(fileUses(servicesIn(mesh)[0]!.spec).map(({ id }) => id)).toEqual([present?.id]);
+});
+
+it('a database in an anonymous volume does not return, since it would start empty', () => {
+  const mesh = releaseMesh(2, { image });
+  const old = service('db:good');
+  old.TaskTemplate.ContainerSpec.Mounts = [{ Type: 'volume', Target: '/var/lib/mysql' }];
+  deployFile(mesh, [old]);
+  deployFile(mesh, [store('crashes')]);
+  expect(namesIn(mesh)).toEqual(['s_store']);
+  expect(planIn(mesh).returns).toEqual([]);
+});
+
+it.each(['data', '/srv/data'])('the old service waits for a successor that is slow to leave %s', (source) => {
+  const mesh = releaseMesh(2, { image: (name) => ({ ...image(name), stopMs: 8_000 }) });
+  deployFile(mesh, [db('good', source)]);
+  begin(mesh, [store('next', source)]);
+  runFor(mesh, 30_000);
+  order(mesh, { command: 'rollbackStack', stack: 's', force: true });
+  for (let looks = 0; looks < 100; looks++) {
+    runFor(mesh, 300);
+    expect(mountedIn(mesh).length).toBeLessThan(2);
+  }
+  expect([namesIn(mesh), mountedIn(mesh)]).toEqual([['s_db'], [source]]);
 });
