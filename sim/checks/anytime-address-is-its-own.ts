@@ -1,8 +1,10 @@
+import type { PortConfig } from '../../protocol/base/contract/spec.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
 import { slotService } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import { containerJoins } from '../../protocol/model/services/options/joins.ts';
+import { ingressPortsOf, portsOf } from '../../protocol/model/services/read.ts';
 import type { Host } from '../machine/host.ts';
 import { type Mesh, stateOf } from '../mesh/mesh.ts';
 import { type Check, remembering } from './check.ts';
@@ -61,8 +63,22 @@ function takenPlace(state: State, owners: Owners | undefined, { service, task }:
   const owner = owners.addresses.get(task.containerAddress ?? '');
   if (owner && isOthers(owner.service) && !usesNetworkOf(state, service.id, owner.container))
     return task.containerAddress;
-  const port = task.ports.find(({ published }) => isOthers(owners.ports.get(published)));
+  const port = task.ports.find(({ published }) => {
+    const holder = owners.ports.get(published);
+    return isOthers(holder) && !isGivenToBoth(state, published, service.id, holder!);
+  });
   return port && `:${port.published}`;
+}
+
+/**
+ * True if a service asks for the port on every host, and another service asks for it too. Only hosts that did
+ * not know of each other's deploy accept that, and the port then leads to one of the two (rule E1).
+ */
+function isGivenToBoth({ services }: State, port: number, id: string, holder: string): boolean {
+  const isAsked = ({ PublishedPort }: PortConfig): boolean => PublishedPort === port;
+  const own = services.get(id)?.spec ?? {};
+  const other = services.get(holder)?.spec ?? {};
+  return ingressPortsOf(own).some(isAsked) && portsOf(other).some(isAsked);
 }
 
 /** A sidecar has the address of the service whose network it uses (rule C40). */
