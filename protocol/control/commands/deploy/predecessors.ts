@@ -1,5 +1,6 @@
 /** Records the services that a deploy removes before their successors work (rule C94). */
 
+import { specifiedSlots } from '../../../auction/slots/slots.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { imageRepository } from '../../../base/formats/image-name.ts';
@@ -49,7 +50,8 @@ function versionsToKeep(state: State, service: Service, members: Service[]): Pre
   if (service.schedule || service.deferred?.pruned || isJobOrHasEnded(state, service, members)) return [];
   if (!isStopped(service) && servingClaims(state, service).length === 0) return [];
   // A service that is created again gets empty anonymous volumes, and its clients would write to those.
-  if (service.slots.some((slot) => anonymousDatabaseVolumes(state, slot).length > 0)) return [];
+  if (specifiedSlots(state, service).some((slot) => anonymousDatabaseVolumes(state, slot).length > 0))
+    return [];
   const spec = { ...(specToBackUp(state, service) ?? service.spec), Name: service.ownName };
   const rows = KEPT_GROUPS.flatMap((group) => fieldGroupRow(state.table, service.id, group) ?? []);
   return [{ spec, groups: Object.fromEntries(rows.map(({ row, body }) => [row.group, body.value])) }];

@@ -7,15 +7,18 @@ import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import type { StackRollbackPlan } from '../../../base/contract/stacks.ts';
 import { accessRuleText } from '../../../base/formats/access.ts';
 import { STOPPED_LABEL } from '../../../base/formats/labels.ts';
+import { routeKey } from '../../../base/formats/route.ts';
 import type { State } from '../../../base/state.ts';
 import { type FileUse, withFileVersions } from '../../../model/files/uses.ts';
 import { declaringStack, newestFileVersion } from '../../../model/objects/files/versions.ts';
-import { isFailure } from '../../../model/services/find.ts';
+import type { StoredDeploy } from '../../../model/objects/types/stack-deploys.ts';
+import { isFailure, serviceNamed } from '../../../model/services/find.ts';
 import { REVIVED_GROUP } from '../../../model/services/predecessors.ts';
-import { portKey, portsBypassingRule, withoutAddresses } from '../../../model/services/published.ts';
+import { portsBypassingRule, withoutIngressPorts } from '../../../model/services/published.ts';
 import type { Service } from '../../../model/services/read.ts';
-import { routedPorts } from '../../../model/services/routes.ts';
+import { routedPorts, routesOf } from '../../../model/services/routes.ts';
 import { withSpecLabels, writeGroup } from '../../../model/services/write.ts';
+import { allWrittenSourcesOf } from '../../../model/volumes/of-slot.ts';
 import { currentGeneration } from '../../../rows/records/generation.ts';
 import { putsDataAtRisk } from '../../../views/problems/deploys-to-undo.ts';
 import { isTaskHindered } from '../../../views/problems/late.ts';
@@ -40,14 +43,27 @@ export interface RenameRollback {
   refusal?: string;
 }
 
+/**
+ * Finds the successor whose access rule is meant for the old service. One that only has the same image may be
+ * another site, so those that serve its domains or write its data come first.
+ */
+function lockedSuccessor({ spec, successors }: UndoneRename): Service | undefined {
+  const sharing = (parts: (one: ServiceSpec) => string[]): Service[] =>
+    successors.filter((one) => parts(one.spec).some((part) => parts(spec).includes(part)));
+  const closest = [sharing((one) => routesOf(one).map(routeKey)), sharing(allWrittenSourcesOf)];
+  const heirs = closest.find((some) => some.length > 0) ?? successors;
+  return heirs.find((one) => accessRuleText(one.spec) !== undefined);
+}
+
 /** A successor's access rule stays, so a port that would bypass it does not return. */
-function returningSpec({ spec, successors }: UndoneRename): ServiceSpec {
+function returningSpec(rename: UndoneRename): ServiceSpec {
+  const { spec } = rename;
   const started = withSpecLabels(spec, { [STOPPED_LABEL]: undefined });
-  const locked = successors.find((one) => accessRuleText(one.spec) !== undefined);
+  const locked = lockedSuccessor(rename);
   const ports = routedPorts(spec);
   if (!locked || ports.length === 0) return started;
   const guarded = withEffectiveAccessRule(undefined, copyAccessRule(locked.spec, started), false);
-  return withoutAddresses(guarded, portsBypassingRule(guarded, ports).map(portKey));
+  return withoutIngressPorts(guarded, portsBypassingRule(guarded, ports));
 }
 
 /** As in any rollback, an external secret keeps its present value, since an earlier one may be revoked. */
@@ -99,6 +115,22 @@ export function describeRenameRollback(state: State, { renames, removed }: Renam
     hidden: renames.flatMap((one) => sourcesHiddenByRename(state, one)),
     isDue: hasRun && removed.some(goesBack),
   };
+}
+
+/** True if these deploys have removed a service that ran before them, and that does not return. */
+export function leavesServiceRemoved(
+  state: State,
+  undoing: RenameRollback,
+  deploys: StoredDeploy[],
+): boolean {
+  const changes = deploys.flatMap(({ services }) => services);
+  return changes.some(
+    ({ id, service, result }) =>
+      result === 'removed' &&
+      !changes.some((one) => one.id === id && one.result === 'created') &&
+      !serviceNamed(state, service) &&
+      undoing.services.every(({ spec }) => spec.Name !== service),
+  );
 }
 
 /** `results` are those of the rollback, which has created the old services. */

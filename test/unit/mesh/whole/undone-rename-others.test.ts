@@ -1,0 +1,110 @@
+/** The return of a renamed service harms nothing else that the deploy has changed (rule C94). */
+
+import { expect, it } from 'vitest';
+import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
+import type { StackRollbackPlan } from '../../../../protocol/base/contract/stacks.ts';
+import { DOMAINS_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { planStackRollback } from '../../../../protocol/control/commands/services/stack-rollback.ts';
+import { type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
+import { db, image } from '../../../laws/switches.ts';
+import { releaseMesh } from '../releases.ts';
+import {
+  at,
+  behindDomain,
+  containersOf,
+  deployFile,
+  namesIn,
+  openPorts,
+  order,
+  routeAt,
+  service,
+  start,
+} from './stack.ts';
+
+const planIn = (mesh: Mesh) => planStackRollback(stateOf(mesh.hosts[0]!), 's') as StackRollbackPlan;
+
+function withData(spec: ServiceSpec, name: string, Source = 'data'): ServiceSpec {
+  spec.TaskTemplate.ContainerSpec.Mounts = [{ Type: 'volume', Source, Target: '/data' }];
+  return { ...spec, Name: `s_${name}` };
+}
+
+function startWithRules(...services: ServiceSpec[]): Mesh {
+  const mesh = start(service('other:good'));
+  const value = { allow: ['192.0.2.0/24'], users: [], ask: null, headers: [] };
+  for (const name of ['staff', 'guests'])
+    order(mesh, { command: 'putObject', type: 'access-rule', name, value });
+  expect(deployFile(mesh, services)).toBe(true);
+  return mesh;
+}
+
+function rollBack(mesh: Mesh): void {
+  expect(planIn(mesh).isDue).toBe(true);
+  order(mesh, { command: 'rollbackStack', stack: 's' });
+  runFor(mesh, 30_000);
+}
+
+function anonymous(): ServiceSpec {
+  const spec = service('mysql:good');
+  spec.TaskTemplate.ContainerSpec.Mounts = [{ Type: 'volume', Target: '/var/lib/mysql' }];
+  return spec;
+}
+
+it.each([
+  [undefined, 'a.test'],
+  ['staff', 'a.test'],
+  [undefined, 'c.test'],
+  ['staff', 'c.test'],
+])('a service with the rule %s gets none from a neighbour of its successor at %s', (rule, domain) => {
+  const mesh = startWithRules(withData(service('app:good-80', undefined, at('a.test', rule)), 'web'));
+  deployFile(mesh, [
+    withData(service('app:bad-80', undefined, at('b.test', 'guests')), 'admin', 'more'),
+    withData(service('app:bad-80', undefined, at(domain, rule)), 'site'),
+  ]);
+  rollBack(mesh);
+  expect(behindDomain(mesh, 'a.test')).toEqual(['app:good-80']);
+  expect(routeAt(mesh, 'a.test')?.lock?.rule).toBe(rule);
+});
+
+it('a domain keeps its default port if that port must stay closed', () => {
+  const Labels = { [DOMAINS_LABEL]: 'a.test' };
+  const mesh = startWithRules(withData(service('app:good-3000', 8080, { Labels }), 'web'));
+  deployFile(mesh, [withData(service('app:bad-80', undefined, at('a.test', 'staff')), 'site')]);
+  rollBack(mesh);
+  expect([namesIn(mesh), openPorts(mesh)]).toEqual([['s_web'], []]);
+  expect(behindDomain(mesh, 'a.test')).toEqual(['app:good-3000']);
+});
+
+it('a global database in an anonymous volume does not return', () => {
+  const mesh = releaseMesh(2, { image });
+  deployFile(mesh, [{ ...anonymous(), Mode: { Global: {} } }]);
+  deployFile(mesh, [withData(service('mysql:crashes'), 'store')]);
+  expect([namesIn(mesh), planIn(mesh).returns]).toEqual([['s_store'], []]);
+});
+
+it.each([
+  ['renamed', [withData(service('mysql:good'), 'sql', 'tables')]],
+  ['dropped', []],
+])('the command takes no client back to a database that was %s and stays removed', (_, successors) => {
+  const mesh = releaseMesh(2, { image });
+  deployFile(mesh, [anonymous(), service('web:1'), db('good', 'data')]);
+  deployFile(mesh, [...successors, service('web:2'), db('crashes', 'data', { Name: 's_store' })]);
+  runFor(mesh, 30_000);
+  expect(namesIn(mesh)).not.toContain('s_mysql');
+  expect(planIn(mesh).returns.map((one) => one.service)).toEqual(['s_web', 's_db']);
+  expect(planIn(mesh).isDue).toBeUndefined();
+});
+
+it('a service that stays removed holds no rollback back that changes only what has failed', () => {
+  const mesh = releaseMesh(2, { image });
+  deployFile(mesh, [anonymous(), db('good', 'data')]);
+  deployFile(mesh, [db('crashes', 'data', { Name: 's_store' })]);
+  rollBack(mesh);
+  expect(containersOf(mesh).map(({ plan }) => plan.image)).toEqual(['db:good']);
+});
+
+it('a domain stays behind the rule that its successor has at another one', () => {
+  const mesh = startWithRules(withData(service('app:good-80', undefined, at('a.test')), 'web'));
+  deployFile(mesh, [withData(service('app:bad-80', undefined, at('b.test', 'staff')), 'site')]);
+  rollBack(mesh);
+  expect(routeAt(mesh, 'a.test')?.lock?.rule).toBe('staff');
+});
