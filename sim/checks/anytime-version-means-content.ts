@@ -1,5 +1,6 @@
 import { AUTOSCALE_GROUP } from '../../protocol/model/services/autoscale.ts';
 import { DEFERRED_REMOVALS_GROUP } from '../../protocol/model/services/deferred.ts';
+import { PREDECESSORS_GROUP } from '../../protocol/model/services/predecessors.ts';
 import type { Service } from '../../protocol/model/services/read.ts';
 import { entriesOf } from '../../protocol/rows/records/table.ts';
 import { type Check, remembering } from './check.ts';
@@ -17,6 +18,12 @@ const recall = remembering<Versions>(() => ({ seen: new WeakMap(), contents: new
 /** The hash in a version has ten bits, so once in a thousand times two contents share it. */
 const BY_CHANCE = 1;
 
+/**
+ * What a deploy takes away last, the services that it has replaced, and an autoscaled count are no part of
+ * the specification and make no version (rules C91, C94, U23).
+ */
+const OUTSIDE_SPECIFICATION = [DEFERRED_REMOVALS_GROUP, PREDECESSORS_GROUP, AUTOSCALE_GROUP];
+
 /** One version number of a service stands for one content, on whatever host it was read. */
 export const versionMeansContent: Check = {
   name: 'one version number means one content',
@@ -31,10 +38,8 @@ export const versionMeansContent: Check = {
         if (seen.has(service) && seen.get(service) === changedAt) continue;
         seen.set(service, changedAt);
         if (isCountedAnew(mesh, state, id)) continue;
-        // What a deploy takes away last, and an autoscaled count, are no part of the specification and make
-        // no version (rules C91, U23).
         const content = entriesOf(state.table, 'service', id)
-          .filter(({ row }) => row.group !== DEFERRED_REMOVALS_GROUP && row.group !== AUTOSCALE_GROUP)
+          .filter(({ row }) => !OUTSIDE_SPECIFICATION.includes(row.group))
           .map(({ row }) => `${row.group} ${row.hlc} ${row.origin}`)
           .sort()
           .join();
