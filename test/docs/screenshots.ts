@@ -57,7 +57,7 @@ const DEPLOYS = [
 
 /** name, address, and a selector that shows that the screen is complete */
 const SCREENS = [
-  ['host', '#/hosts/h1', 'table'],
+  ['host', '#/hosts/h1', 'text=of all cores'],
   ['stack', '#/stacks/shop', 'table'],
   ['service', '#/services/shop_api', 'table'],
   ['logs', '#/logs?of=shop', 'h1'],
