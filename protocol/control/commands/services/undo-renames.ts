@@ -18,6 +18,7 @@ import { portsBypassingRule, withoutIngressPorts } from '../../../model/services
 import type { Service } from '../../../model/services/read.ts';
 import { routedPorts, routesOf } from '../../../model/services/routes.ts';
 import { withSpecLabels, writeGroup } from '../../../model/services/write.ts';
+import { anonymousVolumesOf } from '../../../model/volumes/anonymous.ts';
 import { allWrittenSourcesOf } from '../../../model/volumes/of-slot.ts';
 import { currentGeneration } from '../../../rows/records/generation.ts';
 import { putsDataAtRisk } from '../../../views/problems/deploys-to-undo.ts';
@@ -95,6 +96,13 @@ function isStuck(state: State, service: Service): boolean {
   return service.next !== undefined || tasks.some((task) => isTaskHindered(state, service, task));
 }
 
+/** The old service does not get its successor's anonymous volumes, even if both have the same mounts. */
+function mayLoseWrites(state: State, successor: Service, old: ServiceSpec): boolean {
+  if (hasFailedEarly(state, successor)) return false;
+  const anonymous = desiredSlots(state, successor).flatMap((slot) => anonymousVolumesOf(state, slot));
+  return anonymous.length > 0 || putsDataAtRisk(state, successor, old);
+}
+
 export function describeRenameRollback(state: State, { renames, removed }: RenameRollback) {
   const returns = renames.map(({ spec, successors }): StackRollbackPlan['returns'][number] => {
     const replaces = successors.map(({ name }) => name);
@@ -103,7 +111,7 @@ export function describeRenameRollback(state: State, { renames, removed }: Renam
   });
   const atRisk = renames.filter(
     ({ spec, successors, isOutdated }) =>
-      isOutdated || successors.some((one) => putsDataAtRisk(state, one, spec) && !hasFailedEarly(state, one)),
+      isOutdated || successors.some((one) => mayLoseWrites(state, one, spec)),
   );
   const goesBack = (one: Service): boolean =>
     hasFailedEarly(state, one) && isStuck(state, one) && one.spec.UpdateConfig?.FailureAction !== 'continue';

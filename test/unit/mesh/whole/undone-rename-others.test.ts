@@ -108,3 +108,17 @@ it('a domain stays behind the rule that its successor has at another one', () =>
   rollBack(mesh);
   expect(routeAt(mesh, 'a.test')?.lock?.rule).toBe('staff');
 });
+
+it.each([
+  ['asks before it removes a working successor with an anonymous volume', true],
+  ['removes a working successor without data by itself', false],
+])('the rollback of two renames %s', (_, hasVolume) => {
+  const mesh = releaseMesh(2, { image });
+  const files = service('files:good');
+  if (hasVolume) files.TaskTemplate.ContainerSpec.Mounts = [{ Type: 'volume', Target: '/uploads' }];
+  deployFile(mesh, [files, db('good', 'data')]);
+  deployFile(mesh, [{ ...files, Name: 's_uploads' }, db('crashes', 'data', { Name: 's_store' })]);
+  runFor(mesh, 30_000);
+  const { asks, isDue } = planIn(mesh);
+  expect([asks, isDue]).toEqual(hasVolume ? [['s_files'], undefined] : [[], true]);
+});
