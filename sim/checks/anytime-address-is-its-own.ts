@@ -76,9 +76,10 @@ function takenPlace(state: State, owners: Owners | undefined, { service, task }:
  */
 function isGivenToBoth({ services }: State, port: number, id: string, holder: string): boolean {
   const isAsked = ({ PublishedPort }: PortConfig): boolean => PublishedPort === port;
-  const own = services.get(id)?.spec ?? {};
-  const other = services.get(holder)?.spec ?? {};
-  return ingressPortsOf(own).some(isAsked) && portsOf(other).some(isAsked);
+  const own = services.get(id);
+  const other = services.get(holder);
+  if (!own || !other) return false;
+  return ingressPortsOf(own.spec).some(isAsked) && portsOf(other.spec).some(isAsked);
 }
 
 /** A sidecar has the address of the service whose network it uses (rule C40). */
