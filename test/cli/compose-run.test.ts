@@ -7,7 +7,7 @@ import { Readable } from 'node:stream';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { ServiceInfo } from '../../protocol/base/contract/api.ts';
 import { endAll, type Host, on, twoHosts } from './hosts.ts';
-import { shoal } from './run.ts';
+import { ignoringWaits, shoal } from './run.ts';
 
 const FILE = `services:
   db:
@@ -56,7 +56,7 @@ const services = async (): Promise<string[]> =>
 
 it('runs the own command of a service with an inactive profile, and leaves nothing', async () => {
   const ran = await run(['--rm', 'seed']);
-  expect(ran).toEqual({ code: 0, out: 'seeded\n', err: 'project shop through first: seed\n' });
+  expect(ignoringWaits(ran)).toEqual({ code: 0, out: 'seeded\n', err: 'project shop through first: seed\n' });
   expect(await services()).toEqual([]);
 });
 

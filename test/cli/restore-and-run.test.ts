@@ -14,7 +14,7 @@ import { writeBackup } from '../../cli/actions/backup/file.ts';
 import { type Client, createClient } from '../../cli/connection/client/client.ts';
 import { refuse, startFakeAgent } from './fake-agent.ts';
 import { createHost, deploy, endAgent, endAll, type Host, LAUNCHER, on, startAgent, until } from './hosts.ts';
-import { shoal } from './run.ts';
+import { shoal, withoutWaitNotes } from './run.ts';
 
 let host: Host;
 let agent: ChildProcess;
@@ -154,7 +154,7 @@ describe('a one-off command', () => {
     agent = await startAgent(host);
     writeFileSync(gate, '');
     expect(await exited).toEqual([1, null]);
-    expect(await err).toMatch(
+    expect(withoutWaitNotes(await err)).toMatch(
       /^shoal: the output is not complete: .*\nshoal: the command exited with code 4\n$/,
     );
     expect(await services()).toEqual(['test_web']);

@@ -19,7 +19,7 @@ import {
   startAgent,
   until,
 } from './hosts.ts';
-import { shoal } from './run.ts';
+import { ignoringWaits, shoal, withoutWaitNotes } from './run.ts';
 
 const FILE = `services:
   db:
@@ -60,7 +60,7 @@ describe.each(['first', 'second'])('a command on %s', (host) => {
     caller.stdin.end(sent);
     const [out, err, [code]] = await Promise.all([
       buffer(caller.stdout),
-      text(caller.stderr),
+      text(caller.stderr).then(withoutWaitNotes),
       once(caller, 'exit'),
     ]);
     expect({ code, err, isSame: out.equals(sent) }).toEqual({ code: 7, err: 'end', isSame: true });
@@ -73,7 +73,8 @@ describe.each(['first', 'second'])('a command on %s', (host) => {
       throw new Error('the disk is gone');
     }
     const line = ['run', '-i', '--host', host, 'db', 'sh', '-c', `cat >/dev/null; touch ${done}`];
-    expect(await shoal(line, { socket: first.socket, stdin: Readable.from(broken()) })).toEqual({
+    const ran = await shoal(line, { socket: first.socket, stdin: Readable.from(broken()) });
+    expect(ignoringWaits(ran)).toEqual({
       code: 1,
       out: '',
       err:
@@ -121,7 +122,8 @@ it.each(['exec', 'run'])('%s leaves redirected input unread without -i, and says
   const env = { PATH: process.env['PATH']!, SHOAL_SOCKET: first.socket };
   const count = `${LAUNCHER} ${verb} -T db wc -c`;
   const script = `${count} </dev/null; { ${count}; cat; } <${dump}; echo piped | { ${count}; cat; }`;
-  expect(await run(['sh', '-c', script], { env })).toEqual({
+  const ran = await run(['sh', '-c', script], { env });
+  expect({ ...ran, stderr: withoutWaitNotes(ran.stderr) }).toEqual({
     code: 0,
     stdout: '0\n0\nINSERT INTO orders VALUES (1);\n0\npiped\n',
     stderr: 'note: the command does not get the redirected input: add -i to pass it on\n'.repeat(2),

@@ -23,6 +23,7 @@ import {
   twoHosts,
   until,
 } from './hosts.ts';
+import { ignoringWaits, withoutWaitNotes } from './run.ts';
 
 const FILE = `services:
   web:
@@ -58,14 +59,14 @@ describe('shoal run', () => {
       'shop_web',
       ...script('echo $SHOAL_HOST; echo err >&2; exit 7'),
     );
-    expect(ran).toEqual({ code: 7, out: `${host}\n`, err: 'err\n' });
+    expect(ignoringWaits(ran)).toEqual({ code: 7, out: `${host}\n`, err: 'err\n' });
     expect(await services()).toEqual(['shop_web']);
   });
 
   it('gives the command the variables of the service and its own', async () => {
     const given = ['-e', 'SIZE=large', '-e', 'MORE=1', '-w', '/usr'];
     const ran = await on(first, 'run', ...given, 'web', ...script('echo $COLOUR $SIZE $MORE; pwd'));
-    expect(ran).toEqual({ code: 0, out: 'deep blue large 1\n/usr\n', err: '' });
+    expect(ignoringWaits(ran)).toEqual({ code: 0, out: 'deep blue large 1\n/usr\n', err: '' });
   });
 
   it('prints the output to its last line', async () => {
@@ -77,7 +78,7 @@ describe('shoal run', () => {
   it('fails with one line if the command cannot start', async () => {
     const { code, out, err } = await on(first, 'run', '-w', '/no/such/folder', 'web', '--', 'true');
     expect({ code, out }).toEqual({ code: 1, out: '' });
-    expect(err).toMatch(/^shoal: start failed: .*\n$/);
+    expect(withoutWaitNotes(err)).toMatch(/^shoal: start failed: .*\n$/);
     expect(await services()).toEqual(['shop_web']);
   });
 
@@ -140,7 +141,9 @@ describe('a command of shoal run', () => {
     await on(third, 'leave', '--force');
     const { code, err } = await ran;
     expect(code).toBe(1);
-    const told = err.split('\n').filter((line) => line.startsWith('shoal: '));
+    const told = withoutWaitNotes(err)
+      .split('\n')
+      .filter((line) => line.startsWith('shoal: '));
     expect(told).toEqual([
       'shoal: third went down or became unreachable while the command was running there: the command may have done only part of its work',
     ]);

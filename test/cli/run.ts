@@ -46,3 +46,9 @@ export const shoal = async (args: string[], around: Surroundings = {}): Promise<
 
 export const on = ({ socket }: { socket: string }, ...args: string[]): Promise<Ran> =>
   shoal(args, { socket });
+
+/** Drops the notes that `shoal run` prints if its command is slow to start, as on a busy machine. */
+export const withoutWaitNotes = (err: string): string =>
+  err.replaceAll(/^shoal: the command is waiting: .*\n/gm, '');
+
+export const ignoringWaits = (ran: Ran): Ran => ({ ...ran, err: withoutWaitNotes(ran.err) });

@@ -12,7 +12,7 @@ import { readSshAddress } from '../../cli/connection/ssh/address.ts';
 import { CONNECTED_BANNER } from '../../cli/connection/ssh/connection.ts';
 import { sshTransport } from '../../cli/connection/ssh/transport.ts';
 import { createHost, deploy, endAll, type Host, LAUNCHER, on, startAgent } from './hosts.ts';
-import { type Ran, shoal } from './run.ts';
+import { type Ran, shoal, withoutWaitNotes } from './run.ts';
 import { type Sshd, startSshd, withoutSshd } from './sshd.ts';
 
 const SHELL = '/usr/bin:/bin';
@@ -130,7 +130,7 @@ describe.skipIf(withoutSshd)(`an agent behind sshd${withoutSshd ? ` (${withoutSs
       ['-H', sshd.address, verb, '-i', 'shop_web', 'sh', '-c', 'cat; echo over >&2; exit 7'],
       { env: sshd.env, stdin: Readable.from([Buffer.from(large)]) },
     );
-    expect({ code: ran.code, err: ran.err, isWhole: ran.out === large }).toEqual({
+    expect({ code: ran.code, err: withoutWaitNotes(ran.err), isWhole: ran.out === large }).toEqual({
       code: 7,
       err: 'over\n',
       isWhole: true,
