@@ -30,6 +30,7 @@ import {
 import { desiredSlots, type SlotView, viewSlot } from '../slots/slots.ts';
 import { taskName } from '../slots/task-name.ts';
 import { hasEndedBadly } from '../start-order/awaited.ts';
+import { hostlessSwitchText, isHostlessSwitch, MAX_HOSTLESS_MS } from './hostless-switch.ts';
 import { whyKeptIfUnhealthy } from './left-running.ts';
 
 /** This host's observations of an update. */
@@ -54,6 +55,8 @@ interface NewTask {
   attempts: number;
   /** how long it must run to have recovered from its last failure; 0: it has not failed, or has recovered */
   recoveryMs: Millis;
+  /** since when it is to switch volumes, and no host can take it */
+  hostlessAt: Millis | null;
 }
 
 /** A task that has failed must run twice as long as it did before, up to this time. */
@@ -97,14 +100,19 @@ function beginWatch(state: State, service: Service, config: string, views: reado
   };
 }
 
-function watchSlot(state: State, service: Service, watch: UpdateWatch, { slot, holder }: SlotView): NewTask {
-  const task = watch.slots.get(slot) ?? { firstAt: null, upAt: null, attempts: 0, recoveryMs: 0 };
+const UNSEEN_TASK: NewTask = { firstAt: null, upAt: null, attempts: 0, recoveryMs: 0, hostlessAt: null };
+
+function watchSlot(state: State, service: Service, watch: UpdateWatch, view: SlotView): NewTask {
+  const { slot, holder } = view;
+  const task = watch.slots.get(slot) ?? { ...UNSEEN_TASK };
   watch.slots.set(slot, task);
+  task.hostlessAt = isHostlessSwitch(state, service, view) ? (task.hostlessAt ?? state.now) : null;
+  const isOverdue = hasRunFor(state, service, task.hostlessAt, MAX_HOSTLESS_MS);
   const body = holder?.row.group === service.generation ? holder.body : undefined;
   const isUp = isHealthy(body) && !hasEndedBadly(body);
   // The count of restarts shows a failure whose row came and went unseen.
   const attempts = Math.max(task.attempts, body?.attempts ?? 0);
-  if (attempts > task.attempts || (!isUp && hasFailed(state, service, slot))) {
+  if (attempts > task.attempts || isOverdue || (!isUp && hasFailed(state, service, slot))) {
     const ranMs = task.upAt === null ? 0 : state.now - task.upAt;
     const leastMs = Math.max(task.recoveryMs, watch.firstMs, state.config.tunables.steadyMs);
     task.recoveryMs = Math.max(leastMs, Math.min(MAX_RECOVERY_MS, 2 * ranMs));
@@ -210,6 +218,8 @@ export function whyNewTaskFailed(
   watch: UpdateWatch,
   { slot, holder, current }: SlotView,
 ): string | null {
+  if (hasRunFor(state, service, watch.slots.get(slot)?.hostlessAt, MAX_HOSTLESS_MS))
+    return hostlessSwitchText(state, service, slot);
   const isPutBack = generationRolledBackTo(state, service, slot) !== null && !isStateful(state, service);
   const isLimited = !isPutBack && watch.isProven && updatePolicyOf(service).onFailure !== 'wait';
   if (isLimited && hasRunFor(state, service, watch.slots.get(slot)?.firstAt, watch.laterMs)) return null;

@@ -1,0 +1,149 @@
+/** A switch of volumes that no host can take is given up, and never completes by itself (rules C75, D20). */
+
+import { expect, it } from 'vitest';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import { hostBody } from '../../protocol/membership/verdict/view.ts';
+import { overallStatus } from '../../protocol/views/overview/status.ts';
+import { boot, cutPower, type Host } from '../../sim/machine/host.ts';
+import { type Mesh, runFor, stateOf } from '../../sim/mesh/mesh.ts';
+import { releaseMesh } from '../unit/mesh/releases.ts';
+import {
+  begin,
+  containersOf,
+  deployFile,
+  order,
+  RETURNS,
+  reboot,
+  service,
+} from '../unit/mesh/whole/stack.ts';
+import { db, deploy, homeOf, image, mountedIn, said } from './switches.ts';
+
+interface Obstacle {
+  /** how `shoal status` explains the failure */
+  reason: RegExp;
+  /** what the new version asks of its host */
+  demands?: (mesh: Mesh, host: Host) => Partial<ServiceSpec['TaskTemplate']>;
+  begin: (mesh: Mesh, host: Host) => unknown;
+  end: (mesh: Mesh, host: Host) => unknown;
+}
+
+const mostOfMemory = (mesh: Mesh, { id }: Host) => ({
+  Resources: {
+    Reservations: { MemoryBytes: Math.floor(hostBody(stateOf(mesh.hosts[0]!), id)!.memoryBytes * 0.6) },
+  },
+});
+
+function fill(mesh: Mesh, host: Host): void {
+  const spec = service('filler:good', undefined, { Name: 'f_filler' });
+  Object.assign(spec.TaskTemplate, mostOfMemory(mesh, host), {
+    Placement: { Constraints: [`node.id==${host.id}`] },
+  });
+  said(mesh, { command: 'deploy', stack: 'f', services: [spec] });
+}
+
+const OBSTACLES: Record<string, Obstacle> = {
+  'is down': {
+    reason: /its data is on h\d/,
+    begin: (_, host) => cutPower(host),
+    end: (_, host) => boot(host),
+  },
+  'is drained': {
+    reason: /h\d: drained/,
+    begin: (mesh, { id }) => order(mesh, { command: 'setAvailability', host: id, availability: 'drain' }),
+    end: (mesh, { id }) => order(mesh, { command: 'setAvailability', host: id, availability: 'active' }),
+  },
+  'is full': {
+    reason: /h\d: [^)]*memory/,
+    demands: mostOfMemory,
+    begin: fill,
+    end: (mesh) => order(mesh, { command: 'deploy', stack: 'f', prune: true, services: [service('x:good')] }),
+  },
+};
+
+const POLICIES = {
+  waits: {},
+  pauses: { UpdateConfig: { FailureAction: 'pause' } },
+  returns: RETURNS,
+} as const;
+
+/** The service runs on `old`. Another host has the copy `new`, and cannot take the version that mounts it. */
+function beforeSwitch(name: string, more: Partial<ServiceSpec> = {}) {
+  const obstacle = OBSTACLES[name]!;
+  const mesh = releaseMesh(3, { image });
+  deploy(mesh, [db('good', 'old', more)]);
+  const host = mesh.hosts.findLast((one) => one !== homeOf(mesh, 'old'))!;
+  host.engine.volumes.set('new', 0);
+  said(mesh, { command: 'useVolume', volume: 'new', host: host.id, isThere: true });
+  const next = db('2', 'new', more);
+  Object.assign(next.TaskTemplate, obstacle.demands?.(mesh, host));
+  obstacle.begin(mesh, host);
+  runFor(mesh, 30_000);
+  return { mesh, next, endObstacle: () => obstacle.end(mesh, host) };
+}
+
+const CASES = Object.keys(OBSTACLES).flatMap((name) =>
+  Object.entries(POLICIES).map(([policy, more]) => [name, policy, more] as const),
+);
+
+it.each(CASES)('the old volume stays in use if the new host %s, and the update %s', (name, _, more) => {
+  const { mesh, next, endObstacle } = beforeSwitch(name, more);
+  expect(deployFile(mesh, [next])).toBe(false);
+  runFor(mesh, 60_000);
+  expect(mountedIn(mesh)).toEqual(['old']);
+  const status = JSON.stringify(overallStatus(stateOf(mesh.hosts[0]!)));
+  if (more !== RETURNS) expect(status).toContain('still in old');
+  if (more !== RETURNS) expect(status).toMatch(OBSTACLES[name]!.reason);
+  endObstacle();
+  runFor(mesh, 120_000);
+  expect(mountedIn(mesh)).toEqual(['old']);
+  reboot(mesh);
+  expect(mountedIn(mesh)).toEqual(['old']);
+  next.TaskTemplate.ContainerSpec.Image = 'db:3';
+  expect(deploy(mesh, [next])).toContain('`shoal stop s_db`');
+  said(mesh, { command: 'stop', names: ['s_db'] });
+  deploy(mesh, [next]);
+  expect(mountedIn(mesh)).toEqual(['new']);
+});
+
+it.each(Object.keys(OBSTACLES))('a switch goes on if its host %s only for a moment', (name) => {
+  const { mesh, next, endObstacle } = beforeSwitch(name);
+  begin(mesh, [next]);
+  runFor(mesh, 5_000);
+  endObstacle();
+  runFor(mesh, 120_000);
+  expect(mountedIn(mesh)).toEqual(['new']);
+});
+
+const STOPPED = Object.keys(OBSTACLES).flatMap((name) =>
+  [10, 300].map((seconds) => [name, seconds] as const),
+);
+
+it.each(STOPPED)('a stopped service gets only one of the copies if the host %s for %i s', (name, seconds) => {
+  const { mesh, next, endObstacle } = beforeSwitch(name);
+  said(mesh, { command: 'stop', names: ['s_db'] });
+  begin(mesh, [next]);
+  const used = new Set<string>();
+  for (let second = 0; second < seconds + 120; second++) {
+    if (second === seconds) endObstacle();
+    runFor(mesh, 1_000);
+    for (const volume of mountedIn(mesh)) used.add(volume);
+  }
+  expect([...used]).toHaveLength(1);
+  expect(mountedIn(mesh)).toHaveLength(1);
+});
+
+it('an update that keeps its volume waits for its host as long as it takes', () => {
+  const mesh = releaseMesh(2, { image });
+  deploy(mesh, [db('good', 'old')]);
+  const [host, obstacle] = [homeOf(mesh, 'old'), OBSTACLES['is full']!];
+  const next = db('2', 'old');
+  Object.assign(next.TaskTemplate, obstacle.demands?.(mesh, host));
+  obstacle.begin(mesh, host);
+  deploy(mesh, [next]);
+  runFor(mesh, 300_000);
+  const images = (): string[] => containersOf(mesh).map(({ plan }) => plan.image);
+  expect(images()).toContain('db:good');
+  obstacle.end(mesh, host);
+  runFor(mesh, 60_000);
+  expect(images()).toContain('db:2');
+});
