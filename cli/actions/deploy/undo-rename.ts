@@ -40,7 +40,7 @@ export async function undoRename(
   try {
     const { data } = await context.call('POST /stacks/:stack/rollback', {
       params: { stack },
-      body: { deploy: plan.deploy.number },
+      body: { deploy: plan.deploy.number, force: plan.asks.length > 0 },
       query: { waits: true },
     });
     for (const { service, why } of data.stays) context.tell(`note: ${service}: ${why}`);

@@ -1,5 +1,7 @@
 /** Finds the removed services that a rollback of their stack creates again (rule C94). */
 
+import type { ClaimEntry } from '../../auction/claims/order.ts';
+import { mayHaveStarted } from '../../auction/slots/fallback.ts';
 import { wantedVersionClaims } from '../../auction/slots/rollout-rows.ts';
 import { desiredSlots } from '../../auction/slots/slots.ts';
 import type { State } from '../../base/state.ts';
@@ -46,6 +48,9 @@ export function renamesToUndo(state: State, stack: string): UndoneRename[] {
   return [...renames.values()];
 }
 
+export const claimsOf = (state: State, service: Service): ClaimEntry[] =>
+  desiredSlots(state, service).flatMap((slot) => wantedVersionClaims(state, service, slot));
+
 /** No claim tells how long a container ran before a reboot, so an older service may have worked. */
 const MAX_EARLY_MS = 10 * 60_000;
 
@@ -56,7 +61,6 @@ const MAX_EARLY_MS = 10 * 60_000;
 export function hasFailedEarly(state: State, service: Service): boolean {
   if (isStopped(service) || serviceVersions(state, service.id).length > 1) return false;
   const tasks = serviceTasks(state, service);
-  const claims = desiredSlots(state, service).flatMap((slot) => wantedVersionClaims(state, service, slot));
   const isYoung = state.wall - service.createdAt < MAX_EARLY_MS;
   // A task is also pending while its host is down, however well it has worked there.
   const hasOnlyFailed = (body: ClaimBody): boolean =>
@@ -64,10 +68,16 @@ export function hasFailedEarly(state: State, service: Service): boolean {
   return (
     tasks.length > 0 &&
     tasks.every((task) => task.state === 'failed' || task.state === 'pending') &&
-    claims.every(({ body }) => !body.ran || hasOnlyFailed(body))
+    claimsOf(state, service).every(({ body }) => !body.ran || hasOnlyFailed(body))
   );
 }
 
-/** Lists the volumes and folders that the successors may have written, and that the old service lacks. */
+const hasNeverStarted = (state: State, service: Service): boolean =>
+  hasFailedEarly(state, service) && !claimsOf(state, service).some(({ body }) => mayHaveStarted(body));
+
+/**
+ * Lists the volumes and folders that the successors may have written, and that the old service lacks. One that
+ * seems to have failed early counts too, since it may have worked until a reboot.
+ */
 export const sourcesHiddenByRename = (state: State, { spec, successors }: UndoneRename): string[] =>
-  successors.flatMap((one) => (hasFailedEarly(state, one) ? [] : sourcesHiddenBy(state, one, spec)));
+  successors.flatMap((one) => (hasNeverStarted(state, one) ? [] : sourcesHiddenBy(state, one, spec)));

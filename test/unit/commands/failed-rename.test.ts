@@ -48,6 +48,13 @@ it('the deploy brings the old service back if the new one crashes, and the fix r
   expect(await runningIn('shop')).toEqual(['shop_store db:3']);
 });
 
+it('it does so too if the new one has crashed on a volume of its own', async () => {
+  await deploy('mail', { db: GOOD });
+  const failed = await deploy('mail', { store: { ...BAD, volumes: ['a:/data', 'b:/index'] } });
+  expect(failed.err).toContain('mail_db is running again');
+  expect(await runningIn('mail')).toEqual(['mail_db db:1']);
+});
+
 it('the clients of the old service go back with it, and --json prints one answer', async () => {
   const web = (name: string) => ({ image: `web:${name}`, depends_on: [name], expose: [80] });
   await deploy('blog', { db: GOOD, web: web('db') });

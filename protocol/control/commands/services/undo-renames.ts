@@ -1,6 +1,5 @@
 /** The part of a stack's rollback that puts removed services in the place of their successors (rule C94). */
 
-import { wantedVersionClaims } from '../../../auction/slots/rollout-rows.ts';
 import { desiredSlots } from '../../../auction/slots/slots.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
@@ -24,6 +23,7 @@ import { currentGeneration } from '../../../rows/records/generation.ts';
 import { putsDataAtRisk } from '../../../views/problems/deploys-to-undo.ts';
 import { isTaskHindered } from '../../../views/problems/late.ts';
 import {
+  claimsOf,
   hasFailedEarly,
   renamesToUndo,
   sourcesHiddenByRename,
@@ -90,8 +90,7 @@ export function planRenameRollback(state: State, stack: string, others: ChangeSt
 
 /** False if the service is only about to start, or waits until the old container has stopped. */
 function isStuck(state: State, service: Service): boolean {
-  const claims = desiredSlots(state, service).flatMap((slot) => wantedVersionClaims(state, service, slot));
-  if (claims.some(({ body }) => body.reason?.kind === 'other-writer')) return false;
+  if (claimsOf(state, service).some(({ body }) => body.reason?.kind === 'other-writer')) return false;
   const tasks = serviceTasks(state, service);
   return service.next !== undefined || tasks.some((task) => isTaskHindered(state, service, task));
 }
@@ -113,15 +112,17 @@ export function describeRenameRollback(state: State, { renames, removed }: Renam
     ({ spec, successors, isOutdated }) =>
       isOutdated || successors.some((one) => mayLoseWrites(state, one, spec)),
   );
+  // Only the command that has watched a successor fail knows that it has never worked on its own volumes.
+  const asked = renames.filter((one) => atRisk.includes(one) || sourcesHiddenByRename(state, one).length > 0);
   const goesBack = (one: Service): boolean =>
     hasFailedEarly(state, one) && isStuck(state, one) && one.spec.UpdateConfig?.FailureAction !== 'continue';
   // As in an update, nothing goes back by itself to a version that was stopped.
   const hasRun = renames.every(({ spec }) => spec.Labels?.[STOPPED_LABEL] === undefined);
   return {
     returns,
-    asks: atRisk.map(({ spec }) => spec.Name),
+    asks: asked.map(({ spec }) => spec.Name),
     hidden: renames.flatMap((one) => sourcesHiddenByRename(state, one)),
-    isDue: hasRun && removed.some(goesBack),
+    isDue: hasRun && atRisk.length === 0 && removed.some(goesBack),
   };
 }
 

@@ -3,6 +3,7 @@
 import { parseAddressRange } from '../../../../protocol/base/addresses/range.ts';
 import type { DeployResult } from '../../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
+import type { StackRollbackPlan } from '../../../../protocol/base/contract/stacks.ts';
 import {
   DEPENDS_ON_LABEL,
   DOMAIN_ACCESS_LABEL,
@@ -11,6 +12,7 @@ import {
 import type { Command, DeployCommand } from '../../../../protocol/base/input.ts';
 import { pairSpecsWithResults } from '../../../../protocol/base/wait/standing.ts';
 import { createDeployWait } from '../../../../protocol/base/wait/waiting.ts';
+import { planStackRollback } from '../../../../protocol/control/commands/services/stack-rollback.ts';
 import { proxyPlan } from '../../../../protocol/network/domains/proxy.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host } from '../../../../sim/machine/host.ts';
@@ -161,6 +163,8 @@ export function reaches(mesh: Mesh, one: string, other: string): boolean {
   const circles = alive(mesh).flatMap(({ net }) => net.plan?.circles ?? []);
   return circles.some(({ members }) => isIn(members, one) && isIn(members, other));
 }
+
+export const planIn = (mesh: Mesh) => planStackRollback(stateOf(alive(mesh)[0]!), 's') as StackRollbackPlan;
 
 export const servicesIn = (mesh: Mesh) => [...stateOf(alive(mesh)[0]!).services.values()];
 

@@ -1,24 +1,22 @@
 /** The return of a renamed service is as careful as any other rollback (rule C94). */
 
 import { expect, it } from 'vitest';
-import type { StackRollbackPlan } from '../../../../protocol/base/contract/stacks.ts';
-import { planStackRollback } from '../../../../protocol/control/commands/services/stack-rollback.ts';
 import { fileUses } from '../../../../protocol/model/files/uses.ts';
 import { newestFileVersion } from '../../../../protocol/model/objects/files/versions.ts';
 import { boot, cutPower } from '../../../../sim/machine/host.ts';
-import { alive, type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
+import { runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { db, homeOf, image, mountedIn } from '../../../laws/switches.ts';
 import { releaseMesh } from '../releases.ts';
 import { content, secret } from '../users.ts';
-import { begin, deployFile, MIGRATED, namesIn, order, service, servicesIn } from './stack.ts';
+import { begin, deployFile, MIGRATED, namesIn, order, planIn, service, servicesIn } from './stack.ts';
 
 const store = (tag: string, source = 'data', more = {}) => db(tag, source, { Name: 's_store', ...more });
-const planIn = (mesh: Mesh) => planStackRollback(stateOf(alive(mesh)[0]!), 's') as StackRollbackPlan;
 
 it.each([
-  ['is down', 60_000],
-  ['reboots into crashes', 900_000],
-])('the writes of a successor that has worked count if its host %s', (fault, workedMs) => {
+  ['is down', 60_000, undefined],
+  ['reboots into crashes', 60_000, true],
+  ['reboots into crashes', 900_000, undefined],
+])('the writes of a successor count if its host %s after %i ms of work', (fault, workedMs, isEarly) => {
   let isBroken = false;
   const mesh = releaseMesh(3, { image: (name) => image(isBroken ? 'crashes' : name) });
   deployFile(mesh, [db('good', 'old')]);
@@ -31,7 +29,7 @@ it.each([
   if (fault !== 'is down') boot(home);
   runFor(mesh, 100_000);
   const { isDue, asks, loses } = planIn(mesh);
-  expect([isDue, asks, loses]).toEqual([undefined, ['s_db'], expect.stringContaining('new')]);
+  expect([isDue, asks, loses]).toEqual([isEarly, ['s_db'], expect.stringContaining('new')]);
 });
 
 it.each([

@@ -2,10 +2,8 @@
 
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import type { StackRollbackPlan } from '../../../../protocol/base/contract/stacks.ts';
 import { DOMAINS_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { planStackRollback } from '../../../../protocol/control/commands/services/stack-rollback.ts';
-import { type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
+import { type Mesh, runFor } from '../../../../sim/mesh/mesh.ts';
 import { db, image } from '../../../laws/switches.ts';
 import { releaseMesh } from '../releases.ts';
 import {
@@ -16,12 +14,11 @@ import {
   namesIn,
   openPorts,
   order,
+  planIn,
   routeAt,
   service,
   start,
 } from './stack.ts';
-
-const planIn = (mesh: Mesh) => planStackRollback(stateOf(mesh.hosts[0]!), 's') as StackRollbackPlan;
 
 function withData(spec: ServiceSpec, name: string, Source = 'data'): ServiceSpec {
   spec.TaskTemplate.ContainerSpec.Mounts = [{ Type: 'volume', Source, Target: '/data' }];
@@ -38,8 +35,9 @@ function startWithRules(...services: ServiceSpec[]): Mesh {
 }
 
 function rollBack(mesh: Mesh): void {
-  expect(planIn(mesh).isDue).toBe(true);
-  order(mesh, { command: 'rollbackStack', stack: 's' });
+  const { isDue, asks } = planIn(mesh);
+  expect(isDue).toBe(true);
+  order(mesh, { command: 'rollbackStack', stack: 's', force: asks.length > 0 });
   runFor(mesh, 30_000);
 }
 

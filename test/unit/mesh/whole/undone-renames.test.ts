@@ -2,8 +2,6 @@
 
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import type { StackRollbackPlan } from '../../../../protocol/base/contract/stacks.ts';
-import { planStackRollback } from '../../../../protocol/control/commands/services/stack-rollback.ts';
 import { overallStatus } from '../../../../protocol/views/overview/status.ts';
 import { type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { db, image, mountedIn } from '../../../laws/switches.ts';
@@ -18,6 +16,7 @@ import {
   namesIn,
   openPorts,
   order,
+  planIn,
   routeAt,
   service,
   start,
@@ -34,8 +33,6 @@ function running(source = 'data'): Mesh {
   expect(deployFile(mesh, [named('db', 'good', source)])).toBe(true);
   return mesh;
 }
-
-const planIn = (mesh: Mesh) => planStackRollback(stateOf(mesh.hosts[0]!), 's') as StackRollbackPlan;
 
 function expectReturn(mesh: Mesh, source = 'data'): void {
   const home = mesh.hosts.filter(({ engine }) => engine.volumes.has(source));
