@@ -71,7 +71,10 @@ async function rollbackStack(context: Context, stack: string, options: Options):
   throw new CommandError({ code: 'BAD_REQUEST', message });
 }
 
-/** Asks at a terminal before a rollback hides writes. A script is told, and goes on. */
+/**
+ * Asks before a rollback hides writes. A script only needs `--yes` if the service would write to another
+ * copy, since no later deploy could then bring all writes back.
+ */
 async function acceptsLoss(context: Context, service: string, { to, yes }: Options): Promise<boolean> {
   const { io, json } = context;
   const params = { service };
@@ -79,8 +82,8 @@ async function acceptsLoss(context: Context, service: string, { to, yes }: Optio
   const target = versions.find((one) => (to === undefined ? one.isRollbackTarget : one.number === to));
   if (!target?.loses) return true;
   const what = `hides ${target.loses}`;
-  if (!yes && !json && !io.env['CI'] && io.stdin?.isTTY && io.stderr.isTTY)
-    return ask(context, what, `This ${what}. Continue?`);
+  const isAttended = !json && !io.env['CI'] && io.stdin?.isTTY && io.stderr.isTTY;
+  if (!yes && (isAttended || target.switchesVolume)) return ask(context, what, `This ${what}. Continue?`);
   context.tell(`note: this ${what}`);
   return true;
 }

@@ -8,7 +8,7 @@ import { serviceVersions, withSetup } from '../../model/services/history.ts';
 import { isGlobal, isStopped, type Service } from '../../model/services/read.ts';
 import { allSourcesOf, allWrittenSourcesOf } from '../../model/volumes/of-slot.ts';
 import { hasFailedRelease } from '../../views/problems/deploys-to-undo.ts';
-import { sourcesHiddenBy, versionsInUse } from '../../views/queries/fallback-data.ts';
+import { sourcesGainedBy, sourcesHiddenBy, versionsInUse } from '../../views/queries/fallback-data.ts';
 import { hasFailedUpdate } from '../../views/queries/update-outcome.ts';
 import {
   type Change,
@@ -109,10 +109,9 @@ function describeStaleCopy(state: State, held: Service, spec: ServiceSpec, retry
 function staleCopyOf(state: State, held: Service, spec: ServiceSpec) {
   const hidden = hasWriters(held) ? sourcesHiddenBy(state, held, spec) : [];
   if (hidden.length === 0) return null;
-  const inUse = versionsInUse(state, held).map((one) => allSourcesOf(one.spec));
-  const stale = allSourcesOf(spec)
-    .filter((source) => !inUse.every((sources) => sources.includes(source)))
-    .filter((source) => hasLastReleaseFailed(state, held, source));
+  const stale = sourcesGainedBy(state, held, spec).filter((source) =>
+    hasLastReleaseFailed(state, held, source),
+  );
   return stale.length === 0 ? null : { hidden, stale };
 }
 

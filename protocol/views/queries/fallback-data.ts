@@ -60,6 +60,12 @@ export function sourcesHiddenBy(state: State, service: Service, spec: ServiceSpe
   return [...new Set(written)].filter((source) => !kept.includes(source));
 }
 
+/** Lists the volumes and folders of this specification that a version in use does not mount. */
+export function sourcesGainedBy(state: State, service: Service, spec: ServiceSpec): string[] {
+  const inUse = versionsInUse(state, service).map((one) => allSourcesOf(one.spec));
+  return allSourcesOf(spec).filter((source) => !inUse.every((sources) => sources.includes(source)));
+}
+
 /** Names the safeguards that a specification has for this one volume, and that end with its mount. */
 export const safeguardsOf = (spec: ServiceSpec, source: string): string[] => [
   ...(standbySettingsOf(spec).has(source) ? ['standby'] : []),

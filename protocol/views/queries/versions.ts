@@ -19,7 +19,7 @@ import { historyOf } from '../../model/services/version-list.ts';
 import { anonymousVolumesOf, asksAndCanStartFirst } from '../../model/volumes/anonymous.ts';
 import { volumeSources } from '../../model/volumes/of-slot.ts';
 import { needsHostPort, replacementOf, usesHostNetOrDevice } from '../../model/volumes/replacement.ts';
-import { sourcesHiddenBy } from './fallback-data.ts';
+import { sourcesGainedBy, sourcesHiddenBy } from './fallback-data.ts';
 import { updateOutcome } from './update-outcome.ts';
 
 export function serviceHistory(state: State, service: Service): ServiceVersionInfo[] {
@@ -30,9 +30,15 @@ export function serviceHistory(state: State, service: Service): ServiceVersionIn
   return historyOf(state, service.id).map((info) => {
     if (info.current) return { ...info, updateFailure };
     const version = versions.find(({ number }) => number === info.number)!;
-    const loses = hiddenWritesText(sourcesHiddenBy(state, service, withSetup(service.spec, version)));
-    return { ...info, isRollbackTarget: info.number === target || undefined, ...(loses && { loses }) };
+    const loss = lossOfRollback(state, service, withSetup(service.spec, version));
+    return { ...info, isRollbackTarget: info.number === target || undefined, ...loss };
   });
+}
+
+function lossOfRollback(state: State, service: Service, spec: ServiceSpec): Partial<ServiceVersionInfo> {
+  const loses = hiddenWritesText(sourcesHiddenBy(state, service, spec));
+  if (!loses) return {};
+  return sourcesGainedBy(state, service, spec).length > 0 ? { loses, switchesVolume: true } : { loses };
 }
 
 export function detailedHistory(state: State, service: Service, right: Right): ServiceVersionInfo[] {

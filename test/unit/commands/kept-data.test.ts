@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
+import type { ServiceVersionInfo } from '../../../protocol/base/contract/results.ts';
 import { freshness, startFakeAgent, task, WRITTEN } from '../../cli/fake-agent.ts';
 import { on, shoal } from '../../cli/run.ts';
 import { endMesh, startMesh } from './mesh.ts';
@@ -39,7 +40,7 @@ it('a deploy that drops a mount asks at a terminal, and gives a script a note', 
   expect(await deploy([], '', '--yes')).toMatchObject({ code: 0 });
 });
 
-it('a deploy or rollback to another volume asks at a terminal, and gives a script a note', async () => {
+it('a deploy or rollback to another volume asks at a terminal, and a script needs --yes to roll back', async () => {
   const host = await startMesh();
   function run(words: string[], typed?: string) {
     const stdin = Object.assign(new PassThrough().end(typed), { isTTY: true });
@@ -62,6 +63,16 @@ it('a deploy or rollback to another volume asks at a terminal, and gives a scrip
     code: 0,
     err: expect.stringContaining('note: this hides the writes to desk_a'),
   });
+  expect(await deploy(['a:/data'])).toMatchObject({ code: 0 });
+  const refused = {
+    code: 2,
+    err: expect.stringMatching(/^shoal: .*writes to desk_a.*add --yes to confirm\n$/),
+  };
+  expect(await run(['rollback', 'desk_web'])).toMatchObject(refused);
+  const { data: versions } = JSON.parse((await run(['history', 'desk_web', '--json'])).out);
+  const { number } = versions.find((version: ServiceVersionInfo) => version.isRollbackTarget);
+  expect(await run(['rollback', 'desk_web', '--to', String(number)])).toMatchObject(refused);
+  expect(await run(['rollback', 'desk_web', '--yes', '-d'])).toMatchObject({ code: 0 });
 });
 
 it.each([
