@@ -91,7 +91,13 @@ export function withPortsAndRoutes(
 export function withoutIngressPorts(spec: ServiceSpec, closed: readonly PortConfig[]): ServiceSpec {
   if (closed.length === 0) return spec;
   const rest = withoutAddresses(spec, closed.map(portKey));
-  return { ...rest, Labels: { ...rest.Labels, [DEFAULT_ROUTE_PORT_LABEL]: String(defaultRoutePort(spec)) } };
+  const port = defaultRoutePort(spec);
+  const Labels: Record<string, string> = { ...rest.Labels, [DEFAULT_ROUTE_PORT_LABEL]: String(port) };
+  const routes = routesInLabel(Labels[DOMAINS_LABEL]).map((one) => ({ ...one, port: one.port ?? port }));
+  // A published port that stays would outrank the label.
+  if (routes.length > 0 && defaultRoutePort({ ...rest, Labels }) !== port)
+    Labels[DOMAINS_LABEL] = routesLabel(routes);
+  return { ...rest, Labels };
 }
 
 /** Lists the ports that lead to one of the `locked` container ports, and so bypass their access rule. */

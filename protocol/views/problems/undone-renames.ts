@@ -3,7 +3,7 @@
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { mayHaveStarted } from '../../auction/slots/fallback.ts';
 import { wantedVersionClaims } from '../../auction/slots/rollout-rows.ts';
-import { desiredSlots } from '../../auction/slots/slots.ts';
+import { desiredSlots, specifiedSlots } from '../../auction/slots/slots.ts';
 import type { State } from '../../base/state.ts';
 import { hlcOfStamp } from '../../base/time.ts';
 import { fileUses } from '../../model/files/uses.ts';
@@ -12,6 +12,7 @@ import { serviceNamed } from '../../model/services/find.ts';
 import { serviceVersions } from '../../model/services/history.ts';
 import { type Predecessor, predecessorsOf, readPredecessors } from '../../model/services/predecessors.ts';
 import { isStopped, type Service } from '../../model/services/read.ts';
+import { anonymousVolumesOf } from '../../model/volumes/anonymous.ts';
 import { type ClaimBody, isHealthy } from '../../rows/records/claim.ts';
 import { currentGeneration } from '../../rows/records/generation.ts';
 import { isServiceFailing } from '../queries/failing.ts';
@@ -75,9 +76,19 @@ export function hasFailedEarly(state: State, service: Service): boolean {
 const hasNeverStarted = (state: State, service: Service): boolean =>
   hasFailedEarly(state, service) && !claimsOf(state, service).some(({ body }) => mayHaveStarted(body));
 
+export const hasAnonymousVolumes = (state: State, service: Service): boolean =>
+  specifiedSlots(state, service).some((slot) => anonymousVolumesOf(state, slot).length > 0);
+
 /**
- * Lists the volumes and folders that the successors may have written, and that the old service lacks. One that
- * seems to have failed early counts too, since it may have worked until a reboot.
+ * Lists the volumes and folders that the successors may have written, and that the old service lacks. A
+ * successor that seems to have failed early counts too, since it may have worked until a reboot.
  */
-export const sourcesHiddenByRename = (state: State, { spec, successors }: UndoneRename): string[] =>
-  successors.flatMap((one) => (hasNeverStarted(state, one) ? [] : sourcesHiddenBy(state, one, spec)));
+export function sourcesHiddenByRename(state: State, { spec, successors }: UndoneRename): string[] {
+  const started = successors.filter((one) => !hasNeverStarted(state, one));
+  // The old service gets no anonymous volume of a successor, even if both have the same mounts.
+  const anonymous = started.filter((one) => hasAnonymousVolumes(state, one));
+  return [
+    ...started.flatMap((one) => sourcesHiddenBy(state, one, spec)),
+    ...anonymous.map(({ name }) => `the anonymous volumes of ${name}`),
+  ];
+}

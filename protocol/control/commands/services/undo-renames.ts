@@ -1,6 +1,5 @@
 /** The part of a stack's rollback that puts removed services in the place of their successors (rule C94). */
 
-import { desiredSlots } from '../../../auction/slots/slots.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import type { StackRollbackPlan } from '../../../base/contract/stacks.ts';
@@ -17,13 +16,13 @@ import { portsBypassingRule, withoutIngressPorts } from '../../../model/services
 import type { Service } from '../../../model/services/read.ts';
 import { routedPorts, routesOf } from '../../../model/services/routes.ts';
 import { withSpecLabels, writeGroup } from '../../../model/services/write.ts';
-import { anonymousVolumesOf } from '../../../model/volumes/anonymous.ts';
 import { allWrittenSourcesOf } from '../../../model/volumes/of-slot.ts';
 import { currentGeneration } from '../../../rows/records/generation.ts';
 import { putsDataAtRisk } from '../../../views/problems/deploys-to-undo.ts';
 import { isTaskHindered } from '../../../views/problems/late.ts';
 import {
   claimsOf,
+  hasAnonymousVolumes,
   hasFailedEarly,
   renamesToUndo,
   sourcesHiddenByRename,
@@ -51,8 +50,12 @@ export interface RenameRollback {
 function lockedSuccessor({ spec, successors }: UndoneRename): Service | undefined {
   const sharing = (parts: (one: ServiceSpec) => string[]): Service[] =>
     successors.filter((one) => parts(one.spec).some((part) => parts(spec).includes(part)));
-  const closest = [sharing((one) => routesOf(one).map(routeKey)), sharing(allWrittenSourcesOf)];
-  const heirs = closest.find((some) => some.length > 0) ?? successors;
+  const serving = sharing((one) => routesOf(one).map(routeKey));
+  const writing = sharing(allWrittenSourcesOf);
+  const byCloseness = [serving.filter((one) => writing.includes(one)), [...serving, ...writing], successors];
+  // A rule of its own gives way only to one that was written for its domains.
+  const hasRule = accessRuleText(spec) !== undefined;
+  const heirs = hasRule ? serving : (byCloseness.find((some) => some.length > 0) ?? []);
   return heirs.find((one) => accessRuleText(one.spec) !== undefined);
 }
 
@@ -95,11 +98,9 @@ function isStuck(state: State, service: Service): boolean {
   return service.next !== undefined || tasks.some((task) => isTaskHindered(state, service, task));
 }
 
-/** The old service does not get its successor's anonymous volumes, even if both have the same mounts. */
 function mayLoseWrites(state: State, successor: Service, old: ServiceSpec): boolean {
   if (hasFailedEarly(state, successor)) return false;
-  const anonymous = desiredSlots(state, successor).flatMap((slot) => anonymousVolumesOf(state, slot));
-  return anonymous.length > 0 || putsDataAtRisk(state, successor, old);
+  return hasAnonymousVolumes(state, successor) || putsDataAtRisk(state, successor, old);
 }
 
 export function describeRenameRollback(state: State, { renames, removed }: RenameRollback) {
@@ -126,7 +127,7 @@ export function describeRenameRollback(state: State, { renames, removed }: Renam
   };
 }
 
-/** True if these deploys have removed a service that ran before them, and that does not return. */
+/** True if these deploys have removed a service that existed before them, and that does not return. */
 export function leavesServiceRemoved(
   state: State,
   undoing: RenameRollback,

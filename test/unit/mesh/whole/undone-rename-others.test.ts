@@ -63,6 +63,36 @@ it.each([
   expect(routeAt(mesh, 'a.test')?.lock?.rule).toBe(rule);
 });
 
+it.each(['guests', 'staff only /admin'])('a rule does not give way to %s of another site', (rule) => {
+  const mesh = startWithRules(withData(service('app:good-80', undefined, at('a.test', 'staff')), 'web'));
+  const before = routeAt(mesh, 'a.test')?.lock;
+  deployFile(mesh, [withData(service('app:bad-80', undefined, at('b.test', rule)), 'blog', 'more')]);
+  rollBack(mesh);
+  expect(routeAt(mesh, 'a.test')?.lock).toEqual(before);
+});
+
+it('data that the deploy has locked stays locked, although a public service has taken its domain', () => {
+  const mesh = startWithRules(withData(service('app:good-80', undefined, at('a.test')), 'web'));
+  deployFile(mesh, [
+    withData(service('app:bad-80', undefined, at('b.test', 'staff')), 'site'),
+    service('notice:good-80', undefined, at('a.test')),
+  ]);
+  order(mesh, { command: 'rollbackStack', stack: 's', force: true });
+  runFor(mesh, 30_000);
+  expect(behindDomain(mesh, 'a.test')).toEqual(['app:good-80']);
+  expect(routeAt(mesh, 'a.test')?.lock?.rule).toBe('staff');
+});
+
+it('a domain keeps its default port beside another published port', () => {
+  const old = withData(service('app:good-3000', 8080, { Labels: { [DOMAINS_LABEL]: 'a.test' } }), 'web');
+  old.EndpointSpec!.Ports!.push({ PublishedPort: 9090, TargetPort: 9000 });
+  const mesh = startWithRules(old);
+  deployFile(mesh, [withData(service('app:bad-80', undefined, at('a.test', 'staff')), 'site')]);
+  rollBack(mesh);
+  expect(behindDomain(mesh, 'a.test')).toEqual(['app:good-3000']);
+  expect(openPorts(mesh)).not.toContain(8080);
+});
+
 it('a domain keeps its default port if that port must stay closed', () => {
   const Labels = { [DOMAINS_LABEL]: 'a.test' };
   const mesh = startWithRules(withData(service('app:good-3000', 8080, { Labels }), 'web'));
@@ -119,4 +149,21 @@ it.each([
   runFor(mesh, 30_000);
   const { asks, isDue } = planIn(mesh);
   expect([asks, isDue]).toEqual(hasVolume ? [['s_files'], undefined] : [[], true]);
+});
+
+it.each([
+  ['replicated', {}],
+  ['global', { Mode: { Global: {} } }],
+])('the rollback names the anonymous volumes of a %s successor, also once it is stopped', (_, more) => {
+  const mesh = releaseMesh(2, { image });
+  const files = service('files:good', undefined, more);
+  files.TaskTemplate.ContainerSpec.Mounts = [{ Type: 'volume', Target: '/uploads' }];
+  deployFile(mesh, [files, db('good', 'data')]);
+  deployFile(mesh, [{ ...files, Name: 's_uploads' }, db('crashes', 'data', { Name: 's_store' })]);
+  const asked = { asks: ['s_files'], loses: expect.stringContaining('anonymous volumes of s_uploads') };
+  expect(planIn(mesh)).toMatchObject(asked);
+  order(mesh, { command: 'stop', names: ['s_uploads'] });
+  runFor(mesh, 30_000);
+  expect(planIn(mesh)).toMatchObject(asked);
+  expect(planIn(mesh).isDue).toBeUndefined();
 });
