@@ -2,9 +2,11 @@
 
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
+import { planStackRollback } from '../../../../protocol/control/commands/services/stack-rollback.ts';
 import { overallStatus } from '../../../../protocol/views/overview/status.ts';
-import { type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
-import { db, image, mountedIn } from '../../../laws/switches.ts';
+import { stallMain } from '../../../../sim/machine/host.ts';
+import { command, type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
+import { db, homeOf, image, mountedIn } from '../../../laws/switches.ts';
 import { releaseMesh } from '../releases.ts';
 import { CI, content, deploying, secret, spec, usersMesh, volume } from '../users.ts';
 import {
@@ -75,11 +77,20 @@ it.each(['store', 'third'])('it returns after a second try as %s has failed too'
 
 it('a successor that is on its way is never rolled back', () => {
   const mesh = running();
-  begin(mesh, [named('store', 'next')]);
-  for (let looks = 0; looks < 400; looks++) {
-    runFor(mesh, 10);
-    expect(planIn(mesh).isDue).toBeUndefined();
+  const home = homeOf(mesh, 'data');
+  const host = mesh.hosts.find((one) => one !== home)!;
+  // With the same image, no risk to the data holds a rollback back.
+  const services = [named('store', 'good')];
+  // The task is pending until its host bids, and the answer to the deploy waits for that host too.
+  stallMain(home, 500);
+  command(mesh, host, { command: 'deploy', stack: 's', prune: true, waits: true, services });
+  for (let looks = 0; looks < 40; looks++) {
+    runFor(mesh, 100);
+    const plan = planStackRollback(stateOf(host), 's');
+    expect(plan).toMatchObject({ asks: [], returns: [{ service: 's_db' }] });
+    expect(plan).not.toHaveProperty('isDue');
   }
+  expect(mountedIn(mesh)).toEqual(['data']);
 });
 
 it('nothing goes back by itself with `failure_action: continue`', () => {
@@ -119,11 +130,15 @@ it('the old service returns behind an access rule that the rename has added', ()
   expect(behindDomain(mesh, 'a.test')).toEqual(['web:good-80']);
 });
 
-it('the previous file ends a failed rename too', () => {
+it.each([
+  ['with', true, ['s_db']],
+  ['without', false, ['s_db', 's_store']],
+])('the previous file ends a failed rename too, %s --prune', (_, prune, names) => {
   const mesh = running();
-  deployFile(mesh, [named('store', 'crashes')]);
-  expect(deployFile(mesh, [named('db', 'good')])).toBe(true);
-  expect([namesIn(mesh), planIn(mesh).returns]).toEqual([['s_db'], []]);
+  deployFile(mesh, [named('store', 'missing')]);
+  expect(planIn(mesh).returns).toMatchObject([{ service: 's_db', replaces: ['s_store'] }]);
+  expect(deployFile(mesh, [named('db', 'good')], { prune })).toBe(true);
+  expect([namesIn(mesh), planIn(mesh).returns]).toEqual([names, []]);
 });
 
 it('a new service that has nothing in common with the removed one brings nothing back', () => {
