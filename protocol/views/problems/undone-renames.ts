@@ -1,6 +1,7 @@
 /** Finds the removed services that a rollback of their stack creates again (rule C94). */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
+import { failedHealthCheckIn } from '../../auction/claims/unhealthy.ts';
 import { mayHaveStarted } from '../../auction/slots/fallback.ts';
 import { wantedVersionClaims } from '../../auction/slots/rollout-rows.ts';
 import { desiredSlots, specifiedSlots } from '../../auction/slots/slots.ts';
@@ -64,8 +65,9 @@ export function hasFailedEarly(state: State, service: Service): boolean {
   const tasks = serviceTasks(state, service);
   const isYoung = state.wall - service.createdAt < MAX_EARLY_MS;
   // A task is also pending while its host is down, however well it has worked there.
+  const hasKeptRunning = (body: ClaimBody): boolean => isHealthy(body) || !!failedHealthCheckIn(body);
   const hasOnlyFailed = (body: ClaimBody): boolean =>
-    isYoung && body.lastFailure !== undefined && !isHealthy(body) && !body.lastExit?.lateCrashes.length;
+    isYoung && body.lastFailure !== undefined && !hasKeptRunning(body) && !body.lastExit?.lateCrashes.length;
   return (
     tasks.length > 0 &&
     tasks.every((task) => task.state === 'failed' || task.state === 'pending') &&

@@ -47,7 +47,8 @@ function versionsToKeep(state: State, service: Service, members: Service[]): Pre
   const earlier = predecessorsOf(state.table, service.id);
   if (earlier.length > 0 && isServiceFailing(state, service))
     return hasFailedEarly(state, service) ? earlier : earlier.map((one) => ({ ...one, isOutdated: true }));
-  if (service.schedule || service.deferred?.pruned || isJobOrHasEnded(state, service, members)) return [];
+  const isPrunedAlready = service.deferred?.pruned === 'stopped';
+  if (service.schedule || isPrunedAlready || isJobOrHasEnded(state, service, members)) return [];
   if (!isStopped(service) && servingClaims(state, service).length === 0) return [];
   // A service that is created again gets empty anonymous volumes, and its clients would write to those.
   if (specifiedSlots(state, service).some((slot) => anonymousDatabaseVolumes(state, slot).length > 0))

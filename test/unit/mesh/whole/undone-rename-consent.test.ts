@@ -39,13 +39,16 @@ it('the rollback asks if one successor works on the data, although another has f
   expectQuestion(mesh);
 });
 
-it('the rollback asks if the host went down during the start period of the successor', () => {
-  const mesh = runningDb(3, (name) => (name === 'db:slow' ? { healthyMs: 200_000 } : {}));
+it.each([
+  ['during the start period', 200_000, { StartPeriod: 300e9 }],
+  ['after a failed health check', null, {}],
+])('the rollback asks if the host of the successor went down %s', (_, healthyMs, check) => {
+  const mesh = runningDb(3, (name) => (name === 'db:slow' ? { healthyMs } : {}));
   // A container that is not healthy yet may be converting the files.
   const slow = store('slow');
-  slow.TaskTemplate.ContainerSpec.Healthcheck = { Test: ['CMD', 'true'], StartPeriod: 300e9 };
+  slow.TaskTemplate.ContainerSpec.Healthcheck = { Test: ['CMD', 'true'], ...check };
   begin(mesh, [slow]);
-  runFor(mesh, 10_000);
+  runFor(mesh, 60_000);
   expect(containersOf(mesh).map(({ plan }) => plan.image)).toEqual(['db:slow']);
   cutPower(homeOf(mesh, 'data'));
   runFor(mesh, 60_000);

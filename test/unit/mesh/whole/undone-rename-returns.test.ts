@@ -91,6 +91,16 @@ it('a service that an earlier deploy has pruned, but could only stop, does not r
   expect(namesIn(mesh)).toEqual(['s_admin', 's_site']);
 });
 
+it('a service that has kept serving after a failed rename returns if the next rename fails too', () => {
+  const mesh = overlayMesh();
+  deployFile(mesh, [service('web:good-80', 8080, on('s_default', 'web'))]);
+  deployFile(mesh, [service('site:bad-80', 8080)]);
+  deployFile(mesh, [service('third:bad-80', 8080, on('s_default', 'web'))]);
+  expect(namesIn(mesh)).not.toContain('s_web');
+  rollBack(mesh);
+  expect(behind(mesh, 8080)).toEqual(['web:good-80']);
+});
+
 it('no service returns while a host runs 0.7', () => {
   const mesh = releaseMesh(2, { image, older: ['h2'] });
   deployFile(mesh, [db('good', 'data')]);
