@@ -12,12 +12,14 @@ import { shortList } from '../../base/text/few-of.ts';
 import { isDrillStack } from '../../base/words/clones.ts';
 import { hostName, sortedNames } from '../../membership/verdict/view.ts';
 import { fileMountPlans } from '../../model/files/uses.ts';
+import { serviceNamed } from '../../model/services/find.ts';
 import { specImage } from '../../model/services/image.ts';
 import { isGlobal, isOneOff, type Service, shortName } from '../../model/services/read.ts';
 import { volumeExists, volumeHome } from '../../model/volumes/home.ts';
 import { servicesUsingVolume, sourcesByTarget, volumeSources } from '../../model/volumes/of-slot.ts';
 import { lastWrittenBy, removedFolders, writtenMountsOf } from '../../model/volumes/removed-folders.ts';
 import { hostsWithData, type VolumeFindings } from '../../model/volumes/search.ts';
+import { hasFailedEarly } from '../../views/problems/undone-renames.ts';
 import { safeguardsOf, versionsInUse } from '../../views/queries/fallback-data.ts';
 import { listVolumes } from '../../views/queries/volumes.ts';
 import { type Change, type ChangeStep, specsAfterChange } from '../guards/change.ts';
@@ -41,8 +43,9 @@ export function emptyStartNotes(state: State, { held, spec }: ChangeStep, change
 
 function dataBeforeRemoval(state: State, spec: ServiceSpec, change: Change) {
   if (change.expiresMs) return [];
+  // A record that has passed to a present service says nothing about what that service writes now.
   return lastWrittenBy(removedFolders(state), spec, specsAfterChange(state, change)).filter(
-    ({ path }) => !change.facts?.volumes?.vacated?.includes(path),
+    ({ service, path }) => !serviceNamed(state, service) && !change.facts?.volumes?.vacated?.includes(path),
   );
 }
 
@@ -95,11 +98,19 @@ function leftDataNotes(state: State, spec: ServiceSpec, change: Change): string[
     .flatMap(({ path, target }) =>
       former
         .filter((old) => old.target === target && old.path !== path && volumeExists(state, old.path))
-        .map(
-          (old) =>
-            `${spec.Name}: ${target} mounts ${path}, but ${old.service} last wrote its data in ${old.path}. Unless you have copied that since, ${keepVolumeAdvice(old.path)}`,
+        .map((old) =>
+          hasFailedToLeave(state, old.service, path)
+            ? `${spec.Name}: ${target} mounts ${path} again. Anything that ${old.service} wrote before it failed stays in ${old.path}`
+            : `${spec.Name}: ${target} mounts ${path}, but ${old.service} last wrote its data in ${old.path}. Unless you have copied that since, ${keepVolumeAdvice(old.path)}`,
         ),
     );
+}
+
+/** True if this service has failed early, and the one that it replaced had its data at this path. */
+function hasFailedToLeave(state: State, name: string, path: string): boolean {
+  const service = serviceNamed(state, name);
+  const isInherited = removedFolders(state).some((one) => one.service === name && one.path === path);
+  return service !== undefined && isInherited && hasFailedEarly(state, service);
 }
 
 /** True if the search has found no files for a volume that has no home yet. */
