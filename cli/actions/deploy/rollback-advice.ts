@@ -93,7 +93,8 @@ export async function rollbackAdvice(
     ].filter(Boolean);
     if (parts.length === 0 && !ofRename) return null;
     const created = results.filter(({ result }) => result === 'created');
-    const covered = [...plan.returns, ...created].map(({ service }) => service);
+    const successors = plan.returns.flatMap(({ replaces = [] }) => replaces);
+    const covered = [...[...plan.returns, ...created].map(({ service }) => service), ...successors];
     const missed = causes.filter((one) => !covered.includes(one.name) && mayGoBack(one));
     const lines = [
       parts.join(', and '),

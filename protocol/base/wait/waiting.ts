@@ -217,7 +217,7 @@ const STOPPED = { ...REMOVED, isDone: false, progress: 'another command has stop
 
 /**
  * Returns a function that holds a service back until each of its containers has run long enough (rule C28).
- * After a first deploy a health check is proof enough.
+ * After a first deploy a health check is proof enough, unless the service replaces another.
  */
 function createWatch({ monitorMs, watchesAll, tasks }: WaitLimits & WaitScope) {
   const seenAt = new Map<string, number>();
@@ -229,7 +229,8 @@ function createWatch({ monitorMs, watchesAll, tasks }: WaitLimits & WaitScope) {
     standing: ServiceProgress,
   ): ServiceProgress => {
     const isUpdate = result.result === 'updated' && groupsChangeGeneration(result.changed);
-    const watchMs = monitorMs ?? service.monitorMs ?? 0;
+    const isSuccessor = result.monitorMs !== undefined;
+    const watchMs = monitorMs ?? result.monitorMs ?? service.monitorMs ?? 0;
     const young = standing.arrived.filter(({ state, name, containerId, since, hasHealthCheck, lastExit }) => {
       if (tasks && lastExit?.isClean && ageOf(lastExit.at) < watchMs) return false;
       const key = `${name} ${containerId}`;
@@ -240,7 +241,7 @@ function createWatch({ monitorMs, watchesAll, tasks }: WaitLimits & WaitScope) {
       if (!seenAt.has(key)) seenAt.set(key, now - ageMs);
       return (
         state === 'running' &&
-        (isUpdate || watchesAll || !hasHealthCheck) &&
+        (isUpdate || isSuccessor || watchesAll || !hasHealthCheck) &&
         now - (seenAt.get(key) ?? now) < watchMs
       );
     });

@@ -18,8 +18,9 @@ import {
   readPredecessors,
 } from '../../../model/services/predecessors.ts';
 import { publishedAddresses } from '../../../model/services/published.ts';
-import { isStopped, type Service } from '../../../model/services/read.ts';
+import { isStopped, readService, type Service } from '../../../model/services/read.ts';
 import { fieldGroupRow } from '../../../model/services/rows.ts';
+import { monitorTimesOf } from '../../../model/services/update-policy.ts';
 import { writeGroup } from '../../../model/services/write.ts';
 import { anonymousDatabaseVolumes } from '../../../model/volumes/anonymous.ts';
 import { allWrittenSourcesOf } from '../../../model/volumes/of-slot.ts';
@@ -88,6 +89,7 @@ export function preparePredecessors(state: State, change: Change) {
       successors.push(step.spec.Name);
     }
     if (successors.length > 0) askForSecondRequest(results, stamp, successors);
+    if (removed.length > 0) monitorSuccessors(state, results);
     return gone.filter((one) => kept.every(({ spec }) => spec.Name !== one.ownName));
   };
 }
@@ -106,6 +108,14 @@ function askForSecondRequest(results: DeployResult[], stamp: Hlc, successors: st
   const changed = results.filter(({ result }) => result !== 'unchanged').map(({ service }) => service);
   const awaits = [...(results[0]!.unfinished?.awaits ?? changed), ...successors];
   results[0]!.unfinished = { stamp, awaits: [...new Set(awaits)] };
+}
+
+/** Has the command watch each new service like the first task of an update, since it may replace one. */
+function monitorSuccessors(state: State, results: readonly DeployResult[]): void {
+  for (const result of results) {
+    const created = result.result === 'created' ? readService(state.table, result.id) : null;
+    if (created) result.monitorMs = monitorTimesOf(created, state.config.tunables).firstMs;
+  }
 }
 
 /** Call this once the deploy with this stamp has worked. */
