@@ -78,7 +78,7 @@ function beforeSwitch(name: string, more: Partial<ServiceSpec> = {}) {
   Object.assign(next.TaskTemplate, obstacle.demands?.(mesh, host));
   obstacle.begin(mesh, host);
   runFor(mesh, 30_000);
-  return { mesh, next, endObstacle: () => obstacle.end(mesh, host) };
+  return { mesh, next, host, endObstacle: () => obstacle.end(mesh, host) };
 }
 
 const CASES = Object.keys(OBSTACLES).flatMap((name) =>
@@ -146,4 +146,40 @@ it('an update that keeps its volume waits for its host as long as it takes', () 
   obstacle.end(mesh, host);
   runFor(mesh, 60_000);
   expect(images()).toContain('db:2');
+});
+
+it.each(Object.entries(POLICIES))(
+  'a host that dies during the monitoring ends an update that %s',
+  (_, more) => {
+    const { mesh, next, host, endObstacle } = beforeSwitch('is down', more);
+    endObstacle();
+    runFor(mesh, 30_000);
+    begin(mesh, [next]);
+    runFor(mesh, 2_000);
+    expect(mountedIn(mesh).sort()).toEqual(['new', 'old']);
+    cutPower(host);
+    runFor(mesh, 100_000);
+    boot(host);
+    runFor(mesh, 100_000);
+    expect(mountedIn(mesh)).toEqual(['old']);
+    reboot(mesh);
+    expect(mountedIn(mesh)).toEqual(['old']);
+  },
+);
+
+it('tasks that have switched are not rolled back because another one waits for room', () => {
+  const mesh = releaseMesh(3, { image });
+  const more = { ...RETURNS, Mode: { Global: {} } };
+  deploy(mesh, [db('good', 'old', more)]);
+  for (const { engine } of mesh.hosts) engine.volumes.set('new', 0);
+  const [host, obstacle] = [mesh.hosts[0]!, OBSTACLES['is full']!];
+  const next = db('2', 'new', more);
+  Object.assign(next.TaskTemplate, obstacle.demands?.(mesh, host));
+  obstacle.begin(mesh, host);
+  begin(mesh, [next]);
+  runFor(mesh, 120_000);
+  expect(mountedIn(mesh)).toEqual(['old', 'new', 'new']);
+  obstacle.end(mesh, host);
+  runFor(mesh, 60_000);
+  expect(mountedIn(mesh)).toEqual(['new', 'new', 'new']);
 });

@@ -4,9 +4,11 @@ import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
+import type { ClaimBody } from '../../rows/records/claim.ts';
+import { entriesOfService } from '../../rows/records/table.ts';
 import { candidatesOf, eligibleHosts, placementRequest } from '../candidates/candidates.ts';
 import { filterRefusal } from '../filters/index.ts';
-import { outdatesCopy } from '../slots/fallback.ts';
+import { mayHaveStarted, outdatesCopy } from '../slots/fallback.ts';
 import { rolloutAllows } from '../slots/rollout-rows.ts';
 import type { SlotView } from '../slots/slots.ts';
 import { taskName } from '../slots/task-name.ts';
@@ -14,9 +16,16 @@ import { taskName } from '../slots/task-name.ts';
 /** Such a switch fails after this time. */
 export const MAX_HOSTLESS_MS = 30_000;
 
+/** A rollback would hide what the other slots have written to their new volumes. */
+const hasBegunElsewhere = ({ table }: State, { id, generation }: Service, slot: Slot): boolean =>
+  entriesOfService(table, id)
+    .filter(({ row }) => row.kind === 'claim' && row.group === generation && row.id !== slot)
+    .some(({ body }) => mayHaveStarted(body as ClaimBody));
+
 export function isHostlessSwitch(state: State, service: Service, { slot, holder, older }: SlotView): boolean {
   if (holder || older.length === 0 || !service.fallback || !rolloutAllows(state, service, slot)) return false;
-  if (!outdatesCopy(state, service, service.fallback)) return false;
+  if (!outdatesCopy(state, service, service.fallback) || hasBegunElsewhere(state, service, slot))
+    return false;
   return eligibleHosts(state, service, slot, 'pause').length === 0;
 }
 
