@@ -83,7 +83,8 @@ async function acceptsLoss(context: Context, service: string, { to, yes }: Optio
   if (!target?.loses) return true;
   const what = `hides ${target.loses}`;
   const isAttended = !json && !io.env['CI'] && io.stdin?.isTTY && io.stderr.isTTY;
-  if (!yes && (isAttended || target.switchesVolume)) return ask(context, what, `This ${what}. Continue?`);
+  if (!yes && isAttended) return ask(context, what, `This ${what}. Continue?`);
+  if (!yes && target.switchesVolume) throw new UsageError(`this ${what}: add --yes to confirm`);
   context.tell(`note: this ${what}`);
   return true;
 }

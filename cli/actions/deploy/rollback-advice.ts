@@ -74,7 +74,7 @@ export async function rollbackAdvice(
     if (!isOwn(plan.deploy, results)) return null;
     const { data: meant } = await context.call('GET /targets/:names', { params: { names: stack } });
     const name = meant[0]?.kind === 'stack' ? stack : `stack:${stack}`;
-    const undone = await undoRename(context, stack, plan, results);
+    const undone = await undoRename(context, stack, plan, results, causes);
     if (undone) return undone;
     const ofRename = renameLine(plan, name);
     if (!isUpdate && !ofRename) return null;

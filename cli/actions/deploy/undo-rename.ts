@@ -2,6 +2,7 @@
 
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { StackRollbackPlan } from '../../../protocol/base/contract/stacks.ts';
+import type { ServiceProgress } from '../../../protocol/base/wait/standing.ts';
 import { CommandError } from '../../base/failure.ts';
 import type { Context } from '../../connection/context.ts';
 import { awaitOutcome, type RollbackAdvice } from '../../follow/wait/settle.ts';
@@ -28,15 +29,18 @@ export async function undoRename(
   stack: string,
   plan: StackRollbackPlan,
   results: readonly DeployResult[],
+  causes: readonly ServiceProgress[],
 ): Promise<RollbackAdvice | null> {
   const successors = plan.returns.flatMap(({ replaces = [] }) => replaces);
   const isCreated = (name: string): boolean =>
     results.some(({ service, result }) => service === name && result === 'created');
   if (!plan.isDue || !successors.every(isCreated)) return null;
+  if (plan.loses && causes.some(({ name, hasServed }) => hasServed && successors.includes(name))) return null;
   const returning = returningOf(plan);
   context.tell(
     `note: rolling ${stack} back, since ${listed(returning, 'removed')} and nothing has taken over`,
   );
+  if (plan.loses) context.tell(`note: this hides ${plan.loses}`);
   try {
     const { data } = await context.call('POST /stacks/:stack/rollback', {
       params: { stack },

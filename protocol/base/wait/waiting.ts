@@ -58,6 +58,7 @@ export function createDeployWait(
   const known = new Set<string>();
   const started = new Set<string>();
   const forward = new Set<string>();
+  const served = new Set<string>();
   const isProgress = createProgressCheck();
   const isStarting = createStartCheck(wanted);
   const hasNoUpdate = ({ id }: ServiceProgress): boolean =>
@@ -86,7 +87,8 @@ export function createDeployWait(
       return { ...standing, ...STOPPED };
     // A repeated command changes nothing, and yet waits for the update that the first one has begun.
     if (service.wentBack === false && service.release === one.result.release) forward.add(service.id);
-    return watch(now, look, one, service, standing);
+    if (standing.arrived.length > 0) served.add(service.id);
+    return watch(now, look, one, service, { ...standing, hasServed: served.has(service.id) });
   };
   let standings = wanted.map((one) => assessProgress(one, undefined, []));
   let lastAt: number | undefined;

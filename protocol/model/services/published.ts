@@ -93,10 +93,12 @@ export function withoutIngressPorts(spec: ServiceSpec, closed: readonly PortConf
   const rest = withoutAddresses(spec, closed.map(portKey));
   const port = defaultRoutePort(spec);
   const Labels: Record<string, string> = { ...rest.Labels, [DEFAULT_ROUTE_PORT_LABEL]: String(port) };
-  const routes = routesInLabel(Labels[DOMAINS_LABEL]).map((one) => ({ ...one, port: one.port ?? port }));
-  // A published port that stays would outrank the label.
-  if (routes.length > 0 && defaultRoutePort({ ...rest, Labels }) !== port)
-    Labels[DOMAINS_LABEL] = routesLabel(routes);
+  if (defaultRoutePort({ ...rest, Labels }) === port) return { ...rest, Labels };
+  // A published port that stays outranks the label, so the routes must name their port.
+  for (const label of [DOMAINS_LABEL, ADDED_ROUTES_LABEL]) {
+    const routes = routesInLabel(Labels[label]).map((one) => ({ ...one, port: one.port ?? port }));
+    if (routes.length > 0) Labels[label] = routesLabel(routes);
+  }
   return { ...rest, Labels };
 }
 

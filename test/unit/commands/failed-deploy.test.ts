@@ -50,7 +50,7 @@ it.each([
   expect.soft(advice).toContain(`may stay down until you run \`shoal rollback ${name}\``);
   expect.soft(failed.err).toContain(`${name} is down`);
   const printed = /^fix: +shoal (.*)/m.exec(failed.err)![1]!;
-  const back = await run(which === 'printed' ? `${printed} --yes` : `rollback ${name}`);
+  const back = await run(`${which === 'printed' ? printed : `rollback ${name}`} --yes`);
   expect(back.code, back.err).toBe(0);
   expect((await run(`ps ${name}`)).out).toMatch(/running .* good/);
 });

@@ -52,7 +52,17 @@ it('it does so too if the new one has crashed on a volume of its own', async () 
   await deploy('mail', { db: GOOD });
   const failed = await deploy('mail', { store: { ...BAD, volumes: ['a:/data', 'b:/index'] } });
   expect(failed.err).toContain('mail_db is running again');
+  expect(failed.err).toContain('this hides the writes to mail_b');
   expect(await runningIn('mail')).toEqual(['mail_db db:1']);
+});
+
+it('it leaves that to the user if the new one has served from a volume of its own', async () => {
+  await deploy('chat', { db: GOOD });
+  const labels = { exit: '1', 'exit-after': '3000' };
+  const store = { ...BAD, labels, volumes: ['a:/data', 'b:/index'] };
+  const failed = await deploy('chat', { store }, '--monitor', '10s');
+  expect(failed.err).toContain('chat_db is down until `shoal rollback chat --yes`');
+  expect(failed.err).toContain('the writes to chat_b');
 });
 
 it('the clients of the old service go back with it, and --json prints one answer', async () => {

@@ -1,7 +1,8 @@
 /**
  * Serves the real API of simulated hosts on sockets, for tests of the command line that need no process.
  * Tasks run no program, so they have no logs and end only with the label `exit`, at once and with that code.
- * `exit-replica` limits that to one replica. Their addresses are made up, so give them no domain.
+ * `exit-replica` limits that to one replica, and `exit-after` delays it by that many milliseconds. Their
+ * addresses are made up, so give them no domain.
  */
 import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -15,6 +16,7 @@ import type { PingInfo } from '../../../protocol/base/contract/api.ts';
 import { slotIndex, splitClaimId } from '../../../protocol/base/slot.ts';
 import { meshLevel } from '../../../protocol/membership/verdict/level.ts';
 import { TRUE_WALL_MS } from '../../../sim/machine/clocks.ts';
+import { after } from '../../../sim/world/world.ts';
 import { usersFlags } from '../../cli/user-socket.ts';
 import { type Container, endContainer } from '../procedures/fakes/engine.ts';
 import { createBed, type Machine, play } from '../procedures/mesh.ts';
@@ -31,6 +33,11 @@ const MEETING_MS = 5_000;
 
 const closers: (() => unknown)[] = [];
 const started: { machine: Machine; container: Container }[] = [];
+
+function exit(container: Container): void {
+  endContainer(container);
+  container.seen.exitCode = Number(container.labels['exit']);
+}
 
 export function failHealthCheck(containerId: string): void {
   const { machine, container } = started.find((one) => one.container.seen.id === containerId)!;
@@ -79,8 +86,12 @@ export async function startMesh(hosts = 1): Promise<VirtualHost> {
     if (container.labels['exit'] === undefined) return;
     const only = container.labels['exit-replica'];
     if (only && slotIndex(splitClaimId(container.seen.claim).slot) !== only) return;
-    endContainer(container);
-    container.seen.exitCode = Number(container.labels['exit']);
+    const delay = container.labels['exit-after'];
+    if (delay === undefined) return exit(container);
+    after(bed.mesh.world, Number(delay), () => {
+      exit(container);
+      machine.docker.report?.(container.seen.name);
+    });
   };
   const { world } = bed.mesh;
   const clocks = [

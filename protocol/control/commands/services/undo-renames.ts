@@ -52,10 +52,10 @@ function lockedSuccessor({ spec, successors }: UndoneRename): Service | undefine
     successors.filter((one) => parts(one.spec).some((part) => parts(spec).includes(part)));
   const serving = sharing((one) => routesOf(one).map(routeKey));
   const writing = sharing(allWrittenSourcesOf);
-  const byCloseness = [serving.filter((one) => writing.includes(one)), [...serving, ...writing], successors];
-  // A rule of its own gives way only to one that was written for its domains.
-  const hasRule = accessRuleText(spec) !== undefined;
-  const heirs = hasRule ? serving : (byCloseness.find((some) => some.length > 0) ?? []);
+  const closest = [serving.filter((one) => writing.includes(one)), [...serving, ...writing]];
+  // A rule of its own never gives way to that of another site.
+  const others = accessRuleText(spec) === undefined ? successors : [];
+  const heirs = closest.find((some) => some.length > 0) ?? others;
   return heirs.find((one) => accessRuleText(one.spec) !== undefined);
 }
 
@@ -113,7 +113,7 @@ export function describeRenameRollback(state: State, { renames, removed }: Renam
     ({ spec, successors, isOutdated }) =>
       isOutdated || successors.some((one) => mayLoseWrites(state, one, spec)),
   );
-  // Only the command that has watched a successor fail knows that it has never worked on its own volumes.
+  // Only the command that has watched a successor can know that it has never served from its own volumes.
   const asked = renames.filter((one) => atRisk.includes(one) || sourcesHiddenByRename(state, one).length > 0);
   const goesBack = (one: Service): boolean =>
     hasFailedEarly(state, one) && isStuck(state, one) && one.spec.UpdateConfig?.FailureAction !== 'continue';

@@ -71,6 +71,13 @@ it.each(['guests', 'staff only /admin'])('a rule does not give way to %s of anot
   expect(routeAt(mesh, 'a.test')?.lock).toEqual(before);
 });
 
+it('a rule gives way to that of the successor with the data, at whatever domain', () => {
+  const mesh = startWithRules(withData(service('app:good-80', undefined, at('a.test', 'guests')), 'web'));
+  deployFile(mesh, [withData(service('app:bad-80', undefined, at('b.test', 'staff')), 'site')]);
+  rollBack(mesh);
+  expect(routeAt(mesh, 'a.test')?.lock?.rule).toBe('staff');
+});
+
 it('data that the deploy has locked stays locked, although a public service has taken its domain', () => {
   const mesh = startWithRules(withData(service('app:good-80', undefined, at('a.test')), 'web'));
   deployFile(mesh, [
@@ -91,6 +98,19 @@ it('a domain keeps its default port beside another published port', () => {
   rollBack(mesh);
   expect(behindDomain(mesh, 'a.test')).toEqual(['app:good-3000']);
   expect(openPorts(mesh)).not.toContain(8080);
+});
+
+it('so does an added domain in the rollback of a service', () => {
+  const old = service('app:good-3000', 8080);
+  old.EndpointSpec!.Ports!.push({ PublishedPort: 9090, TargetPort: 9000 });
+  const mesh = startWithRules(old);
+  const routes = [{ name: 'a.test', path: '', port: null, redirect: null, isPlain: false }];
+  order(mesh, { command: 'expose', service: 's_app', routes });
+  const Labels = { ...at('b.test', 'staff').Labels, [DOMAINS_LABEL]: 'b.test:3000' };
+  deployFile(mesh, [service('app:next-3000', undefined, { Labels })]);
+  order(mesh, { command: 'rollback', service: 's_app' });
+  runFor(mesh, 60_000);
+  expect(behindDomain(mesh, 'a.test')).toEqual(['app:good-3000']);
 });
 
 it('a domain keeps its default port if that port must stay closed', () => {
