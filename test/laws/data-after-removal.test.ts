@@ -16,8 +16,8 @@ import { CASES, db, deploy, failedSwitch, homeOf, image, mountedIn, said } from 
 const named = (name: string, source: string, tag = 'mended'): ServiceSpec =>
   db(tag, source, { Name: `s_${name}` });
 
-const prune = (mesh: Mesh, services: ServiceSpec[]): string =>
-  said(mesh, { command: 'deploy', stack: 's', services, prune: true });
+const prune = (mesh: Mesh, services: ServiceSpec[], isConfirmed = false): string =>
+  said(mesh, { command: 'deploy', stack: 's', services, prune: true, dropsDomains: isConfirmed });
 
 const REMOVALS: Command[] = [
   { command: 'removeStack', stack: 's' },
@@ -55,11 +55,11 @@ it.each(CASES)('after a switch that %s, a rename may keep the data in use, with 
   expect(mountedIn(mesh), about).toEqual([old]);
 });
 
-it('a rename may go back to an earlier volume after a good switch, and hears of the later one', () => {
+it('a confirmed rename may go back to an earlier volume, and hears of the later one', () => {
   const mesh = releaseMesh(1, { image });
   mesh.hosts[0]!.engine.volumes.set('new', 0);
   for (const source of ['old', 'new']) deploy(mesh, [named('db', source)]);
-  expect(prune(mesh, [named('store', 'old')])).toMatch(ofKind('swapped-volume', 'old', 'new'));
+  expect(prune(mesh, [named('store', 'old')], true)).toMatch(ofKind('swapped-volume', 'old', 'new'));
   expect(mountedIn(mesh)).toEqual(['old']);
 });
 

@@ -5,10 +5,15 @@ import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { serviceVersions, withSetup } from '../../model/services/history.ts';
-import { isGlobal, isStopped, type Service } from '../../model/services/read.ts';
+import type { Service } from '../../model/services/read.ts';
 import { allSourcesOf, allWrittenSourcesOf } from '../../model/volumes/of-slot.ts';
 import { hasFailedRelease } from '../../views/problems/deploys-to-undo.ts';
-import { sourcesGainedBy, sourcesHiddenBy, versionsInUse } from '../../views/queries/fallback-data.ts';
+import {
+  hasWriters,
+  sourcesGainedBy,
+  sourcesHiddenBy,
+  versionsInUse,
+} from '../../views/queries/fallback-data.ts';
 import { hasFailedUpdate } from '../../views/queries/update-outcome.ts';
 import {
   type Change,
@@ -18,12 +23,14 @@ import {
   type GuardFault,
   untouchedServices,
 } from './change.ts';
+import { leftCopyGuard } from './left-copy.ts';
 import { servicesLeavingFile, swappedVolumeGuard } from './other-folder.ts';
 
 export const dataInUseGuard: ChangeGuard = (state, change) => [
   ...faultsPerService(change, (step) => staleCopyFault(state, change, step)),
   ...faultsPerService(change, (step) => staleRenameFaults(state, change, step)),
   ...waitingReleaseFaults(state, change),
+  ...leftCopyGuard(state, change),
   ...swappedVolumeGuard(state, {
     ...change,
     services: change.services.flatMap((step) => stepsFromVersionsInUse(state, step)),
@@ -114,9 +121,6 @@ function staleCopyOf(state: State, held: Service, spec: ServiceSpec) {
   );
   return stale.length === 0 ? null : { hidden, stale };
 }
-
-const hasWriters = (service: Service): boolean =>
-  !isStopped(service) && (isGlobal(service.spec) || service.slots.length > 0);
 
 /** True if the last release that was to mount this volume has not taken over. */
 function hasLastReleaseFailed(state: State, service: Service, source: string): boolean {

@@ -11,7 +11,7 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { backupSettingsOf } from '../../model/services/backups.ts';
-import { isGlobal, type Service } from '../../model/services/read.ts';
+import { isGlobal, isStopped, type Service } from '../../model/services/read.ts';
 import { specOfVersion } from '../../model/services/releases.ts';
 import {
   allSourcesOf,
@@ -52,6 +52,9 @@ export function versionsInUse(state: State, service: Service): Service[] {
   const runs = hasTakenOver(views) || firstKeptUnhealthy(state, service, views) !== undefined;
   return runs && notReplaced === 0 ? [service] : [service, former];
 }
+
+export const hasWriters = (service: Service): boolean =>
+  !isStopped(service) && (isGlobal(service.spec) || service.slots.length > 0);
 
 /** Lists the volumes and folders that the service writes now, and that this specification does not mount. */
 export function sourcesHiddenBy(state: State, service: Service, spec: ServiceSpec): string[] {

@@ -14,8 +14,9 @@ function checked(spec: ServiceSpec): ServiceSpec {
 
 const named = (name: string, tag: string, source: string) => checked(db(tag, source, { Name: `s_${name}` }));
 
+/** Deploys with `--yes`. */
 const notesOf = (mesh: Mesh, spec: ServiceSpec, waits = false): string =>
-  said(mesh, { command: 'deploy', stack: 's', prune: true, waits, services: [spec] });
+  said(mesh, { command: 'deploy', stack: 's', prune: true, dropsDomains: true, waits, services: [spec] });
 
 it.each([2_000, 5_000, 9_000])(
   'a rename with data fails if the new service crashes after %i ms',

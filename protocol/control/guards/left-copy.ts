@@ -1,0 +1,38 @@
+/** Finds a file that takes a working service back to a volume or folder that it has left (rule D20). */
+
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import type { State } from '../../base/state.ts';
+import { serviceVersions, withSetup } from '../../model/services/history.ts';
+import type { Service } from '../../model/services/read.ts';
+import { removedFolders, writtenMountsOf } from '../../model/volumes/removed-folders.ts';
+import { isServiceFailing } from '../../views/queries/failing.ts';
+import { hasWriters, sourcesGainedBy, sourcesHiddenBy } from '../../views/queries/fallback-data.ts';
+import { type ChangeGuard, faultsPerService } from './change.ts';
+import { renamedFrom } from './other-folder.ts';
+
+export const leftCopyGuard: ChangeGuard = (state, change) => {
+  if (change.origin !== 'file' || change.dropsDomains) return [];
+  return faultsPerService(change, ({ held, spec }) =>
+    (held ? [held] : renamedFrom(state, change, spec)).flatMap((one) => leftCopyFaults(state, one, spec)),
+  );
+};
+
+/** Lists what earlier versions of the service wrote, and the services that it has replaced. */
+const earlierMounts = (state: State, { id, name, spec }: Service) => [
+  ...serviceVersions(state, id).flatMap((version) => writtenMountsOf(withSetup(spec, version))),
+  ...removedFolders(state).filter(({ service }) => service === name),
+];
+
+function leftCopyFaults(state: State, service: Service, spec: ServiceSpec): string[] {
+  const hidden = sourcesHiddenBy(state, service, spec);
+  // The previous file must stay a way out of a failed release.
+  if (hidden.length === 0 || !hasWriters(service) || isServiceFailing(state, service)) return [];
+  const gained = sourcesGainedBy(state, service, spec);
+  const earlier = earlierMounts(state, service);
+  return writtenMountsOf(spec).flatMap(({ path, target }) => {
+    const live = writtenMountsOf(service.spec).find((one) => one.target === target)?.path ?? '';
+    const isLeft = gained.includes(path) && earlier.some((one) => one.path === path && one.target === target);
+    if (!isLeft || !hidden.includes(live)) return [];
+    return `${target} would go back to ${path}, which lacks the later writes to ${live}: keep ${live} mounted; or run \`shoal stop ${service.name}\`, bring ${path} up to date, then deploy again; or pass --yes to go on without those writes`;
+  });
+}

@@ -1,0 +1,77 @@
+/** No deploy takes a working service back to a copy that it has left, unless it is told to (rule D20). */
+
+import { expect, it } from 'vitest';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import type { Mesh } from '../../sim/mesh/mesh.ts';
+import { releaseMesh } from '../unit/mesh/releases.ts';
+import { db, homeOf, image, mountedIn, said } from './switches.ts';
+
+const deploy = (mesh: Mesh, spec: ServiceSpec, isConfirmed = false): string =>
+  said(mesh, { command: 'deploy', stack: 's', prune: true, services: [spec], dropsDomains: isConfirmed });
+
+const named = (name: string, source: string, tag = 'good') => db(tag, source, { Name: `s_${name}` });
+
+function onFirstCopy(first: string, second: string): Mesh {
+  const mesh = releaseMesh(2, { image });
+  deploy(mesh, named('db', first));
+  homeOf(mesh, first).engine.volumes.set(second, 0);
+  return mesh;
+}
+
+/** Each story starts on the first copy, and returns the service, its live copy and the other one. */
+const STORIES: Record<string, (mesh: Mesh, first: string, second: string) => [string, string, string]> = {
+  'a switch': (mesh, first, second) => {
+    deploy(mesh, named('db', second));
+    return ['db', second, first];
+  },
+  'a switch and its rollback': (mesh, first, second) => {
+    deploy(mesh, named('db', second));
+    said(mesh, { command: 'rollback', service: 's_db' });
+    return ['db', first, second];
+  },
+  'a rename to a copy': (mesh, first, second) => {
+    deploy(mesh, named('store', second));
+    return ['store', second, first];
+  },
+};
+
+const COPIES = [
+  ['old', 'new'],
+  ['/srv/old', '/srv/new'],
+] as const;
+const CASES = Object.keys(STORIES).flatMap((story) =>
+  COPIES.flatMap((copies) => ['keeps', 'changes'].map((does) => [story, does, ...copies] as const)),
+);
+
+it.each(CASES)('after %s, a file that %s the name needs consent to mount %s or %s again', (...given) => {
+  const [story, does, first, second] = given;
+  const mesh = onFirstCopy(first, second);
+  const [name, live, left] = STORIES[story]!(mesh, first, second);
+  const file = named(does === 'keeps' ? name : 'third', left);
+  expect(deploy(mesh, file)).toContain(`\`shoal stop s_${name}\``);
+  expect(mountedIn(mesh)).toEqual([live]);
+  if (does === 'keeps') said(mesh, { command: 'stop', names: [`s_${name}`] });
+  deploy(mesh, file, does !== 'keeps');
+  expect(mountedIn(mesh)).toEqual([left]);
+});
+
+it.each(['db', 'store'])('the previous file needs no consent if %s has failed on the copy', (name) => {
+  for (const tag of ['crashes', 'missing']) {
+    const mesh = onFirstCopy('old', 'new');
+    said(mesh, { command: 'stop', names: ['s_db'] });
+    deploy(mesh, named(name, 'new', tag));
+    deploy(mesh, named('db', 'old'));
+    expect(mountedIn(mesh), tag).toEqual(['old']);
+  }
+});
+
+it('a volume that returns at its own path needs no consent', () => {
+  const mesh = releaseMesh(1, { image });
+  for (const Source of ['imports', 'cache', 'imports']) {
+    const spec = named('db', 'data');
+    const own = { Type: 'volume', Source, Target: `/${Source}` };
+    spec.TaskTemplate.ContainerSpec.Mounts = [{ Type: 'volume', Source: 'data', Target: '/data' }, own];
+    deploy(mesh, spec);
+    expect(mountedIn(mesh).sort()).toEqual(['data', Source].sort());
+  }
+});
