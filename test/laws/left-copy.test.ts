@@ -29,6 +29,11 @@ const STORIES: Record<string, (mesh: Mesh, first: string, second: string) => [st
     said(mesh, { command: 'rollback', service: 's_db' });
     return ['db', first, second];
   },
+  'a switch and a failed update': (mesh, first, second) => {
+    deploy(mesh, named('db', second));
+    deploy(mesh, named('db', second, 'missing'));
+    return ['db', second, first];
+  },
   'a rename to a copy': (mesh, first, second) => {
     deploy(mesh, named('store', second));
     return ['store', second, first];
@@ -73,5 +78,15 @@ it('a volume that returns at its own path needs no consent', () => {
     spec.TaskTemplate.ContainerSpec.Mounts = [{ Type: 'volume', Source: 'data', Target: '/data' }, own];
     deploy(mesh, spec);
     expect(mountedIn(mesh).sort()).toEqual(['data', Source].sort());
+  }
+});
+
+it('a job may write its folders in turn', () => {
+  const mesh = onFirstCopy('/srv/a', '/srv/b');
+  for (const folder of ['/srv/a', '/srv/b', '/srv/a']) {
+    const job = { ...named('db', folder), Name: 's_export' };
+    job.TaskTemplate.ContainerSpec.Image = 'migrate:good';
+    job.TaskTemplate.RestartPolicy = { Condition: 'none' };
+    expect(deploy(mesh, job)).not.toContain('[other-folder]');
   }
 });

@@ -4,9 +4,12 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
 import { serviceVersions, withSetup } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
+import { volumeExists } from '../../model/volumes/home.ts';
+import { allSourcesOf } from '../../model/volumes/of-slot.ts';
 import { removedFolders, writtenMountsOf } from '../../model/volumes/removed-folders.ts';
 import { isServiceFailing } from '../../views/queries/failing.ts';
 import { hasWriters, sourcesGainedBy, sourcesHiddenBy } from '../../views/queries/fallback-data.ts';
+import { isJobOrHasEnded } from '../../views/queries/runs-once.ts';
 import { type ChangeGuard, faultsPerService } from './change.ts';
 import { renamedFrom } from './other-folder.ts';
 
@@ -23,16 +26,23 @@ const earlierMounts = (state: State, { id, name, spec }: Service) => [
   ...removedFolders(state).filter(({ service }) => service === name),
 ];
 
+/** The previous file must stay a way out, unless a version that works still has that volume. */
+function isFailingOn(state: State, service: Service, source: string): boolean {
+  const { spec, fallback } = service;
+  const worksThere = fallback !== undefined && allSourcesOf(withSetup(spec, fallback)).includes(source);
+  return !worksThere && isServiceFailing(state, service);
+}
+
 function leftCopyFaults(state: State, service: Service, spec: ServiceSpec): string[] {
   const hidden = sourcesHiddenBy(state, service, spec);
-  // The previous file must stay a way out of a failed release.
-  if (hidden.length === 0 || !hasWriters(service) || isServiceFailing(state, service)) return [];
+  if (hidden.length === 0 || !hasWriters(service) || isJobOrHasEnded(state, service, [])) return [];
   const gained = sourcesGainedBy(state, service, spec);
   const earlier = earlierMounts(state, service);
   return writtenMountsOf(spec).flatMap(({ path, target }) => {
     const live = writtenMountsOf(service.spec).find((one) => one.target === target)?.path ?? '';
     const isLeft = gained.includes(path) && earlier.some((one) => one.path === path && one.target === target);
-    if (!isLeft || !hidden.includes(live)) return [];
+    if (!isLeft || !hidden.includes(live) || !volumeExists(state, path)) return [];
+    if (isFailingOn(state, service, live)) return [];
     return `${target} would go back to ${path}, which lacks the later writes to ${live}: keep ${live} mounted; or run \`shoal stop ${service.name}\`, bring ${path} up to date, then deploy again; or pass --yes to go on without those writes`;
   });
 }
