@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { hostBody } from '../../protocol/membership/verdict/view.ts';
 import { overallStatus } from '../../protocol/views/overview/status.ts';
+import { die, running } from '../../sim/engine/engine.ts';
 import { boot, cutPower, type Host } from '../../sim/machine/host.ts';
 import { type Mesh, runFor, stateOf } from '../../sim/mesh/mesh.ts';
 import { releaseMesh } from '../unit/mesh/releases.ts';
@@ -162,6 +163,11 @@ it.each(Object.entries(POLICIES))(
     boot(host);
     runFor(mesh, 100_000);
     expect(mountedIn(mesh)).toEqual(['old']);
+    const [home, drain] = [homeOf(mesh, 'old'), OBSTACLES['is drained']!];
+    drain.begin(mesh, home);
+    runFor(mesh, 60_000);
+    expect(mountedIn(mesh)).not.toContain('new');
+    drain.end(mesh, home);
     reboot(mesh);
     expect(mountedIn(mesh)).toEqual(['old']);
   },
@@ -182,4 +188,18 @@ it('tasks that have switched are not rolled back because another one waits for r
   obstacle.end(mesh, host);
   runFor(mesh, 60_000);
   expect(mountedIn(mesh)).toEqual(['new', 'new', 'new']);
+});
+
+it('a new version that has served while the old host was down keeps the slot after a reboot', () => {
+  const { mesh, next, host, endObstacle } = beforeSwitch('is down', POLICIES.pauses);
+  endObstacle();
+  cutPower(homeOf(mesh, 'old'));
+  runFor(mesh, 60_000);
+  begin(mesh, [next]);
+  runFor(mesh, 3_000);
+  die(host.engine, running(host.engine)[0]!.name, 1);
+  runFor(mesh, 300_000);
+  expect(mountedIn(mesh)).toEqual(['new']);
+  reboot(mesh);
+  expect(mountedIn(mesh)).toEqual(['new']);
 });

@@ -107,7 +107,7 @@ function watchSlot(state: State, service: Service, watch: UpdateWatch, view: Slo
   const task = watch.slots.get(slot) ?? { ...UNSEEN_TASK };
   watch.slots.set(slot, task);
   task.hostlessAt = isHostlessSwitch(state, service, view) ? (task.hostlessAt ?? state.now) : null;
-  const isOverdue = hasRunFor(state, service, task.hostlessAt, MAX_HOSTLESS_MS);
+  const isOverdue = isHostlessTooLong(state, service, watch, slot);
   const body = holder?.row.group === service.generation ? holder.body : undefined;
   const isUp = isHealthy(body) && !hasEndedBadly(body);
   // The count of restarts shows a failure whose row came and went unseen.
@@ -137,6 +137,9 @@ function hasRunFor(state: State, service: Service, since: Millis | null | undefi
   if (state.now < since + ms) scheduleEvaluation(state, service.id, since + ms);
   return state.now >= since + ms;
 }
+
+export const isHostlessTooLong = (state: State, service: Service, watch: UpdateWatch, slot: Slot): boolean =>
+  hasRunFor(state, service, watch.slots.get(slot)?.hostlessAt, MAX_HOSTLESS_MS);
 
 /** Returns true if the new task of a slot became healthy less than `ms` ago. */
 export function isNewlyHealthy(
@@ -218,8 +221,7 @@ export function whyNewTaskFailed(
   watch: UpdateWatch,
   { slot, holder, current }: SlotView,
 ): string | null {
-  if (hasRunFor(state, service, watch.slots.get(slot)?.hostlessAt, MAX_HOSTLESS_MS))
-    return hostlessSwitchText(state, service, slot);
+  if (isHostlessTooLong(state, service, watch, slot)) return hostlessSwitchText(state, service, slot);
   const isPutBack = generationRolledBackTo(state, service, slot) !== null && !isStateful(state, service);
   const isLimited = !isPutBack && watch.isProven && updatePolicyOf(service).onFailure !== 'wait';
   if (isLimited && hasRunFor(state, service, watch.slots.get(slot)?.firstAt, watch.laterMs)) return null;

@@ -33,6 +33,7 @@ import {
 import { isWaitingAddedReplica } from '../../auction/updates/waiting-replica.ts';
 import {
   hasUnrecoveredTask,
+  isHostlessTooLong,
   isNewlyHealthy,
   isNewTaskUnrecovered,
   slotViewsOf,
@@ -222,8 +223,11 @@ function noteFailures(state: State, service: Service, { views, policy, watch }: 
   if (!first) return known;
   const slots = [...known.slots, ...news.map(({ slot }) => slot)];
   const why = known.why ?? elideMiddle(first.why ?? '', MAX_CLAIM_TEXT);
-  writeRollout(state, service, { failed: { config: updateConfigStamp(state.table, service), slots, why } });
-  return { ...known, slots: new Set(slots), why };
+  const isHostless =
+    known.why === null ? isHostlessTooLong(state, service, watch, first.slot) : known.isHostless;
+  const config = updateConfigStamp(state.table, service);
+  writeRollout(state, service, { failed: { config, slots, why, isHostless: isHostless || undefined } });
+  return { ...known, slots: new Set(slots), why, isHostless };
 }
 
 /** Without a failure action a failure counts only until its task has recovered. */

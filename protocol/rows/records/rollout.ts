@@ -26,7 +26,15 @@ const parse = object({
   slots: list(text(80), 10_000),
   floor: text(80),
   /** slots whose new task has failed; `config`: stamp of the UpdateConfig by which that was judged */
-  failed: optional(object({ config: text(80), slots: list(text(80), 10_000), why: text(600) })),
+  failed: optional(
+    object({
+      config: text(80),
+      slots: list(text(80), 10_000),
+      why: text(600),
+      /** set since 0.8: the first failure is that a switch of volumes had no host (rule D20) */
+      isHostless: optional(flag),
+    }),
+  ),
   /** the proxy of this host has seen the release fail requests (rule C29) */
   requests: optional(object({ config: text(80), why: text(600) })),
   /** Unix ms at which the update to `generation` was complete, and its trial began (rule C59) */
