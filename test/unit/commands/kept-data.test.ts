@@ -40,7 +40,7 @@ it('a deploy that drops a mount asks at a terminal, and gives a script a note', 
   expect(await deploy([], '', '--yes')).toMatchObject({ code: 0 });
 });
 
-it('a deploy or rollback to another volume asks at a terminal, and a script needs --yes to roll back', async () => {
+it('a deploy or rollback to another volume asks at a terminal, and a script needs --yes to go back', async () => {
   const host = await startMesh();
   function run(words: string[], typed?: string) {
     const stdin = Object.assign(new PassThrough().end(typed), { isTTY: true });
@@ -59,11 +59,12 @@ it('a deploy or rollback to another volume asks at a terminal, and a script need
   const asked = { code: 1, err: expect.stringMatching(/hides the writes to desk_a.*Continue/) };
   expect(await run(['rollback', 'desk_web', '--to', '2'], '\n')).toMatchObject(asked);
   expect(await run(['rollback', 'desk_web'], '\n')).toMatchObject(asked);
-  expect(await run(['rollback', 'desk_web', '-d'])).toMatchObject({
+  expect(await run(['rollback', 'desk_web'])).toMatchObject({
     code: 0,
     err: expect.stringContaining('note: this hides the writes to desk_a'),
   });
-  expect(await deploy(['a:/data'])).toMatchObject({ code: 0 });
+  expect(await deploy(['a:/data'])).toMatchObject({ code: 1, err: expect.stringContaining('pass --yes') });
+  expect(await run(['deploy', '-f', join(host.dir, 'desk.yml'), 'desk', '--yes'])).toMatchObject({ code: 0 });
   const refused = {
     code: 2,
     err: expect.stringMatching(/^shoal: .*writes to desk_a.*add --yes to confirm\n$/),
