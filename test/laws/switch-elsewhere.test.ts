@@ -8,7 +8,7 @@ import { cutPower } from '../../sim/machine/host.ts';
 import { runFor, stateOf } from '../../sim/mesh/mesh.ts';
 import { releaseMesh } from '../unit/mesh/releases.ts';
 import { containersOf, deployFile, RETURNS, reboot } from '../unit/mesh/whole/stack.ts';
-import { db, deploy, homeOf, image, mountedIn, said } from './switches.ts';
+import { db, deploy, homeOf, image, mountedIn, POLICIES, said } from './switches.ts';
 
 function release(tag: string, source: string, more: Partial<ServiceSpec>): ServiceSpec {
   const spec = db(tag, source, more);
@@ -25,11 +25,6 @@ function beforeSwitch(first: ServiceSpec) {
   return { mesh, fault };
 }
 
-const POLICIES = {
-  waits: {},
-  pauses: { UpdateConfig: { FailureAction: 'pause' } },
-  returns: RETURNS,
-} as const;
 const CASES = ['crashes', 'refused', 'sick'].flatMap((tag) =>
   Object.entries(POLICIES).map(([name, more]) => [tag, name, more] as const),
 );

@@ -17,7 +17,7 @@ import {
   reboot,
   service,
 } from '../unit/mesh/whole/stack.ts';
-import { db, deploy, homeOf, image, mountedIn, said } from './switches.ts';
+import { db, deploy, homeOf, image, mountedIn, POLICIES, said } from './switches.ts';
 
 interface Obstacle {
   /** how `shoal status` explains the failure */
@@ -60,12 +60,6 @@ const OBSTACLES: Record<string, Obstacle> = {
     end: (mesh) => order(mesh, { command: 'deploy', stack: 'f', prune: true, services: [service('x:good')] }),
   },
 };
-
-const POLICIES = {
-  waits: {},
-  pauses: { UpdateConfig: { FailureAction: 'pause' } },
-  returns: RETURNS,
-} as const;
 
 /** The service runs on `old`. Another host has the copy `new`, and cannot take the version that mounts it. */
 function beforeSwitch(name: string, more: Partial<ServiceSpec> = {}) {

@@ -18,6 +18,12 @@ export function image(name: string) {
   return { missing: name.includes('missing'), refusal: name.includes('refused') ? 'no such program' : null };
 }
 
+export const POLICIES = {
+  waits: {},
+  pauses: { UpdateConfig: { FailureAction: 'pause' } },
+  returns: RETURNS,
+} as const;
+
 export function db(tag: string, Source: string, more: Partial<ServiceSpec> = {}): ServiceSpec {
   const spec = service(`db:${tag}`, undefined, more);
   const Type = Source.startsWith('/') ? 'bind' : 'volume';
