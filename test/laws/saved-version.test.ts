@@ -94,6 +94,7 @@ it.each([
   expect(infoOf(mesh, 'db')?.update).toBe('paused');
   expect(imagesOf(mesh, 'db')).toEqual([runs]);
   expect(savedImages(mesh)).toEqual([runs]);
+  expect(saved(mesh).failing).toEqual(runs === name ? ['db'] : undefined);
 });
 
 it('a backup holds the version before a failed change of the mounts, with its volumes', () => {
@@ -115,4 +116,22 @@ it('a backup holds no version that was rejected before a rollback', () => {
   }
   loseTasks(mesh);
   expect(savedImages(mesh)).toEqual(['app:good']);
+});
+
+it.each([
+  ['db:good', undefined],
+  ['db:ends', undefined],
+  ['db:crashes', ['db']],
+  ['db:refused', ['db']],
+  ['db:slow', ['db']],
+])('a backup of the first release %s marks %j as failing', (name, failing) => {
+  const mesh = releaseMesh(1, { image });
+  const spec = withVolume(service(name));
+  if (name === 'db:ends') spec.TaskTemplate.RestartPolicy = { Condition: 'none' };
+  release(mesh, mesh.hosts[0]!, [spec], undefined, 'shop');
+  runFor(mesh, 400_000);
+  for (let second = 0; second < 70; second++) {
+    runFor(mesh, 1_000);
+    expect(saved(mesh).failing).toEqual(failing);
+  }
 });

@@ -19,19 +19,22 @@ import { stackVolumesAndExpiryType } from '../../../protocol/model/objects/types
 import { backupSecretsOf } from '../../../protocol/model/services/backups.ts';
 import { hasBuiltImage } from '../../../protocol/model/services/options/built.ts';
 import { isOneOff } from '../../../protocol/model/services/parts.ts';
+import type { Service } from '../../../protocol/model/services/read.ts';
 import {
   isVolumeOfSource,
   servicesUsingVolume,
   volumeSources,
 } from '../../../protocol/model/volumes/of-slot.ts';
 import { domainAccessRulesOf } from '../../../protocol/network/domains/access/names.ts';
-import { specToBackUp } from '../../../protocol/views/backups/version.ts';
+import { savesFormerVersion, specToBackUp } from '../../../protocol/views/backups/version.ts';
+import { isServiceDown } from '../../../protocol/views/problems/service-down.ts';
 import {
   networksForBackup,
   servicesForBackup,
   volumesForBackup,
 } from '../../../protocol/views/queries/backup.ts';
 import { fallbackWithOtherMounts } from '../../../protocol/views/queries/fallback-data.ts';
+import { isJobOrHasEnded } from '../../../protocol/views/queries/runs-once.ts';
 import { meshNetworksOf } from '../../../protocol/views/swarm/networks.ts';
 import { VERSION } from '../../base/system/version.ts';
 import { hostsNotLeft } from '../../between/calls/ask-hosts.ts';
@@ -44,9 +47,13 @@ import type { BackupContext } from './request.ts';
 
 /**
  * A stack's part of the file that `shoal backup` writes. `isEncrypted`: the mesh encrypted the traffic
- * between containers.
+ * between containers. `failing`: the services that did not work in their saved version.
  */
-type Definition = Omit<StateBackup, 'rows' | 'keys'> & { isEncrypted: boolean; expires?: true };
+type Definition = Omit<StateBackup, 'rows' | 'keys'> & {
+  isEncrypted: boolean;
+  expires?: true;
+  failing?: string[];
+};
 
 const ASK_MS = 15_000;
 
@@ -83,6 +90,7 @@ export function stackDefinition(state: State, stack: string): Definition {
   const networks = services.flatMap(meshNetworksOf);
   const fallbacks = services.flatMap((one) => fallbackWithOtherMounts(state, one) ?? []);
   const fallbackSources = fallbacks.flatMap(({ spec }) => volumeSources(spec));
+  const failing = failingServices(state, services);
   return {
     mesh: state.identity.mesh,
     host: hostName(state, state.self),
@@ -100,8 +108,16 @@ export function stackDefinition(state: State, stack: string): Definition {
     ...(objects.length > 0 && { objects }),
     isEncrypted: loadObject(state, encryptionType, ENCRYPTION_OBJECT_NAME)?.isOn ?? false,
     ...(loadObject(state, stackVolumesAndExpiryType, stack)?.expiry && { expires: true }),
+    ...(failing.length > 0 && { failing }),
   };
 }
+
+/** Names the services that are down in the version that is saved. A restore does not run jobs again. */
+const failingServices = (state: State, services: Service[]): string[] =>
+  services
+    .filter((one) => isServiceDown(state, one) && !savesFormerVersion(state, one))
+    .filter((one) => !isJobOrHasEnded(state, one, services))
+    .map(({ name }) => name);
 
 /**
  * Returns one version of each file: the newest that a service uses, since a rollback may have returned to an

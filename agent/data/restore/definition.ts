@@ -27,6 +27,7 @@ import { narrowWildcardRule } from './domain-rules.ts';
 const definitionShape = backupFileShape.extend({
   isEncrypted: z.boolean().default(false),
   expires: z.boolean().optional(),
+  failing: z.array(z.string()).optional(),
 });
 
 export interface SavedStack {
@@ -37,6 +38,8 @@ export interface SavedStack {
   isEncrypted: boolean;
   /** true if the stack was deployed with `--expires` */
   expires?: boolean | undefined;
+  /** the services that did not work in their saved version */
+  failing?: string[] | undefined;
 }
 
 export const currentHosts = async (routes: LocalApi) =>
@@ -49,7 +52,7 @@ export function readSavedStack(manifest: BackupManifest): SavedStack {
       'BAD_REQUEST',
       `this version of shoal cannot read the services in the backup of ${manifest.name}: restore it with the version that wrote it`,
     );
-  const { isEncrypted, expires, volumes: known = [], ...rest } = data;
+  const { isEncrypted, expires, failing, volumes: known = [], ...rest } = data;
   const saved = manifest.volumes.map(({ name }) => name);
   const volumes = [
     ...manifest.volumes.map(({ name, host: hostName }) => {
@@ -58,7 +61,7 @@ export function readSavedStack(manifest: BackupManifest): SavedStack {
     }),
     ...known.filter(({ name }) => !saved.includes(name)),
   ];
-  return { stack: manifest.name, stored: { ...rest, volumes }, saved, isEncrypted, expires };
+  return { stack: manifest.name, stored: { ...rest, volumes }, saved, isEncrypted, expires, failing };
 }
 
 export function mapSavedSpecs(
@@ -70,18 +73,23 @@ export function mapSavedSpecs(
 }
 
 /**
- * Leaves out the services that a deploy has removed, since they are not lost. A renamed one would run beside
- * its successor.
+ * Leaves out the services that a deploy or its rollback has removed, since they are not lost. A renamed one
+ * would run beside the service that has its place.
  */
 export function withoutPrunedServices(state: State, definition: SavedStack): SavedStack {
   const { stack, stored } = definition;
   const present = stackServices(state, stack).map(({ name }) => name);
   if (present.length === 0) return definition;
-  const touched = (loadObject(state, stackDeploysType, stack) ?? []).flatMap(({ services }) => services);
-  const services = stored.services.filter(
-    ({ name }) =>
-      present.includes(name) || touched.findLast(({ service }) => service === name)?.result !== 'removed',
-  );
+  const deploys = loadObject(state, stackDeploysType, stack) ?? [];
+  const touched = deploys.flatMap(({ services }) => services);
+  const undone = deploys.flatMap((one) => (one.undone ? one.services : []));
+  // A rollback removes a new service only when it brings back the one that this has replaced (rule C94).
+  const hasReturned = undone.some(({ service, result }) => result === 'removed' && present.includes(service));
+  function isRemoved(name: string): boolean {
+    const last = touched.findLast(({ service }) => service === name);
+    return last?.result === 'removed' || (last?.result === 'created' && hasReturned && undone.includes(last));
+  }
+  const services = stored.services.filter(({ name }) => present.includes(name) || !isRemoved(name));
   return { ...definition, stored: { ...stored, services } };
 }
 

@@ -23,6 +23,7 @@ import { submitCommand } from '../../loop/core.ts';
 import { declaresVolume, writesVolume } from '../mesh-backup/volumes.ts';
 import { noteOffersRename, noteOffersRevert } from '../tar/former.ts';
 import { mapSavedSpecs, type SavedStack } from './definition.ts';
+import { refuseFailingRelease } from './failing.ts';
 import { toIsoSecond } from './find.ts';
 import { withPresentProtection } from './protection.ts';
 import { restoreRelease } from './release.ts';
@@ -151,6 +152,7 @@ export async function revertStackToBackup(work: RestoreRun, backup: StackBackup,
   refuseShared(work, definition);
   const steps = await planRestoreSteps(work, specs, supplies);
   const release = await restoreRelease(work, definition, true);
+  member.loop.read((state) => refuseFailingRelease(state, backup, release));
   const items = [...(await restoreImages(work, backup)), ...release, ...removals];
   if (dryRun) return { steps, items, notes: [], services: [] };
   const commands = member.loop.read((state) => commandsToRepeat(state, release));

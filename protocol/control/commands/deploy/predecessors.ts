@@ -37,7 +37,7 @@ import type { Change, ChangeStep } from '../../guards/change.ts';
 const KEPT_GROUPS = [LEGACY_DEFAULTS_GROUP, FILE_ORIGINS_GROUP, PLATFORMS_GROUP];
 
 /** A successor has the program, some data, an address or a name of the service whose place it takes. */
-function takesPlaceOf(spec: ServiceSpec, old: ServiceSpec, stack: string): boolean {
+export function takesPlaceOf(spec: ServiceSpec, old: ServiceSpec, stack: string): boolean {
   if (imageRepository(specImage(spec)) === imageRepository(specImage(old))) return true;
   const partsOf = [allWrittenSourcesOf, publishedAddresses, (one: ServiceSpec) => dnsNamesOf(one, stack)];
   return partsOf.some((parts) => parts(spec).some((part) => parts(old).includes(part)));

@@ -1,0 +1,48 @@
+/** Keeps a restore from putting a release that was failing in the place of one that works (rule D36). */
+
+import type { RepoRestoreItem } from '../../../protocol/base/contract/recover.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { takesPlaceOf } from '../../../protocol/control/commands/deploy/predecessors.ts';
+import type { Service } from '../../../protocol/model/services/read.ts';
+import { servingClaims } from '../../../protocol/network/domains/served.ts';
+import { shoalCommand } from '../../../protocol/views/problems/finding.ts';
+import { isServiceDown } from '../../../protocol/views/problems/service-down.ts';
+import { stackServices } from '../../../protocol/views/queries/stacks.ts';
+import { ApiError } from '../../base/api-error.ts';
+import type { SavedStack } from './definition.ts';
+import { toIsoSecond } from './find.ts';
+import type { StackBackup } from './steps.ts';
+
+/** `items` are those of the restore's plan. */
+export function refuseFailingRelease(
+  state: State,
+  { definition, manifest }: StackBackup,
+  items: readonly RepoRestoreItem[],
+): void {
+  const { stack, stored, saved, failing = [] } = definition;
+  const isWritten = (name: string): boolean =>
+    items.some((item) => item.type === 'service' && item.name === name && item.result === 'restored');
+  for (const { name, spec } of stored.services) {
+    const working = failing.includes(name) && isWritten(name) && workingInPlaceOf(state, definition, spec);
+    if (!working) continue;
+    const volume = saved.length === 1 ? saved[0]! : 'VOLUME';
+    const ofData = shoalCommand('volume', 'restore', volume, '--at', toIsoSecond(manifest.at), '--overwrite');
+    throw new ApiError(
+      'BAD_REQUEST',
+      `${name} was failing when this backup was made, and that release would replace ${working.name}, which works: choose another backup with --at, restore only the data with \`${ofData}\`, or run \`shoal stop stack:${stack}\` first to restore that release anyway`,
+    );
+  }
+}
+
+function workingInPlaceOf(
+  state: State,
+  { stack, stored }: SavedStack,
+  spec: ServiceSpec,
+): Service | undefined {
+  const members = stackServices(state, stack);
+  const same = members.filter(({ name }) => name === spec.Name);
+  const removed = members.filter(({ name }) => stored.services.every((one) => one.name !== name));
+  const replaced = [...same, ...removed.filter((one) => takesPlaceOf(spec, one.spec, stack))];
+  return replaced.find((one) => servingClaims(state, one).length > 0 && !isServiceDown(state, one));
+}

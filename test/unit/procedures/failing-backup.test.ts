@@ -1,0 +1,101 @@
+/** A restore puts no release that was failing in the place of one that works, unless told to (rule D36). */
+
+import { expect, it } from 'vitest';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { MESH_BACKUP_NAME } from '../../../protocol/base/formats/backups.ts';
+import { carryOut } from './ask.ts';
+import { from, type Mesh, newMesh, service, successorOf } from './crm.ts';
+import { folderOf } from './fakes/engine.ts';
+import { readFiles, writeFiles } from './fakes/files.ts';
+import { fakeMachine } from './fakes/machine.ts';
+import { play, pullPlug } from './mesh.ts';
+
+fakeMachine();
+
+const volume = 'crm_data';
+const named = (name: string, release: string): ServiceSpec => service(`crm_${name}`, release, [volume]);
+const folder = (mesh: Mesh): string => folderOf(mesh.homeOf(volume).docker, volume);
+
+async function deploy(mesh: Mesh, services: ServiceSpec[], waits = false): Promise<void> {
+  const [machine] = mesh.bed.machines.values();
+  const body = { stack: 'crm', services, prune: true };
+  await carryOut(mesh.bed, machine!, { route: 'POST /deploy', body, query: { waits: `${waits}` } });
+  await play(mesh.bed, 15_000);
+}
+
+/** Backs up the last of these files after it has had some time to fail. */
+async function backedUp(files: ServiceSpec[][], ms = 60_000, waits = false): Promise<Mesh> {
+  const mesh = await newMesh(2);
+  await mesh.order('POST /backups', { repository: from });
+  for (const file of files) await deploy(mesh, file, waits);
+  await play(mesh.bed, ms);
+  writeFiles(folder(mesh), { a: 'saved' });
+  await mesh.backUp(MESH_BACKUP_NAME);
+  return mesh;
+}
+
+const FAILED_RENAME = [[named('app', 'v1')], [named('web', 'bad')]];
+const REPAIRS = { app: named('app', 'v1'), web: named('web', 'v2'), third: named('third', 'v2') };
+const CASES = Object.keys(REPAIRS).flatMap((name) => [
+  [name as keyof typeof REPAIRS, 30_000, true] as const,
+  [name as keyof typeof REPAIRS, 900_000, false] as const,
+]);
+
+it.each(CASES)('crm_%s works on after a backup from %i ms into a failed rename', async (name, ms, waits) => {
+  const mesh = await backedUp(FAILED_RENAME, ms, waits);
+  await deploy(mesh, [REPAIRS[name]]);
+  const working = mesh.running();
+  writeFiles(folder(mesh), { a: 'a mistake' });
+  const refusal = await mesh.restore('crm', { overwrite: true }).catch(String);
+  expect(mesh.running()).toEqual(working);
+  expect(refusal).toMatch(
+    /crm_web was failing.*`shoal volume restore crm_data --at .*`shoal stop stack:crm`/,
+  );
+  await mesh.order('POST /volumes/:volume/restore', { overwrite: true }, { volume });
+  expect([mesh.running(), readFiles(folder(mesh))]).toEqual([working, { a: 'saved' }]);
+});
+
+it('a stopped stack gets the failing release, and so does a new mesh', async () => {
+  const mesh = await backedUp(FAILED_RENAME);
+  const fresh = await successorOf(mesh);
+  await deploy(mesh, [REPAIRS.app]);
+  await mesh.order('POST /stop', { names: ['stack:crm'] });
+  for (const one of [mesh, fresh]) {
+    one.started.length = 0;
+    await one.restore('crm', { from, overwrite: true });
+    expect(one.started).toContain('crm_web bad');
+  }
+});
+
+it('a service that fails in the same release as in the backup holds up no restore', async () => {
+  const mesh = await backedUp([[named('app', 'v1'), service('crm_web', 'bad', [])]]);
+  await deploy(mesh, [named('app', 'v2'), service('crm_web', 'bad', []), service('crm_new', 'v2', [])]);
+  await mesh.restore('crm', { overwrite: true });
+  expect(mesh.running()).toEqual(['crm_app v1']);
+});
+
+it('a failing service that was removed since holds up no restore', async () => {
+  const mesh = await backedUp([[named('app', 'v1'), service('crm_web', 'bad', [])]]);
+  await deploy(mesh, [named('app', 'v2')]);
+  await mesh.restore('crm', { overwrite: true });
+  expect(mesh.running()).toEqual(['crm_app v1']);
+});
+
+it('the restore after the loss of a host brings no failed rename back', async () => {
+  const mesh = await backedUp(FAILED_RENAME, 30_000, true);
+  await mesh.order('POST /stacks/:stack/rollback', {}, { stack: 'crm' });
+  expect(mesh.running()).toEqual(['crm_app v1']);
+  pullPlug(mesh.bed, mesh.homeOf(volume));
+  await play(mesh.bed, 60_000);
+  mesh.started.length = 0;
+  await mesh.restore('crm', { resume: true });
+  expect([mesh.started, readFiles(folder(mesh))]).toEqual([['crm_app v1'], { a: 'saved' }]);
+});
+
+it('a service that a rollback has left returns if it is removed by mistake', async () => {
+  const mesh = await backedUp([[named('app', 'v1')], [named('app', 'v2'), service('crm_new', 'v2', [])]]);
+  await mesh.order('POST /stacks/:stack/rollback', {}, { stack: 'crm' });
+  await mesh.order('DELETE /services/:service', undefined, { service: 'crm_new' });
+  await mesh.restore('crm', { resume: true });
+  expect(mesh.running()).toEqual(['crm_app v1', 'crm_new v2']);
+});
