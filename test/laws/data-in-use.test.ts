@@ -27,7 +27,17 @@ import {
   servicesIn,
 } from '../unit/mesh/whole/stack.ts';
 import { SEEDS } from './projects.ts';
-import { CASES, db, deploy, failedSwitch, homeOf, image, mountedIn, said } from './switches.ts';
+import {
+  CASES,
+  db,
+  deploy,
+  deployConfirmed,
+  failedSwitch,
+  homeOf,
+  image,
+  mountedIn,
+  said,
+} from './switches.ts';
 
 it.each(CASES)('after a switch that %s, a deploy needs a stop first, with seed %i', (fault, seed) => {
   const { mesh, file, old, next, rollsBack, about } = failedSwitch(fault, seed);
@@ -169,7 +179,7 @@ it('a switch away from a host that is lost for good completes', () => {
   second!.engine.volumes.set('old', 0);
   deploy(mesh, [db('good', 'old')]);
   first!.engine.volumes.set('new', 0);
-  deploy(mesh, [db('missing', 'new')]);
+  deployConfirmed(mesh, [db('missing', 'new')]);
   cutPower(second!);
   runFor(mesh, 60_000);
   said(mesh, { command: 'removeHost', host: second!.id, force: true });

@@ -8,7 +8,17 @@ import { cutPower } from '../../sim/machine/host.ts';
 import { runFor, stateOf } from '../../sim/mesh/mesh.ts';
 import { releaseMesh } from '../unit/mesh/releases.ts';
 import { containersOf, deployFile, RETURNS, reboot } from '../unit/mesh/whole/stack.ts';
-import { db, deploy, homeOf, image, mountedIn, POLICIES, said } from './switches.ts';
+import {
+  CONFIRMED,
+  db,
+  deploy,
+  deployConfirmed,
+  homeOf,
+  image,
+  mountedIn,
+  POLICIES,
+  said,
+} from './switches.ts';
 
 function release(tag: string, source: string, more: Partial<ServiceSpec>): ServiceSpec {
   const spec = db(tag, source, more);
@@ -31,7 +41,7 @@ const CASES = ['crashes', 'refused', 'sick'].flatMap((tag) =>
 
 it.each(CASES)('db:%s on another host leaves the old volume in use, if the update %s', (tag, _, more) => {
   const { mesh, fault } = beforeSwitch(db('good', 'old', more));
-  expect(deployFile(mesh, [release(tag, 'new', more)])).toBe(false);
+  expect(deployFile(mesh, [release(tag, 'new', more)], CONFIRMED)).toBe(false);
   runFor(mesh, 30_000);
   expect(mountedIn(mesh)).toEqual(['old']);
   if (more !== RETURNS)
@@ -51,7 +61,7 @@ it('a switch to another host that works is not taken back by a later crash', () 
   const mesh = releaseMesh(2, { image: (name) => (name === 'db:2' ? { exitMs: 100_000, exitCode: 1 } : {}) });
   deploy(mesh, [db('good', 'old')]);
   mesh.hosts.find((host) => host !== homeOf(mesh, 'old'))!.engine.volumes.set('new', 0);
-  expect(deployFile(mesh, [db('2', 'new')])).toBe(true);
+  expect(deployFile(mesh, [db('2', 'new')], CONFIRMED)).toBe(true);
   runFor(mesh, 150_000);
   expect(mountedIn(mesh)).toEqual(['new']);
 });
@@ -67,7 +77,7 @@ it.each([
   deploy(mesh, [db('good', 'old')]);
   mesh.hosts.find((host) => host !== homeOf(mesh, 'old'))!.engine.volumes.set('new', 0);
   if (before === 'stopped') said(mesh, { command: 'stop', names: ['s_db'] });
-  deploy(mesh, [release('sick', 'new', {})]);
+  deployConfirmed(mesh, [release('sick', 'new', {})]);
   runFor(mesh, 900_000);
   expect(mountedIn(mesh)).toEqual([volume]);
 });
@@ -95,7 +105,7 @@ it.each([
 ])('a reboot gives no task of a failed %s switch the new volume', (_, file) => {
   const { mesh, fault } = beforeSwitch(file('good', 'old'));
   for (const { engine } of mesh.hosts) if (file !== sharing) engine.volumes.set('new', 0);
-  deploy(mesh, [file('crashes', 'new')]);
+  deployConfirmed(mesh, [file('crashes', 'new')]);
   fault.isOver = true;
   reboot(mesh);
   expect(containersOf(mesh).map(({ plan }) => plan.image)).toEqual(['db:good', 'db:good']);

@@ -2,7 +2,6 @@
 
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
-import { hostBody } from '../../protocol/membership/verdict/view.ts';
 import { overallStatus } from '../../protocol/views/overview/status.ts';
 import { die, running } from '../../sim/engine/engine.ts';
 import { boot, cutPower, type Host } from '../../sim/machine/host.ts';
@@ -17,7 +16,18 @@ import {
   reboot,
   service,
 } from '../unit/mesh/whole/stack.ts';
-import { db, deploy, homeOf, image, mountedIn, POLICIES, said } from './switches.ts';
+import {
+  CONFIRMED,
+  db,
+  deploy,
+  fill,
+  homeOf,
+  image,
+  mostOfMemory,
+  mountedIn,
+  POLICIES,
+  said,
+} from './switches.ts';
 
 interface Obstacle {
   /** how `shoal status` explains the failure */
@@ -26,20 +36,6 @@ interface Obstacle {
   demands?: (mesh: Mesh, host: Host) => Partial<ServiceSpec['TaskTemplate']>;
   begin: (mesh: Mesh, host: Host) => unknown;
   end: (mesh: Mesh, host: Host) => unknown;
-}
-
-const mostOfMemory = (mesh: Mesh, { id }: Host) => ({
-  Resources: {
-    Reservations: { MemoryBytes: Math.floor(hostBody(stateOf(mesh.hosts[0]!), id)!.memoryBytes * 0.6) },
-  },
-});
-
-function fill(mesh: Mesh, host: Host): void {
-  const spec = service('filler:good', undefined, { Name: 'f_filler' });
-  Object.assign(spec.TaskTemplate, mostOfMemory(mesh, host), {
-    Placement: { Constraints: [`node.id==${host.id}`] },
-  });
-  said(mesh, { command: 'deploy', stack: 'f', services: [spec] });
 }
 
 const OBSTACLES: Record<string, Obstacle> = {
@@ -82,7 +78,7 @@ const CASES = Object.keys(OBSTACLES).flatMap((name) =>
 
 it.each(CASES)('the old volume stays in use if the new host %s, and the update %s', (name, _, more) => {
   const { mesh, next, endObstacle } = beforeSwitch(name, more);
-  expect(deployFile(mesh, [next])).toBe(false);
+  expect(deployFile(mesh, [next], CONFIRMED)).toBe(false);
   runFor(mesh, 60_000);
   expect(mountedIn(mesh)).toEqual(['old']);
   const status = JSON.stringify(overallStatus(stateOf(mesh.hosts[0]!)));
@@ -102,7 +98,7 @@ it.each(CASES)('the old volume stays in use if the new host %s, and the update %
 
 it.each(Object.keys(OBSTACLES))('a switch goes on if its host %s only for a moment', (name) => {
   const { mesh, next, endObstacle } = beforeSwitch(name);
-  begin(mesh, [next]);
+  begin(mesh, [next], CONFIRMED);
   runFor(mesh, 5_000);
   endObstacle();
   runFor(mesh, 120_000);
@@ -149,7 +145,7 @@ it.each(Object.entries(POLICIES))(
     const { mesh, next, host, endObstacle } = beforeSwitch('is down', more);
     endObstacle();
     runFor(mesh, 30_000);
-    begin(mesh, [next]);
+    begin(mesh, [next], CONFIRMED);
     runFor(mesh, 2_000);
     expect(mountedIn(mesh).sort()).toEqual(['new', 'old']);
     cutPower(host);
@@ -176,7 +172,7 @@ it('tasks that have switched are not rolled back because another one waits for r
   const next = db('2', 'new', more);
   Object.assign(next.TaskTemplate, obstacle.demands?.(mesh, host));
   obstacle.begin(mesh, host);
-  begin(mesh, [next]);
+  begin(mesh, [next], CONFIRMED);
   runFor(mesh, 120_000);
   expect(mountedIn(mesh)).toEqual(['old', 'new', 'new']);
   obstacle.end(mesh, host);

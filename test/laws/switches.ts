@@ -4,7 +4,9 @@ import fc from 'fast-check';
 import { expect } from 'vitest';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import type { Command } from '../../protocol/base/input.ts';
-import { command, type Mesh, runFor } from '../../sim/mesh/mesh.ts';
+import { hostBody } from '../../protocol/membership/verdict/view.ts';
+import type { Host } from '../../sim/machine/host.ts';
+import { command, type Mesh, runFor, stateOf } from '../../sim/mesh/mesh.ts';
 import { withFindings } from '../../sim/workload/search.ts';
 import { told } from '../unit/mesh/findings.ts';
 import { releaseMesh } from '../unit/mesh/releases.ts';
@@ -42,11 +44,31 @@ export function said(mesh: Mesh, wanted: Command): string {
 export const deploy = (mesh: Mesh, services: ServiceSpec[]): string =>
   said(mesh, { command: 'deploy', stack: 's', services });
 
+/** The option of `--yes`, without which a running service gets no copy on another host. */
+export const CONFIRMED = { dropsDomains: true };
+
+export const deployConfirmed = (mesh: Mesh, services: ServiceSpec[]): string =>
+  said(mesh, { command: 'deploy', stack: 's', services, ...CONFIRMED });
+
 export const mountedIn = (mesh: Mesh): string[] =>
   containersOf(mesh).flatMap(({ plan }) => (plan.volumes ?? []).map(({ name }) => name));
 
 export const homeOf = (mesh: Mesh, volume: string) =>
   mesh.hosts.find(({ engine }) => engine.volumes.has(volume))!;
+
+export const mostOfMemory = (mesh: Mesh, { id }: Host) => ({
+  Resources: {
+    Reservations: { MemoryBytes: Math.floor(hostBody(stateOf(mesh.hosts[0]!), id)!.memoryBytes * 0.6) },
+  },
+});
+
+export function fill(mesh: Mesh, host: Host): void {
+  const spec = service('filler:good', undefined, { Name: 'f_filler' });
+  Object.assign(spec.TaskTemplate, mostOfMemory(mesh, host), {
+    Placement: { Constraints: [`node.id==${host.id}`] },
+  });
+  said(mesh, { command: 'deploy', stack: 'f', services: [spec] });
+}
 
 const story = fc.record({
   hosts: fc.integer({ min: 2, max: 3 }),
@@ -76,7 +98,7 @@ export function failedSwitch(fault: string, seed: number) {
   const isApart = isElsewhere && fault !== 'crashes' && (old === 'old' || next === 'new');
   const copier = mesh.hosts.find((host) => isApart !== (host === homeOf(mesh, old)))!;
   copier.engine.volumes.set(next, 0);
-  deploy(mesh, file(fault, next));
+  deployConfirmed(mesh, file(fault, next));
   const about = JSON.stringify(drawn);
   expect(mountedIn(mesh), about).toEqual([old]);
   return { ...drawn, mesh, file, about };

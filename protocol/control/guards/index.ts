@@ -41,6 +41,7 @@ import { scheduleGuard } from './schedule.ts';
 import { specShapeGuard } from './shape.ts';
 import { knownSiteGuard } from './site.ts';
 import { readOnlySocketGuard } from './socket.ts';
+import { splitSwitchGuard } from './split-switch.ts';
 import { standbysGuard } from './standbys.ts';
 import { startOrderGuard } from './start-order.ts';
 import { unhealthySettingGuard } from './unhealthy.ts';
@@ -65,6 +66,7 @@ type Line = [ChangeGuard, GuardKind, ...OneForEach<typeof CHANGE_ORIGINS>];
  *   or would expose data. It has a note of its own for another volume.
  * - `rollbackClashGuard` only warns, because the update that it concerns may be the very repair.
  * - Only a file's deploy has `--yes`, so the other origins get a warning in place of `takeoverGuard`.
+ * - `splitSwitchGuard` advises a stop, so it comes after the other refusals. Only deploys change mounts.
  * - Nothing may keep an operator from taking a domain off the internet.
  * - Docker's clients may move a service to another stack.
  * - A release waits in one row only after a deploy, and `lostFileVersionsGuard` and `folderRollbackGuard`
@@ -119,6 +121,7 @@ export const GUARDS: readonly Line[] = [
   [accessRulesGuard,      'access-rules',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
   [accessBypassGuard,     'bypass',           REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [encryptionGuard,       'encryption',       REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [splitSwitchGuard,      'other-folder',     REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
   [lostFileVersionsGuard,        'lost-files',       SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   REFUSE,  SKIP,   SKIP,     SKIP],
   [folderRollbackGuard,   'kept-folders',     SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   WARN,    SKIP,   SKIP,     SKIP],
 ];

@@ -1,0 +1,131 @@
+/** No task writes the old copy after a switch of volumes, unless the user accepts that (rule D44). */
+
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import { running } from '../../sim/engine/engine.ts';
+import { cutPower, type Host } from '../../sim/machine/host.ts';
+import { command, heal, type Mesh, runFor, split } from '../../sim/mesh/mesh.ts';
+import { withFindings } from '../../sim/workload/search.ts';
+import { told } from '../unit/mesh/findings.ts';
+import { releaseMesh } from '../unit/mesh/releases.ts';
+import { servicesIn } from '../unit/mesh/whole/stack.ts';
+import { draw, SEEDS } from './projects.ts';
+import { db, deploy, fill, homeOf, image, mostOfMemory, mountedIn, POLICIES, said } from './switches.ts';
+
+const MODES = {
+  single: {},
+  replicated: { Mode: { Replicated: { Replicas: 2 } } },
+  global: { Mode: { Global: {} } },
+};
+const OBSTACLES = ['none', 'elsewhere', 'full'];
+
+const story = fc.record({
+  policy: fc.constantFrom(...Object.values(POLICIES), { UpdateConfig: { FailureAction: 'continue' } }),
+  hosts: fc.integer({ min: 2, max: 3 }),
+  splitsAfterMs: fc.integer({ min: 500, max: 4_000 }),
+});
+
+const hasOld = ({ engine }: Host): string[] => [...engine.volumes.keys()].filter((one) => /^old/.test(one));
+
+/** Copies each volume, to its own host or to the next one. */
+function copy({ hosts }: Mesh, isElsewhere: boolean): void {
+  for (const [at, host] of hosts.entries()) {
+    const target = hosts[(at + Number(isElsewhere)) % hosts.length]!;
+    for (const volume of hasOld(host)) target.engine.volumes.set(volume.replace('old', 'new'), 0);
+  }
+}
+
+function send(mesh: Mesh, spec: ServiceSpec) {
+  const host = mesh.hosts[0]!;
+  return command(mesh, host, withFindings(mesh, host, { command: 'deploy', stack: 's', services: [spec] }));
+}
+
+const CASES = SEEDS.flatMap((seed) =>
+  Object.keys(MODES).flatMap((mode) => OBSTACLES.map((obstacle) => [mode, obstacle, seed] as const)),
+).filter(([mode, obstacle]) => mode !== 'global' || obstacle !== 'elsewhere');
+
+it.each(CASES)('a %s service with the obstacle %s ends on the copy that it wrote, seed %i', (...given) => {
+  const [mode, obstacle, seed] = given;
+  const { policy, hosts, splitsAfterMs } = draw(story, seed);
+  const mesh = releaseMesh(hosts, { image, seed });
+  const more = { ...policy, ...MODES[mode as keyof typeof MODES] } as Partial<ServiceSpec>;
+  deploy(mesh, [db('good', 'old', more)]);
+  const before = mountedIn(mesh);
+  const last = mesh.hosts.findLast((host) => hasOld(host).length > 0)!;
+  const next = db('2', 'new', more);
+  copy(mesh, obstacle === 'elsewhere');
+  if (obstacle === 'full') {
+    Object.assign(next.TaskTemplate, mostOfMemory(mesh, last));
+    fill(mesh, last);
+  }
+  const first = send(mesh, next);
+  runFor(mesh, 300);
+  const isRefused = first.result?.ok === false;
+  if (isRefused) {
+    expect(told(first.result)).toMatch(obstacle === 'full' ? /memory/ : /`shoal stop s_db`/);
+    runFor(mesh, 60_000);
+    expect(mountedIn(mesh)).toEqual(before);
+    if (obstacle === 'full') said(mesh, { command: 'removeServices', services: ['f_filler'] });
+    else said(mesh, { command: 'stop', names: ['s_db'] });
+    send(mesh, next);
+  }
+  runFor(mesh, splitsAfterMs);
+  // Several tasks that run take turns, and a partition would delay that.
+  const isAtOnce = obstacle === 'elsewhere' || mode === 'single';
+  const cutOff = homeOf(mesh, 'new');
+  if (isAtOnce) split(mesh, [cutOff], mesh.hosts.toSpliced(mesh.hosts.indexOf(cutOff), 1));
+  for (let second = 0; second < 180; second++) {
+    if (second === 100) heal(mesh);
+    runFor(mesh, 1_000);
+    if (isAtOnce || second > 30) expect(mountedIn(mesh).join()).not.toContain('old');
+  }
+  expect(mountedIn(mesh)).toHaveLength(before.length);
+  expect(isRefused).toBe(obstacle !== 'none');
+});
+
+it('a service whose host is down may go to a copy on another host', () => {
+  const mesh = releaseMesh(3, { image });
+  deploy(mesh, [db('good', 'old')]);
+  copy(mesh, true);
+  const home = homeOf(mesh, 'old');
+  cutPower(home);
+  mesh.hosts.sort((a, b) => Number(a === home) - Number(b === home));
+  runFor(mesh, 60_000);
+  deploy(mesh, [db('good', 'new')]);
+  expect(mountedIn(mesh)).toEqual(['new']);
+});
+
+it('replicas get a new folder of code on their host with each release', () => {
+  const mesh = releaseMesh(2, { image });
+  deploy(mesh, [db('good', '/srv/1', MODES.replicated)]);
+  homeOf(mesh, '/srv/1').engine.volumes.set('/srv/2', 0);
+  deploy(mesh, [db('good', '/srv/2', MODES.replicated)]);
+  expect(mountedIn(mesh)).toEqual(['/srv/2', '/srv/2']);
+});
+
+it('a global service may leave a host while it changes its volume', () => {
+  const mesh = releaseMesh(2, { image });
+  deploy(mesh, [db('good', 'old', MODES.global)]);
+  const next = db('good', 'new', MODES.global);
+  next.TaskTemplate.Placement = { Constraints: [`node.id==${mesh.hosts[1]!.id}`] };
+  deploy(mesh, [next]);
+  expect(mesh.hosts.map(({ engine }) => running(engine).length)).toEqual([0, 1]);
+  expect(mountedIn(mesh)).toEqual(['new']);
+});
+
+it('a Docker client is told how to switch, and can do so', () => {
+  const mesh = releaseMesh(2, { image });
+  deploy(mesh, [db('good', 'old')]);
+  copy(mesh, true);
+  function update(): string {
+    const { id, version, spec } = servicesIn(mesh)[0]!;
+    const services = [{ ...spec, TaskTemplate: db('2', 'new').TaskTemplate }];
+    return said(mesh, { command: 'deploy', stack: null, services, edit: { id, version, isRollback: false } });
+  }
+  expect(update()).toMatch(/`shoal stop s_db`.*`shoal start s_db`$/);
+  said(mesh, { command: 'stop', names: ['s_db'] });
+  update();
+  said(mesh, { command: 'start', names: ['s_db'] });
+  expect(mountedIn(mesh)).toEqual(['new']);
+});
