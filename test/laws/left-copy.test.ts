@@ -2,9 +2,10 @@
 
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
-import type { Mesh } from '../../sim/mesh/mesh.ts';
+import { die, running } from '../../sim/engine/engine.ts';
+import { type Mesh, runFor } from '../../sim/mesh/mesh.ts';
 import { releaseMesh } from '../unit/mesh/releases.ts';
-import { db, homeOf, image, mountedIn, said } from './switches.ts';
+import { db, homeOf, image, mountedIn, onFileServer, said, TWO_REPLICAS } from './switches.ts';
 
 const deploy = (mesh: Mesh, spec: ServiceSpec, isConfirmed = false): string =>
   said(mesh, { command: 'deploy', stack: 's', prune: true, services: [spec], dropsDomains: isConfirmed });
@@ -89,4 +90,33 @@ it('a job may write its folders in turn', () => {
     job.TaskTemplate.RestartPolicy = { Condition: 'none' };
     expect(deploy(mesh, job)).not.toContain('[other-folder]');
   }
+});
+
+it.each([
+  ['for each slot', (source: string) => named('db', `${source}{{.Task.Slot}}`)],
+  ['on a file server', (source: string) => onFileServer(db('good', source, TWO_REPLICAS))],
+])('the way back to a volume %s needs consent', (_, file) => {
+  const mesh = releaseMesh(1, { image });
+  deploy(mesh, file('old'));
+  mesh.hosts[0]!.engine.volumes.set('new1', 0);
+  deploy(mesh, file('new'));
+  expect(deploy(mesh, file('old'))).toContain('`shoal stop s_db`');
+  expect(mountedIn(mesh).join()).toMatch(/^(new1|new,new)$/);
+});
+
+it('the way back needs consent also if one replica has ended', () => {
+  const mesh = releaseMesh(1, { image });
+  const { engine } = mesh.hosts[0]!;
+  function file(source: string): ServiceSpec {
+    const spec = db('good', source, TWO_REPLICAS);
+    spec.TaskTemplate.RestartPolicy = { Condition: 'on-failure' };
+    return spec;
+  }
+  deploy(mesh, file('old'));
+  for (const volume of ['new', 'new.2']) engine.volumes.set(volume, 0);
+  deploy(mesh, file('new'));
+  die(engine, running(engine)[0]!.name, 0);
+  runFor(mesh, 30_000);
+  expect(deploy(mesh, file('old'))).toContain('`shoal stop s_db`');
+  expect(mountedIn(mesh).join()).toMatch(/^new[.2]*$/);
 });

@@ -12,6 +12,7 @@ import { BUILD_CHECKSUM_LABEL } from '../../protocol/base/formats/labels.ts';
 import { writeRollout } from '../../protocol/reconcile/containers/rollout.ts';
 import { die, running } from '../../sim/engine/engine.ts';
 import type { ImageModel } from '../../sim/engine/model.ts';
+import { cutPower } from '../../sim/machine/host.ts';
 import { commandOk, type Mesh, runFor, stateOf } from '../../sim/mesh/mesh.ts';
 import { AFTER_MIGRATION, imagesOf, infoOf, release, releaseMesh, service } from '../unit/mesh/releases.ts';
 import { draw, SEEDS } from './projects.ts';
@@ -134,4 +135,17 @@ it.each([
     runFor(mesh, 1_000);
     expect(saved(mesh).failing).toEqual(failing);
   }
+});
+
+it('a backup does not mark a release because its host is down', () => {
+  const mesh = releaseMesh(2, { image });
+  const [first, second] = mesh.hosts;
+  const spec = service('app:good');
+  spec.TaskTemplate.Placement = { Constraints: [`node.id==${second!.id}`] };
+  release(mesh, first!, [spec], undefined, 'shop');
+  runFor(mesh, 30_000);
+  cutPower(second!);
+  runFor(mesh, 60_000);
+  expect(imagesOf(mesh, 'app')).toEqual([]);
+  expect(saved(mesh).failing).toBeUndefined();
 });

@@ -11,11 +11,24 @@ import { told } from '../unit/mesh/findings.ts';
 import { releaseMesh } from '../unit/mesh/releases.ts';
 import { servicesIn } from '../unit/mesh/whole/stack.ts';
 import { draw, SEEDS } from './projects.ts';
-import { db, deploy, fill, homeOf, image, mostOfMemory, mountedIn, POLICIES, said } from './switches.ts';
+import {
+  db,
+  deploy,
+  deployConfirmed,
+  fill,
+  homeOf,
+  image,
+  mostOfMemory,
+  mountedIn,
+  onFileServer,
+  POLICIES,
+  said,
+  TWO_REPLICAS,
+} from './switches.ts';
 
 const MODES = {
   single: {},
-  replicated: { Mode: { Replicated: { Replicas: 2 } } },
+  replicated: TWO_REPLICAS,
   global: { Mode: { Global: {} } },
 };
 const OBSTACLES = ['none', 'elsewhere', 'full'];
@@ -123,9 +136,82 @@ it('a Docker client is told how to switch, and can do so', () => {
     const services = [{ ...spec, TaskTemplate: db('2', 'new').TaskTemplate }];
     return said(mesh, { command: 'deploy', stack: null, services, edit: { id, version, isRollback: false } });
   }
-  expect(update()).toMatch(/`shoal stop s_db`.*`shoal start s_db`$/);
+  expect(update()).toMatch(/`shoal stop s_db`.*`shoal start s_db` \([^;]*$/);
   said(mesh, { command: 'stop', names: ['s_db'] });
   update();
   said(mesh, { command: 'start', names: ['s_db'] });
+  expect(mountedIn(mesh)).toEqual(['new']);
+});
+
+/** The service runs on `old`, and another host has `new`. */
+function withCopyElsewhere(first = db('good', 'old')) {
+  const mesh = releaseMesh(3, { image });
+  deploy(mesh, [first]);
+  const other = mesh.hosts.findLast((one) => one !== homeOf(mesh, 'old'))!;
+  other.engine.volumes.set('new', 0);
+  said(mesh, { command: 'useVolume', volume: 'new', host: other.id, isThere: true });
+  return { mesh, other };
+}
+
+function sick(source: string): ServiceSpec {
+  const spec = db('sick', source);
+  spec.TaskTemplate.ContainerSpec['Healthcheck'] = { Test: ['CMD', 'true'] };
+  return spec;
+}
+
+it.each(['unreachable', 'drained', 'memory'])('no stop is advised if the other host says: %s', (reason) => {
+  const { mesh, other } = withCopyElsewhere();
+  const next = db('2', 'new');
+  Object.assign(next.TaskTemplate, mostOfMemory(mesh, other));
+  if (reason === 'unreachable') cutPower(other);
+  if (reason === 'drained') said(mesh, { command: 'setAvailability', host: other.id, availability: 'drain' });
+  if (reason === 'memory') fill(mesh, other);
+  runFor(mesh, 60_000);
+  const refusal = deploy(mesh, [next]);
+  expect(refusal).toContain(reason);
+  expect(refusal).not.toContain('shoal stop');
+  expect(mountedIn(mesh)).toEqual(['old']);
+});
+
+it('a task that fails its health check may still write', () => {
+  const { mesh } = withCopyElsewhere(sick('old'));
+  expect(deploy(mesh, [db('2', 'new')])).toContain('`shoal stop s_db`');
+  expect(mountedIn(mesh)).toEqual(['old']);
+});
+
+it('the previous file is a way out of a switch that has failed', () => {
+  const { mesh } = withCopyElsewhere();
+  said(mesh, { command: 'stop', names: ['s_db'] });
+  deployConfirmed(mesh, [sick('new')]);
+  runFor(mesh, 400_000);
+  expect(mountedIn(mesh)).toEqual(['new']);
+  deploy(mesh, [db('good', 'old')]);
+  expect(mountedIn(mesh)).toEqual(['old']);
+});
+
+it.each([
+  ['at another path', { Target: '/uploads' }],
+  ['that is only read', { ReadOnly: true }],
+])('a volume %s is no copy', (_, how) => {
+  const { mesh } = withCopyElsewhere();
+  const next = db('2', 'new');
+  Object.assign([next.TaskTemplate.ContainerSpec.Mounts].flat()[0]!, how);
+  deploy(mesh, [next]);
+  expect(mountedIn(mesh)).toEqual(['new']);
+});
+
+it('a switch to a file server needs room for all replicas that stay', () => {
+  const mesh = releaseMesh(2, { image });
+  deploy(mesh, [db('good', 'old', TWO_REPLICAS)]);
+  const last = homeOf(mesh, 'old.2');
+  fill(mesh, last);
+  function file(more: Partial<ServiceSpec>): ServiceSpec {
+    const spec = onFileServer(db('2', 'new', more));
+    Object.assign(spec.TaskTemplate, mostOfMemory(mesh, last));
+    return spec;
+  }
+  expect(deploy(mesh, [file(TWO_REPLICAS)])).toContain('memory');
+  expect(mountedIn(mesh).sort()).toEqual(['old', 'old.2']);
+  deploy(mesh, [file({})]);
   expect(mountedIn(mesh)).toEqual(['new']);
 });

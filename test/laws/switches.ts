@@ -33,6 +33,15 @@ export function db(tag: string, Source: string, more: Partial<ServiceSpec> = {})
   return spec;
 }
 
+export function onFileServer(spec: ServiceSpec): ServiceSpec {
+  const [mount] = [spec.TaskTemplate.ContainerSpec.Mounts].flat();
+  const Options = { type: 'nfs', o: 'addr=files.test', device: `:/${Object(mount).Source}` };
+  Object.assign(mount!, { VolumeOptions: { DriverConfig: { Name: 'local', Options } } });
+  return spec;
+}
+
+export const TWO_REPLICAS = { Mode: { Replicated: { Replicas: 2 } } };
+
 /** Returns the refusal or the notes. */
 export function said(mesh: Mesh, wanted: Command): string {
   const host = mesh.hosts[0]!;

@@ -11,7 +11,7 @@ import { ENCRYPT_COMMAND } from '../../../protocol/base/words/encryption.ts';
 import { fileUses } from '../../../protocol/model/files/uses.ts';
 import { loadObject } from '../../../protocol/model/objects/store.ts';
 import { ENCRYPTION_OBJECT_NAME, encryptionType } from '../../../protocol/model/objects/types/encryption.ts';
-import { stackDeploysType } from '../../../protocol/model/objects/types/stack-deploys.ts';
+import { REMOVED_VERSION, stackDeploysType } from '../../../protocol/model/objects/types/stack-deploys.ts';
 import { temporaryStacks } from '../../../protocol/views/backups/plans.ts';
 import { stackServices } from '../../../protocol/views/queries/stacks.ts';
 import { ApiError } from '../../base/api-error.ts';
@@ -82,12 +82,10 @@ export function withoutPrunedServices(state: State, definition: SavedStack): Sav
   if (present.length === 0) return definition;
   const deploys = loadObject(state, stackDeploysType, stack) ?? [];
   const touched = deploys.flatMap(({ services }) => services);
-  const undone = deploys.flatMap((one) => (one.undone ? one.services : []));
-  // A rollback removes a new service only when it brings back the one that this has replaced (rule C94).
-  const hasReturned = undone.some(({ service, result }) => result === 'removed' && present.includes(service));
   function isRemoved(name: string): boolean {
     const last = touched.findLast(({ service }) => service === name);
-    return last?.result === 'removed' || (last?.result === 'created' && hasReturned && undone.includes(last));
+    if (!last) return false;
+    return last.result === 'removed' || deploys.some(({ undone }) => undone?.[last.id] === REMOVED_VERSION);
   }
   const services = stored.services.filter(({ name }) => present.includes(name) || !isRemoved(name));
   return { ...definition, stored: { ...stored, services } };

@@ -10,6 +10,7 @@ import { shoalCommand } from '../../../protocol/views/problems/finding.ts';
 import { isServiceDown } from '../../../protocol/views/problems/service-down.ts';
 import { stackServices } from '../../../protocol/views/queries/stacks.ts';
 import { ApiError } from '../../base/api-error.ts';
+import { writesVolume } from '../mesh-backup/volumes.ts';
 import type { SavedStack } from './definition.ts';
 import { toIsoSecond } from './find.ts';
 import type { StackBackup } from './steps.ts';
@@ -26,13 +27,24 @@ export function refuseFailingRelease(
   for (const { name, spec } of stored.services) {
     const working = failing.includes(name) && isWritten(name) && workingInPlaceOf(state, definition, spec);
     if (!working) continue;
-    const volume = saved.length === 1 ? saved[0]! : 'VOLUME';
-    const ofData = shoalCommand('volume', 'restore', volume, '--at', toIsoSecond(manifest.at), '--overwrite');
+    const replaced = working.name === name ? 'its present one' : working.name;
+    const ways = [
+      'choose another backup with --at',
+      ...dataOnlyAdvice(working, saved, manifest.at),
+      `or run \`shoal stop stack:${stack}\` first to restore that release anyway`,
+    ];
     throw new ApiError(
       'BAD_REQUEST',
-      `${name} was failing when this backup was made, and that release would replace ${working.name}, which works: choose another backup with --at, restore only the data with \`${ofData}\`, or run \`shoal stop stack:${stack}\` first to restore that release anyway`,
+      `${name} was failing when this backup was made, and that release would replace ${replaced}, which works: ${ways.join(', ')}`,
     );
   }
+}
+
+/** Several volumes would go back one by one under running services, so they get no such advice. */
+function dataOnlyAdvice({ spec }: Service, [volume, ...others]: string[], at: number): string[] {
+  if (volume === undefined || others.length > 0 || !writesVolume(spec, volume)) return [];
+  const command = shoalCommand('volume', 'restore', volume, '--at', toIsoSecond(at), '--overwrite');
+  return [`restore only the data with \`${command}\``];
 }
 
 function workingInPlaceOf(

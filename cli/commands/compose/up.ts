@@ -148,7 +148,7 @@ export const up: Subcommand = {
       )
       .option(
         '-y, --yes',
-        'do not ask before a service or its added domains are removed, or it loses the mount of a volume or folder; switch to a copy that may lack writes; take ports and domains that another stack keeps after a failed deploy',
+        'do not ask before a service or its added domains are removed, or it loses the mount of a volume or folder; go back to a volume that it has left, or to a copy that its hosts cannot use; take ports and domains that another stack keeps after a failed deploy',
       )
       .option('--timestamps', 'print the time of each log line')
       .option('--no-log-prefix', 'omit the task and host before each log line')

@@ -29,7 +29,7 @@ export function orphanedAddedDomains({
 
 export const addedDomainLossGuard: ChangeGuard = (_, change) => {
   const successor = change.services.find(({ held }) => !held)?.spec.Name;
-  if (successor === undefined || change.dropsDomains) return [];
+  if (successor === undefined || change.isConfirmed) return [];
   return orphanedAddedDomains(change).map(({ service, domains }) => {
     const routes = routesOf(service.spec).filter((route) => domains.includes(routeKey(route)));
     const access = accessRuleText(service.spec);

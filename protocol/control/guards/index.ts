@@ -66,7 +66,7 @@ type Line = [ChangeGuard, GuardKind, ...OneForEach<typeof CHANGE_ORIGINS>];
  *   or would expose data. It has a note of its own for another volume.
  * - `rollbackClashGuard` only warns, because the update that it concerns may be the very repair.
  * - Only a file's deploy has `--yes`, so the other origins get a warning in place of `takeoverGuard`.
- * - `splitSwitchGuard` advises a stop, so it comes after the other refusals. Only deploys change mounts.
+ * - `splitSwitchGuard` advises a stop, so it comes after the other refusals.
  * - Nothing may keep an operator from taking a domain off the internet.
  * - Docker's clients may move a service to another stack.
  * - A release waits in one row only after a deploy, and `lostFileVersionsGuard` and `folderRollbackGuard`

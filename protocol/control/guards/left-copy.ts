@@ -2,11 +2,13 @@
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
+import { hasJobModeOrIsAwaited } from '../../model/autoupdate/sets.ts';
 import { serviceVersions, withSetup } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
 import { volumeExists } from '../../model/volumes/home.ts';
-import { allSourcesOf } from '../../model/volumes/of-slot.ts';
-import { removedFolders, writtenMountsOf } from '../../model/volumes/removed-folders.ts';
+import { allSourcesOf, multiHostSourcesOf, replicaVolumeName } from '../../model/volumes/of-slot.ts';
+import { removedFolders, writableMountsOf } from '../../model/volumes/removed-folders.ts';
+import { activeClaims } from '../../network/domains/served.ts';
 import { isServiceFailing } from '../../views/queries/failing.ts';
 import { hasWriters, sourcesGainedBy, sourcesHiddenBy } from '../../views/queries/fallback-data.ts';
 import { isJobOrHasEnded } from '../../views/queries/runs-once.ts';
@@ -14,7 +16,7 @@ import { type ChangeGuard, faultsPerService } from './change.ts';
 import { renamedFrom } from './other-folder.ts';
 
 export const leftCopyGuard: ChangeGuard = (state, change) => {
-  if (change.origin !== 'file' || change.dropsDomains) return [];
+  if (change.origin !== 'file' || change.isConfirmed) return [];
   return faultsPerService(change, ({ held, spec }) =>
     (held ? [held] : renamedFrom(state, change, spec)).flatMap((one) => leftCopyFaults(state, one, spec)),
   );
@@ -22,7 +24,7 @@ export const leftCopyGuard: ChangeGuard = (state, change) => {
 
 /** Lists what earlier versions of the service wrote, and the services that it has replaced. */
 const earlierMounts = (state: State, { id, name, spec }: Service) => [
-  ...serviceVersions(state, id).flatMap((version) => writtenMountsOf(withSetup(spec, version))),
+  ...serviceVersions(state, id).flatMap((version) => writableMountsOf(withSetup(spec, version))),
   ...removedFolders(state).filter(({ service }) => service === name),
 ];
 
@@ -33,15 +35,21 @@ function isFailingOn(state: State, service: Service, source: string): boolean {
   return !worksThere && isServiceFailing(state, service);
 }
 
+/** One replica may have ended while the others still write. */
+const writesNoMore = (state: State, service: Service): boolean =>
+  hasJobModeOrIsAwaited(service, []) ||
+  (isJobOrHasEnded(state, service, []) && activeClaims(state, service).length === 0);
+
 function leftCopyFaults(state: State, service: Service, spec: ServiceSpec): string[] {
   const hidden = sourcesHiddenBy(state, service, spec);
-  if (hidden.length === 0 || !hasWriters(service) || isJobOrHasEnded(state, service, [])) return [];
+  if (hidden.length === 0 || !hasWriters(service) || writesNoMore(state, service)) return [];
   const gained = sourcesGainedBy(state, service, spec);
   const earlier = earlierMounts(state, service);
-  return writtenMountsOf(spec).flatMap(({ path, target }) => {
-    const live = writtenMountsOf(service.spec).find((one) => one.target === target)?.path ?? '';
+  return writableMountsOf(spec).flatMap(({ path, target }) => {
+    const live = writableMountsOf(service.spec).find((one) => one.target === target)?.path ?? '';
     const isLeft = gained.includes(path) && earlier.some((one) => one.path === path && one.target === target);
-    if (!isLeft || !hidden.includes(live) || !volumeExists(state, path)) return [];
+    const exists = volumeExists(state, replicaVolumeName(path, 1)) || multiHostSourcesOf(spec).includes(path);
+    if (!isLeft || !hidden.includes(live) || !exists) return [];
     if (isFailingOn(state, service, live)) return [];
     return `${target} would go back to ${path}, which lacks the later writes to ${live}: keep ${live} mounted; or run \`shoal stop ${service.name}\`, bring ${path} up to date, then deploy again; or pass --yes to go on without those writes`;
   });

@@ -39,7 +39,7 @@ export const rollbackClashGuard: ChangeGuard = (state, change) => [
 
 /** An update that is still on its way frees its addresses soon, so a script may move them at once. */
 export const takeoverGuard: ChangeGuard = (state, change) => {
-  if (change.dropsDomains) return [];
+  if (change.isConfirmed) return [];
   const isStuck = (old: Service): boolean =>
     [old, ...awaitedServices(state, old)].some((one) => isReleaseStuck(state, one));
   return faultsPerService(change, (step) =>

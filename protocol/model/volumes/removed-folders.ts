@@ -23,14 +23,16 @@ const MAX_REMEMBERED = 100;
 export const removedFolders = (state: State): RemovedFolder[] =>
   loadObject(state, removedFoldersType, NAME) ?? [];
 
+/** `path` is the folder or volume, and `target` its place in the container. */
+export const writableMountsOf = ({ TaskTemplate }: ServiceSpec): { path: string; target: string }[] =>
+  checkedMountsOf(TaskTemplate).flatMap((mount) =>
+    mount.Type === 'tmpfs' || mount.ReadOnly ? [] : { path: mount.Source, target: cleanPath(mount.Target) },
+  );
+
 /** Lists the folders and volumes to which a service may write its data. */
 export function writtenMountsOf(spec: ServiceSpec): { path: string; target: string }[] {
   const paths = [...writtenSourcesOf(spec), ...unlistedDataPaths(spec)];
-  return checkedMountsOf(spec.TaskTemplate).flatMap((mount) =>
-    mount.Type !== 'tmpfs' && !mount.ReadOnly && paths.includes(mount.Source)
-      ? { path: mount.Source, target: cleanPath(mount.Target) }
-      : [],
-  );
+  return writableMountsOf(spec).filter(({ path }) => paths.includes(path));
 }
 
 /** `written` means `path` now. When its service was removed, it meant `old`, whose data was on `home`. */

@@ -51,7 +51,9 @@ it.each(CASES)('crm_%s works on after a backup from %i ms into a failed rename',
   expect(refusal).toMatch(
     /crm_web was failing.*`shoal volume restore crm_data --at .*`shoal stop stack:crm`/,
   );
-  await mesh.order('POST /volumes/:volume/restore', { overwrite: true }, { volume });
+  await mesh.backUp(MESH_BACKUP_NAME);
+  const atMs = Date.parse(/--at (\S+) --overwrite/.exec(`${refusal}`)![1]!);
+  await mesh.order('POST /volumes/:volume/restore', { overwrite: true, atMs }, { volume });
   expect([mesh.running(), readFiles(folder(mesh))]).toEqual([working, { a: 'saved' }]);
 });
 
@@ -76,7 +78,9 @@ it('a service that fails in the same release as in the backup holds up no restor
 
 it('a failing service that was removed since holds up no restore', async () => {
   const mesh = await backedUp([[named('app', 'v1'), service('crm_web', 'bad', [])]]);
-  await deploy(mesh, [named('app', 'v2')]);
+  const unrelated = service('crm_new', 'v2', []);
+  unrelated.TaskTemplate.ContainerSpec.Image = 'other:1';
+  await deploy(mesh, [named('app', 'v2'), unrelated]);
   await mesh.restore('crm', { overwrite: true });
   expect(mesh.running()).toEqual(['crm_app v1']);
 });
@@ -93,9 +97,21 @@ it('the restore after the loss of a host brings no failed rename back', async ()
 });
 
 it('a service that a rollback has left returns if it is removed by mistake', async () => {
-  const mesh = await backedUp([[named('app', 'v1')], [named('app', 'v2'), service('crm_new', 'v2', [])]]);
+  const mesh = await backedUp(FAILED_RENAME, 30_000, true);
+  await mesh.order('POST /stacks/:stack/rollback', {}, { stack: 'crm' });
+  await deploy(mesh, [named('app', 'v2'), service('crm_new', 'v2', [])]);
+  await mesh.backUp(MESH_BACKUP_NAME);
   await mesh.order('POST /stacks/:stack/rollback', {}, { stack: 'crm' });
   await mesh.order('DELETE /services/:service', undefined, { service: 'crm_new' });
   await mesh.restore('crm', { resume: true });
   expect(mesh.running()).toEqual(['crm_app v1', 'crm_new v2']);
+});
+
+it('the data alone is not advised if the working service has another volume', async () => {
+  const mesh = await backedUp(FAILED_RENAME);
+  await mesh.order('DELETE /services/:service', undefined, { service: 'crm_web' });
+  await deploy(mesh, [service('crm_web', 'v2', ['crm_other'])]);
+  const refusal = await mesh.restore('crm', { overwrite: true }).catch(String);
+  expect(refusal).toContain('would replace its present one');
+  expect(refusal).not.toContain('volume restore');
 });

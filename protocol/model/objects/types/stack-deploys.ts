@@ -17,6 +17,9 @@ import {
 import { type ObjectType, PLAIN_NAME_RULE } from '../type.ts';
 import { unixMsShape } from './shapes.ts';
 
+/** Marks a service that a rollback has removed, since it has undone a rename (rule C94). */
+export const REMOVED_VERSION = 0;
+
 const deploy = object({
   number: integer(),
   at: unixMsShape,
@@ -30,7 +33,7 @@ const deploy = object({
   isRepair: optional(flag),
   /**
    * after a rollback of this deploy: for each service id, the number of the version that the rollback has
-   * left
+   * left, or `REMOVED_VERSION`
    */
   undone: optional(dictionary(integer())),
   services: list(
