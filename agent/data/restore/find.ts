@@ -70,7 +70,8 @@ export async function chooseBackup<One extends ResticSnapshot & { repository: Re
   signal: AbortSignal,
 ): Promise<(One & Chosen) | null> {
   if (!Number.isFinite(atMs)) refuseFutureBackups(all, Date.now());
-  let skipped: (One & { manifest: BackupManifest }) | undefined;
+  let skipped: (One & Chosen) | undefined;
+  const latestOf = (name: string) => chooseBackup(member, all, { from, of: name }, signal);
   // A host with a slow clock may have dated the data of a later backup before the start of the named one.
   const named = all.findLast(({ at }) => floorToSecond(at) === atMs);
   const inTime = all.filter(
@@ -80,6 +81,8 @@ export async function chooseBackup<One extends ResticSnapshot & { repository: Re
     const manifest = await readBackupManifest(member, one.repository, one.id, signal);
     const volumes = manifest.volumes.filter(({ name }) => name === (of ?? name));
     if (skipped && of !== undefined && volumes.length === 0) continue;
+    if (skipped && of === undefined && lacksMountedVolume(member, manifest, skipped.manifest))
+      return { ...skipped, ...(await withEarlier(member, skipped, latestOf)) };
     if (floorToSecond(one.at) !== atMs && floorToSecond(newestDataTime({ at: one.at, volumes })) > atMs)
       continue;
     // An operator who names another mesh's repository, or is still restoring from it, wants the newest data
@@ -91,10 +94,8 @@ export async function chooseBackup<One extends ResticSnapshot & { repository: Re
     if (good.length === volumes.length) return chosen;
     skipped ??= chosen;
     if (Number.isFinite(atMs)) break;
-    if (stillMounted(member, volumes).some((volume) => good.includes(volume))) {
-      const latestOf = (name: string) => chooseBackup(member, all, { from, of: name }, signal);
+    if (stillMounted(member, volumes).some((volume) => good.includes(volume)))
       return { ...one, ...(await withEarlier(member, chosen, latestOf)) };
-    }
   }
   return skipped ? { ...skipped, notes: [SUPERSEDED] } : null;
 }
@@ -109,6 +110,16 @@ function stillMounted({ loop }: RestoreContext, volumes: ManifestVolume[]): Mani
   );
   return mounted.length > 0 ? mounted : volumes;
 }
+
+/** True if the older backup lacks a volume of the newer one that a service mounts now. */
+const lacksMountedVolume = (
+  { loop }: RestoreContext,
+  older: BackupManifest,
+  newer: BackupManifest,
+): boolean =>
+  newer.volumes
+    .filter(({ name }) => older.volumes.every((one) => one.name !== name))
+    .some(({ name }) => loop.read((state) => servicesUsingVolume(state, name).length > 0));
 
 /** Replaces each superseded volume of a stack's backup with its own latest backup. */
 async function withEarlier(

@@ -173,7 +173,9 @@ async function completeStack(work: StackWork, backup: Found, supplies: VolumeBac
     const replaced = await restoreReleaseIfWaiting(work, whole);
     if (!dryRun) await restoreVolumes(work, steps, filled);
     cancelled.throwIfAborted();
-    const { items, services } = await restoreSavedStack(routes, definition, dryRun);
+    const added = present.filter(({ Name }) => definition.stored.services.every(({ name }) => name !== Name));
+    const successors = added.filter((spec) => firstMountedVolume(spec, filled));
+    const { items, services } = await restoreSavedStack(routes, definition, dryRun, successors);
     return { steps, items: [...images, ...(replaced ?? items)], notes, services };
   } catch (error) {
     if (filled.length === 0) throw error;

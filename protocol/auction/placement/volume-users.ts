@@ -6,7 +6,7 @@ import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import { colocatedSlots } from '../../model/services/groups.ts';
-import { isGlobal, type Service } from '../../model/services/read.ts';
+import { isGlobal, isStopped, type Service } from '../../model/services/read.ts';
 import { volumeHome } from '../../model/volumes/home.ts';
 import { foldersReadBy, servicesUsingVolume, slotVolumes } from '../../model/volumes/of-slot.ts';
 import {
@@ -107,7 +107,8 @@ export function whyCannotRunVolumeTasks(
     }
   for (const { service, slot } of users.filter((user) => !isGlobal(user.service.spec))) {
     const item = singleTaskRequest(service, slot);
-    const refusal = filterRefusal(candidate, item);
+    // A stopped service does not try again, so the pause after its last crash is no obstacle.
+    const refusal = filterRefusal(candidate, item, ...(isStopped(service) ? ['pause'] : []));
     if (refusal) return `${service.name} cannot run on ${hostName(state, host)}: ${refusal.reason}`;
     addTaskToCandidate(candidate, item);
   }

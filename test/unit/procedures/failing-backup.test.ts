@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { MESH_BACKUP_NAME } from '../../../protocol/base/formats/backups.ts';
+import { setAsideVolumes } from '../../../protocol/model/volumes/aside.ts';
 import { carryOut } from './ask.ts';
 import { from, type Mesh, newMesh, service, successorOf } from './crm.ts';
 import { folderOf } from './fakes/engine.ts';
@@ -24,8 +25,8 @@ async function deploy(mesh: Mesh, services: ServiceSpec[], waits = false): Promi
 }
 
 /** Backs up the last of these files after it has had some time to fail. */
-async function backedUp(files: ServiceSpec[][], ms = 60_000, waits = false): Promise<Mesh> {
-  const mesh = await newMesh(2);
+async function backedUp(files: ServiceSpec[][], ms = 60_000, waits = false, hosts = 2): Promise<Mesh> {
+  const mesh = await newMesh(hosts);
   await mesh.order('POST /backups', { repository: from });
   for (const file of files) await deploy(mesh, file, waits);
   await play(mesh.bed, ms);
@@ -92,7 +93,8 @@ it('the restore after the loss of a host brings no failed rename back', async ()
   pullPlug(mesh.bed, mesh.homeOf(volume));
   await play(mesh.bed, 60_000);
   mesh.started.length = 0;
-  await mesh.restore('crm', { resume: true });
+  const restored = await mesh.restore('crm', { resume: true });
+  expect(restored).toMatchObject({ services: [{ spec: { Name: 'crm_app' } }] });
   expect([mesh.started, readFiles(folder(mesh))]).toEqual([['crm_app v1'], { a: 'saved' }]);
 });
 
@@ -114,4 +116,29 @@ it('the data alone is not advised if the working service has another volume', as
   const refusal = await mesh.restore('crm', { overwrite: true }).catch(String);
   expect(refusal).toContain('would replace its present one');
   expect(refusal).not.toContain('volume restore');
+});
+
+it('a service whose host is down counts as working', async () => {
+  const mesh = await backedUp(FAILED_RENAME);
+  await deploy(mesh, [REPAIRS.app]);
+  pullPlug(mesh.bed, mesh.homeOf(volume));
+  await play(mesh.bed, 60_000);
+  await expect(mesh.restore('crm', { overwrite: true })).rejects.toThrow('would replace crm_app');
+});
+
+it('the restore of a release that crashes can be undone at once', async () => {
+  const mesh = await backedUp(FAILED_RENAME, 30_000, false, 1);
+  await deploy(mesh, [REPAIRS.app]);
+  writeFiles(folder(mesh), { a: 'newer' });
+  await mesh.order('POST /stop', { names: ['stack:crm'] });
+  await mesh.restore('crm', { overwrite: true });
+  await play(mesh.bed, 120_000);
+  const [machine] = mesh.bed.machines.values();
+  const tries = mesh.started.length;
+  await play(mesh.bed, 120_000, () => mesh.started.length > tries || null);
+  await play(mesh.bed, 2_000);
+  await carryOut(mesh.bed, machine!, { route: 'POST /stop', body: { names: ['stack:crm'] } });
+  const [aside] = setAsideVolumes(mesh.state());
+  await mesh.order('POST /volumes/:volume/revert', undefined, { volume: aside!.name });
+  expect(readFiles(folder(mesh))).toEqual({ a: 'newer' });
 });

@@ -19,6 +19,8 @@ import { isDiscardedByRewind } from '../../../protocol/model/volumes/rewinds.ts'
 import { stackServices } from '../../../protocol/views/queries/stacks.ts';
 import { ask } from './ask.ts';
 import { CRM, crm, from, type Mesh, service, successorOf, withCrm } from './crm.ts';
+import { folderOf } from './fakes/engine.ts';
+import { readFiles, writeFiles } from './fakes/files.ts';
 import { fakeMachine } from './fakes/machine.ts';
 import { play, pullPlug } from './mesh.ts';
 
@@ -215,6 +217,26 @@ it("leads to a volume's own newer backup, which the restore of its stack has sup
   const atMs = at === 'latest' ? undefined : Date.parse(at);
   await mesh.order('POST /volumes/:volume/restore', { overwrite: true, atMs }, { volume: 'crm_db' });
   expect(mesh.read()).toEqual(['second', 'first']);
+});
+
+it('takes a superseded backup of a lost volume, rather than an earlier backup that lacks it', async () => {
+  const mesh = await withCrm(2);
+  const volume = 'crm_files';
+  const files = () => folderOf(mesh.homeOf(volume).docker, volume);
+  const body = { as: volume, overwrite: true };
+  for (let times = 0; times < 2; times++)
+    await mesh.order('POST /volumes/:volume/restore', body, { volume: 'crm_uploads' });
+  await mesh.deploy('crm', [service('crm_app', 'v2', [volume]), service('crm_db', 'v2', [])]);
+  writeFiles(files(), { a: 'saved' });
+  await mesh.backUp('crm');
+  mesh.bed.repository.isReadOnly = true;
+  const [aside] = setAsideVolumes(mesh.state());
+  await mesh.order('POST /volumes/:volume/revert', undefined, { volume: aside!.name });
+  pullPlug(mesh.bed, mesh.homeOf(volume));
+  await play(mesh.bed, 60_000);
+  await mesh.restore('crm', { resume: true });
+  expect(mesh.running()).toContain('crm_app v2');
+  expect(readFiles(files())).toEqual({ a: 'saved' });
 });
 
 it('counts the restore of a deleted stack at an earlier time as going back', async () => {
