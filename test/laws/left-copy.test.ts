@@ -120,3 +120,20 @@ it('the way back needs consent also if one replica has ended', () => {
   expect(deploy(mesh, file('old'))).toContain('`shoal stop s_db`');
   expect(mountedIn(mesh).join()).toMatch(/^new[.2]*$/);
 });
+
+it.each([
+  ['has left', ['new', 'old'], 'old, old.2'],
+  ['has failed on', ['crashes', 'new'], 'new, new.2'],
+  ['has on another host', ['new'], 'new, new.2'],
+])('the advice names the copy that each replica %s', (how, steps, names) => {
+  const mesh = releaseMesh(2, { image });
+  deploy(mesh, db('good', 'old', TWO_REPLICAS));
+  const homes = [homeOf(mesh, 'old'), homeOf(mesh, 'old.2')];
+  if (how === 'has on another host') homes.reverse();
+  homes[0]!.engine.volumes.set('new', 0);
+  homes[1]!.engine.volumes.set('new.2', 0);
+  const answers = steps.map((step) =>
+    deploy(mesh, step === 'crashes' ? db(step, 'new', TWO_REPLICAS) : db('good', step, TWO_REPLICAS)),
+  );
+  expect(answers.at(-1)).toContain(`bring ${names} up to date`);
+});

@@ -9,6 +9,7 @@ import type { Service } from '../../model/services/read.ts';
 import { allSourcesOf, allWrittenSourcesOf } from '../../model/volumes/of-slot.ts';
 import { hasFailedRelease } from '../../views/problems/deploys-to-undo.ts';
 import {
+  describeTaskVolumes,
   hasWriters,
   sourcesGainedBy,
   sourcesHiddenBy,
@@ -63,7 +64,7 @@ function staleRenameFaults(state: State, change: Change, { held, spec }: ChangeS
     const { hidden = [], stale = [] } = staleCopyOf(state, former, spec) ?? {};
     const left = hidden.filter((source) => !takenOver.includes(source));
     if (left.length === 0) return [];
-    const [old, copy] = [shortList(left, 3), shortList(stale, 3)];
+    const [old, copy] = [shortList(left, 3), describeTaskVolumes(state, spec, stale)];
     return `the update of ${former.name} to ${copy} has failed, and ${old} may have later writes: run \`shoal stop ${former.name}\`, bring ${copy} up to date, then deploy again; or keep ${old} mounted`;
   });
 }
@@ -103,7 +104,7 @@ export const awaitsFreshCopy = (state: State, service: Service): boolean =>
 function describeStaleCopy(state: State, held: Service, spec: ServiceSpec, retry: string): string | null {
   const found = staleCopyOf(state, held, spec);
   if (!found) return null;
-  const [old, copy] = [shortList(found.hidden, 3), shortList(found.stale, 3)];
+  const [old, copy] = [shortList(found.hidden, 3), describeTaskVolumes(state, spec, found.stale)];
   // A stopped service has no task that could go back (rule D8).
   const risk = `if that fails too, it may stay down until you run \`shoal rollback ${held.name}\``;
   return `its update to ${copy} has failed, and ${old} may have later writes: run \`shoal stop ${held.name}\`, bring ${copy} up to date, then ${retry} (${risk}); or keep ${old} mounted`;

@@ -10,7 +10,12 @@ import { allSourcesOf, multiHostSourcesOf, replicaVolumeName } from '../../model
 import { removedFolders, writableMountsOf } from '../../model/volumes/removed-folders.ts';
 import { activeClaims } from '../../network/domains/served.ts';
 import { isServiceFailing } from '../../views/queries/failing.ts';
-import { hasWriters, sourcesGainedBy, sourcesHiddenBy } from '../../views/queries/fallback-data.ts';
+import {
+  describeTaskVolumes,
+  hasWriters,
+  sourcesGainedBy,
+  sourcesHiddenBy,
+} from '../../views/queries/fallback-data.ts';
 import { isJobOrHasEnded } from '../../views/queries/runs-once.ts';
 import { type ChangeGuard, faultsPerService } from './change.ts';
 import { renamedFrom } from './other-folder.ts';
@@ -51,6 +56,7 @@ function leftCopyFaults(state: State, service: Service, spec: ServiceSpec): stri
     const exists = volumeExists(state, replicaVolumeName(path, 1)) || multiHostSourcesOf(spec).includes(path);
     if (!isLeft || !hidden.includes(live) || !exists) return [];
     if (isFailingOn(state, service, live)) return [];
-    return `${target} would go back to ${path}, which lacks the later writes to ${live}: keep ${live} mounted; or run \`shoal stop ${service.name}\`, bring ${path} up to date, then deploy again; or pass --yes to go on without those writes`;
+    const copies = describeTaskVolumes(state, spec, [path]);
+    return `${target} would go back to ${path}, which lacks the later writes to ${live}: keep ${live} mounted; or run \`shoal stop ${service.name}\`, bring ${copies} up to date, then deploy again; or pass --yes to go on without those writes`;
   });
 }

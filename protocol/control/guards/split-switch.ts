@@ -21,7 +21,12 @@ import { writableMountsOf } from '../../model/volumes/removed-folders.ts';
 import { hostsWithData } from '../../model/volumes/search.ts';
 import { activeClaims } from '../../network/domains/served.ts';
 import { isHealthy } from '../../rows/records/claim.ts';
-import { sourcesGainedBy, sourcesHiddenBy, versionsInUse } from '../../views/queries/fallback-data.ts';
+import {
+  describeTaskVolumes,
+  sourcesGainedBy,
+  sourcesHiddenBy,
+  versionsInUse,
+} from '../../views/queries/fallback-data.ts';
 import { hasFailedUpdate } from '../../views/queries/update-outcome.ts';
 import { type Change, type ChangeGuard, faultsPerService } from './change.ts';
 
@@ -76,12 +81,14 @@ function obstacleOf(state: State, change: Change, next: Service, { row }: ClaimE
   if (!copy) return null;
   const reason = whyHostRefuses(state, next, row.id, copy.host);
   const host = hostName(state, copy.host);
-  // A stop would leave such a service down.
-  if (reason !== null)
-    return `${host} cannot run the new version on ${copy.name} (${reason}): resolve that, then deploy again`;
-  if (copy.host === row.origin) return null;
   const start = change.origin === 'file' ? '' : ` and run \`shoal start ${next.name}\``;
-  return `${copy.name} is on ${host}: run \`shoal stop ${next.name}\`, bring ${copy.name} up to date, then deploy again${start} (if that fails, run \`shoal rollback ${next.name}\`)`;
+  const all = describeTaskVolumes(state, next.spec, sources);
+  const steps = `run \`shoal stop ${next.name}\`, bring ${all} up to date, then deploy again${start} (if that fails, run \`shoal rollback ${next.name}\`)`;
+  const isApart = copy.host !== row.origin;
+  if (reason === null) return isApart ? `${copy.name} is on ${host}: ${steps}` : null;
+  // A stop could leave the service down, so it is advised only once the other host can take it.
+  const then = isApart ? 'then deploy again' : `and only then ${steps}`;
+  return `${host} cannot run the new version on ${copy.name} (${reason}): resolve that, ${then}`;
 }
 
 /** Returns null if the task would get an empty volume. */

@@ -20,7 +20,7 @@ import { servicesUsingVolume, sourcesByTarget, volumeSources } from '../../model
 import { lastWrittenBy, removedFolders, writtenMountsOf } from '../../model/volumes/removed-folders.ts';
 import { hostsWithData, type VolumeFindings } from '../../model/volumes/search.ts';
 import { hasFailedEarly } from '../../views/problems/undone-renames.ts';
-import { safeguardsOf, versionsInUse } from '../../views/queries/fallback-data.ts';
+import { describeTaskVolumes, safeguardsOf, versionsInUse } from '../../views/queries/fallback-data.ts';
 import { listVolumes } from '../../views/queries/volumes.ts';
 import { type Change, type ChangeStep, specsAfterChange } from '../guards/change.ts';
 import { keepVolumeAdvice, renamedFrom } from '../guards/other-folder.ts';
@@ -83,7 +83,11 @@ export function swappedVolumeNotes(state: State, { held, spec }: ChangeStep, cha
       (one !== 'standby' && safeguardsOf(spec, source).includes(one));
     const ended = safeguardsOf(held.spec, old).filter((one) => !stays(one));
     const loss = ended.length > 0 ? `, which loses its ${ended.join(' and ')} even if the update fails` : '';
-    return `${spec.Name}: ${target} now mounts ${source}. Its previous data is kept in ${old}${loss}`;
+    const [left, mounted] = [
+      describeTaskVolumes(state, held.spec, [old]),
+      describeTaskVolumes(state, spec, [source]),
+    ];
+    return `${spec.Name}: ${target} now mounts ${mounted}. Its previous data, with all writes that you have not copied, is kept in ${left}${loss}`;
   });
 }
 
