@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import { SCHEDULE_LABEL } from '../../protocol/base/formats/labels.ts';
 import { die, running } from '../../sim/engine/engine.ts';
 import { type Mesh, runFor } from '../../sim/mesh/mesh.ts';
 import { releaseMesh } from '../unit/mesh/releases.ts';
@@ -136,4 +137,17 @@ it.each([
     deploy(mesh, step === 'crashes' ? db(step, 'new', TWO_REPLICAS) : db('good', step, TWO_REPLICAS)),
   );
   expect(answers.at(-1)).toContain(`bring ${names} up to date`);
+});
+
+it('a scheduled job needs consent to go back, since it keeps its data between runs', () => {
+  const mesh = releaseMesh(1, { image });
+  mesh.hosts[0]!.engine.volumes.set('new', 0);
+  const answers = ['old', 'new', 'old'].map((source) => {
+    const job = db('good', source, { Mode: { ReplicatedJob: {} } });
+    const Labels = { [SCHEDULE_LABEL]: '* * * * *' };
+    Object.assign(job.TaskTemplate.ContainerSpec, { Image: 'migrate:good', Labels });
+    runFor(mesh, 70_000);
+    return deploy(mesh, job);
+  });
+  expect(answers.map((answer) => answer.includes('would go back'))).toEqual([false, false, true]);
 });

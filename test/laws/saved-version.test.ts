@@ -149,3 +149,14 @@ it('a backup does not mark a release because its host is down', () => {
   expect(imagesOf(mesh, 'app')).toEqual([]);
   expect(saved(mesh).failing).toBeUndefined();
 });
+
+it('a backup marks a server that has crashed and is not restarted', () => {
+  const mesh = releaseMesh(1, { image });
+  const spec = service('app:good');
+  spec.EndpointSpec = { Ports: [{ PublishedPort: 8080, TargetPort: 80 }] };
+  spec.TaskTemplate.RestartPolicy = { Condition: 'none' };
+  release(mesh, mesh.hosts[0]!, [spec], undefined, 'shop');
+  runFor(mesh, 30_000);
+  loseTasks(mesh);
+  expect(saved(mesh).failing).toEqual(['app']);
+});

@@ -215,3 +215,47 @@ it('a switch to a file server needs room for all replicas that stay', () => {
   deploy(mesh, [file({})]);
   expect(mountedIn(mesh)).toEqual(['new']);
 });
+
+it('a copy may be mounted above the volume that it replaces', () => {
+  const first = db('good', 'old');
+  Object.assign([first.TaskTemplate.ContainerSpec.Mounts].flat()[0]!, { Target: '/data/files' });
+  const { mesh } = withCopyElsewhere(first);
+  expect(deploy(mesh, [db('2', 'new')])).toContain('`shoal stop s_db`');
+  expect(mountedIn(mesh)).toEqual(['old']);
+});
+
+it.each([0, 1])('no stop is advised if the host of the copy %i is full', (full) => {
+  const mesh = releaseMesh(4, { image });
+  deploy(mesh, [db('good', 'old', TWO_REPLICAS)]);
+  const others = mesh.hosts.filter((host) => hasOld(host).length === 0);
+  for (const [at, volume] of ['new', 'new.2'].entries()) others[at]!.engine.volumes.set(volume, 0);
+  const next = db('2', 'new', TWO_REPLICAS);
+  Object.assign(next.TaskTemplate, mostOfMemory(mesh, others[full]!));
+  fill(mesh, others[full]!);
+  const refusal = deploy(mesh, [next]);
+  expect(refusal).toContain('memory');
+  expect(refusal).not.toContain('shoal stop');
+});
+
+it('replicas that swap their hosts are no obstacle to each other', () => {
+  const mesh = releaseMesh(2, { image });
+  const [first, next] = [db('good', 'old', TWO_REPLICAS), db('2', 'new', TWO_REPLICAS)];
+  for (const { TaskTemplate } of [first, next]) TaskTemplate.Placement = { MaxReplicas: 1 };
+  deploy(mesh, [first]);
+  copy(mesh, true);
+  expect(deploy(mesh, [next])).toContain('`shoal stop s_db`');
+  said(mesh, { command: 'stop', names: ['s_db'] });
+  deploy(mesh, [next]);
+  expect(mountedIn(mesh).sort()).toEqual(['new', 'new.2']);
+});
+
+it('the advice names one copy if two services share it', () => {
+  const mesh = releaseMesh(2, { image });
+  const file = (source: string) => [
+    db('good', source, TWO_REPLICAS),
+    db('good', source, { Name: 's_worker' }),
+  ];
+  deploy(mesh, file('old'));
+  copy(mesh, true);
+  expect(deploy(mesh, file('new'))).toContain('bring new up to date');
+});

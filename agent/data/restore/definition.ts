@@ -187,13 +187,13 @@ export async function applyRestoreOrThrow(
 
 /**
  * Creates the files and networks, and then all services at once, so that `depends_on` holds from the start.
- * `successors`: services that the backup lacks, and that the command waits for too.
+ * `otherUsers`: services that mount restored volumes, and that the command waits for too.
  */
 export async function restoreSavedStack(
   routes: LocalApi,
   definition: SavedStack,
   dryRun: boolean,
-  successors: ServiceSpec[] = [],
+  otherUsers: ServiceSpec[] = [],
 ): Promise<Pick<RestoredStack, 'items' | 'services'>> {
   const { stack, stored } = definition;
   const changes = await planStackRestore(routes, definition);
@@ -216,7 +216,7 @@ export async function restoreSavedStack(
   );
   return {
     items,
-    services: pairSpecsWithResults([...stored.services.map(({ spec }) => spec), ...successors], present),
+    services: pairSpecsWithResults([...stored.services.map(({ spec }) => spec), ...otherUsers], present),
   };
 }
 

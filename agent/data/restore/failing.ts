@@ -6,9 +6,7 @@ import type { State } from '../../../protocol/base/state.ts';
 import { takesPlaceOf } from '../../../protocol/control/commands/deploy/predecessors.ts';
 import type { Service } from '../../../protocol/model/services/read.ts';
 import { shoalCommand } from '../../../protocol/views/problems/finding.ts';
-import { isServiceDown } from '../../../protocol/views/problems/service-down.ts';
-import { hasWriters } from '../../../protocol/views/queries/fallback-data.ts';
-import { isJobOrHasEnded } from '../../../protocol/views/queries/runs-once.ts';
+import { isServiceWorking } from '../../../protocol/views/problems/service-down.ts';
 import { stackServices } from '../../../protocol/views/queries/stacks.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { writesVolume } from '../mesh-backup/volumes.ts';
@@ -36,7 +34,7 @@ export function refuseFailingRelease(
     ];
     throw new ApiError(
       'BAD_REQUEST',
-      `${name} was failing when this backup was made, and that release would replace ${replaced}, which has no such fault: ${ways.join(', ')}`,
+      `${name} was failing when this backup was made, and that release would replace ${replaced}, which has worked: ${ways.join(', ')}`,
     );
   }
 }
@@ -57,8 +55,5 @@ function workingInPlaceOf(
   const same = members.filter(({ name }) => name === spec.Name);
   const removed = members.filter(({ name }) => stored.services.every((one) => one.name !== name));
   const replaced = [...same, ...removed.filter((one) => takesPlaceOf(spec, one.spec, stack))];
-  // A service that only waits for its lost host would work again on the restored data.
-  return replaced.find(
-    (one) => hasWriters(one) && !isServiceDown(state, one) && !isJobOrHasEnded(state, one, members),
-  );
+  return replaced.find((one) => isServiceWorking(state, one));
 }

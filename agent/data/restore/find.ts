@@ -56,12 +56,14 @@ interface Chosen {
   notes: string[];
   /** the volumes that come from an earlier backup than the rest, with the start of that backup */
   earlier?: { name: string; at: number }[];
+  /** set if this backup is superseded: the start of the one before it, which lacks a volume that is in use */
+  lackingAt?: number;
 }
 
 /**
  * Reads the newest backup whose data is from `atMs` or before, or that started in that very second (rule G9).
  * Only the manifest has the time of each volume. `of`: the only volume that counts. Without `atMs`,
- * superseded backups of a volume are chosen last (rule G12).
+ * superseded backups of a volume are chosen last, but before backups that lack it (rule G12).
  */
 export async function chooseBackup<One extends ResticSnapshot & { repository: ResticRepo }>(
   member: RestoreContext,
@@ -82,7 +84,7 @@ export async function chooseBackup<One extends ResticSnapshot & { repository: Re
     const volumes = manifest.volumes.filter(({ name }) => name === (of ?? name));
     if (skipped && of !== undefined && volumes.length === 0) continue;
     if (skipped && of === undefined && lacksMountedVolume(member, manifest, skipped.manifest))
-      return { ...skipped, ...(await withEarlier(member, skipped, latestOf)) };
+      return { ...skipped, ...(await withEarlier(member, skipped, latestOf)), lackingAt: one.at };
     if (floorToSecond(one.at) !== atMs && floorToSecond(newestDataTime({ at: one.at, volumes })) > atMs)
       continue;
     // An operator who names another mesh's repository, or is still restoring from it, wants the newest data
@@ -233,8 +235,8 @@ export async function findStackBackup(
   );
   if (!chosen) throw noBackup(subject, repository.to, all, own);
   const foreign = own.findLast(({ mesh, at }) => mesh !== chosen.mesh && at <= chosen.at);
-  const { manifest, notes, earlier } = chosen;
-  return { repository, isOfMesh: hasMeshBackup(all), foreign, manifest, notes, earlier };
+  const { manifest, notes, earlier, lackingAt } = chosen;
+  return { repository, isOfMesh: hasMeshBackup(all), foreign, manifest, notes, earlier, lackingAt };
 }
 
 /** Lists the backups that other meshes have made of a stack or volume in its repository, the oldest first. */

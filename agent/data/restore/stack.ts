@@ -139,12 +139,17 @@ async function restore(work: StackWork, backup: Found): Promise<RestoredStack> {
 }
 
 /** A release fits only the data of its own backup, so a person must choose one (rule G12). */
-function refuseMixed({ earlier = [], manifest, definition: { stack, saved } }: Found): void {
+function refuseMixed({ earlier = [], lackingAt, manifest, definition: { stack, saved } }: Found): void {
+  const command = (at: number): string => `\`shoal restore ${stack} --at ${toIsoSecond(at)} --overwrite\``;
+  if (lackingAt !== undefined)
+    throw new ApiError(
+      'BAD_REQUEST',
+      `the newest backup of ${stack} is superseded, and an earlier one lacks a volume that is in use: ${command(manifest.at)} brings the replaced data back, and ${command(lackingAt)} goes back to the release without that volume`,
+    );
   const own = earlier.filter(({ name }) => saved.includes(name));
   if (own.length === 0) return;
   const names = own.map(({ name }) => name).join(', ');
   const oldest = Math.min(...own.map(({ at }) => at));
-  const command = (at: number): string => `\`shoal restore ${stack} --at ${toIsoSecond(at)} --overwrite\``;
   throw new ApiError(
     'BAD_REQUEST',
     `no backup is the latest for all of ${stack}, since only ${names} went back in time: ${command(oldest)} takes the other volumes back that far too, ${command(manifest.at)} brings the replaced data back, and \`shoal volume restore\` restores a single volume`,
@@ -174,8 +179,8 @@ async function completeStack(work: StackWork, backup: Found, supplies: VolumeBac
     if (!dryRun) await restoreVolumes(work, steps, filled);
     cancelled.throwIfAborted();
     const added = present.filter(({ Name }) => definition.stored.services.every(({ name }) => name !== Name));
-    const successors = added.filter((spec) => firstMountedVolume(spec, filled));
-    const { items, services } = await restoreSavedStack(routes, definition, dryRun, successors);
+    const otherUsers = added.filter((spec) => firstMountedVolume(spec, filled));
+    const { items, services } = await restoreSavedStack(routes, definition, dryRun, otherUsers);
     return { steps, items: [...images, ...(replaced ?? items)], notes, services };
   } catch (error) {
     if (filled.length === 0) throw error;

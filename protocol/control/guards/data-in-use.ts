@@ -9,7 +9,6 @@ import type { Service } from '../../model/services/read.ts';
 import { allSourcesOf, allWrittenSourcesOf } from '../../model/volumes/of-slot.ts';
 import { hasFailedRelease } from '../../views/problems/deploys-to-undo.ts';
 import {
-  describeTaskVolumes,
   hasWriters,
   sourcesGainedBy,
   sourcesHiddenBy,
@@ -26,6 +25,7 @@ import {
 } from './change.ts';
 import { leftCopyGuard } from './left-copy.ts';
 import { servicesLeavingFile, swappedVolumeGuard } from './other-folder.ts';
+import { describeTaskVolumes } from './task-volumes.ts';
 
 export const dataInUseGuard: ChangeGuard = (state, change) => [
   ...faultsPerService(change, (step) => staleCopyFault(state, change, step)),
@@ -53,7 +53,7 @@ function startsRelease({ origin }: Change, { held, spec, part }: ChangeStep): bo
 function staleCopyFault(state: State, change: Change, step: ChangeStep): string | null {
   const { held, spec } = step;
   if (!held || !startsRelease(change, step)) return null;
-  return describeStaleCopy(state, held, spec, retryAdvice(change, held, spec));
+  return describeStaleCopy(state, change, held, spec, retryAdvice(change, held, spec));
 }
 
 /** A new service may be one that has left the file, under another name. */
@@ -64,8 +64,9 @@ function staleRenameFaults(state: State, change: Change, { held, spec }: ChangeS
     const { hidden = [], stale = [] } = staleCopyOf(state, former, spec) ?? {};
     const left = hidden.filter((source) => !takenOver.includes(source));
     if (left.length === 0) return [];
-    const [old, copy] = [shortList(left, 3), describeTaskVolumes(state, spec, stale)];
-    return `the update of ${former.name} to ${copy} has failed, and ${old} may have later writes: run \`shoal stop ${former.name}\`, bring ${copy} up to date, then deploy again; or keep ${old} mounted`;
+    const [old, copy] = [shortList(left, 3), shortList(stale, 3)];
+    const copies = describeTaskVolumes(state, change, spec, stale);
+    return `the update of ${former.name} to ${copy} has failed, and ${old} may have later writes: run \`shoal stop ${former.name}\`, bring ${copies} up to date, then deploy again; or keep ${old} mounted`;
   });
 }
 
@@ -93,7 +94,7 @@ function waitingReleaseFaults(state: State, change: Change): GuardFault[] {
   });
   return faultsPerService(
     { ...change, services },
-    ({ held, spec }) => held && describeStaleCopy(state, held, spec, repeatAndStart(held)),
+    ({ held, spec }) => held && describeStaleCopy(state, change, held, spec, repeatAndStart(held)),
   );
 }
 
@@ -101,13 +102,20 @@ function waitingReleaseFaults(state: State, change: Change): GuardFault[] {
 export const awaitsFreshCopy = (state: State, service: Service): boolean =>
   staleCopyOf(state, service, service.spec) !== null;
 
-function describeStaleCopy(state: State, held: Service, spec: ServiceSpec, retry: string): string | null {
+function describeStaleCopy(
+  state: State,
+  change: Change,
+  held: Service,
+  spec: ServiceSpec,
+  retry: string,
+): string | null {
   const found = staleCopyOf(state, held, spec);
   if (!found) return null;
-  const [old, copy] = [shortList(found.hidden, 3), describeTaskVolumes(state, spec, found.stale)];
+  const [old, copy] = [shortList(found.hidden, 3), shortList(found.stale, 3)];
+  const copies = describeTaskVolumes(state, change, spec, found.stale);
   // A stopped service has no task that could go back (rule D8).
   const risk = `if that fails too, it may stay down until you run \`shoal rollback ${held.name}\``;
-  return `its update to ${copy} has failed, and ${old} may have later writes: run \`shoal stop ${held.name}\`, bring ${copy} up to date, then ${retry} (${risk}); or keep ${old} mounted`;
+  return `its update to ${copy} has failed, and ${old} may have later writes: run \`shoal stop ${held.name}\`, bring ${copies} up to date, then ${retry} (${risk}); or keep ${old} mounted`;
 }
 
 /**

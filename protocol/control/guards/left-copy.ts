@@ -2,28 +2,25 @@
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
-import { hasJobModeOrIsAwaited } from '../../model/autoupdate/sets.ts';
 import { serviceVersions, withSetup } from '../../model/services/history.ts';
-import type { Service } from '../../model/services/read.ts';
+import { hasJobMode, type Service } from '../../model/services/read.ts';
 import { volumeExists } from '../../model/volumes/home.ts';
 import { allSourcesOf, multiHostSourcesOf, replicaVolumeName } from '../../model/volumes/of-slot.ts';
 import { removedFolders, writableMountsOf } from '../../model/volumes/removed-folders.ts';
 import { activeClaims } from '../../network/domains/served.ts';
 import { isServiceFailing } from '../../views/queries/failing.ts';
-import {
-  describeTaskVolumes,
-  hasWriters,
-  sourcesGainedBy,
-  sourcesHiddenBy,
-} from '../../views/queries/fallback-data.ts';
+import { hasWriters, sourcesGainedBy, sourcesHiddenBy } from '../../views/queries/fallback-data.ts';
 import { isJobOrHasEnded } from '../../views/queries/runs-once.ts';
-import { type ChangeGuard, faultsPerService } from './change.ts';
+import { type Change, type ChangeGuard, faultsPerService } from './change.ts';
 import { renamedFrom } from './other-folder.ts';
+import { describeTaskVolumes } from './task-volumes.ts';
 
 export const leftCopyGuard: ChangeGuard = (state, change) => {
   if (change.origin !== 'file' || change.isConfirmed) return [];
   return faultsPerService(change, ({ held, spec }) =>
-    (held ? [held] : renamedFrom(state, change, spec)).flatMap((one) => leftCopyFaults(state, one, spec)),
+    (held ? [held] : renamedFrom(state, change, spec)).flatMap((one) =>
+      leftCopyFaults(state, change, one, spec),
+    ),
   );
 };
 
@@ -42,10 +39,10 @@ function isFailingOn(state: State, service: Service, source: string): boolean {
 
 /** One replica may have ended while the others still write. */
 const writesNoMore = (state: State, service: Service): boolean =>
-  hasJobModeOrIsAwaited(service, []) ||
-  (isJobOrHasEnded(state, service, []) && activeClaims(state, service).length === 0);
+  isJobOrHasEnded(state, service, []) &&
+  (hasJobMode(service.spec) || activeClaims(state, service).length === 0);
 
-function leftCopyFaults(state: State, service: Service, spec: ServiceSpec): string[] {
+function leftCopyFaults(state: State, change: Change, service: Service, spec: ServiceSpec): string[] {
   const hidden = sourcesHiddenBy(state, service, spec);
   if (hidden.length === 0 || !hasWriters(service) || writesNoMore(state, service)) return [];
   const gained = sourcesGainedBy(state, service, spec);
@@ -56,7 +53,7 @@ function leftCopyFaults(state: State, service: Service, spec: ServiceSpec): stri
     const exists = volumeExists(state, replicaVolumeName(path, 1)) || multiHostSourcesOf(spec).includes(path);
     if (!isLeft || !hidden.includes(live) || !exists) return [];
     if (isFailingOn(state, service, live)) return [];
-    const copies = describeTaskVolumes(state, spec, [path]);
+    const copies = describeTaskVolumes(state, change, spec, [path]);
     return `${target} would go back to ${path}, which lacks the later writes to ${live}: keep ${live} mounted; or run \`shoal stop ${service.name}\`, bring ${copies} up to date, then deploy again; or pass --yes to go on without those writes`;
   });
 }

@@ -8,27 +8,29 @@ import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { filterRefusal } from '../../auction/filters/index.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { isPathWithin } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
-import { type Slot, slotIndex } from '../../base/slot.ts';
+import { slotIndex, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
 import { hostName } from '../../membership/verdict/view.ts';
-import { hasJobModeOrIsAwaited } from '../../model/autoupdate/sets.ts';
-import { isGlobal, placementDemandsOf, replicasOf, type Service } from '../../model/services/read.ts';
+import {
+  hasJobMode,
+  isGlobal,
+  placementDemandsOf,
+  replicasOf,
+  type Service,
+} from '../../model/services/read.ts';
 import { volumeExists, volumeHome } from '../../model/volumes/home.ts';
 import { multiHostSourcesOf, remoteVolumesOf, slotVolumes } from '../../model/volumes/of-slot.ts';
 import { writableMountsOf } from '../../model/volumes/removed-folders.ts';
 import { hostsWithData } from '../../model/volumes/search.ts';
 import { activeClaims } from '../../network/domains/served.ts';
 import { isHealthy } from '../../rows/records/claim.ts';
-import {
-  describeTaskVolumes,
-  sourcesGainedBy,
-  sourcesHiddenBy,
-  versionsInUse,
-} from '../../views/queries/fallback-data.ts';
+import { sourcesGainedBy, sourcesHiddenBy, versionsInUse } from '../../views/queries/fallback-data.ts';
 import { hasFailedUpdate } from '../../views/queries/update-outcome.ts';
 import { type Change, type ChangeGuard, faultsPerService } from './change.ts';
+import { describeTaskVolumes } from './task-volumes.ts';
 
 export const splitSwitchGuard: ChangeGuard = (state, change) => {
   if (change.isConfirmed) return [];
@@ -37,28 +39,54 @@ export const splitSwitchGuard: ChangeGuard = (state, change) => {
   );
 };
 
+/** A task whose copy is on another host, or on a host that refuses the new version for this `reason`. */
+interface Obstacle {
+  claim: ClaimEntry;
+  copy: { name: string; host: HostId };
+  reason: string | null;
+}
+
 function splitSwitchFault(state: State, change: Change, held: Service, spec: ServiceSpec): string | null {
   const hidden = sourcesHiddenBy(state, held, spec);
-  if (hidden.length === 0 || hasJobModeOrIsAwaited(held, [])) return null;
+  if (hidden.length === 0 || (hasJobMode(held.spec) && !held.schedule)) return null;
   const next = { ...held, ...placementDemandsOf(state.table, held.id, spec), spec };
-  const copies = sourcesInPlaceOf(state, held, spec, hidden);
-  for (const claim of stayingWriters(state, held, spec)) {
-    const obstacle = obstacleOf(state, change, next, claim, copies);
-    if (obstacle === null) continue;
-    const task = `${taskName(state, claim.row.id)} on ${hostName(state, claim.row.origin)}`;
-    const consent = change.origin === 'file' ? '; or pass --yes to risk those writes' : '';
-    return `${task} could go on writing ${shortList(hidden, 3)} after the switch, since ${obstacle}${consent}`;
-  }
-  return null;
+  const sources = sourcesInPlaceOf(state, held, spec, hidden);
+  const all = stayingWriters(state, held, spec).flatMap(
+    (claim) => obstacleOf(state, change, next, claim, sources) ?? [],
+  );
+  // After a stop, a task whose host refuses it would stay down. So such a host is named first.
+  const obstacle = all.find(({ reason }) => reason !== null) ?? all[0];
+  if (!obstacle) return null;
+  const { id, origin } = obstacle.claim.row;
+  const task = `${taskName(state, id)} on ${hostName(state, origin)}`;
+  const advice = describeObstacle(state, obstacle, stopAdvice(state, change, next, sources));
+  const consent = change.origin === 'file' ? '; or pass --yes to risk those writes' : '';
+  return `${task} could go on writing ${shortList(hidden, 3)} after the switch, since ${advice}${consent}`;
+}
+
+function stopAdvice(state: State, change: Change, { name, spec }: Service, sources: string[]): string {
+  const copies = describeTaskVolumes(state, change, spec, sources);
+  const start = change.origin === 'file' ? '' : ` and run \`shoal start ${name}\``;
+  const wayBack = `if the new version then fails, run \`shoal rollback ${name}\``;
+  return `run \`shoal stop ${name}\`, bring ${copies} up to date, then deploy again${start} (${wayBack})`;
+}
+
+function describeObstacle(state: State, { claim, copy, reason }: Obstacle, steps: string): string {
+  const host = hostName(state, copy.host);
+  if (reason === null) return `${copy.name} is on ${host}: ${steps}`;
+  const refusal = `${host} cannot run the new version on ${copy.name} (${reason})`;
+  // For another host, the next deploy is refused again, and gives the steps.
+  if (copy.host !== claim.row.origin) return `${refusal}: resolve that, then deploy again`;
+  return `${refusal}: once a host can run it, ${steps}`;
 }
 
 /** Lists the new volumes and folders that the service writes in place of the hidden ones. */
 function sourcesInPlaceOf(state: State, held: Service, spec: ServiceSpec, hidden: string[]): string[] {
   const before = versionsInUse(state, held).flatMap((one) => writableMountsOf(one.spec));
   const targets = before.filter(({ path }) => hidden.includes(path)).map(({ target }) => target);
-  const sources = writableMountsOf(spec).flatMap(({ path, target }) =>
-    targets.includes(target) ? path : [],
-  );
+  const overlaps = (target: string): boolean =>
+    targets.some((old) => isPathWithin(old, target) || isPathWithin(target, old));
+  const sources = writableMountsOf(spec).flatMap(({ path, target }) => (overlaps(target) ? path : []));
   return sourcesGainedBy(state, held, spec).filter((source) => sources.includes(source));
 }
 
@@ -74,21 +102,19 @@ function stayingWriters(state: State, held: Service, spec: ServiceSpec): ClaimEn
     .filter(({ row }) => isGlobal(spec) || Number(slotIndex(row.id)) <= replicasOf(spec));
 }
 
-/** Says why this task cannot be replaced on its own host, and what to do about it. */
-function obstacleOf(state: State, change: Change, next: Service, { row }: ClaimEntry, sources: string[]) {
+function obstacleOf(
+  state: State,
+  change: Change,
+  next: Service,
+  claim: ClaimEntry,
+  sources: string[],
+): Obstacle | null {
+  const { row } = claim;
   const copies = sources.flatMap((source) => findCopy(state, change, next, row, source) ?? []);
   const copy = copies.find(({ host }) => host !== row.origin) ?? copies[0];
   if (!copy) return null;
-  const reason = whyHostRefuses(state, next, row.id, copy.host);
-  const host = hostName(state, copy.host);
-  const start = change.origin === 'file' ? '' : ` and run \`shoal start ${next.name}\``;
-  const all = describeTaskVolumes(state, next.spec, sources);
-  const steps = `run \`shoal stop ${next.name}\`, bring ${all} up to date, then deploy again${start} (if that fails, run \`shoal rollback ${next.name}\`)`;
-  const isApart = copy.host !== row.origin;
-  if (reason === null) return isApart ? `${copy.name} is on ${host}: ${steps}` : null;
-  // A stop could leave the service down, so it is advised only once the other host can take it.
-  const then = isApart ? 'then deploy again' : `and only then ${steps}`;
-  return `${host} cannot run the new version on ${copy.name} (${reason}): resolve that, ${then}`;
+  const reason = whyHostRefuses(state, next, row, copy.host);
+  return reason !== null || copy.host !== row.origin ? { claim, copy, reason } : null;
 }
 
 /** Returns null if the task would get an empty volume. */
@@ -105,10 +131,13 @@ function findCopy(state: State, { facts }: Change, next: Service, row: ClaimEntr
 /** These filters read the version that runs. */
 const IGNORED_FILTERS = ['data', 'together', 'pause'];
 
-function whyHostRefuses(state: State, next: Service, slot: Slot, host: HostId): string | null {
-  const candidate = candidatesOf(state).find((one) => one.host === host);
+function whyHostRefuses(state: State, next: Service, row: ClaimEntry['row'], host: HostId): string | null {
+  // A task changes its host only after the whole service has stopped.
+  const isStoppedByThen = (other: ClaimEntry): boolean =>
+    host !== row.origin && slotService(other.row.id) === next.id;
+  const candidate = candidatesOf(state, isStoppedByThen).find((one) => one.host === host);
   if (!candidate) return 'it is unreachable';
-  const refusal = filterRefusal(candidate, singleTaskRequest(next, slot), ...IGNORED_FILTERS);
+  const refusal = filterRefusal(candidate, singleTaskRequest(next, row.id), ...IGNORED_FILTERS);
   // A global service removes its task from a host that its constraints rule out.
   const isRemoved = isGlobal(next.spec) && refusal?.filter === 'constraint';
   return isRemoved ? null : (refusal?.reason ?? null);

@@ -20,10 +20,11 @@ import { servicesUsingVolume, sourcesByTarget, volumeSources } from '../../model
 import { lastWrittenBy, removedFolders, writtenMountsOf } from '../../model/volumes/removed-folders.ts';
 import { hostsWithData, type VolumeFindings } from '../../model/volumes/search.ts';
 import { hasFailedEarly } from '../../views/problems/undone-renames.ts';
-import { describeTaskVolumes, safeguardsOf, versionsInUse } from '../../views/queries/fallback-data.ts';
+import { safeguardsOf, versionsInUse } from '../../views/queries/fallback-data.ts';
 import { listVolumes } from '../../views/queries/volumes.ts';
 import { type Change, type ChangeStep, specsAfterChange } from '../guards/change.ts';
 import { keepVolumeAdvice, renamedFrom } from '../guards/other-folder.ts';
+import { describeTaskVolumes } from '../guards/task-volumes.ts';
 
 /** Tells of each new volume whose data may exist under another name. */
 export function emptyStartNotes(state: State, { held, spec }: ChangeStep, change: Change): string[] {
@@ -84,8 +85,8 @@ export function swappedVolumeNotes(state: State, { held, spec }: ChangeStep, cha
     const ended = safeguardsOf(held.spec, old).filter((one) => !stays(one));
     const loss = ended.length > 0 ? `, which loses its ${ended.join(' and ')} even if the update fails` : '';
     const [left, mounted] = [
-      describeTaskVolumes(state, held.spec, [old]),
-      describeTaskVolumes(state, spec, [source]),
+      describeTaskVolumes(state, change, held.spec, [old]),
+      describeTaskVolumes(state, change, spec, [source]),
     ];
     return `${spec.Name}: ${target} now mounts ${mounted}. Its previous data, with all writes that you have not copied, is kept in ${left}${loss}`;
   });

@@ -9,20 +9,17 @@ import { firstKeptUnhealthy } from '../../auction/updates/left-running.ts';
 import { slotViewsOf } from '../../auction/updates/watch.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
-import { shortList } from '../../base/text/few-of.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { backupSettingsOf } from '../../model/services/backups.ts';
-import { isGlobal, isStopped, replicasOf, type Service } from '../../model/services/read.ts';
+import { isGlobal, isStopped, type Service } from '../../model/services/read.ts';
 import { specOfVersion } from '../../model/services/releases.ts';
 import {
   allSourcesOf,
   allWrittenSourcesOf,
-  decideSharing,
   isVolumeOfSource,
   isVolumeUsedBy,
   multiHostSourcesOf,
   remoteVolumesOf,
-  replicaVolumeName,
 } from '../../model/volumes/of-slot.ts';
 import { hasTakenOver, updateOutcome } from './update-outcome.ts';
 
@@ -70,19 +67,6 @@ export function sourcesHiddenBy(state: State, service: Service, spec: ServiceSpe
 export function sourcesGainedBy(state: State, service: Service, spec: ServiceSpec): string[] {
   const inUse = versionsInUse(state, service).map((one) => allSourcesOf(one.spec));
   return allSourcesOf(spec).filter((source) => !inUse.every((sources) => sources.includes(source)));
-}
-
-/** Names the volumes of all tasks, so that advice to copy data leaves out no replica. */
-export function describeTaskVolumes(state: State, spec: ServiceSpec, sources: readonly string[]): string {
-  if (isGlobal(spec)) return `${shortList(sources, 3)} on each host`;
-  const others = [...state.services.values()].flatMap((one) => (one.ownName === spec.Name ? [] : one.spec));
-  const names = sources.flatMap((source) => {
-    const isShared =
-      multiHostSourcesOf(spec).includes(source) || decideSharing(state, source, [spec, ...others]);
-    const length = isShared ? 1 : Math.max(1, replicasOf(spec));
-    return Array.from({ length }, (_, at) => replicaVolumeName(source, at + 1));
-  });
-  return shortList(names);
 }
 
 /** Names the safeguards that a specification has for this one volume, and that end with its mount. */

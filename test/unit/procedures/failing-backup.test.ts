@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { MESH_BACKUP_NAME } from '../../../protocol/base/formats/backups.ts';
+import { DEPENDS_ON_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { setAsideVolumes } from '../../../protocol/model/volumes/aside.ts';
 import { carryOut } from './ask.ts';
 import { from, type Mesh, newMesh, service, successorOf } from './crm.ts';
@@ -141,4 +142,15 @@ it('the restore of a release that crashes can be undone at once', async () => {
   const [aside] = setAsideVolumes(mesh.state());
   await mesh.order('POST /volumes/:volume/revert', undefined, { volume: aside!.name });
   expect(readFiles(folder(mesh))).toEqual({ a: 'newer' });
+});
+
+it('a service that waits for a failed migration holds up no restore', async () => {
+  const mesh = await backedUp(FAILED_RENAME);
+  const migration = service('crm_migrate', 'bad', [], { RestartPolicy: { Condition: 'none' } });
+  const waits = { [DEPENDS_ON_LABEL]: 'crm_migrate:service_completed_successfully' };
+  await mesh.order('DELETE /services/:service', undefined, { service: 'crm_web' });
+  await deploy(mesh, [migration, service('crm_app', 'v2', [volume], {}, waits)]);
+  mesh.started.length = 0;
+  await mesh.restore('crm', { overwrite: true });
+  expect(mesh.started).toContain('crm_web bad');
 });

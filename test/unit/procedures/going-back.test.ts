@@ -232,6 +232,8 @@ it('takes a superseded backup of a lost volume, rather than an earlier backup th
   mesh.bed.repository.isReadOnly = true;
   const [aside] = setAsideVolumes(mesh.state());
   await mesh.order('POST /volumes/:volume/revert', undefined, { volume: aside!.name });
+  await expect(mesh.restore('crm', { overwrite: true })).rejects.toThrow(/--at .* --at /);
+  expect(readFiles(files())).not.toEqual({ a: 'saved' });
   pullPlug(mesh.bed, mesh.homeOf(volume));
   await play(mesh.bed, 60_000);
   await mesh.restore('crm', { resume: true });

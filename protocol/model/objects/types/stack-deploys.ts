@@ -17,7 +17,7 @@ import {
 import { type ObjectType, PLAIN_NAME_RULE } from '../type.ts';
 import { unixMsShape } from './shapes.ts';
 
-/** Marks a service that a rollback has removed, since it has undone a rename (rule C94). */
+/** Marks a service that a rollback has removed, to undo a rename (rule C94). Versions begin at 1. */
 export const REMOVED_VERSION = 0;
 
 const deploy = object({
