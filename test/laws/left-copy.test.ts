@@ -123,9 +123,9 @@ it('the way back needs consent also if one replica has ended', () => {
 });
 
 it.each([
-  ['has left', ['new', 'old'], 'old, old.2'],
-  ['has failed on', ['crashes', 'new'], 'new, new.2'],
-  ['has on another host', ['new'], 'new, new.2'],
+  ['has left', ['new', 'old'], 'old, old.2 up to date from new, new.2'],
+  ['has failed on', ['crashes', 'new'], 'new, new.2 up to date from old, old.2'],
+  ['has on another host', ['new'], 'new, new.2 up to date from old, old.2'],
 ])('the advice names the copy that each replica %s', (how, steps, names) => {
   const mesh = releaseMesh(2, { image });
   deploy(mesh, db('good', 'old', TWO_REPLICAS));
@@ -136,7 +136,7 @@ it.each([
   const answers = steps.map((step) =>
     deploy(mesh, step === 'crashes' ? db(step, 'new', TWO_REPLICAS) : db('good', step, TWO_REPLICAS)),
   );
-  expect(answers.at(-1)).toContain(`bring ${names} up to date`);
+  expect(answers.at(-1)).toContain(`bring ${names}, replica by replica`);
 });
 
 it('a scheduled job needs consent to go back, since it keeps its data between runs', () => {

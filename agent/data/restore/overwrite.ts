@@ -123,7 +123,14 @@ function commandsToRepeat({ table }: State, items: readonly RepoRestoreItem[]): 
   });
 }
 
-function undoNote(stack: string, filled: string[], reported: string[], commands: string[]): string {
+/** `prunes`: the restore has created services that the newer version lacks. */
+function undoNote(
+  stack: string,
+  filled: string[],
+  reported: string[],
+  commands: string[],
+  prunes: boolean,
+): string {
   const isKept = (folder: string): boolean => reported.some((note) => noteOffersRename(note, folder));
   const folders = filled.filter(isBindPath).filter(isKept).join(', ');
   const revert = 'run one of the `shoal volume revert` commands above';
@@ -134,7 +141,7 @@ function undoNote(stack: string, filled: string[], reported: string[], commands:
     commands.length > 0
       ? `, replace the backup's values with the newer ones using ${commands.join(' and ')}`
       : '';
-  return `to undo this restore, run \`shoal stop stack:${stack}\`, ${back}${set}, and deploy the newer version again`;
+  return `to undo this restore, run \`shoal stop stack:${stack}\`, ${back}${set}, and deploy the newer version again${prunes ? ' with --prune' : ''}`;
 }
 
 export async function revertStackToBackup(work: RestoreRun, backup: StackBackup, supplies: VolumeBackup[]) {
@@ -161,7 +168,8 @@ export async function revertStackToBackup(work: RestoreRun, backup: StackBackup,
     await stop(work, stack);
     const reported = await restoreVolumes(work, steps, filled);
     const { notes, services } = await startRelease(work, definition, added, backup.manifest.at);
-    if (reported.some(noteOffersRevert)) notes.push(undoNote(stack, filled, reported, commands));
+    const prunes = namesOf(stored.services).some((name) => !namesOf(members).includes(name));
+    if (reported.some(noteOffersRevert)) notes.push(undoNote(stack, filled, reported, commands, prunes));
     return { steps, items, notes, services };
   } catch (error) {
     if (

@@ -25,7 +25,7 @@ import {
 } from './change.ts';
 import { leftCopyGuard } from './left-copy.ts';
 import { servicesLeavingFile, swappedVolumeGuard } from './other-folder.ts';
-import { describeTaskVolumes } from './task-volumes.ts';
+import { refreshAdvice } from './task-volumes.ts';
 
 export const dataInUseGuard: ChangeGuard = (state, change) => [
   ...faultsPerService(change, (step) => staleCopyFault(state, change, step)),
@@ -65,8 +65,8 @@ function staleRenameFaults(state: State, change: Change, { held, spec }: ChangeS
     const left = hidden.filter((source) => !takenOver.includes(source));
     if (left.length === 0) return [];
     const [old, copy] = [shortList(left, 3), shortList(stale, 3)];
-    const copies = describeTaskVolumes(state, change, spec, stale);
-    return `the update of ${former.name} to ${copy} has failed, and ${old} may have later writes: run \`shoal stop ${former.name}\`, bring ${copies} up to date, then deploy again; or keep ${old} mounted`;
+    const refresh = refreshAdvice(state, change, spec, stale, left);
+    return `the update of ${former.name} to ${copy} has failed, and ${old} may have later writes: run \`shoal stop ${former.name}\`, ${refresh}, then deploy again; or keep ${old} mounted`;
   });
 }
 
@@ -112,10 +112,10 @@ function describeStaleCopy(
   const found = staleCopyOf(state, held, spec);
   if (!found) return null;
   const [old, copy] = [shortList(found.hidden, 3), shortList(found.stale, 3)];
-  const copies = describeTaskVolumes(state, change, spec, found.stale);
+  const refresh = refreshAdvice(state, change, spec, found.stale, found.hidden);
   // A stopped service has no task that could go back (rule D8).
   const risk = `if that fails too, it may stay down until you run \`shoal rollback ${held.name}\``;
-  return `its update to ${copy} has failed, and ${old} may have later writes: run \`shoal stop ${held.name}\`, bring ${copies} up to date, then ${retry} (${risk}); or keep ${old} mounted`;
+  return `its update to ${copy} has failed, and ${old} may have later writes: run \`shoal stop ${held.name}\`, ${refresh}, then ${retry} (${risk}); or keep ${old} mounted`;
 }
 
 /**

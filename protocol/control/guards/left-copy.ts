@@ -13,7 +13,7 @@ import { hasWriters, sourcesGainedBy, sourcesHiddenBy } from '../../views/querie
 import { isJobOrHasEnded } from '../../views/queries/runs-once.ts';
 import { type Change, type ChangeGuard, faultsPerService } from './change.ts';
 import { renamedFrom } from './other-folder.ts';
-import { describeTaskVolumes } from './task-volumes.ts';
+import { refreshAdvice } from './task-volumes.ts';
 
 export const leftCopyGuard: ChangeGuard = (state, change) => {
   if (change.origin !== 'file' || change.isConfirmed) return [];
@@ -53,7 +53,7 @@ function leftCopyFaults(state: State, change: Change, service: Service, spec: Se
     const exists = volumeExists(state, replicaVolumeName(path, 1)) || multiHostSourcesOf(spec).includes(path);
     if (!isLeft || !hidden.includes(live) || !exists) return [];
     if (isFailingOn(state, service, live)) return [];
-    const copies = describeTaskVolumes(state, change, spec, [path]);
-    return `${target} would go back to ${path}, which lacks the later writes to ${live}: keep ${live} mounted; or run \`shoal stop ${service.name}\`, bring ${copies} up to date, then deploy again; or pass --yes to go on without those writes`;
+    const refresh = refreshAdvice(state, change, spec, [path], [live]);
+    return `${target} would go back to ${path}, which lacks the later writes to ${live}: keep ${live} mounted; or run \`shoal stop ${service.name}\`, ${refresh}, then deploy again; or pass --yes to go on without those writes`;
   });
 }

@@ -12,7 +12,6 @@ import { isPathWithin } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import { slotIndex, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { shortList } from '../../base/text/few-of.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import {
   hasJobMode,
@@ -30,7 +29,7 @@ import { isHealthy } from '../../rows/records/claim.ts';
 import { sourcesGainedBy, sourcesHiddenBy, versionsInUse } from '../../views/queries/fallback-data.ts';
 import { hasFailedUpdate } from '../../views/queries/update-outcome.ts';
 import { type Change, type ChangeGuard, faultsPerService } from './change.ts';
-import { describeTaskVolumes } from './task-volumes.ts';
+import { refreshAdvice } from './task-volumes.ts';
 
 export const splitSwitchGuard: ChangeGuard = (state, change) => {
   if (change.isConfirmed) return [];
@@ -59,16 +58,16 @@ function splitSwitchFault(state: State, change: Change, held: Service, spec: Ser
   if (!obstacle) return null;
   const { id, origin } = obstacle.claim.row;
   const task = `${taskName(state, id)} on ${hostName(state, origin)}`;
-  const advice = describeObstacle(state, obstacle, stopAdvice(state, change, next, sources));
+  const steps = stopAdvice(change, next, refreshAdvice(state, change, spec, sources, hidden));
+  const advice = describeObstacle(state, obstacle, steps);
   const consent = change.origin === 'file' ? '; or pass --yes to risk those writes' : '';
-  return `${task} could go on writing ${shortList(hidden, 3)} after the switch, since ${advice}${consent}`;
+  return `${task} could go on writing the old copy after the switch, since ${advice}${consent}`;
 }
 
-function stopAdvice(state: State, change: Change, { name, spec }: Service, sources: string[]): string {
-  const copies = describeTaskVolumes(state, change, spec, sources);
+function stopAdvice(change: Change, { name }: Service, refresh: string): string {
   const start = change.origin === 'file' ? '' : ` and run \`shoal start ${name}\``;
   const wayBack = `if the new version then fails, run \`shoal rollback ${name}\``;
-  return `run \`shoal stop ${name}\`, bring ${copies} up to date, then deploy again${start} (${wayBack})`;
+  return `run \`shoal stop ${name}\`, ${refresh}, then deploy again${start} (${wayBack})`;
 }
 
 function describeObstacle(state: State, { claim, copy, reason }: Obstacle, steps: string): string {

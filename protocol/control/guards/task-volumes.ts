@@ -22,3 +22,16 @@ export function describeTaskVolumes(
   });
   return shortList(names);
 }
+
+/** Advises to refresh the `copies`. If replicas have a volume each, it names their `originals` too. */
+export function refreshAdvice(
+  state: State,
+  change: Change,
+  spec: ServiceSpec,
+  copies: readonly string[],
+  originals: readonly string[],
+): string {
+  const [to, from] = [copies, originals].map((sources) => describeTaskVolumes(state, change, spec, sources));
+  const isOnePerReplica = !isGlobal(spec) && to !== shortList(copies);
+  return `bring ${to} up to date${isOnePerReplica ? ` from ${from}, replica by replica` : ''}`;
+}

@@ -132,7 +132,8 @@ it('the restore of a release that crashes can be undone at once', async () => {
   await deploy(mesh, [REPAIRS.app]);
   writeFiles(folder(mesh), { a: 'newer' });
   await mesh.order('POST /stop', { names: ['stack:crm'] });
-  await mesh.restore('crm', { overwrite: true });
+  const { notes } = await mesh.restore('crm', { overwrite: true });
+  expect(notes).toContainEqual(expect.stringMatching(/^to undo .* with --prune$/));
   await play(mesh.bed, 120_000);
   const [machine] = mesh.bed.machines.values();
   const tries = mesh.started.length;
