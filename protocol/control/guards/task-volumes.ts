@@ -7,21 +7,20 @@ import { isGlobal, replicasOf } from '../../model/services/read.ts';
 import { decideSharing, multiHostSourcesOf, replicaVolumeName } from '../../model/volumes/of-slot.ts';
 import { type Change, specsAfterChange } from './change.ts';
 
-export function describeTaskVolumes(
+function taskVolumesOf(state: State, change: Change, spec: ServiceSpec, source: string): string[] {
+  if (multiHostSourcesOf(spec).includes(source)) return [source];
+  if (isGlobal(spec)) return [`${source} on each host`];
+  const isShared = decideSharing(state, source, specsAfterChange(state, change));
+  const length = isShared ? 1 : Math.max(1, replicasOf(spec));
+  return Array.from({ length }, (_, at) => replicaVolumeName(source, at + 1));
+}
+
+export const describeTaskVolumes = (
   state: State,
   change: Change,
   spec: ServiceSpec,
   sources: readonly string[],
-): string {
-  const specs = specsAfterChange(state, change);
-  const names = sources.flatMap((source) => {
-    if (multiHostSourcesOf(spec).includes(source)) return source;
-    if (isGlobal(spec)) return `${source} on each host`;
-    const length = decideSharing(state, source, specs) ? 1 : Math.max(1, replicasOf(spec));
-    return Array.from({ length }, (_, at) => replicaVolumeName(source, at + 1));
-  });
-  return shortList(names);
-}
+): string => shortList(sources.flatMap((source) => taskVolumesOf(state, change, spec, source)));
 
 /** Advises to refresh the `copies`. If replicas have a volume each, it names their `originals` too. */
 export function refreshAdvice(
@@ -32,6 +31,6 @@ export function refreshAdvice(
   originals: readonly string[],
 ): string {
   const [to, from] = [copies, originals].map((sources) => describeTaskVolumes(state, change, spec, sources));
-  const isOnePerReplica = !isGlobal(spec) && to !== shortList(copies);
+  const isOnePerReplica = copies.some((source) => taskVolumesOf(state, change, spec, source).length > 1);
   return `bring ${to} up to date${isOnePerReplica ? ` from ${from}, replica by replica` : ''}`;
 }
