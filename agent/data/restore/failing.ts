@@ -26,7 +26,7 @@ export function refuseFailingRelease(
   for (const { name, spec } of stored.services) {
     const working = failing.includes(name) && isWritten(name) && workingInPlaceOf(state, definition, spec);
     if (!working) continue;
-    const replaced = working.name === name ? 'its present one' : working.name;
+    const replaced = working.name === name ? 'the current one' : working.name;
     const ways = [
       'choose another backup with --at',
       ...dataOnlyAdvice(working, saved, manifest.at),

@@ -115,7 +115,7 @@ it('the data alone is not advised if the working service has another volume', as
   await mesh.order('DELETE /services/:service', undefined, { service: 'crm_web' });
   await deploy(mesh, [service('crm_web', 'v2', ['crm_other'])]);
   const refusal = await mesh.restore('crm', { overwrite: true }).catch(String);
-  expect(refusal).toContain('would replace its present one');
+  expect(refusal).toContain('would replace the current one');
   expect(refusal).not.toContain('volume restore');
 });
 
