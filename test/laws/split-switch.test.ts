@@ -259,3 +259,21 @@ it('the advice names one copy if two services share it', () => {
   copy(mesh, true);
   expect(deploy(mesh, file('new'))).toContain('bring new up to date');
 });
+
+const LIMITS: Record<string, (mesh: Mesh) => Partial<ServiceSpec['TaskTemplate']>> = {
+  replicas: () => ({ Placement: { MaxReplicas: 1 } }),
+  memory: (mesh) => mostOfMemory(mesh, mesh.hosts[0]!),
+};
+const CROWDED = Object.keys(LIMITS).flatMap((limit) => [0, 1, 2].map((at) => [limit, at] as const));
+
+it.each(CROWDED)('no stop is advised if a limit of %s keeps host %i from taking both copies', (limit, at) => {
+  const mesh = releaseMesh(3, { image });
+  const [first, next] = [db('good', 'old', TWO_REPLICAS), db('2', 'new', TWO_REPLICAS)];
+  for (const { TaskTemplate } of [first, next]) Object.assign(TaskTemplate, LIMITS[limit]!(mesh));
+  deploy(mesh, [first]);
+  for (const volume of ['new', 'new.2']) mesh.hosts[at]!.engine.volumes.set(volume, 0);
+  const refusal = deploy(mesh, [next]);
+  expect(refusal).toContain('cannot run the new version');
+  expect(refusal).not.toContain('shoal stop');
+  expect(mountedIn(mesh).sort()).toEqual(['old', 'old.2']);
+});

@@ -1,17 +1,10 @@
 import type { Fix, RollbackOffer } from '../contract/problems.ts';
-import { shortList } from '../text/few-of.ts';
 import { shellQuote } from '../text/shell-word.ts';
 import { fixWithoutCommand } from './fixes.ts';
 
 export const PREVIOUS_FILE_FIX = fixWithoutCommand(
   'deploy the previous file with `--prune`, since no rollback brings a removed service back',
 );
-
-/** Says what a rollback loses if it unmounts these volumes and folders. */
-export function hiddenWritesText(sources: readonly string[]): string | undefined {
-  if (sources.length === 0) return undefined;
-  return `the writes to ${shortList([...new Set(sources)], 3)}, which stay on disk but are no longer mounted`;
-}
 
 export function rollbackFix(offer: RollbackOffer): Fix {
   const { type, name, to, isAmbiguous, firstDeploy, loses = null } = offer;

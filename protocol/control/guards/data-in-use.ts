@@ -65,7 +65,7 @@ function staleRenameFaults(state: State, change: Change, { held, spec }: ChangeS
     const left = hidden.filter((source) => !takenOver.includes(source));
     if (left.length === 0) return [];
     const [old, copy] = [shortList(left, 3), shortList(stale, 3)];
-    const refresh = refreshAdvice(state, change, spec, stale, left);
+    const refresh = refreshAdvice(state, change, former, spec, stale);
     return `the update of ${former.name} to ${copy} has failed, and ${old} may have later writes: run \`shoal stop ${former.name}\`, ${refresh}, then deploy again; or keep ${old} mounted`;
   });
 }
@@ -112,7 +112,7 @@ function describeStaleCopy(
   const found = staleCopyOf(state, held, spec);
   if (!found) return null;
   const [old, copy] = [shortList(found.hidden, 3), shortList(found.stale, 3)];
-  const refresh = refreshAdvice(state, change, spec, found.stale, found.hidden);
+  const refresh = refreshAdvice(state, change, held, spec, found.stale);
   // A stopped service has no task that could go back (rule D8).
   const risk = `if that fails too, it may stay down until you run \`shoal rollback ${held.name}\``;
   return `its update to ${copy} has failed, and ${old} may have later writes: run \`shoal stop ${held.name}\`, ${refresh}, then ${retry} (${risk}); or keep ${old} mounted`;

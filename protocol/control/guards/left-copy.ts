@@ -1,5 +1,6 @@
 /** Finds a file that takes a working service back to a volume or folder that it has left (rule D20). */
 
+import { updateFailures } from '../../auction/slots/rollout-rows.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
 import { serviceVersions, withSetup } from '../../model/services/history.ts';
@@ -9,7 +10,12 @@ import { allSourcesOf, multiHostSourcesOf, replicaVolumeName } from '../../model
 import { removedFolders, writableMountsOf } from '../../model/volumes/removed-folders.ts';
 import { activeClaims } from '../../network/domains/served.ts';
 import { isServiceFailing } from '../../views/queries/failing.ts';
-import { hasWriters, sourcesGainedBy, sourcesHiddenBy } from '../../views/queries/fallback-data.ts';
+import {
+  hasWriters,
+  sourcesGainedBy,
+  sourcesHiddenBy,
+  workingTasksOn,
+} from '../../views/queries/fallback-data.ts';
 import { isJobOrHasEnded } from '../../views/queries/runs-once.ts';
 import { type Change, type ChangeGuard, faultsPerService } from './change.ts';
 import { renamedFrom } from './other-folder.ts';
@@ -30,11 +36,13 @@ const earlierMounts = (state: State, { id, name, spec }: Service) => [
   ...removedFolders(state).filter(({ service }) => service === name),
 ];
 
-/** The previous file must stay a way out, unless a version that works still has that volume. */
+/** The previous file must stay a way out, unless a version or a replica that works still has that volume. */
 function isFailingOn(state: State, service: Service, source: string): boolean {
   const { spec, fallback } = service;
   const worksThere = fallback !== undefined && allSourcesOf(withSetup(spec, fallback)).includes(source);
-  return !worksThere && isServiceFailing(state, service);
+  const isHalfSwitched =
+    updateFailures(state, service).slots.size > 0 && workingTasksOn(state, service, [source]).length > 0;
+  return !worksThere && !isHalfSwitched && isServiceFailing(state, service);
 }
 
 /** One replica may have ended while the others still write. */
@@ -53,7 +61,7 @@ function leftCopyFaults(state: State, change: Change, service: Service, spec: Se
     const exists = volumeExists(state, replicaVolumeName(path, 1)) || multiHostSourcesOf(spec).includes(path);
     if (!isLeft || !hidden.includes(live) || !exists) return [];
     if (isFailingOn(state, service, live)) return [];
-    const refresh = refreshAdvice(state, change, spec, [path], [live]);
-    return `${target} would go back to ${path}, which lacks the later writes to ${live}: keep ${live} mounted; or run \`shoal stop ${service.name}\`, ${refresh}, then deploy again; or pass --yes to go on without those writes`;
+    const refresh = refreshAdvice(state, change, service, spec, [path]);
+    return `${target} would go back to ${path}, which lacks the later writes to ${live}: keep ${live} mounted; or run \`shoal stop ${service.name}\`, save any writes that only ${path} has, ${refresh}, then deploy again; or pass --yes to go on without those writes`;
   });
 }

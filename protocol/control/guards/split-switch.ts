@@ -3,7 +3,7 @@
  * Only its own host can stop a task in time. Another host may be cut off, and then both copies get writes.
  */
 
-import { candidatesOf, singleTaskRequest } from '../../auction/candidates/candidates.ts';
+import { addTaskToCandidate, candidatesOf, singleTaskRequest } from '../../auction/candidates/candidates.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { filterRefusal } from '../../auction/filters/index.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
@@ -38,10 +38,14 @@ export const splitSwitchGuard: ChangeGuard = (state, change) => {
   );
 };
 
-/** A task whose copy is on another host, or on a host that refuses the new version for this `reason`. */
-interface Obstacle {
+/** A running task, and the copy that it is to get. */
+interface Switch {
   claim: ClaimEntry;
   copy: { name: string; host: HostId };
+}
+
+/** A task whose copy is on another host, or on a host that refuses the new version for this `reason`. */
+interface Obstacle extends Switch {
   reason: string | null;
 }
 
@@ -50,15 +54,16 @@ function splitSwitchFault(state: State, change: Change, held: Service, spec: Ser
   if (hidden.length === 0 || (hasJobMode(held.spec) && !held.schedule)) return null;
   const next = { ...held, ...placementDemandsOf(state.table, held.id, spec), spec };
   const sources = sourcesInPlaceOf(state, held, spec, hidden);
-  const all = stayingWriters(state, held, spec).flatMap(
-    (claim) => obstacleOf(state, change, next, claim, sources) ?? [],
+  const switches = stayingWriters(state, held, spec).flatMap(
+    (claim) => switchOf(state, change, next, claim, sources) ?? [],
   );
+  const all = switches.map((one) => ({ ...one, reason: whyHostRefuses(state, next, one, switches) }));
   // After a stop, a task whose host refuses it would stay down. So such a host is named first.
-  const obstacle = all.find(({ reason }) => reason !== null) ?? all[0];
+  const obstacle = all.find(({ reason }) => reason !== null) ?? all.find(changesHost);
   if (!obstacle) return null;
   const { id, origin } = obstacle.claim.row;
   const task = `${taskName(state, id)} on ${hostName(state, origin)}`;
-  const steps = stopAdvice(change, next, refreshAdvice(state, change, spec, sources, hidden));
+  const steps = stopAdvice(change, next, refreshAdvice(state, change, held, spec, sources));
   const advice = describeObstacle(state, obstacle, steps);
   const consent = change.origin === 'file' ? '; or pass --yes to risk those writes' : '';
   return `${task} could go on writing the old copy after the switch, since ${advice}${consent}`;
@@ -75,7 +80,7 @@ function describeObstacle(state: State, { claim, copy, reason }: Obstacle, steps
   if (reason === null) return `${copy.name} is on ${host}: ${steps}`;
   const refusal = `${host} cannot run the new version on ${copy.name} (${reason})`;
   // For another host, the next deploy is refused again, and gives the steps.
-  if (copy.host !== claim.row.origin) return `${refusal}: resolve that, then deploy again`;
+  if (changesHost({ claim, copy })) return `${refusal}: resolve that, then deploy again`;
   return `${refusal}: once a host can run it, ${steps}`;
 }
 
@@ -101,19 +106,19 @@ function stayingWriters(state: State, held: Service, spec: ServiceSpec): ClaimEn
     .filter(({ row }) => isGlobal(spec) || Number(slotIndex(row.id)) <= replicasOf(spec));
 }
 
-function obstacleOf(
+const changesHost = ({ claim, copy }: Switch): boolean => copy.host !== claim.row.origin;
+
+function switchOf(
   state: State,
   change: Change,
   next: Service,
   claim: ClaimEntry,
   sources: string[],
-): Obstacle | null {
+): Switch | null {
   const { row } = claim;
   const copies = sources.flatMap((source) => findCopy(state, change, next, row, source) ?? []);
   const copy = copies.find(({ host }) => host !== row.origin) ?? copies[0];
-  if (!copy) return null;
-  const reason = whyHostRefuses(state, next, row, copy.host);
-  return reason !== null || copy.host !== row.origin ? { claim, copy, reason } : null;
+  return copy ? { claim, copy } : null;
 }
 
 /** Returns null if the task would get an empty volume. */
@@ -130,13 +135,16 @@ function findCopy(state: State, { facts }: Change, next: Service, row: ClaimEntr
 /** These filters read the version that runs. */
 const IGNORED_FILTERS = ['data', 'together', 'pause'];
 
-function whyHostRefuses(state: State, next: Service, row: ClaimEntry['row'], host: HostId): string | null {
-  // A task changes its host only after the whole service has stopped.
-  const isStoppedByThen = (other: ClaimEntry): boolean =>
-    host !== row.origin && slotService(other.row.id) === next.id;
-  const candidate = candidatesOf(state, isStoppedByThen).find((one) => one.host === host);
+function whyHostRefuses(state: State, next: Service, own: Switch, all: readonly Switch[]): string | null {
+  const requestOf = ({ claim }: Switch) => singleTaskRequest(next, claim.row.id);
+  // A task changes its host only after the whole service has stopped. Each task then starts at its copy.
+  const isAfterStop = changesHost(own);
+  const isStopped = ({ row }: ClaimEntry): boolean => isAfterStop && slotService(row.id) === next.id;
+  const candidate = candidatesOf(state, isStopped).find(({ host }) => host === own.copy.host);
   if (!candidate) return 'it is unreachable';
-  const refusal = filterRefusal(candidate, singleTaskRequest(next, row.id), ...IGNORED_FILTERS);
+  const neighbours = all.filter((other) => isAfterStop && other !== own && other.copy.host === own.copy.host);
+  for (const other of neighbours) addTaskToCandidate(candidate, requestOf(other));
+  const refusal = filterRefusal(candidate, requestOf(own), ...IGNORED_FILTERS);
   // A global service removes its task from a host that its constraints rule out.
   const isRemoved = isGlobal(next.spec) && refusal?.filter === 'constraint';
   return isRemoved ? null : (refusal?.reason ?? null);

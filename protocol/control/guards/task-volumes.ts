@@ -1,36 +1,81 @@
 /** Names the volumes of all tasks of a service, so that advice to copy data leaves out no replica. */
 
+import { taskName } from '../../auction/slots/task-name.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
-import { isGlobal, replicasOf } from '../../model/services/read.ts';
+import { isGlobal, replicasOf, type Service } from '../../model/services/read.ts';
+import { volumeExists } from '../../model/volumes/home.ts';
 import { decideSharing, multiHostSourcesOf, replicaVolumeName } from '../../model/volumes/of-slot.ts';
+import { writableMountsOf } from '../../model/volumes/removed-folders.ts';
+import { versionsInUse, workingTasksOn } from '../../views/queries/fallback-data.ts';
 import { type Change, specsAfterChange } from './change.ts';
 
-function taskVolumesOf(state: State, change: Change, spec: ServiceSpec, source: string): string[] {
-  if (multiHostSourcesOf(spec).includes(source)) return [source];
-  if (isGlobal(spec)) return [`${source} on each host`];
-  const isShared = decideSharing(state, source, specsAfterChange(state, change));
-  const length = isShared ? 1 : Math.max(1, replicasOf(spec));
-  return Array.from({ length }, (_, at) => replicaVolumeName(source, at + 1));
+/** A volume or folder, as this specification names it. */
+interface Mounted {
+  spec: ServiceSpec;
+  source: string;
 }
 
-export const describeTaskVolumes = (
-  state: State,
-  change: Change,
-  spec: ServiceSpec,
-  sources: readonly string[],
-): string => shortList(sources.flatMap((source) => taskVolumesOf(state, change, spec, source)));
+const isOnePerReplica = (state: State, change: Change, { spec, source }: Mounted): boolean =>
+  !isGlobal(spec) &&
+  !multiHostSourcesOf(spec).includes(source) &&
+  !decideSharing(state, source, specsAfterChange(state, change));
 
-/** Advises to refresh the `copies`. If replicas have a volume each, it names their `originals` too. */
+const replicaNumbers = (spec: ServiceSpec): number[] =>
+  Array.from({ length: Math.max(1, replicasOf(spec)) }, (_, at) => at + 1);
+
+const describeReplicaVolumes = (source: string, numbers: readonly number[]): string =>
+  shortList(numbers.map((number) => replicaVolumeName(source, number)));
+
+export function describeTaskVolumes(state: State, change: Change, mounted: Mounted): string {
+  const { spec, source } = mounted;
+  if (isOnePerReplica(state, change, mounted)) return describeReplicaVolumes(source, replicaNumbers(spec));
+  return isGlobal(spec) && !multiHostSourcesOf(spec).includes(source) ? `${source} on each host` : source;
+}
+
+/** Advises to refresh the `copies` that `spec` mounts, each from what the service writes at that path now. */
 export function refreshAdvice(
   state: State,
   change: Change,
+  held: Service,
   spec: ServiceSpec,
   copies: readonly string[],
-  originals: readonly string[],
 ): string {
-  const [to, from] = [copies, originals].map((sources) => describeTaskVolumes(state, change, spec, sources));
-  const isOnePerReplica = copies.some((source) => taskVolumesOf(state, change, spec, source).length > 1);
-  return `bring ${to} up to date${isOnePerReplica ? ` from ${from}, replica by replica` : ''}`;
+  const steps = copies.map((source) => refreshStep(state, change, held, { spec, source }));
+  return `bring ${steps.join(', and ')}${exceptTasksOn(state, held, copies)}`;
+}
+
+function refreshStep(state: State, change: Change, held: Service, copy: Mounted): string {
+  const original = findOriginal(state, held, copy);
+  const all = `${describeTaskVolumes(state, change, copy)} up to date`;
+  if (!original) return all;
+  if (![copy, original].every((one) => isOnePerReplica(state, change, one)))
+    return `${all} from ${describeTaskVolumes(state, change, original)}`;
+  // A replica that never had the original may have its latest data in the other volume.
+  const numbers = replicaNumbers(copy.spec).filter(
+    (number) => number === 1 || volumeExists(state, replicaVolumeName(original.source, number)),
+  );
+  const [to, from] = [copy, original].map(({ source }) => describeReplicaVolumes(source, numbers));
+  return `${to} up to date from ${from}${numbers.length > 1 ? ', replica by replica' : ''}`;
+}
+
+/** Returns undefined unless the versions in use write exactly one other volume at the path of the copy. */
+function findOriginal(state: State, held: Service, copy: Mounted): Mounted | undefined {
+  const targets = writableMountsOf(copy.spec).flatMap(({ path, target }) =>
+    path === copy.source ? target : [],
+  );
+  const found = versionsInUse(state, held).flatMap(({ spec }) =>
+    writableMountsOf(spec)
+      .filter(({ path, target }) => path !== copy.source && targets.includes(target))
+      .map(({ path }) => ({ spec, source: path })),
+  );
+  return found.every(({ source }) => source === found[0]?.source) ? found[0] : undefined;
+}
+
+/** An update may fail after some tasks have switched, and their copies then have the latest writes. */
+function exceptTasksOn(state: State, held: Service, copies: readonly string[]): string {
+  const names = workingTasksOn(state, held, copies).map(({ row }) => taskName(state, row.id));
+  if (names.length === 0) return '';
+  return `, except for ${shortList(names)}, whose copy is in use already`;
 }

@@ -85,8 +85,8 @@ export function swappedVolumeNotes(state: State, { held, spec }: ChangeStep, cha
     const ended = safeguardsOf(held.spec, old).filter((one) => !stays(one));
     const loss = ended.length > 0 ? `, which loses its ${ended.join(' and ')} even if the update fails` : '';
     const [left, mounted] = [
-      describeTaskVolumes(state, change, held.spec, [old]),
-      describeTaskVolumes(state, change, spec, [source]),
+      describeTaskVolumes(state, change, { spec: held.spec, source: old }),
+      describeTaskVolumes(state, change, { spec, source }),
     ];
     return `${spec.Name}: ${target} now mounts ${mounted}. Its previous data, with all writes that you have not copied, is kept in ${left}${loss}`;
   });

@@ -2,11 +2,11 @@
 
 import type { RollbackOffer } from '../../base/contract/problems.ts';
 import type { State } from '../../base/state.ts';
-import { hiddenWritesText } from '../../base/words/rollback.ts';
 import { type ServiceVersion, versionNumbered, withSetup } from '../../model/services/history.ts';
 import { rollbackTarget } from '../../model/services/last-working.ts';
 import type { Service } from '../../model/services/read.ts';
 import { sourcesHiddenBy } from '../queries/fallback-data.ts';
+import { hiddenWritesText } from '../queries/hidden-writes.ts';
 import { combinedChanges, deploysToUndo } from './deploys-to-undo.ts';
 import { renamesToUndo, sourcesHiddenByRename } from './undone-renames.ts';
 
@@ -15,7 +15,7 @@ export function rollbackLoss(state: State, service: Service, offer: RollbackOffe
   const hidden =
     offer.type === 'stack' ? hiddenInStack(state, offer.name) : hiddenInService(state, service, offer.to);
   const renames = offer.type === 'stack' ? renamesToUndo(state, offer.name) : [];
-  return hiddenWritesText([...hidden, ...renames.flatMap((one) => sourcesHiddenByRename(state, one))]);
+  return hiddenWritesText(state, [...hidden, ...renames.flatMap((one) => sourcesHiddenByRename(state, one))]);
 }
 
 function hiddenInService(state: State, service: Service, to: number | undefined): string[] {

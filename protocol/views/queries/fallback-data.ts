@@ -3,7 +3,8 @@
  * among them (rules D20, G13).
  */
 
-import { isFallbackGeneration } from '../../auction/slots/rollout-rows.ts';
+import type { ClaimEntry } from '../../auction/claims/order.ts';
+import { isFallbackGeneration, updateFailures } from '../../auction/slots/rollout-rows.ts';
 import { standbySettingsOf } from '../../auction/standby/sets.ts';
 import { firstKeptUnhealthy } from '../../auction/updates/left-running.ts';
 import { slotViewsOf } from '../../auction/updates/watch.ts';
@@ -12,7 +13,7 @@ import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { backupSettingsOf } from '../../model/services/backups.ts';
 import { isGlobal, isStopped, type Service } from '../../model/services/read.ts';
-import { specOfVersion } from '../../model/services/releases.ts';
+import { specOfTask, specOfVersion } from '../../model/services/releases.ts';
 import {
   allSourcesOf,
   allWrittenSourcesOf,
@@ -21,6 +22,8 @@ import {
   multiHostSourcesOf,
   remoteVolumesOf,
 } from '../../model/volumes/of-slot.ts';
+import { activeClaims } from '../../network/domains/served.ts';
+import { isHealthy } from '../../rows/records/claim.ts';
 import { hasTakenOver, updateOutcome } from './update-outcome.ts';
 
 /**
@@ -44,13 +47,25 @@ export function versionsInUse(state: State, service: Service): Service[] {
   if (!former) return [service];
   if (!updateOutcome(state, service).hasData) return [former];
   const views = slotViewsOf(state, service);
-  const notReplaced = views.filter(({ older, leaving }) =>
-    [...older, ...leaving].some(({ row }) => isFallbackGeneration(service, row.group)),
+  // In a slot that has fallen back, the holder is of the earlier version.
+  const notReplaced = views.filter(({ older, leaving, holder }) =>
+    [...older, ...leaving, holder].some((one) => one && isFallbackGeneration(service, one.row.group)),
   ).length;
   // The old task keeps serving while the new one fails on another host.
   if (notReplaced > 0 && notReplaced === views.length) return [former];
   const runs = hasTakenOver(views) || firstKeptUnhealthy(state, service, views) !== undefined;
   return runs && notReplaced === 0 ? [service] : [service, former];
+}
+
+/** Lists the healthy tasks that write one of these volumes or folders, and have not failed in this update. */
+export function workingTasksOn(state: State, service: Service, sources: readonly string[]): ClaimEntry[] {
+  const { slots: failed } = updateFailures(state, service);
+  return activeClaims(state, service)
+    .filter(({ row, body }) => isHealthy(body) && !(row.group === service.generation && failed.has(row.id)))
+    .filter(({ row }) => {
+      const written = allWrittenSourcesOf(specOfTask(state.table, service, row.group));
+      return written.some((source) => sources.includes(source));
+    });
 }
 
 export const hasWriters = (service: Service): boolean =>

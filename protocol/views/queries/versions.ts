@@ -7,7 +7,6 @@ import type { ServiceVersionInfo, SpecDifference, UpdateStrategy } from '../../b
 import type { Right } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
-import { hiddenWritesText } from '../../base/words/rollback.ts';
 import type { ContainerSetup } from '../../model/services/changes.ts';
 import { specDifferences } from '../../model/services/differences.ts';
 import { serviceVersions, withSetup } from '../../model/services/history.ts';
@@ -20,6 +19,7 @@ import { anonymousVolumesOf, asksAndCanStartFirst } from '../../model/volumes/an
 import { volumeSources } from '../../model/volumes/of-slot.ts';
 import { needsHostPort, replacementOf, usesHostNetOrDevice } from '../../model/volumes/replacement.ts';
 import { sourcesGainedBy, sourcesHiddenBy } from './fallback-data.ts';
+import { hiddenWritesText } from './hidden-writes.ts';
 import { updateOutcome } from './update-outcome.ts';
 
 export function serviceHistory(state: State, service: Service): ServiceVersionInfo[] {
@@ -36,7 +36,7 @@ export function serviceHistory(state: State, service: Service): ServiceVersionIn
 }
 
 function lossOfRollback(state: State, service: Service, spec: ServiceSpec): Partial<ServiceVersionInfo> {
-  const loses = hiddenWritesText(sourcesHiddenBy(state, service, spec));
+  const loses = hiddenWritesText(state, sourcesHiddenBy(state, service, spec));
   if (!loses) return {};
   return sourcesGainedBy(state, service, spec).length > 0 ? { loses, switchesVolume: true } : { loses };
 }

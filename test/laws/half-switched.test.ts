@@ -1,0 +1,76 @@
+/** A switch of volumes fails after one task has switched. Both copies then have later writes (rule D20). */
+
+import { expect, it } from 'vitest';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import { overallStatus } from '../../protocol/views/overview/status.ts';
+import type { Host } from '../../sim/machine/host.ts';
+import { type Mesh, runFor, stateOf } from '../../sim/mesh/mesh.ts';
+import { releaseMesh } from '../unit/mesh/releases.ts';
+import { begin } from '../unit/mesh/whole/stack.ts';
+import { db, deploy, deployConfirmed, image, mountedIn, POLICIES, said, TWO_REPLICAS } from './switches.ts';
+
+const MODES = [TWO_REPLICAS, { Mode: { Global: {} } }];
+const FAULTS = ['refused', 'crashes'];
+
+/** The first task switches to `new`. Then the other host begins to have this fault with the new image. */
+function halfSwitched(more: Partial<ServiceSpec>, fault: string): Mesh {
+  const mesh = releaseMesh(2, { image });
+  deploy(mesh, [db('good', 'old', more)]);
+  for (const { engine } of mesh.hosts)
+    for (const volume of [...engine.volumes.keys()]) engine.volumes.set(volume.replace('old', 'new'), 0);
+  begin(mesh, [db('2', 'new', more)]);
+  const hasSwitched = ({ engine }: Host): boolean =>
+    [...engine.containers.values()].some(({ plan }) => plan.image === 'db:2');
+  while (!mesh.hosts.some(hasSwitched)) runFor(mesh, 100);
+  const { engine } = mesh.hosts.find((host) => !hasSwitched(host))!;
+  engine.world = { ...engine.world, image: (name) => image(name.replace(':2', `:${fault}`)) };
+  runFor(mesh, 120_000);
+  return mesh;
+}
+
+const casesOf = (...policies: Partial<ServiceSpec>[]) =>
+  MODES.flatMap((mode) =>
+    policies.flatMap((policy) => FAULTS.map((fault) => [fault, { ...mode, ...policy }] as const)),
+  );
+const PAUSING = casesOf(POLICIES.waits, POLICIES.pauses);
+
+const copiesIn = (mesh: Mesh): string[] =>
+  mountedIn(mesh)
+    .map((volume) => volume.slice(0, 3))
+    .sort();
+
+it.each(PAUSING)('a retry needs a stop, and spares the task that has switched: %s, %j', (fault, more) => {
+  const mesh = halfSwitched(more, fault);
+  expect(deploy(mesh, [db('3', 'new', more)])).toMatch(/except for s_db\.\w+, whose copy is in use/);
+  expect(copiesIn(mesh)).toEqual(['new', 'old']);
+  said(mesh, { command: 'stop', names: ['s_db'] });
+  deploy(mesh, [db('3', 'new', more)]);
+  expect(copiesIn(mesh)).toEqual(['new', 'new']);
+});
+
+it.each(PAUSING)('the previous file needs consent: %s, %j', (fault, more) => {
+  const mesh = halfSwitched(more, fault);
+  const refusal = deploy(mesh, [db('good', 'old', more)]);
+  expect(refusal).toContain('lacks the later writes to new');
+  expect(refusal).toContain('save any writes that only old has');
+  expect(refusal).toMatch(/except for s_db\.\w+, whose copy is in use/);
+  expect(copiesIn(mesh)).toEqual(['new', 'old']);
+  deployConfirmed(mesh, [db('good', 'old', more)]);
+  expect(copiesIn(mesh)).toEqual(['old', 'old']);
+});
+
+it.each(casesOf(POLICIES.returns))(
+  'an automatic rollback names the copy that it leaves: %s, %j',
+  (fault, more) => {
+    const mesh = halfSwitched(more, fault);
+    expect(copiesIn(mesh)).toEqual(['old', 'old']);
+    expect(JSON.stringify(overallStatus(stateOf(mesh.hosts[0]!)))).toMatch(
+      /any writes to new(, new.2)? stay/,
+    );
+  },
+);
+
+it('the offer of a rollback names the volume of each replica', () => {
+  const mesh = halfSwitched({ ...TWO_REPLICAS, ...POLICIES.pauses }, 'crashes');
+  expect(JSON.stringify(overallStatus(stateOf(mesh.hosts[0]!)))).toContain('the writes to new, new.2,');
+});
