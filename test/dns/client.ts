@@ -65,14 +65,16 @@ export async function countReplies(port: number, packet: Uint8Array, count: numb
   const startMs = performance.now();
   const { promise, resolve } = Promise.withResolvers<void>();
   const socket = createSocket('udp4');
-  const timer = setTimeout(resolve, QUIET_MS);
+  let timer: NodeJS.Timeout | undefined;
   socket.on('message', (reply) => {
     counts[decode(reply).flag_tc ? 'truncated' : 'whole']++;
     counts.seconds = (performance.now() - startMs) / 1_000;
-    timer.refresh();
+    timer?.refresh();
   });
   await new Promise<void>((connected) => socket.connect(port, '127.0.0.1', connected));
   for (let i = 0; i < count; i++) await new Promise((sent) => socket.send(packet, sent));
+  // On a busy machine, the sending alone may take longer than the quiet time.
+  timer = setTimeout(resolve, QUIET_MS);
   await promise.finally(() => socket.close());
   return counts;
 }
