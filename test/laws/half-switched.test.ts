@@ -3,10 +3,12 @@
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { overallStatus } from '../../protocol/views/overview/status.ts';
-import type { Host } from '../../sim/machine/host.ts';
+import { listProblems } from '../../protocol/views/problems/index.ts';
+import { running } from '../../sim/engine/engine.ts';
+import { type Host, killAgent } from '../../sim/machine/host.ts';
 import { type Mesh, runFor, stateOf } from '../../sim/mesh/mesh.ts';
 import { releaseMesh } from '../unit/mesh/releases.ts';
-import { begin } from '../unit/mesh/whole/stack.ts';
+import { begin, reboot } from '../unit/mesh/whole/stack.ts';
 import { db, deploy, deployConfirmed, image, mountedIn, POLICIES, said, TWO_REPLICAS } from './switches.ts';
 
 const MODES = [TWO_REPLICAS, { Mode: { Global: {} } }];
@@ -41,7 +43,7 @@ const copiesIn = (mesh: Mesh): string[] =>
 
 it.each(PAUSING)('a retry needs a stop, and spares the task that has switched: %s, %j', (fault, more) => {
   const mesh = halfSwitched(more, fault);
-  expect(deploy(mesh, [db('3', 'new', more)])).toMatch(/except for s_db\.\w+, whose copy is in use/);
+  expect(deploy(mesh, [db('3', 'new', more)])).toMatch(/except for s_db\.\w+, whose data is already there/);
   expect(copiesIn(mesh)).toEqual(['new', 'old']);
   said(mesh, { command: 'stop', names: ['s_db'] });
   deploy(mesh, [db('3', 'new', more)]);
@@ -52,8 +54,8 @@ it.each(PAUSING)('the previous file needs consent: %s, %j', (fault, more) => {
   const mesh = halfSwitched(more, fault);
   const refusal = deploy(mesh, [db('good', 'old', more)]);
   expect(refusal).toContain('lacks the later writes to new');
-  expect(refusal).toContain('save any writes that only old has');
-  expect(refusal).toMatch(/except for s_db\.\w+, whose copy is in use/);
+  expect(refusal).toContain('save any writes that are only in old');
+  expect(refusal).toMatch(/except for s_db\.\w+, whose data is already there/);
   expect(copiesIn(mesh)).toEqual(['new', 'old']);
   deployConfirmed(mesh, [db('good', 'old', more)]);
   expect(copiesIn(mesh)).toEqual(['old', 'old']);
@@ -67,10 +69,37 @@ it.each(casesOf(POLICIES.returns))(
     expect(JSON.stringify(overallStatus(stateOf(mesh.hosts[0]!)))).toMatch(
       /any writes to new(, new.2)? stay/,
     );
+    expect(deploy(mesh, [db('3', 'new', more)])).toContain('save any writes that are only in new');
   },
 );
 
 it('the offer of a rollback names the volume of each replica', () => {
   const mesh = halfSwitched({ ...TWO_REPLICAS, ...POLICIES.pauses }, 'crashes');
   expect(JSON.stringify(overallStatus(stateOf(mesh.hosts[0]!)))).toContain('the writes to new, new.2,');
+});
+
+it.each(PAUSING)('both copies count while the host of the switched task is away: %s, %j', (fault, more) => {
+  const mesh = halfSwitched(more, fault);
+  const hasSwitched = ({ engine }: Host): boolean =>
+    running(engine).some(({ name }) => engine.containers.get(name)!.plan.image === 'db:2');
+  mesh.hosts.sort((a, b) => Number(hasSwitched(a)) - Number(hasSwitched(b)));
+  killAgent(mesh.hosts[1]!);
+  runFor(mesh, 120_000);
+  expect(deploy(mesh, [db('3', 'new', more)])).toMatch(/except for s_db\.\w+, whose data is already there/);
+  expect(deploy(mesh, [db('good', 'old', more)])).toContain('lacks the later writes to new');
+  const status = JSON.stringify(listProblems(stateOf(mesh.hosts[0]!)));
+  expect(status).toContain('the writes to new');
+  expect(status).toContain('some of its data is still in old');
+});
+
+it.each(PAUSING)('each task returns to its copy after a reboot and after a stop: %s, %j', (fault, more) => {
+  const mesh = halfSwitched(more, fault);
+  const before = mountedIn(mesh);
+  reboot(mesh);
+  expect(mountedIn(mesh)).toEqual(before);
+  expect(said(mesh, { command: 'stop', names: ['s_db'] })).toContain('only some tasks');
+  runFor(mesh, 900_000);
+  said(mesh, { command: 'start', names: ['s_db'] });
+  runFor(mesh, 60_000);
+  expect(mountedIn(mesh)).toEqual(before);
 });

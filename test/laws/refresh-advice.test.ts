@@ -31,7 +31,7 @@ it('replicas that have shared a file server get their data from there', () => {
   expect(lastAnswer([OLD, shared, OLD], [])).toContain('bring old, old.2 up to date from new, then');
 });
 
-it('a volume that was mounted at another path is no original', () => {
+it('a volume that was mounted at another path is not the original', () => {
   const files = [
     mounting('good', { cache: '/cache', old: '/data' }),
     mounting('crashes', { new: '/data' }),
@@ -51,4 +51,14 @@ it('two copies keep their originals if the file changes their order', () => {
   const answer = lastAnswer(files, ['newa', 'newa.2', 'newb', 'newb.2']);
   expect(answer).toContain('newa, newa.2 up to date from a, a.2,');
   expect(answer).toContain('newb, newb.2 up to date from b, b.2,');
+});
+
+it.each([
+  ['has left', [db('good', 'new', TWO_REPLICAS), OLD], 'old'],
+  ['has failed on', [db('crashes', 'new', TWO_REPLICAS), db('2', 'new', TWO_REPLICAS)], 'new'],
+])('a host that would refuse a task is named before the stop, for a copy that it %s', (_, files, copy) => {
+  const limited = structuredClone(files[1]!);
+  limited.TaskTemplate.Resources = { Reservations: { MemoryBytes: 2 ** 50 } };
+  const answer = lastAnswer([OLD, files[0]!, limited], ['new', 'new.2']);
+  expect(answer).toMatch(new RegExp(`h1 can run the new version on ${copy}.*memory.*shoal stop`));
 });

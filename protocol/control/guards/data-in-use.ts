@@ -9,6 +9,7 @@ import type { Service } from '../../model/services/read.ts';
 import { allSourcesOf, allWrittenSourcesOf } from '../../model/volumes/of-slot.ts';
 import { hasFailedRelease } from '../../views/problems/deploys-to-undo.ts';
 import {
+  halfSwitchOf,
   hasWriters,
   sourcesGainedBy,
   sourcesHiddenBy,
@@ -25,7 +26,7 @@ import {
 } from './change.ts';
 import { leftCopyGuard } from './left-copy.ts';
 import { servicesLeavingFile, swappedVolumeGuard } from './other-folder.ts';
-import { refreshAdvice } from './task-volumes.ts';
+import { stepsBeforeReturn } from './return-steps.ts';
 
 export const dataInUseGuard: ChangeGuard = (state, change) => [
   ...faultsPerService(change, (step) => staleCopyFault(state, change, step)),
@@ -65,8 +66,8 @@ function staleRenameFaults(state: State, change: Change, { held, spec }: ChangeS
     const left = hidden.filter((source) => !takenOver.includes(source));
     if (left.length === 0) return [];
     const [old, copy] = [shortList(left, 3), shortList(stale, 3)];
-    const refresh = refreshAdvice(state, change, former, spec, stale);
-    return `the update of ${former.name} to ${copy} has failed, and ${old} may have later writes: run \`shoal stop ${former.name}\`, ${refresh}, then deploy again; or keep ${old} mounted`;
+    const steps = stepsBeforeReturn(state, change, former, spec, stale);
+    return `the update of ${former.name} to ${copy} has failed, and ${old} may have later writes: ${steps}, then deploy again; or keep ${old} mounted`;
   });
 }
 
@@ -112,10 +113,11 @@ function describeStaleCopy(
   const found = staleCopyOf(state, held, spec);
   if (!found) return null;
   const [old, copy] = [shortList(found.hidden, 3), shortList(found.stale, 3)];
-  const refresh = refreshAdvice(state, change, held, spec, found.stale);
+  const steps = stepsBeforeReturn(state, change, held, spec, found.stale);
   // A stopped service has no task that could go back (rule D8).
   const risk = `if that fails too, it may stay down until you run \`shoal rollback ${held.name}\``;
-  return `its update to ${copy} has failed, and ${old} may have later writes: run \`shoal stop ${held.name}\`, ${refresh}, then ${retry} (${risk}); or keep ${old} mounted`;
+  const wayBack = halfSwitchOf(state, held) ? '' : `; or keep ${old} mounted`;
+  return `its update to ${copy} has failed, and ${old} may have later writes: ${steps}, then ${retry} (${risk})${wayBack}`;
 }
 
 /**

@@ -1,6 +1,5 @@
 /** Finds a file that takes a working service back to a volume or folder that it has left (rule D20). */
 
-import { updateFailures } from '../../auction/slots/rollout-rows.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
 import { serviceVersions, withSetup } from '../../model/services/history.ts';
@@ -11,15 +10,15 @@ import { removedFolders, writableMountsOf } from '../../model/volumes/removed-fo
 import { activeClaims } from '../../network/domains/served.ts';
 import { isServiceFailing } from '../../views/queries/failing.ts';
 import {
+  halfSwitchOf,
   hasWriters,
   sourcesGainedBy,
   sourcesHiddenBy,
-  workingTasksOn,
 } from '../../views/queries/fallback-data.ts';
 import { isJobOrHasEnded } from '../../views/queries/runs-once.ts';
 import { type Change, type ChangeGuard, faultsPerService } from './change.ts';
 import { renamedFrom } from './other-folder.ts';
-import { refreshAdvice } from './task-volumes.ts';
+import { stepsBeforeReturn } from './return-steps.ts';
 
 export const leftCopyGuard: ChangeGuard = (state, change) => {
   if (change.origin !== 'file' || change.isConfirmed) return [];
@@ -36,13 +35,11 @@ const earlierMounts = (state: State, { id, name, spec }: Service) => [
   ...removedFolders(state).filter(({ service }) => service === name),
 ];
 
-/** The previous file must stay a way out, unless a version or a replica that works still has that volume. */
+/** The previous file must stay a way out, unless a working version or only some replicas use that volume. */
 function isFailingOn(state: State, service: Service, source: string): boolean {
   const { spec, fallback } = service;
   const worksThere = fallback !== undefined && allSourcesOf(withSetup(spec, fallback)).includes(source);
-  const isHalfSwitched =
-    updateFailures(state, service).slots.size > 0 && workingTasksOn(state, service, [source]).length > 0;
-  return !worksThere && !isHalfSwitched && isServiceFailing(state, service);
+  return !worksThere && !halfSwitchOf(state, service) && isServiceFailing(state, service);
 }
 
 /** One replica may have ended while the others still write. */
@@ -61,7 +58,7 @@ function leftCopyFaults(state: State, change: Change, service: Service, spec: Se
     const exists = volumeExists(state, replicaVolumeName(path, 1)) || multiHostSourcesOf(spec).includes(path);
     if (!isLeft || !hidden.includes(live) || !exists) return [];
     if (isFailingOn(state, service, live)) return [];
-    const refresh = refreshAdvice(state, change, service, spec, [path]);
-    return `${target} would go back to ${path}, which lacks the later writes to ${live}: keep ${live} mounted; or run \`shoal stop ${service.name}\`, save any writes that only ${path} has, ${refresh}, then deploy again; or pass --yes to go on without those writes`;
+    const steps = stepsBeforeReturn(state, change, service, spec, [path]);
+    return `${target} would go back to ${path}, which lacks the later writes to ${live}: keep ${live} mounted; or ${steps}, then deploy again; or pass --yes to go on without those writes`;
   });
 }

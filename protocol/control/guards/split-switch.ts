@@ -52,21 +52,32 @@ interface Obstacle extends Switch {
 function splitSwitchFault(state: State, change: Change, held: Service, spec: ServiceSpec): string | null {
   const hidden = sourcesHiddenBy(state, held, spec);
   if (hidden.length === 0 || (hasJobMode(held.spec) && !held.schedule)) return null;
-  const next = { ...held, ...placementDemandsOf(state.table, held.id, spec), spec };
   const sources = sourcesInPlaceOf(state, held, spec, hidden);
+  const obstacle = findSwitchObstacle(state, change, held, spec, sources);
+  if (!obstacle) return null;
+  const { id, origin } = obstacle.claim.row;
+  const task = `${taskName(state, id)} on ${hostName(state, origin)}`;
+  const steps = stopAdvice(change, held, refreshAdvice(state, change, held, spec, sources));
+  const advice = describeObstacle(state, obstacle, steps);
+  const consent = change.origin === 'file' ? '; or pass --yes to risk those writes' : '';
+  return `${task} could go on writing the old copy after the switch, since ${advice}${consent}`;
+}
+
+/** `sources` are the copies that `spec` mounts. */
+export function findSwitchObstacle(
+  state: State,
+  change: Change,
+  held: Service,
+  spec: ServiceSpec,
+  sources: readonly string[],
+): Obstacle | undefined {
+  const next = { ...held, ...placementDemandsOf(state.table, held.id, spec), spec };
   const switches = stayingWriters(state, held, spec).flatMap(
     (claim) => switchOf(state, change, next, claim, sources) ?? [],
   );
   const all = switches.map((one) => ({ ...one, reason: whyHostRefuses(state, next, one, switches) }));
   // After a stop, a task whose host refuses it would stay down. So such a host is named first.
-  const obstacle = all.find(({ reason }) => reason !== null) ?? all.find(changesHost);
-  if (!obstacle) return null;
-  const { id, origin } = obstacle.claim.row;
-  const task = `${taskName(state, id)} on ${hostName(state, origin)}`;
-  const steps = stopAdvice(change, next, refreshAdvice(state, change, held, spec, sources));
-  const advice = describeObstacle(state, obstacle, steps);
-  const consent = change.origin === 'file' ? '; or pass --yes to risk those writes' : '';
-  return `${task} could go on writing the old copy after the switch, since ${advice}${consent}`;
+  return all.find(({ reason }) => reason !== null) ?? all.find(changesHost);
 }
 
 function stopAdvice(change: Change, { name }: Service, refresh: string): string {
@@ -113,7 +124,7 @@ function switchOf(
   change: Change,
   next: Service,
   claim: ClaimEntry,
-  sources: string[],
+  sources: readonly string[],
 ): Switch | null {
   const { row } = claim;
   const copies = sources.flatMap((source) => findCopy(state, change, next, row, source) ?? []);

@@ -6,9 +6,14 @@ import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
 import { isGlobal, replicasOf, type Service } from '../../model/services/read.ts';
 import { volumeExists } from '../../model/volumes/home.ts';
-import { decideSharing, multiHostSourcesOf, replicaVolumeName } from '../../model/volumes/of-slot.ts';
+import {
+  allWrittenSourcesOf,
+  decideSharing,
+  multiHostSourcesOf,
+  replicaVolumeName,
+} from '../../model/volumes/of-slot.ts';
 import { writableMountsOf } from '../../model/volumes/removed-folders.ts';
-import { versionsInUse, workingTasksOn } from '../../views/queries/fallback-data.ts';
+import { halfSwitchOf, versionsInUse } from '../../views/queries/fallback-data.ts';
 import { type Change, specsAfterChange } from './change.ts';
 
 /** A volume or folder, as this specification names it. */
@@ -73,9 +78,12 @@ function findOriginal(state: State, held: Service, copy: Mounted): Mounted | und
   return found.every(({ source }) => source === found[0]?.source) ? found[0] : undefined;
 }
 
-/** An update may fail after some tasks have switched, and their copies then have the latest writes. */
+/** After half a switch, some copies are in use, and have the latest writes. */
 function exceptTasksOn(state: State, held: Service, copies: readonly string[]): string {
-  const names = workingTasksOn(state, held, copies).map(({ row }) => taskName(state, row.id));
-  if (names.length === 0) return '';
-  return `, except for ${shortList(names)}, whose copy is in use already`;
+  const half = halfSwitchOf(state, held);
+  const isCopyWrittenBy = ({ spec }: Service): boolean =>
+    allWrittenSourcesOf(spec).some((source) => copies.includes(source));
+  if (!half || !versionsInUse(state, held).some(isCopyWrittenBy)) return '';
+  const names = (isCopyWrittenBy(held) ? half.switched : half.left).map((slot) => taskName(state, slot));
+  return `, except for ${names.join(', ')}, whose data is already there`;
 }

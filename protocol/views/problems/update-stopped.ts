@@ -10,7 +10,7 @@ import { rollbackFix } from '../../base/words/rollback.ts';
 import type { Service } from '../../model/services/read.ts';
 import { volumeSources } from '../../model/volumes/of-slot.ts';
 import { preReleaseRestoreFixes } from '../backups/before-release.ts';
-import { sourcesHiddenBy } from '../queries/fallback-data.ts';
+import { halfSwitchOf, sourcesHiddenBy } from '../queries/fallback-data.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import {
   DEPLOY_AGAIN_FIX,
@@ -33,7 +33,8 @@ function describeFormerMounts(state: State, service: Service): string {
     (source) => !sources.includes(source) && standbySettingsOf(spec).has(source),
   );
   const gap = guarded.length > 0 ? `, and its standby covers only ${shortList(guarded, 3)}` : '';
-  return `; its data is still in ${shortList(sources, 3)}, which the new version does not mount${gap}`;
+  const part = halfSwitchOf(state, service) ? 'some of its data' : 'its data';
+  return `; ${part} is still in ${shortList(sources, 3)}, which the new version does not mount${gap}`;
 }
 
 function adviceOf(state: State, { service, info }: ServiceReport) {

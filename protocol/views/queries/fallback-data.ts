@@ -3,8 +3,7 @@
  * among them (rules D20, G13).
  */
 
-import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { isFallbackGeneration, updateFailures } from '../../auction/slots/rollout-rows.ts';
+import { isFallbackGeneration } from '../../auction/slots/rollout-rows.ts';
 import { standbySettingsOf } from '../../auction/standby/sets.ts';
 import { firstKeptUnhealthy } from '../../auction/updates/left-running.ts';
 import { slotViewsOf } from '../../auction/updates/watch.ts';
@@ -13,7 +12,7 @@ import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { backupSettingsOf } from '../../model/services/backups.ts';
 import { isGlobal, isStopped, type Service } from '../../model/services/read.ts';
-import { specOfTask, specOfVersion } from '../../model/services/releases.ts';
+import { specOfVersion } from '../../model/services/releases.ts';
 import {
   allSourcesOf,
   allWrittenSourcesOf,
@@ -22,8 +21,7 @@ import {
   multiHostSourcesOf,
   remoteVolumesOf,
 } from '../../model/volumes/of-slot.ts';
-import { activeClaims } from '../../network/domains/served.ts';
-import { isHealthy } from '../../rows/records/claim.ts';
+import { divideSlots, type HalfSwitch } from './half-switch.ts';
 import { hasTakenOver, updateOutcome } from './update-outcome.ts';
 
 /**
@@ -46,6 +44,7 @@ export function versionsInUse(state: State, service: Service): Service[] {
   const former = fallbackWithOtherMounts(state, service);
   if (!former) return [service];
   if (!updateOutcome(state, service).hasData) return [former];
+  if (divideSlots(state, service)) return [service, former];
   const views = slotViewsOf(state, service);
   // In a slot that has fallen back, the holder is of the earlier version.
   const notReplaced = views.filter(({ older, leaving, holder }) =>
@@ -57,16 +56,9 @@ export function versionsInUse(state: State, service: Service): Service[] {
   return runs && notReplaced === 0 ? [service] : [service, former];
 }
 
-/** Lists the healthy tasks that write one of these volumes or folders, and have not failed in this update. */
-export function workingTasksOn(state: State, service: Service, sources: readonly string[]): ClaimEntry[] {
-  const { slots: failed } = updateFailures(state, service);
-  return activeClaims(state, service)
-    .filter(({ row, body }) => isHealthy(body) && !(row.group === service.generation && failed.has(row.id)))
-    .filter(({ row }) => {
-      const written = allWrittenSourcesOf(specOfTask(state.table, service, row.group));
-      return written.some((source) => sources.includes(source));
-    });
-}
+/** Returns null unless some slots have their latest writes in the new mounts, and others in the old ones. */
+export const halfSwitchOf = (state: State, service: Service): HalfSwitch | null =>
+  fallbackWithOtherMounts(state, service) ? divideSlots(state, service) : null;
 
 export const hasWriters = (service: Service): boolean =>
   !isStopped(service) && (isGlobal(service.spec) || service.slots.length > 0);

@@ -24,7 +24,7 @@ import {
 import { withSpecLabels } from '../../../model/services/write.ts';
 import { copyHostsOf } from '../../../model/volumes/home.ts';
 import { servicesUsingVolume, volumeDrivers } from '../../../model/volumes/of-slot.ts';
-import { versionsInUse } from '../../../views/queries/fallback-data.ts';
+import { halfSwitchOf, versionsInUse } from '../../../views/queries/fallback-data.ts';
 import { serviceInfo } from '../../../views/queries/services.ts';
 import { updateOutcome } from '../../../views/queries/update-outcome.ts';
 import { applyChange } from '../../change/apply.ts';
@@ -137,10 +137,16 @@ function dependantNotes({ order, services: all }: State, services: readonly Serv
 const updateNotes = (state: State, services: readonly Service[]): string[] =>
   services
     .filter((one) => !one.next?.spec && serviceInfo(state, one).update !== null)
-    .map(
-      (one) =>
-        `the update of ${one.name} ${startsOldVersion(state, one) ? 'has failed, so the old' : 'is not complete, and only the new'} version will run when you start the service again: \`shoal rollback ${one.name}\` undoes the update`,
-    );
+    .map((one) => updateNote(state, one));
+
+function updateNote(state: State, service: Service): string {
+  if (halfSwitchOf(state, service))
+    return `only some tasks of ${service.name} have switched to the new mounts, and each keeps its data where it is`;
+  const which = startsOldVersion(state, service)
+    ? 'has failed, so the old'
+    : 'is not complete, and only the new';
+  return `the update of ${service.name} ${which} version will run when you start the service again: \`shoal rollback ${service.name}\` undoes the update`;
+}
 
 /**
  * True if a task has gone back already (rule D8), or the last version that worked takes the place of a failed
