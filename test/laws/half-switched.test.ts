@@ -102,4 +102,32 @@ it.each(PAUSING)('each task returns to its copy after a reboot and after a stop:
   said(mesh, { command: 'start', names: ['s_db'] });
   runFor(mesh, 60_000);
   expect(mountedIn(mesh)).toEqual(before);
+  expect(deploy(mesh, [db('3', 'new', more)])).toContain('whose data is already there');
+});
+
+/** Two replicas run on `old`, and their host has the copies. */
+function beforeSwitch(): Mesh {
+  const mesh = releaseMesh(1, { image });
+  deploy(mesh, [db('good', 'old', TWO_REPLICAS)]);
+  for (const volume of ['new', 'new.2']) mesh.hosts[0]!.engine.volumes.set(volume, 0);
+  return mesh;
+}
+
+it('a stop during a switch that has not failed says that all tasks will switch', () => {
+  const mesh = beforeSwitch();
+  deploy(mesh, [db('2', 'new', { ...TWO_REPLICAS, UpdateConfig: { Parallelism: 1, Delay: 300e9 } })]);
+  expect(copiesIn(mesh)).toEqual(['new', 'old']);
+  expect(said(mesh, { command: 'stop', names: ['s_db'] })).toContain('only the new version will run');
+  said(mesh, { command: 'start', names: ['s_db'] });
+  expect(copiesIn(mesh)).toEqual(['new', 'new']);
+});
+
+it.each(FAULTS)('a replica that the failed release adds has not switched: %s', (fault) => {
+  const mesh = beforeSwitch();
+  const three = { Mode: { Replicated: { Replicas: 3 } } };
+  deployConfirmed(mesh, [db(fault, 'new', three)]);
+  runFor(mesh, 400_000);
+  expect(deploy(mesh, [db('3', 'new', three)])).toContain('old may have later writes');
+  expect(deploy(mesh, [db('good', 'old', TWO_REPLICAS)])).not.toContain('shoal stop');
+  expect(mountedIn(mesh).sort()).toEqual(['old', 'old.2']);
 });

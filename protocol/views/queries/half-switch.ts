@@ -1,7 +1,7 @@
 /** Recognizes an update to other mounts that some replicas have made, and others have not (rule D20). */
 
 import { mayHaveStarted } from '../../auction/slots/fallback.ts';
-import { generationRolledBackTo } from '../../auction/slots/rollout-rows.ts';
+import { generationRolledBackTo, updateFailures } from '../../auction/slots/rollout-rows.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
@@ -22,6 +22,11 @@ function hasSwitched(state: State, service: Service, slot: Slot): boolean {
   return claims.some(({ row, body }) => row.group === service.generation && mayHaveStarted(body));
 }
 
+/** A replica that the update has added, and that has failed, has data in neither version. */
+const isFailedAddition = (state: State, service: Service, slot: Slot): boolean =>
+  updateFailures(state, service).slots.has(slot) &&
+  entriesOf(state.table, 'claim', slot).every(({ row }) => row.group === service.generation);
+
 function slotsOf({ table }: State, { id, spec, slots }: Service): readonly Slot[] {
   if (!isGlobal(spec)) return slots;
   const claims = entriesOfService(table, id).filter(({ row }) => row.kind === 'claim');
@@ -30,7 +35,7 @@ function slotsOf({ table }: State, { id, spec, slots }: Service): readonly Slot[
 
 /** Returns null if all slots are on the same side. */
 export function divideSlots(state: State, service: Service): HalfSwitch | null {
-  const slots = slotsOf(state, service);
+  const slots = slotsOf(state, service).filter((slot) => !isFailedAddition(state, service, slot));
   const switched = slots.filter((slot) => hasSwitched(state, service, slot));
   const left = slots.filter((slot) => !switched.includes(slot));
   return switched.length > 0 && left.length > 0 ? { switched, left } : null;

@@ -26,7 +26,7 @@ import { copyHostsOf } from '../../../model/volumes/home.ts';
 import { servicesUsingVolume, volumeDrivers } from '../../../model/volumes/of-slot.ts';
 import { halfSwitchOf, versionsInUse } from '../../../views/queries/fallback-data.ts';
 import { serviceInfo } from '../../../views/queries/services.ts';
-import { updateOutcome } from '../../../views/queries/update-outcome.ts';
+import { hasFailedUpdate, updateOutcome } from '../../../views/queries/update-outcome.ts';
 import { applyChange } from '../../change/apply.ts';
 import { addNotes } from '../../notes/findings.ts';
 
@@ -140,7 +140,7 @@ const updateNotes = (state: State, services: readonly Service[]): string[] =>
     .map((one) => updateNote(state, one));
 
 function updateNote(state: State, service: Service): string {
-  if (halfSwitchOf(state, service))
+  if (hasFailedUpdate(state, service) && halfSwitchOf(state, service))
     return `only some tasks of ${service.name} have switched to the new mounts, and each keeps its data where it is`;
   const which = startsOldVersion(state, service)
     ? 'has failed, so the old'
