@@ -113,8 +113,20 @@ function findOurs(
   const owners = ofTasks.length > 0 ? ofTasks : zone.nodes.get(relative)?.owners;
   if (owners === undefined)
     return { kind: isEmptyPortName(zone, relative, client) ? 'empty' : 'missing', ours: true };
-  const owner = chooseOwner(owners, client);
+  const meant = owners.filter(({ subject }) => isOfMeantStack(zone, subject, client));
+  const owner = chooseOwner(meant, client);
   return owner === undefined ? { kind: 'empty', ours: true } : { kind: 'owner', ours: true, owner };
+}
+
+/**
+ * False for `2.web` of another stack than the one that `web` means to this client. Otherwise that stack would
+ * answer while the client's own replica is down (rule N6).
+ */
+function isOfMeantStack(zone: MeshZone, subject: NameSubject, client: DnsClient): boolean {
+  const base = 'base' in subject ? subject.base : undefined;
+  if (base === undefined) return true;
+  const meant = chooseOwner(zone.nodes.get(base)?.owners ?? [], client);
+  return meant !== undefined && stackOf(meant.subject) === stackOf(subject);
 }
 
 /**

@@ -17,11 +17,12 @@ type Scope = 'qualified' | 'full' | 'bare';
 export type ServiceNameSubject =
   /** `isOfTasks`: the name begins with `tasks.`, and always gives the addresses of containers */
   | { kind: 'service'; entry: ZoneServiceEntry; scope: Scope; isOfTasks: boolean }
-  | { kind: 'slot'; entry: ZoneServiceEntry; scope: Scope; slot: string }
+  /** `base`: the name of the service that this name lies below */
+  | { kind: 'slot'; entry: ZoneServiceEntry; scope: Scope; base?: string; slot: string }
   /** `name`: one that Docker gives a container; replicas may share a hostname */
   | { kind: 'container'; entry: ZoneServiceEntry; scope: Scope; name: string }
   /** `port`: the port's name or its number in the container */
-  | { kind: 'port'; entry: ZoneServiceEntry; scope: Scope; port: string; protocol: string };
+  | { kind: 'port'; entry: ZoneServiceEntry; scope: Scope; base?: string; port: string; protocol: string };
 
 /** The meaning of a name. */
 export type NameSubject =
@@ -117,10 +118,10 @@ function addTaskNames(
   scope: Scope,
 ): void {
   const slot = lowerCase(task.slot);
-  if (!isReservedSlot(slot)) owned.set(`${slot}.${base}`, { kind: 'slot', entry, scope, slot });
+  if (!isReservedSlot(slot)) owned.set(`${slot}.${base}`, { kind: 'slot', entry, scope, base, slot });
   for (const port of task.ports)
     for (const label of portDnsLabels(port)) {
-      const subject = { kind: 'port', entry, scope, port: label, protocol: port.protocol } as const;
+      const subject = { kind: 'port', entry, scope, base, port: label, protocol: port.protocol } as const;
       owned.set(`_${label}._${port.protocol}.${base}`, subject);
     }
 }
