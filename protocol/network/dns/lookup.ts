@@ -4,7 +4,7 @@ import { ipBlockOf } from '../../base/addresses/range.ts';
 import { isServiceIpBlock } from '../../base/addresses/service-block.ts';
 import { parseIpv4, subnetContains } from '../../base/addresses/subnet.ts';
 import { DNS_CLIENT_LOCATION, type DnsClient, sharesNetwork } from './client.ts';
-import { lowerCase, relativeDnsName } from './name.ts';
+import { lowerCase, parentDnsName, relativeDnsName } from './name.ts';
 import {
   createDnsNameNode,
   type DnsNameNode,
@@ -55,6 +55,15 @@ export function lookUpName(zone: MeshZone, name: string, client: DnsClient): Nam
 /** Prefix of a service's name that stands for one task or port. */
 const PART = /^(?:\d+|_[^.]+\._(?:tcp|udp))\./;
 
+/** Removes the labels of a task or port. The tasks of a global service are named after their hosts. */
+function serviceNameIn({ nodes }: MeshZone, name: string): string {
+  const parent = parentDnsName(name);
+  const isHostBound = ({ subject }: DnsNameNode): boolean =>
+    'entry' in subject && subject.entry.service.isHostBound === true;
+  const isOfHost = nodes.get(parent)?.owners.some(isHostBound) && nodes.has(`${name.split('.')[0]}.hosts`);
+  return isOfHost ? parent : name.replace(PART, '');
+}
+
 /** Matches `db` and `db.shop`, the names that containers ask for most. */
 const MAY_BE_SERVICE = /^[^.]+(?:\.[^.]+)?$/;
 
@@ -69,7 +78,7 @@ function findShort(zone: MeshZone, name: string, client: DnsClient): NameLookup 
   // After this SERVFAIL Docker's resolver asks the agent of another host, which may know.
   if (!zone.loaded) return MAY_BE_SERVICE.test(name) ? { kind: 'unloaded' } : undefined;
   // A task that does not run has no name, but its service has one.
-  const isHeld = [name, name.replace(PART, '')].some((known) =>
+  const isHeld = [name, serviceNameIn(zone, name)].some((known) =>
     zone.nodes.get(known)?.owners.some(({ subject }) => !isHidden(subject, client)),
   );
   // A stack's name has no records, but names below it exist (RFC 8020).

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { applyDelta, createMeshZone } from '../../../protocol/network/dns/zone.ts';
 import type { ZoneService } from '../../../protocol/network/dns/zone-view.ts';
-import { ask, DOMAIN, hosts, SHOP, service, task } from './mesh.ts';
+import { ask, DOMAIN, hosts, mesh, question, SHOP, send, service, task } from './mesh.ts';
 
 const SLOTS = ['1', '2', 'beta'];
 const STACKS = ['shop', 'blog', 'wiki', undefined];
@@ -63,4 +63,14 @@ it('two services of a stack that share an alias both keep the names of their rep
   const first = appOf(0, { slots: [], isAlias: false, portName: 'http' });
   const second = { ...appOf(0, { slots: ['2'], isAlias: true, portName: 'http' }), id: '05' };
   expect(answersIn([first, second])).toContain('10.9.0.0');
+});
+
+it('no public resolver answers for the missing task of a global service', () => {
+  const zone = mesh();
+  const agent: ZoneService = { ...service('20', 'app', 'shop', []), isHostBound: true };
+  const other = service('21', 'dev', 'shop', []);
+  applyDelta(zone, { serial: 8, services: [agent, other].map((one) => [one.id, one]) });
+  const verdictOn = (name: string) => send(zone, question(name, 'A'), { client: SHOP }).verdict;
+  expect(verdictOn('beta.app')).toBe(verdictOn('2.app'));
+  for (const name of ['example.app', 'beta.dev']) expect(verdictOn(name)).toBe(verdictOn('example.com'));
 });
