@@ -58,9 +58,9 @@ const PART = /^(?:\d+|_[^.]+\._(?:tcp|udp))\./;
 /** Removes the labels of a task or port. The tasks of a global service are named after their hosts. */
 function serviceNameIn({ nodes }: MeshZone, name: string): string {
   const parent = parentDnsName(name);
-  const isHostBound = ({ subject }: DnsNameNode): boolean =>
-    'entry' in subject && subject.entry.service.isHostBound === true;
-  const isOfHost = nodes.get(parent)?.owners.some(isHostBound) && nodes.has(`${name.split('.')[0]}.hosts`);
+  const isGlobal = ({ subject }: DnsNameNode): boolean =>
+    'entry' in subject && subject.entry.service.isGlobal === true;
+  const isOfHost = nodes.get(parent)?.owners.some(isGlobal) && nodes.has(`${name.split('.')[0]}.hosts`);
   return isOfHost ? parent : name.replace(PART, '');
 }
 
@@ -122,20 +122,20 @@ function findOurs(
   const owners = ofTasks.length > 0 ? ofTasks : zone.nodes.get(relative)?.owners;
   if (owners === undefined)
     return { kind: isEmptyPortName(zone, relative, client) ? 'empty' : 'missing', ours: true };
-  const meant = owners.filter(({ subject }) => isOfMeantStack(zone, subject, client));
-  const owner = chooseOwner(meant, client);
+  const candidates = owners.filter(({ subject }) => isInResolvedStack(zone, subject, client));
+  const owner = chooseOwner(candidates, client);
   return owner === undefined ? { kind: 'empty', ours: true } : { kind: 'owner', ours: true, owner };
 }
 
 /**
- * False for `2.web` of another stack than the one that `web` means to this client. Otherwise that stack would
- * answer while the client's own replica is down (rule N6).
+ * False for `2.web` or `_http._tcp.web` of another stack than the one that `web` resolves to for this client.
+ * Otherwise that stack would answer while the client's own replica is down (rule N6).
  */
-function isOfMeantStack(zone: MeshZone, subject: NameSubject, client: DnsClient): boolean {
+function isInResolvedStack(zone: MeshZone, subject: NameSubject, client: DnsClient): boolean {
   const base = 'base' in subject ? subject.base : undefined;
   if (base === undefined) return true;
-  const meant = chooseOwner(zone.nodes.get(base)?.owners ?? [], client);
-  return meant !== undefined && stackOf(meant.subject) === stackOf(subject);
+  const resolved = chooseOwner(zone.nodes.get(base)?.owners ?? [], client);
+  return resolved !== undefined && stackOf(resolved.subject) === stackOf(subject);
 }
 
 /**

@@ -2,6 +2,7 @@
  * The names that Docker gives a container: `shop-web-1`, its short id and its hostname (rule N28). They are
  * kept apart from the zone's tree, since they exist only for clients on a shared network.
  */
+import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { DNS_CLIENT_LOCATION, type DnsClient, sharesNetwork } from './client.ts';
 import { lowerCase } from './name.ts';
 import type { NameSubject, ServiceNameSubject, ZoneServiceEntry } from './owners.ts';
@@ -22,6 +23,12 @@ export function claimedHostname(id: string, hostname = ''): string | undefined {
   return isLabel(hostname) && !isId ? hostname : undefined;
 }
 
+/** Returns undefined if the service sets no hostname, or one with a template or a dot. */
+export function fixedHostname({ TaskTemplate }: ServiceSpec): string | undefined {
+  const { Hostname } = TaskTemplate.ContainerSpec;
+  return typeof Hostname === 'string' && isLabel(Hostname) ? lowerCase(Hostname) : undefined;
+}
+
 type Named = Pick<ZoneService, 'name' | 'stack'>;
 
 const composeName = ({ name, stack }: Named, slot: string): string | undefined =>
@@ -36,15 +43,18 @@ export function dockerDnsNames(service: Named, slot: string, id: string | null, 
 export const taskNamesOf = ({ tasks, starting = [] }: ZoneService): string[] =>
   [...tasks, ...starting].flatMap(({ names = [] }) => names);
 
+const indexedNamesOf = (service: ZoneService): string[] =>
+  taskNamesOf(service).concat(service.hostname ?? []);
+
 export function indexTaskNames({ taskNames }: MeshZone, entry: ZoneServiceEntry): void {
-  for (const name of taskNamesOf(entry.service)) {
+  for (const name of indexedNamesOf(entry.service)) {
     const entries = taskNames.get(name) ?? new Set();
     taskNames.set(name, entries.add(entry));
   }
 }
 
 export function forgetTaskNames({ taskNames }: MeshZone, entry: ZoneServiceEntry): void {
-  for (const name of taskNamesOf(entry.service)) {
+  for (const name of indexedNamesOf(entry.service)) {
     const entries = taskNames.get(name);
     entries?.delete(entry);
     if (entries?.size === 0) taskNames.delete(name);
@@ -64,9 +74,13 @@ export function subjectsOfTaskName(zone: MeshZone, name: string, client: DnsClie
   const entries = zone.taskNames.get(name);
   const isOnNetworks = client.tasks.length > 0 || client.from === DNS_CLIENT_LOCATION.host;
   if (!entries || !isOnNetworks) return [];
-  return [...entries]
-    .filter((entry) => sharesNetwork(client, entry))
-    .map((entry) => ({ kind: 'container', entry, scope: 'bare', name }));
+  const reached = [...entries].filter((entry) => sharesNetwork(client, entry));
+  const running = reached.filter(({ service }) => taskNamesOf(service).includes(name));
+  const isOwn = ({ service }: ZoneServiceEntry): boolean =>
+    client.stack !== undefined && service.stack === client.stack;
+  // A stack keeps a hostname while its service is down, or another stack would get the connections.
+  const owners = running.some(isOwn) ? running : [...running, ...reached.filter(isOwn)];
+  return owners.map((entry) => ({ kind: 'container', entry, scope: 'bare', name }));
 }
 
 /**

@@ -59,6 +59,10 @@ export interface ZoneService {
   isClone?: true;
   /** its tasks belong to their hosts, since it is global or each replica has volumes of its own (rule N27) */
   isHostBound?: true;
+  /** its tasks are named after their hosts */
+  isGlobal?: true;
+  /** the hostname that all its containers get, in lower case (rule N28) */
+  hostname?: string;
   /** further names within its stack */
   aliases?: string[];
   /** resolvers that its containers want to be asked for names outside the mesh; absent: those of the host */

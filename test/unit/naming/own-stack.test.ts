@@ -67,8 +67,8 @@ it('two services of a stack that share an alias both keep the names of their rep
 
 it('no public resolver answers for the missing task of a global service', () => {
   const zone = mesh();
-  const agent: ZoneService = { ...service('20', 'app', 'shop', []), isHostBound: true };
-  const other = service('21', 'dev', 'shop', []);
+  const agent: ZoneService = { ...service('20', 'app', 'shop', []), isGlobal: true };
+  const other: ZoneService = { ...service('21', 'dev', 'shop', []), isHostBound: true };
   applyDelta(zone, { serial: 8, services: [agent, other].map((one) => [one.id, one]) });
   const verdictOn = (name: string) => send(zone, question(name, 'A'), { client: SHOP }).verdict;
   expect(verdictOn('beta.app')).toBe(verdictOn('2.app'));

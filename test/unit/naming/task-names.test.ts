@@ -66,3 +66,17 @@ test("a hostname is a further name unless it is the container's short id", () =>
   expect(claimedHostname(id, 'db')).toBe('db');
   expect(claimedHostname(id, id.slice(0, 12))).toBeUndefined();
 });
+
+test('no other stack answers for a hostname while its service is down', () => {
+  const zone = namedZone();
+  const stopped = { ...SERVICES[1]!, hostname: 'store', tasks: [] };
+  const neighbour = { ...named(10, 'five', 'g', 'store'), networks: ['one'] };
+  const twin = named(11, 'one', 'h', 'store');
+  const answers = [stopped, neighbour, twin].map((one) => {
+    applyDelta(zone, { serial: 9, services: [[one.id, one]] });
+    return brief(zone, 'store', 'A', { client: at(1) });
+  });
+  expect(answers).toEqual(['NOERROR', 'NOERROR', `NOERROR ${at(11)}`]);
+  applyDelta(zone, { serial: 10, services: [twin, neighbour, ...SERVICES].map(({ id }) => [id, null]) });
+  expect(zone.taskNames.size).toBe(0);
+});

@@ -67,3 +67,14 @@ it('DNS knows a container by its future address before it runs', () => {
   expect(running(host.engine).map(({ address }) => address)).toEqual(promised);
   expect(clients()).toEqual([]);
 });
+
+it('DNS knows the hostname and the mode of a stopped service', () => {
+  const mesh = readyMesh(1);
+  const host = hostOf(mesh, 1);
+  const TaskTemplate = { ContainerSpec: { Image: 'pg', Hostname: 'Store' } };
+  deploy(mesh, host, serviceSpec('pg', 1, { TaskTemplate, Mode: { Global: {} } }));
+  commandOk(mesh, host, { command: 'stop', names: ['pg'] });
+  atRest(mesh, 10_000);
+  const services = [...host.agent!.process.zone.services.values()];
+  expect(services).toMatchObject([{ hostname: 'store', isGlobal: true, tasks: [] }]);
+});
