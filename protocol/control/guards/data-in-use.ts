@@ -66,7 +66,7 @@ function staleRenameFaults(state: State, change: Change, { held, spec }: ChangeS
     const left = hidden.filter((source) => !takenOver.includes(source));
     if (left.length === 0) return [];
     const [old, copy] = [shortList(left, 3), shortList(stale, 3)];
-    const steps = stepsBeforeReturn(state, change, former, spec, stale);
+    const steps = stepsBeforeReturn(state, change, { held: former, spec, copies: stale });
     return `the update of ${former.name} to ${copy} has failed, and ${old} may have later writes: ${steps}, then deploy again; or keep ${old} mounted`;
   });
 }
@@ -113,7 +113,7 @@ function describeStaleCopy(
   const found = staleCopyOf(state, held, spec);
   if (!found) return null;
   const [old, copy] = [shortList(found.hidden, 3), shortList(found.stale, 3)];
-  const steps = stepsBeforeReturn(state, change, held, spec, found.stale);
+  const steps = stepsBeforeReturn(state, change, { held, spec, copies: found.stale });
   // A stopped service has no task that could go back (rule D8).
   const risk = `if that fails too, it may stay down until you run \`shoal rollback ${held.name}\``;
   const wayBack = halfSwitchOf(state, held) ? '' : `; or keep ${old} mounted`;

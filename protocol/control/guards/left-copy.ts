@@ -58,7 +58,7 @@ function leftCopyFaults(state: State, change: Change, service: Service, spec: Se
     const exists = volumeExists(state, replicaVolumeName(path, 1)) || multiHostSourcesOf(spec).includes(path);
     if (!isLeft || !hidden.includes(live) || !exists) return [];
     if (isFailingOn(state, service, live)) return [];
-    const steps = stepsBeforeReturn(state, change, service, spec, [path]);
+    const steps = stepsBeforeReturn(state, change, { held: service, spec, copies: [path] });
     return `${target} would go back to ${path}, which lacks the later writes to ${live}: keep ${live} mounted; or ${steps}, then deploy again; or pass --yes to go on without those writes`;
   });
 }

@@ -29,7 +29,7 @@ import { isHealthy } from '../../rows/records/claim.ts';
 import { sourcesGainedBy, sourcesHiddenBy, versionsInUse } from '../../views/queries/fallback-data.ts';
 import { hasFailedUpdate } from '../../views/queries/update-outcome.ts';
 import { type Change, type ChangeGuard, faultsPerService } from './change.ts';
-import { refreshAdvice } from './task-volumes.ts';
+import { refreshAdvice, type SwitchToCopies } from './task-volumes.ts';
 
 export const splitSwitchGuard: ChangeGuard = (state, change) => {
   if (change.isConfirmed) return [];
@@ -52,28 +52,25 @@ interface Obstacle extends Switch {
 function splitSwitchFault(state: State, change: Change, held: Service, spec: ServiceSpec): string | null {
   const hidden = sourcesHiddenBy(state, held, spec);
   if (hidden.length === 0 || (hasJobMode(held.spec) && !held.schedule)) return null;
-  const sources = sourcesInPlaceOf(state, held, spec, hidden);
-  const obstacle = findSwitchObstacle(state, change, held, spec, sources);
+  const planned = { held, spec, copies: sourcesInPlaceOf(state, held, spec, hidden) };
+  const obstacle = findSwitchObstacle(state, change, planned);
   if (!obstacle) return null;
   const { id, origin } = obstacle.claim.row;
   const task = `${taskName(state, id)} on ${hostName(state, origin)}`;
-  const steps = stopAdvice(change, held, refreshAdvice(state, change, held, spec, sources));
+  const steps = stopAdvice(change, held, refreshAdvice(state, change, planned));
   const advice = describeObstacle(state, obstacle, steps);
   const consent = change.origin === 'file' ? '; or pass --yes to risk those writes' : '';
   return `${task} could go on writing the old copy after the switch, since ${advice}${consent}`;
 }
 
-/** `sources` are the copies that `spec` mounts. */
 export function findSwitchObstacle(
   state: State,
   change: Change,
-  held: Service,
-  spec: ServiceSpec,
-  sources: readonly string[],
+  { held, spec, copies }: SwitchToCopies,
 ): Obstacle | undefined {
   const next = { ...held, ...placementDemandsOf(state.table, held.id, spec), spec };
   const switches = stayingWriters(state, held, spec).flatMap(
-    (claim) => switchOf(state, change, next, claim, sources) ?? [],
+    (claim) => switchOf(state, change, next, claim, copies) ?? [],
   );
   const all = switches.map((one) => ({ ...one, reason: whyHostRefuses(state, next, one, switches) }));
   // After a stop, a task whose host refuses it would stay down. So such a host is named first.

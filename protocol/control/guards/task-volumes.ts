@@ -22,6 +22,13 @@ interface Mounted {
   source: string;
 }
 
+/** A change from `held` to `spec`, which mounts `copies` in place of the data in use. */
+export interface SwitchToCopies {
+  held: Service;
+  spec: ServiceSpec;
+  copies: readonly string[];
+}
+
 const isOnePerReplica = (state: State, change: Change, { spec, source }: Mounted): boolean =>
   !isGlobal(spec) &&
   !multiHostSourcesOf(spec).includes(source) &&
@@ -39,14 +46,8 @@ export function describeTaskVolumes(state: State, change: Change, mounted: Mount
   return isGlobal(spec) && !multiHostSourcesOf(spec).includes(source) ? `${source} on each host` : source;
 }
 
-/** Advises to refresh the `copies` that `spec` mounts, each from what the service writes at that path now. */
-export function refreshAdvice(
-  state: State,
-  change: Change,
-  held: Service,
-  spec: ServiceSpec,
-  copies: readonly string[],
-): string {
+/** Advises to refresh each copy from what the service writes at that path now. */
+export function refreshAdvice(state: State, change: Change, { held, spec, copies }: SwitchToCopies): string {
   const steps = copies.map((source) => refreshStep(state, change, held, { spec, source }));
   return `bring ${steps.join(', and ')}${exceptTasksOn(state, held, copies)}`;
 }
