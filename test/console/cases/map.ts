@@ -64,6 +64,8 @@ export function cases(bed: () => Bed): void {
       await page.getByRole('button', { name: verb, exact: true }).click();
       const dialog = page.getByRole('dialog');
       await dialog.getByText(`shoal host ${verb.toLowerCase()} h3`).waitFor();
+      // The prediction moves the button down.
+      if (verb === 'Drain') await dialog.getByText('If h3 were drained').waitFor();
       await dialog.getByRole('button', { name: verb }).click();
       await page.getByText(shown, { exact: true }).waitFor();
     }

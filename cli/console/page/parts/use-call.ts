@@ -1,5 +1,5 @@
 /** Calls a route for a component. */
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import type { ApiRoutes } from '../../../../protocol/base/contract/api.ts';
 import { type CallRoute, call, type InputOf } from '../connection/index.ts';
 import { isLive } from '../frame/view.ts';
@@ -22,23 +22,27 @@ export function useCall<R extends CallRoute>(
   const [answer, setAnswer] = useState<Answer<ApiRoutes[R]['out']> & { asked?: string }>({});
   const [isLoading, setLoading] = useState(input !== null);
   const [round, setRound] = useState(0);
+  const calls = useRef({ sent: 0, shown: 0 }).current;
   const { data, error } = answer.asked === asked ? answer : ({} as typeof answer);
   useEffect(() => {
     const isNeeded = input !== null && (isLive.value || data === undefined);
     setLoading(isNeeded);
     if (!isNeeded) return undefined;
-    let isWanted = true;
+    const number = ++calls.sent;
+    let isCurrent = true;
+    // The data of an earlier call counts too, since a busy agent may never answer before the next call.
     const take = (next: typeof answer) => {
-      if (!isWanted) return;
+      if (number < calls.shown) return;
+      calls.shown = number;
       setAnswer({ ...next, asked });
-      setLoading(false);
+      if (isCurrent) setLoading(false);
     };
     call(route, input).then(
       (envelope) => take({ data: envelope.data }),
-      (failure) => take({ error: failure }),
+      (failure) => isCurrent && take({ error: failure }),
     );
     return () => {
-      isWanted = false;
+      isCurrent = false;
     };
   }, [asked, round, isLive.value, ...deps]);
   return {
