@@ -1,6 +1,7 @@
 /** DNS recognises containers that ask while no answer names them: starting ones, and those about to end. */
 import { expect, it } from 'vitest';
 import { parseAddressRange } from '../../../../protocol/base/addresses/range.ts';
+import { NETWORK_MODE_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { explainDns } from '../../../../protocol/network/dns/explain.ts';
 import { applyDelta, createMeshZone } from '../../../../protocol/network/dns/zone.ts';
 import { running } from '../../../../sim/engine/engine.ts';
@@ -77,4 +78,14 @@ it('DNS knows the hostname and the mode of a stopped service', () => {
   atRest(mesh, 10_000);
   const services = [...host.agent!.process.zone.services.values()];
   expect(services).toMatchObject([{ hostname: 'store', isGlobal: true, tasks: [] }]);
+});
+
+it.each(['host', 'bridge'])('DNS keeps no hostname for a service with `network_mode: %s`', (mode) => {
+  const mesh = readyMesh(1);
+  const host = hostOf(mesh, 1);
+  const ContainerSpec = { Image: 'samba', Hostname: 'nas', Labels: { [NETWORK_MODE_LABEL]: mode } };
+  deploy(mesh, host, serviceSpec('files', 1, { TaskTemplate: { ContainerSpec } }));
+  atRest(mesh, 10_000);
+  const services = [...host.agent!.process.zone.services.values()];
+  expect(services.map(({ name, hostname }) => [name, hostname])).toEqual([['files', undefined]]);
 });
