@@ -13,7 +13,7 @@ const PINNED = `services:
 
 interface DelayingTab {
   page: Page;
-  /** the requests that the agent has not got yet, the oldest first; a call passes one on */
+  /** requests that are held back from the agent, the oldest first; call one to forward it */
   delayed: (() => void)[];
 }
 
@@ -45,7 +45,7 @@ export function cases(bed: () => Bed): void {
     await expect.poll(passAllButNewest).toBe(true);
   });
 
-  test('a click in the panel of whatif counts although the answer arrives during it', async () => {
+  test('a click in the whatif panel still works if the answer arrives during it', async () => {
     await bed().deploy('slow', PINNED);
     onTestFinished(async () => void (await bed().shoal('rm', 'slow_app')));
     const { page, delayed } = await openDelaying(bed(), 'POST /whatif', '#/?whatif=h2');

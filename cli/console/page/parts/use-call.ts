@@ -22,7 +22,8 @@ export function useCall<R extends CallRoute>(
   const [answer, setAnswer] = useState<Answer<ApiRoutes[R]['out']> & { asked?: string }>({});
   const [isLoading, setLoading] = useState(input !== null);
   const [round, setRound] = useState(0);
-  const calls = useRef({ sent: 0, shown: 0 }).current;
+  const calls = useRef({ asked, sent: 0, shown: 0 }).current;
+  calls.asked = asked;
   const { data, error } = answer.asked === asked ? answer : ({} as typeof answer);
   useEffect(() => {
     const isNeeded = input !== null && (isLive.value || data === undefined);
@@ -32,7 +33,7 @@ export function useCall<R extends CallRoute>(
     let isCurrent = true;
     // The data of an earlier call counts too, since a busy agent may never answer before the next call.
     const take = (next: typeof answer) => {
-      if (number < calls.shown) return;
+      if (asked !== calls.asked || number < calls.shown) return;
       calls.shown = number;
       setAnswer({ ...next, asked });
       if (isCurrent) setLoading(false);
