@@ -40,11 +40,17 @@ const wasUpdating = ({ commands }: History, stack: string, span: Span): boolean 
       `release:${stack}` in claims && code === 0 && at < span.end && end > span.at,
   );
 
-/** True if a release broke the domain, and its tasks, which have no health check, may still be starting. */
+const workedInMinuteBefore = (orders: Order[], moment: number): boolean =>
+  orders.some(({ at, outcome }) => outcome === 'acknowledged' && at < moment && at > moment - FAILING_MS);
+
+/**
+ * True if the tasks of a release, which have no health check, may still be starting (rule E11). A release
+ * excuses no domain that acknowledged no order in the minute before it.
+ */
 const mayBeStarting = ({ commands }: History, stack: string, earlier: Order[], now: number): boolean =>
   commands
     .filter(({ claims, code, end }) => `release:${stack}` in claims && code === 0 && end > now - STARTING_MS)
-    .some(({ at }) => earlier.findLast((order) => order.at < at)?.outcome === 'acknowledged');
+    .some(({ at }) => at < now && workedInMinuteBefore(earlier, at));
 
 /**
  * Each third of the span counts by itself, so that a short failure with many orders is not taken for a long

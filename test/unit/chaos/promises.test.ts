@@ -127,8 +127,10 @@ describe('green', () => {
   it.each([
     ['during an update', updated(100, 0), []],
     ['during an update that fails', updated(100, 1), [4]],
+    ['before an update', { ...updated(103, 0), orders: failing(45) }, [4]],
     ['after an update', updated(90, 0), [4]],
     ['while the tasks of a new release may be starting', { ...updated(45, 0), orders: failing(45) }, []],
+    ['while they may be starting, after a short fault', { ...updated(45, 0), orders: failing(40) }, []],
     ['once they have had their minute', updated(30, 0), [4]],
     [
       'when a second outage has just begun',
