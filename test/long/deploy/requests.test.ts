@@ -183,9 +183,10 @@ function checks(): void {
 
   it('let an old task serve until the new one listens, which loopback is not enough for', async () => {
     const release = (version: string, address: string, ...flags: string[]) => {
-      const script = `echo ${version} >/tmp/index.html; sleep 4; httpd -f -p ${address} -h /tmp`;
-      const web = busybox(script, { ports: ['8083:80'] });
-      const inner = busybox(script, { healthcheck: { start_period: '1m' } });
+      const serve = `echo ${version} >/tmp/index.html; httpd -f -p ${address} -h /tmp`;
+      const web = busybox(`sleep 4; ${serve}`, { ports: ['8083:80'] });
+      // A first deploy waits for no port of `inner`, so it must listen before `web` does.
+      const inner = busybox(serve, { healthcheck: { start_period: '1m' } });
       return deploy('late', { web, inner }, ...SHORT_WATCH, ...flags);
     };
     const page = () =>
