@@ -16,7 +16,7 @@ import { checkWritable, lockDataDir, makeFolderPrivate } from './startup/data-di
 import { startHostAgent } from './startup/host.ts';
 import { agentHelpText, readAgentSettings, SettingsError } from './startup/settings.ts';
 
-const MIN_NODE_MAJOR = 24;
+const MIN_NODE_MAJOR = 26;
 
 async function main(): Promise<void> {
   if (Number(process.versions.node.split('.')[0]) < MIN_NODE_MAJOR) {

@@ -1,6 +1,6 @@
 /**
- * Sets up a fresh checkout: installs the dependencies, among them the Node 24 that everything else runs on.
- * This file is plain JavaScript, since it must run on Node 20 with nothing installed.
+ * Sets up a fresh checkout: installs the dependencies, among them the Node that everything else runs on.
+ * This file is plain JavaScript, so that it can tell an older Node to upgrade.
  */
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
@@ -8,8 +8,7 @@ import { basename, delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 export const ROOT = fileURLToPath(new URL('..', import.meta.url));
-const OLDEST_NODE = 20;
-const NEEDED_NODE = 24;
+const OLDEST_NODE = 26;
 
 /** `message` is one line for the user. */
 export class SetupError extends Error {}
@@ -33,15 +32,10 @@ export async function ensureDependencies(say) {
   say(`dependencies installed in ${Math.round((performance.now() - started) / 1000)} s`);
 }
 
-/** Path of the Node that runs the project: the installed one, else this one if it is new enough. */
+/** Path of the Node that runs the project: the installed one, else this one. */
 function projectNode() {
   const installed = join(ROOT, 'node_modules', '.bin', 'node');
-  if (existsSync(installed)) return installed;
-  if (major(process.versions.node) >= NEEDED_NODE) return process.execPath;
-  throw new SetupError(
-    `Node.js ${NEEDED_NODE} is needed, this is ${process.versions.node}, and no npm package provides it for ` +
-      `${process.platform} ${process.arch}: install Node.js ${NEEDED_NODE} and run this again`,
-  );
+  return existsSync(installed) ? installed : process.execPath;
 }
 
 /**

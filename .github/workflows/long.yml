@@ -63,7 +63,7 @@ jobs:
             --volume "$RUNNER_TEMP/bin/micromamba:/usr/local/bin/micromamba:ro" \
             --volume "$PWD:/srv/clone" --workdir /srv/clone \
             --env CI=true --env SHOAL_TEST_SKIPS=fail \
-            node:24-bookworm npm test long "$TOPIC"
+            node:26-bookworm npm test long "$TOPIC"
 
   seeds:
     runs-on: ubuntu-24.04
@@ -74,7 +74,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - run: npm ci
       - name: Play 500 seeds from ${{ inputs.first-seed }} on
         env:

@@ -19,7 +19,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - run: npm ci
       - run: npm run outdated
 
@@ -62,7 +62,7 @@ jobs:
             --volume /tmp --volume /var/lib/shoal-beds \
             --volume "$RUNNER_TEMP/bin/micromamba:/usr/local/bin/micromamba:ro" \
             --volume "$PWD:/srv/clone" --workdir /srv/clone \
-            --env SEED node:24-bookworm sh -c 'npm ci && npm run chaos -- --seed "$SEED" --minutes 10'
+            --env SEED node:26-bookworm sh -c 'npm ci && npm run chaos -- --seed "$SEED" --minutes 10'
       - uses: actions/upload-artifact@v7
         if: failure()
         with:

@@ -26,7 +26,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - run: npm run release -- "$RUNNER_TEMP/release" --releases "$RELEASES"
       - uses: actions/upload-artifact@v7
         with:
@@ -56,7 +56,7 @@ jobs:
       - if: matrix.target == 'any'
         uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - name: Check that the package starts, and names this tag and commit
         run: |
           tar -xzf ./shoal-*-"$TARGET.tgz"

@@ -34,7 +34,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - uses: actions/configure-pages@v6
         id: pages
       - run: npm run site -- --url "$SITE_URL" --repository "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" --ref "$TAG"

@@ -41,4 +41,4 @@ jobs:
             --volume "$RUNNER_TEMP/bin/micromamba:/usr/local/bin/micromamba:ro" \
             --volume "$PWD:/srv/clone" --workdir /srv/clone \
             --env CI=true --env SHOAL_TEST_SKIPS=fail \
-            node:24-bookworm .ci/run
+            node:26-bookworm .ci/run

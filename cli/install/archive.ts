@@ -29,6 +29,7 @@ export interface Package extends Versioned {
 /** files of a program: the source of each by its path in `dist/` */
 export type Files = Map<string, string>;
 
+/** Other releases look for this name in a package, so it stays the same for every version of Node. */
 export const NODE = 'node_modules/.bin/node.v24';
 /** The installer and the launcher write these into an installation. */
 const NOT_PACKED = /^(\.package$|node_modules\/\.cache\/)/;

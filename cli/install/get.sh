@@ -53,8 +53,8 @@ main() {
       *)
         target=any
         major=$(node --version 2>/dev/null | sed -n 's/^v\([0-9]*\).*/\1/p')
-        [ "${major:-0}" -ge 24 ] ||
-          fail "no package includes Node.js for $machine: install Node.js 24 or later, and run this again"
+        [ "${major:-0}" -ge 26 ] ||
+          fail "no package includes Node.js for $machine: install Node.js 26 or later, and run this again"
         ;;
     esac
   }

@@ -179,6 +179,9 @@ unpack() {
     fail "$package cannot be unpacked to $OPT: it is damaged or the disk is full; nothing was changed"
   program=$staged/package/dist
   [ -d "$program" ] || fail "$package contains no program: npm packed it with its scripts turned off; nothing was changed"
+  if ldd "$program/node_modules/.bin/node.v24" 2>/dev/null | grep -q 'libatomic.* => not found'; then
+    fail 'Node.js needs the library libatomic: install the package libatomic1, or libatomic on Fedora and Red Hat; nothing was changed'
+  fi
   why=$("$program/node_modules/.bin/node.v24" --version 2>&1) ||
     fail "the Node in $package does not run on this host ($(uname -m)): $why; nothing was changed"
   why=$(NODE_COMPILE_CACHE= "$program/cli/shoal" agent --help 2>&1) ||

@@ -26,7 +26,8 @@ const DIST = process.argv[2] === '--into' ? process.argv[3] : join(ROOT, 'dist')
 const NODE = 'node_modules/.bin/node';
 /**
  * Name of Node in the package. npm sorts files by extension, and this one comes after the installer, which
- * `tar` then finds at once, even in a file that was cut short.
+ * `tar` then finds at once, even in a file that was cut short. The name does not follow Node's version (see
+ * `NODE` in archive.ts).
  */
 const PACKED_NODE = `${NODE}.v24`;
 
@@ -79,7 +80,7 @@ async function pack() {
   const hasNode = existsSync(join(ROOT, NODE));
   if (!hasNode && process.platform === 'linux')
     throw new Error('node_modules does not include Node: run npm ci');
-  if (!process.features.typescript) throw new Error(`Node 24 is needed, this is ${process.versions.node}`);
+  if (!process.features.typescript) throw new Error(`Node 26 is needed, this is ${process.versions.node}`);
   const { bundle, NATIVE } = await import('../setup/bundle/bundle.ts');
   const { licencesOf } = await import('../setup/bundle/licences.ts');
   clean();

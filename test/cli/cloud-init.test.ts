@@ -174,8 +174,9 @@ describe('the script', () => {
     modprobe: '',
     readlink: '',
     'apt-cache': '',
+    ldconfig: '',
   };
-  const COMPLETE = { dockerd: '', ip: '', nft: '', iptables: '' };
+  const COMPLETE = { dockerd: '', ip: '', nft: '', iptables: '', ldconfig: 'echo libatomic.so.1' };
 
   /** `programs`: the text of each stand-in. The script finds no other programs than these and `REAL`. */
   async function boot(programs: Record<string, string>, flags: string[] = [], system = 'debian') {
@@ -189,12 +190,12 @@ describe('the script', () => {
   }
 
   it.each([
-    ['debian', 'apt-get', '--install-recommends nftables iptables docker.io iproute2'],
-    ['fedora', 'dnf', 'moby-engine iproute'],
-    ['amzn', 'dnf', 'docker iproute'],
-    ['rocky', 'dnf', 'docker-ce iproute'],
-    ['sles', 'zypper', 'docker iproute2'],
-    ['arch', 'pacman', 'docker iproute2'],
+    ['debian', 'apt-get', '--install-recommends nftables iptables docker.io iproute2 libatomic1'],
+    ['fedora', 'dnf', 'moby-engine iproute libatomic'],
+    ['amzn', 'dnf', 'docker iproute libatomic'],
+    ['rocky', 'dnf', 'docker-ce iproute libatomic'],
+    ['sles', 'zypper', 'docker iproute2 libatomic1'],
+    ['arch', 'pacman', 'docker iproute2 libatomic'],
   ])('installs what a bare %s lacks', async (system, manager, packages) => {
     const { status, stdout, stderr } = await boot({ [manager]: ECHO }, [], system);
     expect([status, stderr]).toEqual([0, '']);

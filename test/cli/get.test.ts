@@ -67,7 +67,7 @@ describe.skipIf(isHost)('get.sh', () => {
     env = { HOME: home, PATH: `${tools}:/usr/bin:/bin`, CURL_CA_BUNDLE: releases.caFile };
     pretend('Linux', 'x86_64');
     fake('ssh', '');
-    fake('node', 'echo v22.1.0');
+    fake('node', 'echo v24.1.0');
     await publish(prints('first'));
   });
 
@@ -95,7 +95,7 @@ describe.skipIf(isHost)('get.sh', () => {
   ] as const)('on %s %s %s takes the package %s', async (system, processor, libc, target) => {
     pretend(system, processor);
     fake('ldd', `echo ${libc} >&2; exit 1`);
-    fake('node', 'echo v24.0.0');
+    fake('node', 'echo v26.0.0');
     await publish(prints(target), target);
     ok(await get());
     expect(await must([link()])).toContain(target);
@@ -136,7 +136,7 @@ describe.skipIf(isHost)('get.sh', () => {
     ['another version', () => publish('echo shoal 1.2.30'), 'another version'],
     ['a failure of tar', () => fake('tar', 'exit 2'), 'the disk may be full'],
     ['a failure of the link', () => fake('ln', 'exit 1'), 'cannot write'],
-    ['an unknown system with an old Node.js', () => pretend('Linux', 'riscv64'), 'install Node.js 24'],
+    ['an unknown system with an old Node.js', () => pretend('Linux', 'riscv64'), 'install Node.js 26'],
     ['an unknown CA', () => delete env.CURL_CA_BUNDLE, 'certificate'],
     [
       'a mirror without HTTPS',

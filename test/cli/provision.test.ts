@@ -12,6 +12,7 @@ import { mergeFlags, natAddress } from '../../cli/setup/provision/flags.ts';
 import { showProgress } from '../../cli/setup/provision/job.ts';
 import {
   checkConflicts,
+  checkLibraries,
   checkMachine,
   firewallAdvice,
   missingPackages,
@@ -27,6 +28,7 @@ const facts = (over: Partial<Facts>): Facts => ({
     hostname: 'h1',
     systems: ['ubuntu', 'debian'],
     glibc: '2.39',
+    hasLibatomic: true,
     systemVersion: 24,
     kernel: '6.12.0-55.el10',
     hasMatches: true,
@@ -99,6 +101,17 @@ describe('a machine', () => {
     const fix = missingPackages(facts({ docker: '', programs: [...TOOLS, 'apt-get'] }), [])?.fix;
     const fakes = `apt-cache() { echo ${offered}; }; apt-get() { echo "$*"; }; systemctl() { :; }`;
     expect(String(execFileSync('bash', ['-c', `${fakes}; ${fix}`]))).toContain(`recommends ${installed}\n`);
+  });
+
+  it.each([
+    ['apt-get', 'libatomic1'],
+    ['dnf', 'libatomic'],
+    ['zypper', 'libatomic1'],
+  ])('without libatomic gets it by %s, and is not upgraded before', (manager, name) => {
+    const bare = facts({ hasLibatomic: false, programs: [...TOOLS, manager] });
+    expect(missingPackages(bare, [])?.fix).toMatch(new RegExp(`^${manager} .* ${name}$`));
+    expect(() => checkLibraries('h1', bare)).toThrow(new RegExp(`^h1 .* '${manager} .* ${name}'$`));
+    expect(() => checkLibraries('h1', { ...bare, hasLibatomic: true })).not.toThrow();
   });
 
   it("with VMware's network card needs ethtool", () => {

@@ -78,7 +78,7 @@ export function askDnsOverTcp(
   const socket = connect(upstream.port, upstream.address, () => socket.write(frameDnsMessage(asked.packet)));
   const take = createDnsDeframer((reply) => answers(asked, reply) && resolve(Buffer.from(reply)));
   const timer = setTimeout(() => resolve(undefined), timeoutMs);
-  socket.on('data', (chunk) => take(chunk) || resolve(undefined));
+  socket.on('data', (chunk: Buffer) => take(chunk) || resolve(undefined));
   socket.on('error', () => resolve(undefined));
   socket.on('close', () => resolve(undefined));
   return promise.finally(() => {

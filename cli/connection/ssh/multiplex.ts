@@ -6,9 +6,10 @@
 import { once } from 'node:events';
 import { type ClientHttp2Session, connect, performServerHandshake, type ServerHttp2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
-import { Duplex, Writable } from 'node:stream';
+import { type Duplex, Writable } from 'node:stream';
 import { unreachable } from '../../base/failure.ts';
 import type { SshConnection } from './connection.ts';
+import { duplexOf } from './duplex.ts';
 
 /**
  * The most that a stream carries in one round trip, and holds for a reader that has paused. ssh has the same
@@ -20,7 +21,7 @@ const OPTIONS = { settings: { initialWindowSize: WINDOW_BYTES }, maxSessionMemor
 
 /** The host's side. Resolves when the client is gone. */
 export async function serveStreams(openAgent: () => Promise<Socket>): Promise<void> {
-  const transport = Duplex.from({ readable: process.stdin, writable: process.stdout });
+  const transport = duplexOf(process.stdin, process.stdout);
   const session = performServerHandshake(transport, OPTIONS);
   session.setLocalWindowSize(WINDOW_BYTES);
   session.on('stream', (stream) => {
@@ -51,7 +52,7 @@ function startSession(connection: Duplex): ClientHttp2Session {
       done();
     },
   });
-  const createConnection = () => Duplex.from({ readable: connection, writable });
+  const createConnection = () => duplexOf(connection, writable);
   const session = connect('http://agent', { ...OPTIONS, createConnection });
   session.on('connect', () => session.setLocalWindowSize(WINDOW_BYTES));
   // The streams report the end of their session.

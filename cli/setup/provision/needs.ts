@@ -106,6 +106,21 @@ export function dockerPackage(manager: string, systems: string[]): string {
 export const ipPackage = (manager: string): string =>
   manager === 'dnf' || manager === 'yum' ? 'iproute' : 'iproute2';
 
+export const libatomicPackage = (manager: string): string =>
+  manager === 'apt-get' || manager === 'zypper' ? 'libatomic1' : 'libatomic';
+
+const managerOf = ({ programs }: Facts): string =>
+  Object.keys(INSTALL).find((manager) => programs.includes(manager)) ?? '';
+
+/** Throws CommandError if the Node of a package would not start on the host. */
+export function checkLibraries(name: string, facts: Facts): void {
+  if (facts.hasLibatomic) return;
+  const manager = managerOf(facts);
+  const fix = `${installCommand(manager)} ${libatomicPackage(manager)}`;
+  const advice = manager ? `run there: sudo sh -c ${quote(fix)}` : 'install that there, and run this again';
+  throw badRequest(`${name} has no libatomic, which Node.js needs; ${advice}`);
+}
+
 /** Returns the command that installs the packages whose names follow it. */
 export function installCommand(manager: string, { withRecommended = true } = {}): string {
   const flag = withRecommended ? ' --install-recommends' : ' --no-install-recommends';
@@ -138,7 +153,7 @@ export function missingPackages(
   { encrypts = false, volumes = false } = {},
 ): MissingPackages | null {
   const has = (program: string): boolean => facts.programs.includes(program);
-  const manager = Object.keys(INSTALL).find(has) ?? '';
+  const manager = managerOf(facts);
   const isDockerOff = !facts.docker && !isSet('--engine', flags, facts);
   const redHat = isOfRedHat(facts.systems) ? facts.systemVersion : 0;
   if (encrypts && redHat === 8 && !facts.hasKernelWireGuard)
@@ -157,6 +172,7 @@ export function missingPackages(
     iptables: 'iptables',
     tar: 'tar',
     gzip: 'gzip',
+    ...(!facts.hasLibatomic && { libatomic: libatomicPackage(manager) }),
     ...(facts.hasVmxnet3 && { ethtool: 'ethtool' }),
     ...(encrypts && { wg: 'wireguard-tools' }),
     ...(encrypts && !facts.hasKernelWireGuard && { 'wireguard-go': 'wireguard-go' }),

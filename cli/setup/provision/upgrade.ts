@@ -15,7 +15,7 @@ import { install } from './install.ts';
 import { type JobOptions, withJob } from './job.ts';
 import { connectToMembers, type Member, type Mesh, readMesh } from './members.ts';
 import { checkVersionMix } from './mix.ts';
-import { checkMachine } from './needs.ts';
+import { checkLibraries, checkMachine } from './needs.ts';
 import { openPackages, type Packages } from './packages.ts';
 import { doctorOn, tryPaths } from './paths.ts';
 
@@ -65,7 +65,9 @@ async function packageFor(
       `the agent of ${host.name} was installed with npm or runs in a container: upgrade it there, and list only the other hosts here`,
     );
   const found = await packages.get(checkMachine(host.name, facts), host.name);
-  return isSame(runs, found) ? null : found;
+  if (isSame(runs, found)) return null;
+  checkLibraries(host.name, facts);
+  return found;
 }
 
 /**

@@ -1,13 +1,14 @@
 /** A sender and a receiver in this process, with a link that a test can cut and a catalog in memory. */
 import { mkdirSync, mkdtempSync, readdirSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
-import { Duplex, Transform } from 'node:stream';
+import { Transform } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, vi } from 'vitest';
 import { applyJournal, applyJournalInSteps } from '../../../agent/data/mirror/blocks/journal.ts';
 import { receiveSyncs } from '../../../agent/data/mirror/blocks/receiver.ts';
 import { MirrorSender } from '../../../agent/data/mirror/blocks/sender.ts';
 import { mirrorDataPath } from '../../../agent/data/mirror/paths.ts';
+import { duplexOf } from '../../../cli/connection/ssh/duplex.ts';
 import { change, described, diceOf } from './folders.ts';
 
 /**
@@ -56,8 +57,8 @@ export class Pair {
         else done();
       },
     });
-    const near = Duplex.from({ readable: back, writable: forth }).on('error', () => undefined);
-    const far = Duplex.from({ readable: forth, writable: back }).on('error', () => undefined);
+    const near = duplexOf(back, forth).on('error', () => undefined);
+    const far = duplexOf(forth, back).on('error', () => undefined);
     const cut = (): void => void [near.destroy(), far.destroy()];
     const targets = [{ volume: 'data', home: this.home, number: this.numbers.at(-1) ?? null }];
     const catalog = {

@@ -66,7 +66,7 @@ describe('the launcher', () => {
   });
 
   it("uses the caller's Node if that is new enough", async () => {
-    const { stdout } = await exec(shoal, ['ps', 'a b'], { env: { PATH: plantNode('v24.1.0') } });
+    const { stdout } = await exec(shoal, ['ps', 'a b'], { env: { PATH: plantNode('v26.1.0') } });
     expect(stdout).toBe(`ran -- ${root}/cli/main.ts ps a b\n`);
   });
 
@@ -102,8 +102,16 @@ describe('the launcher', () => {
   });
 
   it("says what to do if the caller's Node is too old", async () => {
-    const failed = exec(shoal, ['ps'], { env: { PATH: plantNode('v20.19.0') } });
+    const failed = exec(shoal, ['ps'], { env: { PATH: plantNode('v24.1.0') } });
     await expect(failed).rejects.toMatchObject({ code: 1, stderr: expect.stringContaining('npm install') });
+  });
+
+  it('names the package to install if its Node lacks libatomic', async () => {
+    const PATH = plantNode('v24.1.0');
+    plant('bin/ldd', '#!/bin/sh\necho "\tlibatomic.so.1 => not found"');
+    chmodSync(join(root, 'bin/ldd'), 0o755);
+    const stderr = expect.stringMatching(/^shoal: .*libatomic1.*\n$/);
+    await expect(exec(shoal, ['ps'], { env: { PATH } })).rejects.toMatchObject({ code: 1, stderr });
   });
 });
 

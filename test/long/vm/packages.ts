@@ -2,6 +2,7 @@
 export const PACKAGES = [
   'docker.io',
   'docker-cli',
+  'libatomic1',
   'iptables',
   'nftables',
   'xfsprogs',
