@@ -67,8 +67,7 @@ export function createDrivers(parts: {
       });
     },
     send: (to, message) => {
-      const bytes = encoded.get(message) ?? encodeMessage(message);
-      encoded.set(message, bytes);
+      const bytes = encoded.getOrInsertComputed(message, () => encodeMessage(message));
       mesh.send(to, bytes);
     },
     broadcast: (message) => mesh.broadcast(encodeMessage(message)),

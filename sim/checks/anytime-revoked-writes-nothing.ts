@@ -29,8 +29,7 @@ export const revokedWritesNothing: Check = {
     begun(mesh).flatMap(({ host, state }) => {
       if (!state.table.kinds.has('revocation')) return [];
       const seen = recall(memory);
-      const held = seen.held.get(state) ?? new Map<HostId, Set<Row>>();
-      seen.held.set(state, held);
+      const held = seen.held.getOrInsertComputed(state, () => new Map());
       return rowIds(state.table, 'revocation').flatMap((key) => {
         for (const { row } of entriesOf(state.table, 'revocation', key)) noteList(mesh, seen, row);
         const before = held.get(key);

@@ -68,8 +68,7 @@ export function whenAwake(engine: EngineModel, run: () => void): void {
 
 /** Runs operations on one container one after another. */
 export function inTurn(driver: Driver, name: string, run: (done: () => void) => void): void {
-  const lane = driver.lanes.get(name) ?? [];
-  driver.lanes.set(name, lane);
+  const lane = driver.lanes.getOrInsertComputed(name, () => []);
   const done = (): void => {
     lane.shift();
     if (lane[0]) lane[0]();

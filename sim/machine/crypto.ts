@@ -138,8 +138,7 @@ const DAY_MS = 24 * 3_600_000;
 export function createMac(self: HostId): PairMac {
   const seeds = new Map<HostId, number>();
   return (peer, bytes) => {
-    const seed = seeds.get(peer) ?? hash32(self < peer ? self + peer : peer + self);
-    seeds.set(peer, seed);
+    const seed = seeds.getOrInsertComputed(peer, () => hash32(self < peer ? self + peer : peer + self));
     return scramble(bytes, seed, 8);
   };
 }

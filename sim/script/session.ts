@@ -89,8 +89,7 @@ export function noteNames(session: Session): void {
     session.services.set(service.id, same === 0 ? service.ownName : `${service.ownName}#${same + 1}`);
   }
   for (const { id, generation } of held.sort((a, b) => (a.generation < b.generation ? -1 : 1))) {
-    const known = session.generations.get(id) ?? [];
-    session.generations.set(id, known);
+    const known = session.generations.getOrInsertComputed(id, () => []);
     if (!known.includes(generation)) known.push(generation);
   }
 }

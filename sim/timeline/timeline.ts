@@ -50,12 +50,9 @@ export interface Timeline {
 export const createTimeline = (): Timeline => ({ hosts: [], endMs: 0, lines: [], tracks: new Map() });
 
 export function trackOf(timeline: Timeline, kind: LineKind | 'link', host: string, key: string): Track {
-  const all = timeline.tracks.get(kind) ?? new Map<string, Track>();
-  timeline.tracks.set(kind, all);
+  const all = timeline.tracks.getOrInsertComputed(kind, () => new Map());
   const id = `${host} ${key}`;
-  const track = all.get(id) ?? { host, key, steps: [] };
-  all.set(id, track);
-  return track;
+  return all.getOrInsertComputed(id, () => ({ host, key, steps: [] }));
 }
 
 export const tracksOf = (timeline: Timeline, kind: LineKind | 'link'): Track[] => [

@@ -21,8 +21,7 @@ export async function withHostTimeout<T>(
   usualMs: number,
   ask: (late: AbortSignal) => Promise<T>,
 ): Promise<T> {
-  const slow = slowHosts.get(loop) ?? new Map();
-  slowHosts.set(loop, slow);
+  const slow = slowHosts.getOrInsertComputed(loop, () => new Map());
   const isAlive = (): boolean => loop.read((state) => hostState(state, host)) === 'alive';
   const known = slow.get(host);
   const factor = known && performance.now() - known.at < FORGET_MS && isAlive() ? known.factor : 1;

@@ -19,9 +19,7 @@ const uploads = new WeakMap<object, Set<Upload>>();
 
 /** The volumes that restic is reading on this host. */
 export function activeBackupUploads({ loop }: Host): Set<Upload> {
-  const own = uploads.get(loop) ?? new Set<Upload>();
-  uploads.set(loop, own);
-  return own;
+  return uploads.getOrInsertComputed(loop, () => new Set());
 }
 
 export const backupProgressCall = queryCall({

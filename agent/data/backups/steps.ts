@@ -51,8 +51,7 @@ export async function runBackupStep(
 ): Promise<object> {
   const request = validateBody(backupStepShape, body);
   const { name, at } = request.run;
-  const backups = running.get(member) ?? new Map<string, Running>();
-  running.set(member, backups);
+  const backups = running.getOrInsertComputed(member, () => new Map());
   let own = backups.get(name);
   if (own && own.at > at) throw new Error(REPLACED);
   if (own?.at !== at) {

@@ -32,8 +32,7 @@ export function whileFrozen(
   capture: (leftMs: number) => Promise<boolean>,
 ): Promise<{ takenAtMs: number; pauseMs: number }> {
   const { volumes, limitMs } = pause;
-  const inTurn = turns.get(engine) ?? createSerialQueue();
-  turns.set(engine, inTurn);
+  const inTurn = turns.getOrInsertComputed(engine, () => createSerialQueue());
   return inTurn(async () => {
     const freeze = (await engine.freezeWriters?.(volumes, limitMs)) ?? (await pauseAll(engine, volumes));
     const passedMs = (): number => Math.max(0, Date.now() - freeze.sinceMs);

@@ -8,8 +8,7 @@ export const lastPauseOf = (engine: Engine, volume: string): VolumePause | undef
   pauses.get(engine)?.get(volume);
 
 export function recordLastPause(engine: Engine, volume: string, pause: VolumePause | undefined): void {
-  const known = pauses.get(engine) ?? new Map<string, VolumePause>();
-  pauses.set(engine, known);
+  const known = pauses.getOrInsertComputed(engine, () => new Map());
   if (pause) known.set(volume, pause);
   else known.delete(volume);
 }

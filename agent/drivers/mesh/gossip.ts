@@ -156,9 +156,7 @@ function directPeers(gossip: FloodPubsub): Set<unknown> | undefined {
 }
 
 function streamsOf(gossip: FloodPubsub, link: MeshLink): GossipStreams {
-  const known = gossip.streams.get(link) ?? { inbound: new Set(), missed: 0 };
-  gossip.streams.set(link, known);
-  return known;
+  return gossip.streams.getOrInsertComputed(link, () => ({ inbound: new Set(), missed: 0 }));
 }
 
 function introduce(gossip: FloodPubsub, link: MeshLink): void {

@@ -77,8 +77,7 @@ export function createStatusTally() {
   /** The probe cannot ask a backend behind a gateway, so only visitors show that it rejects its domain. */
   function rejectsVisitors(line: Line, now: number): boolean {
     if (line.method !== 'GET' || !REJECTIONS.includes(line.status)) return false;
-    const run = runs.get(line.domain) ?? { since: now, length: 0 };
-    runs.set(line.domain, run);
+    const run = runs.getOrInsertComputed(line.domain, () => ({ since: now, length: 0 }));
     run.length += 1;
     const isLasting = run.length >= MIN_IN_A_ROW && now - run.since >= WITHOUT_SUCCESS_MS;
     const wasPage = (working.get(placeOf(line)) ?? 0) >= 200;
@@ -100,8 +99,7 @@ export function createStatusTally() {
     learn(line);
     const answerClass = classOf(line, now);
     if (answerClass === null) return;
-    const paths = table.get(line.domain) ?? {};
-    table.set(line.domain, paths);
+    const paths = table.getOrInsertComputed(line.domain, () => ({}));
     const body = bodyOf(line);
     const target = answerClass === 'redirect' && targetOf(line);
     for (const path of [ALL_PATHS_KEY, ...pathPrefixKeys(line.method, line.path)]) {

@@ -35,14 +35,12 @@ async function ask(member: ProgressGatherContext, host: HostId, heard: Heard): P
 }
 
 export function withStartProgress(member: ProgressGatherContext, tasks: TaskInfo[]): TaskInfo[] {
-  const hosts = heardBy.get(member) ?? new Map<HostId, Heard>();
-  heardBy.set(member, hosts);
+  const hosts = heardBy.getOrInsertComputed(member, () => new Map());
   const now = performance.now();
   return tasks.map((task) => {
     const { hostId, state, serviceId } = task;
     if (hostId === null || !['pulling', 'starting', 'unhealthy'].includes(state)) return task;
-    const heard = hosts.get(hostId) ?? { askAt: now, heardAt: now, tasks: [] };
-    hosts.set(hostId, heard);
+    const heard = hosts.getOrInsertComputed(hostId, () => ({ askAt: now, heardAt: now, tasks: [] }));
     if (now >= heard.askAt) void ask(member, hostId, heard);
     const found = heard.tasks.find(({ slot }) => slot === slotOf(serviceId, task.slot));
     if (!found || now - heard.heardAt > ASK_MS) return task;

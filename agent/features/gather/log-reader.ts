@@ -108,8 +108,7 @@ export function createLogReader(member: LogsContext, query: LogQuery, signal: Ab
   };
 
   async function* readOn(source: TaskContainer, tail = query.tail): AsyncGenerator<LogLine> {
-    const progress = read.get(source.containerId) ?? newProgress();
-    read.set(source.containerId, progress);
+    const progress = read.getOrInsertComputed(source.containerId, newProgress);
     // Without timestamps, reading again would repeat the log from its beginning.
     if (!progress.resumable) return;
     progress.isReading = true;

@@ -68,8 +68,7 @@ export function openSshUserAuth(
           'this SSH key belongs to no user, or has expired: ask an admin to add it with `shoal user add`, or to renew it with `shoal user update`',
         );
       connection.user ??= user;
-      const countStream = counters.get(user.name) ?? newCounter();
-      counters.set(user.name, countStream);
+      const countStream = counters.getOrInsertComputed(user.name, newCounter);
       return { caller: { name: user.name, right: user.role, user }, countStream };
     },
     // Closes connections whose user has changed or is gone, since log streams and shells make no further

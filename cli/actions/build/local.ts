@@ -213,8 +213,7 @@ export async function buildImage(
   const { image, names } = wanted;
   const platform = askedPlatform(context, wanted) ? undefined : await otherPlatform(context, users);
   if (names.length === 1) return buildFor(context, wanted, platform);
-  const made = sharedBuilds.get(context) ?? new Map<string, LocalImage>();
-  sharedBuilds.set(context, made);
+  const made = sharedBuilds.getOrInsertComputed(context, () => new Map());
   // The key includes the sources. Otherwise, after an edit during the first build, that image would be stored
   // with the checksum of newer sources.
   const sources = await checksumOf(context.io, { ...wanted, image: '' });

@@ -176,8 +176,7 @@ export const readPorts = (value: Value, scope: Scope): PortDraft[] | undefined =
     countSize(scope.report.size, item.at, Math.max(0, ports.length - 1), 0);
     for (const port of ports) {
       const name = `${port.PublishedPort ?? port.TargetPort}/${port.Protocol}`;
-      const taken = addresses.get(portId(port)) ?? new Set();
-      addresses.set(portId(port), taken);
+      const taken = addresses.getOrInsertComputed(portId(port), () => new Set());
       if (takeAddress(taken, port)) seen.push(port);
       else reject(item, inner, `${name} is listed twice; keep one`);
     }

@@ -41,8 +41,7 @@ export function inspectImage(
   ms: number,
   maxAgeMs = 0,
 ): Promise<Image | null> {
-  const known = answers.get(connection) ?? new Map();
-  answers.set(connection, known);
+  const known = answers.getOrInsertComputed(connection, () => new Map());
   const at = performance.now();
   for (const [key, answer] of known) if (at - answer.at > IMAGE_INFO_CACHE_MS) known.delete(key);
   const last = known.get(name);

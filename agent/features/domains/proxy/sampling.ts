@@ -81,8 +81,7 @@ const MAX_USUAL = 2_000;
 export function createOutageDetector(): (domain: string, status: number, weight: number) => boolean {
   const domains = new Map<string, { good: number; failed: number; run: number }>();
   return (domain, status, weight) => {
-    const seen = domains.get(domain) ?? { good: 0, failed: 0, run: 0 };
-    domains.set(domain, seen);
+    const seen = domains.getOrInsertComputed(domain, () => ({ good: 0, failed: 0, run: 0 }));
     const isError = status >= 500;
     if (isError) seen.run += weight;
     const shareOfLines = (seen.failed + 1) / (seen.failed + 1 + seen.good / STEP);

@@ -20,8 +20,7 @@ export async function streamState(
   response: ServerResponse,
 ): Promise<void> {
   const member = memberOf(request);
-  const feed = feeds.get(member) ?? feedOf(request.host, member);
-  feeds.set(member, feed);
+  const feed = feeds.getOrInsertComputed(member, () => feedOf(request.host, member));
   const lines = openJsonLines(response);
   await feed.follow(lines);
   lines.end();

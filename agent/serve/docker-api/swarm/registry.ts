@@ -48,8 +48,7 @@ const FAILURE_MS = 10_000;
 const failures = new WeakMap<Core, Map<string, TagLookup>>();
 
 function noteLookup(member: Core, image: string, found: TagLookup): void {
-  const failed = failures.get(member) ?? new Map<string, TagLookup>();
-  failures.set(member, failed);
+  const failed = failures.getOrInsertComputed(member, () => new Map());
   failed.delete(image);
   if (!('why' in found)) return;
   failed.set(image, found);
