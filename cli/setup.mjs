@@ -1,6 +1,6 @@
 /**
  * Sets up a fresh checkout: installs the dependencies, among them the Node that everything else runs on.
- * This file is plain JavaScript, so that it can tell an older Node to upgrade.
+ * This file is plain JavaScript, since npm may run it with the older Node of an outdated installation.
  */
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
@@ -18,9 +18,6 @@ export class SetupError extends Error {}
  * SetupError.
  */
 export async function ensureDependencies(say) {
-  if (major(process.versions.node) < OLDEST_NODE) {
-    throw new SetupError(`Node.js ${process.versions.node} is too old: install ${OLDEST_NODE} or later`);
-  }
   const why = staleness();
   if (why === null) return;
   say(
@@ -32,10 +29,12 @@ export async function ensureDependencies(say) {
   say(`dependencies installed in ${Math.round((performance.now() - started) / 1000)} s`);
 }
 
-/** Path of the Node that runs the project: the installed one, else this one. */
+/** Path of the Node that runs the project: the installed one, else this one if it is new enough. */
 function projectNode() {
   const installed = join(ROOT, 'node_modules', '.bin', 'node');
-  return existsSync(installed) ? installed : process.execPath;
+  if (existsSync(installed)) return installed;
+  if (major(process.versions.node) >= OLDEST_NODE) return process.execPath;
+  throw new SetupError(`Node.js ${process.versions.node} is too old: install ${OLDEST_NODE} or later`);
 }
 
 /**

@@ -1,7 +1,4 @@
-/**
- * `npm test`: installs what is missing with any Node from 20 on, then runs the tests with the project's own
- * Node.
- */
+/** `npm test`: installs what is missing, then runs the tests with the project's own Node. */
 import { ensureDependencies, runMain, runScript } from '../cli/setup.mjs';
 
 await runMain('npm test', async () => {

@@ -4,7 +4,7 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { createReadStream, readFileSync, realpathSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { DEMO_IMAGE_LABEL } from '../../protocol/base/formats/labels.ts';
 import { callDocker, type Docker } from './docker.ts';
@@ -20,7 +20,12 @@ export const ensureImage = async (docker: Docker): Promise<'found' | 'made'> => 
   const recipe = recipeOf();
   const held = await callDocker(docker, 'GET', `/images/${IMAGE}/json`);
   if (held.status === 200 && labelOf(held.text) === recipe) return 'found';
-  const changes = [`LABEL ${DEMO_IMAGE_LABEL}=${recipe}`, 'ENV PATH=/bin', 'WORKDIR /demo'];
+  const changes = [
+    `LABEL ${DEMO_IMAGE_LABEL}=${recipe}`,
+    'ENV PATH=/bin',
+    `ENV ${libraryPathOf(librariesOf(process.execPath))}`,
+    'WORKDIR /demo',
+  ];
   const query = new URLSearchParams({ fromSrc: '-', repo: IMAGE.split(':')[0]!, tag: IMAGE.split(':')[1]! });
   for (const change of changes) query.append('changes', change);
   const { status, text } = await callDocker(docker, 'POST', `/images/create?${query}`, {
@@ -62,6 +67,10 @@ const librariesOf = (program: string): string[] => {
   const printed = execFileSync('ldd', [program], { encoding: 'utf8' });
   return [...printed.matchAll(/(?:=>\s+|^\s+)(\/\S+)\s+\(0x/gm)].map(([, path]) => path!);
 };
+
+/** An image has no `ld.so.cache`, so its loader needs this variable to find libraries in unusual folders. */
+export const libraryPathOf = (libraries: readonly string[]): string =>
+  `LD_LIBRARY_PATH=${[...new Set(libraries.map(dirname))].join(':')}`;
 
 interface Packed {
   /** path in the archive, without a leading slash; at most 100 bytes */

@@ -1,7 +1,4 @@
-/**
- * `npm start`: installs the dependencies with any Node from 20 on, then runs the demo with the project's own
- * Node.
- */
+/** `npm start`: installs the dependencies, then runs the demo with the project's own Node. */
 import { ensureDependencies, runMain, runScript } from '../setup.mjs';
 import { HELP, readFlags } from './flags.mjs';
 

@@ -42,21 +42,26 @@ cp "$busybox" "$root/bin/busybox"
 for command in $("$busybox" --list); do
   [ "$command" = busybox ] || ln -s busybox "$root/bin/$command"
 done
-# Copy libraries to where the loader looks for them, and the loader to the path in the binary.
-ldd "$root/shoal/node_modules/.bin/node.v24" | grep -o '/[^ ]*' | while read -r library; do
-  mkdir -p "$root${library%/*}"
-  cp -L "$library" "$root$library"
-done
+# The image has no ld.so.cache, so all libraries go beside libc. The loader goes to the path in the program.
+add_libraries() {
+  needed=$(ldd "$1")
+  missing=$(echo "$needed" | awk '/=> not found/ { print $1; exit }')
+  [ -z "$missing" ] || fail "this machine has no $missing: install the package with that library"
+  folder=$(dirname "$(echo "$needed" | awk '$1 ~ /^libc\.so/ { print $3 }')")
+  echo "$needed" | awk -v folder="$folder" '$2 == "=>" && $1 !~ /^\// { print $3, folder "/" $1 } $1 ~ /^\// { print $1, $1 }' |
+    while read -r library place; do
+      mkdir -p "$root${place%/*}"
+      [ -e "$root$place" ] || cp -L "$library" "$root$place"
+    done
+}
+add_libraries "$root/shoal/node_modules/.bin/node.v24"
 
 # Add the network tools that the overlay network needs. Those of busybox can do too little.
 mkdir -p "$root/usr/sbin"
 add_tool() {
   path=$(PATH=$PATH:/usr/sbin:/sbin command -v "$1") || fail "this machine has no $1: install the packages iproute2, nftables, iptables, ethtool and wireguard-tools"
   cp -L "$path" "$root/usr/sbin/$1"
-  ldd "$path" | grep -o '/[^ ]*' | while read -r library; do
-    mkdir -p "$root${library%/*}"
-    [ -e "$root$library" ] || cp -L "$library" "$root$library"
-  done
+  add_libraries "$path"
 }
 for tool in ip bridge nft xtables-nft-multi xtables-legacy-multi ethtool wg; do add_tool "$tool"; done
 for flavour in nft legacy; do ln -s "xtables-$flavour-multi" "$root/usr/sbin/iptables-$flavour"; done

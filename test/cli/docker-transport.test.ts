@@ -47,11 +47,13 @@ beforeAll(async () => {
   [operator, worker] = [await createHost('operator'), await createHost('worker')];
   const path = join(operator.dir, 'engine.sock');
   engine = createServer((message, response) => void play(message, response)).listen(path);
-  engine.on('upgrade', ({ url }, socket, head) => {
+  engine.on('upgrade', async (message, socket, head) => {
+    const { url } = message;
     socket.on('error', () => undefined);
     if (url?.endsWith('/refused'))
       return void socket.end('HTTP/1.1 409 Conflict\r\nContent-Length: 6\r\n\r\npaused');
-    socket.write(`HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\nfirst ${head}`);
+    const body = await text(message);
+    socket.write(`HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\nfirst ${body}${head}`);
     if (url?.endsWith('/quiet')) return;
     socket.on('end', () => socket.end(' last')).pipe(socket, { end: false });
   });

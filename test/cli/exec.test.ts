@@ -6,6 +6,7 @@ import type { IncomingMessage, Server } from 'node:http';
 import { dirname, join } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { PassThrough } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { run } from '../../cli/main.ts';
 import {
@@ -33,11 +34,8 @@ interface Command {
 
 const server = (): Server => agent.server;
 
-const accept = async (request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> => {
-  let data = head;
-  const length = Number(request.headers['content-length']);
-  while (data.length < length) data = Buffer.concat([data, (await once(socket, 'data'))[0]]);
-  const asked = JSON.parse(data.subarray(0, length).toString('utf8'));
+const accept = async (request: IncomingMessage, socket: Duplex): Promise<void> => {
+  const asked = JSON.parse(await text(request));
   const command: Command = { asked, socket, input: '', sizes: [], ended: false };
   const read = execFrameReader();
   socket.on('error', () => undefined);
@@ -56,7 +54,7 @@ const accept = async (request: IncomingMessage, socket: Duplex, head: Buffer): P
 beforeEach(async () => {
   commands = [];
   agent = await startFakeAgent();
-  server().on('upgrade', (request, socket, head) => void accept(request, socket, head));
+  server().on('upgrade', (request, socket) => void accept(request, socket));
 });
 afterEach(async () => {
   for (const { socket } of commands) socket.destroy();

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { type Hosts, ok } from './bed.ts';
 import { must } from './run.ts';
 
-type Command = { Cmd: string[] } | { Entrypoint: string[] };
+type Command = { Cmd: string[]; Env?: string[] } | { Entrypoint: string[] };
 
 /** Gives all hosts an image whose only layer has the files of `folder`. */
 export async function loadFolder(bed: Hosts, image: string, folder: string, config: Command): Promise<void> {

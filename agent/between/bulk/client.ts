@@ -3,6 +3,7 @@
  * agent.
  */
 
+import { takeBuffered } from '../../base/system/buffered.ts';
 import type { ExecOutput, ExecSession } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import type { CalledHost } from '../calls/opening.ts';
@@ -61,7 +62,7 @@ function writing(session: ExecSession, startCarrier: StartBulkCarrier): ExecSess
     ...session,
     async carryInput(client, rest) {
       // Starting the carrier stops this agent's reading, so no byte is read between these two lines.
-      const early = Buffer.concat([rest, client.read() ?? Buffer.alloc(0)]);
+      const early = Buffer.concat([rest, takeBuffered(client)]);
       carrier = startCarrier<ClientCarrierMethods>(PROGRAM, {}, client);
       await carrier.remote.fromClient(early);
     },

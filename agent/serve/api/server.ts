@@ -299,14 +299,14 @@ async function upgrade(
   socket.on('error', () => undefined);
   try {
     if (gate) Object.assign(context, await gate.identify(message.socket));
-    if (!isOwn(context, message)) return await serveDockerUpgrade(context, message, head);
+    if (!isOwn(context, message)) return await serveDockerUpgrade(context, message, socket, head);
     const { pathname } = new URL(message.url ?? '/', 'http://agent');
     const { route, params, caller } = admit(context, message, pathname);
     if (!isKind(route, 'upgrade'))
       throw new ApiError('BAD_REQUEST', `${pathname} does not accept a connection upgrade`);
     if (message.headers.upgrade !== EXEC_PROTOCOL)
       throw new ApiError('BAD_REQUEST', `${pathname} only supports the protocol ${EXEC_PROTOCOL}`);
-    const { body, rest } = await readUpgradeBody(message, socket, head, MAX_BODY_BYTES);
+    const { body, rest } = await readUpgradeBody(message, socket, head);
     const request = { params, query: new URLSearchParams(), body: parseJson(body), host, caller };
     socket.once('close', room.occupy(message.socket));
     enforceUserScope(route, request);

@@ -2,6 +2,7 @@
 
 import { type IncomingMessage, ServerResponse } from 'node:http';
 import { unescape as decode } from 'node:querystring';
+import type { Duplex } from 'node:stream';
 import type { Caller } from '../../../protocol/base/contract/rights.ts';
 import { httpStatus } from '../../../protocol/base/failures/errors.ts';
 import { hasRight } from '../../../protocol/base/formats/rights.ts';
@@ -9,7 +10,6 @@ import { ApiError } from '../../base/api-error.ts';
 import type { ConnectionLimiter } from '../../base/system/connection-limit.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
-import { MAX_BODY_BYTES } from '../../between/operations/own-routes.ts';
 import { DockerFailed } from '../../drivers/engine/docker/connection.ts';
 import { type DialEngine, EngineNotDocker } from '../../drivers/engine/docker/dial.ts';
 import { identifyCaller, jsonForCaller, missingRightError } from '../requests/caller.ts';
@@ -113,17 +113,15 @@ function admit(
 const hasBody = ({ headers }: IncomingMessage): boolean =>
   Number(headers['content-length']) > 0 || headers['transfer-encoding'] !== undefined;
 
-/**
- * Serves an upgrade request. Node creates no response for it and does not read its body, so this function
- * does both for the usual handlers.
- */
+/** Serves an upgrade request. Node creates no response for it, so this makes one for the usual handlers. */
 export async function serveDockerUpgrade(
   context: DockerServerContext,
   message: IncomingMessage,
+  stream: Duplex,
   head: Buffer,
 ): Promise<void> {
   const { socket } = message;
-  const { body, rest } = await readUpgradeBody(message, socket, head, MAX_BODY_BYTES);
+  const { body, rest } = await readUpgradeBody(message, stream, head);
   socket.unshift(rest);
   const response = new ServerResponse(message);
   response.shouldKeepAlive = false;

@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { ApiError } from '../../base/api-error.ts';
 import { MAX_BODY_BYTES } from '../../between/operations/own-routes.ts';
 
-export const BODY_TIMEOUT_MS = 30_000;
+const BODY_TIMEOUT_MS = 30_000;
 
 export async function readBodyBytes(message: IncomingMessage, mostBytes = MAX_BODY_BYTES): Promise<Buffer> {
   const late = setTimeout(() => message.destroy(), BODY_TIMEOUT_MS);

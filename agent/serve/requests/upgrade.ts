@@ -1,50 +1,30 @@
-/** Handles HTTP upgrades. Node does not read the body of an upgrade request, so this module reads it. */
+/** Reads the body of a request for an HTTP upgrade, or refuses the request. */
 import { type IncomingMessage, STATUS_CODES } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { Failure } from '../../../protocol/base/contract/errors.ts';
 import { httpStatus } from '../../../protocol/base/failures/errors.ts';
-import { BODY_TIMEOUT_MS } from './read-body.ts';
+import { takeBuffered } from '../../base/system/buffered.ts';
+import { readBodyBytes } from './read-body.ts';
 
 /**
- * Returns the body and the bytes after it. Throws a one-line error if the body is too long or does not come.
+ * Returns the body and the bytes after it. All later bytes come from `message.socket`. Throws if the body is
+ * too long or does not come.
  */
 export async function readUpgradeBody(
   message: IncomingMessage,
-  socket: Duplex,
+  stream: Duplex,
   head: Buffer,
-  mostBytes: number,
 ): Promise<{ body: Buffer; rest: Buffer }> {
-  const length = Number(message.headers['content-length'] ?? 0);
-  if (!Number.isSafeInteger(length) || length < 0 || length > mostBytes)
-    throw new Error(`request body is over ${mostBytes} bytes`);
-  const late = setTimeout(() => socket.destroy(), BODY_TIMEOUT_MS);
-  const chunks = [head];
-  try {
-    for (let held = head.length; held < length; held += chunks.at(-1)?.length ?? 0)
-      chunks.push(await nextChunk(socket));
-  } finally {
-    clearTimeout(late);
-  }
-  const data = Buffer.concat(chunks);
-  return { body: data.subarray(0, length), rest: data.subarray(length) };
-}
-
-function nextChunk(socket: Duplex): Promise<Buffer> {
-  return new Promise((resolve, reject) => {
-    const lost = (): void => reject(new Error('the connection ended in the middle of the request'));
-    const ready = (): void => {
-      const chunk: Buffer | null = socket.read();
-      if (chunk === null) return;
-      socket.off('readable', ready);
-      socket.off('close', lost);
-      socket.off('end', lost);
-      resolve(chunk);
-    };
-    socket.on('readable', ready);
-    socket.once('close', lost);
-    socket.once('end', lost);
-    ready();
-  });
+  const { socket } = message;
+  const body = await readBodyBytes(message);
+  if (stream === socket) return { body, rest: head };
+  // If the body arrives after the headers, Node wraps the socket in another stream. A file copy passes the
+  // socket itself to a child process, so the wrapper must stop reading from it.
+  const rest = takeBuffered(stream);
+  socket.pause().removeAllListeners('data');
+  // Node may have stopped the socket for a large body. An empty chunk makes it start a new read.
+  socket.push(Buffer.alloc(0));
+  return { body, rest };
 }
 
 export function refuseUpgrade(socket: Duplex, error: Failure): void {

@@ -21,8 +21,8 @@ export interface MissingPackages {
 
 const OLDEST_GLIBC = '2.28';
 const OLDEST_DOCKER = '20.10';
-/** The package takes 45 MB, and its content 140 MB. */
-const NEEDED_MEGABYTES = 250;
+/** The package takes 55 MB, and its content 165 MB. */
+const NEEDED_MEGABYTES = 280;
 
 const INSTALL: Readonly<Record<string, string>> = {
   'apt-get': 'apt-get update && DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 install -y',

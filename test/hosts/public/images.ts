@@ -1,6 +1,7 @@
 // Makes images of programs of this machine, with their libraries, and with busybox for health checks.
 import { cpSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { libraryPathOf } from '../../../cli/demo/image.ts';
 import type { Hosts } from '../bed.ts';
 import { loadFolder } from '../load-folder.ts';
 import { run } from '../run.ts';
@@ -40,6 +41,9 @@ export async function importProgram(bed: Hosts, image: string, files: Record<str
     ...Object.fromEntries(libraries.map((path) => [path, path])),
   };
   for (const [place, source] of Object.entries(all)) cpSync(realpathSync(source), join(dir, 'files', place));
-  await loadFolder(bed, image, join(dir, 'files'), { Cmd: Object.keys(files) });
+  await loadFolder(bed, image, join(dir, 'files'), {
+    Cmd: Object.keys(files),
+    Env: [libraryPathOf(libraries)],
+  });
   rmSync(dir, { recursive: true });
 }
