@@ -1,6 +1,6 @@
 services:
   web:
-    image: python:3.11-slim
+    image: python:3.15-slim
     command: [python3, /app/server.py]
     configs:
       - {source: server, target: /app/server.py}

@@ -122,7 +122,7 @@ export const APPS = {
   },
   // Test hosts reach no index of packages, so this image already has what the examples ask pip for.
   python: {
-    tags: ['python:3.11', 'python:3.11-slim', 'python:latest'],
+    tags: ['python:3.11', 'python:3.11-slim', 'python:3.15-slim', 'python:latest'],
     packages: ['python3-pip', 'gunicorn', 'python3-flask', 'python3-psycopg2', 'python3-redis'],
     whole: /^((lib)?python3|gunicorn)/,
     config: { Cmd: ['python3'] },
