@@ -95,7 +95,7 @@ describe.skipIf(!ready.ok)('a package', () => {
     expect(await must(['tar', '-tzf', pack])).not.toMatch(
       /^package\/(dist\/)?(test|sim|cli\/demo)\/|^package\/(?!dist\/node_modules).*\.ts$/m,
     );
-    expect(statSync(pack).size).toBeLessThan(60_000_000);
+    expect(statSync(pack).size).toBeLessThan(68_000_000);
     spare = join(dir, 'spare');
     await must(['mkdir', spare]);
     await must(['tar', '-xzf', pack, '-C', spare, '--strip-components=2', 'package/dist/node_modules']);
