@@ -56,6 +56,8 @@ export interface Outcome {
 const MAX_SETTLE_MS = 90_000;
 /** The mean number of further events in a run whose hosts differ. */
 const UNLIKE_EVENTS = 10;
+/** The longest part of a run's faults during which the mesh has two releases. */
+const MIXED_SHARE = 0.4;
 /** Leaves an autoscaled service time to grow between two commands. */
 const SCALING_EVERY_MS = 60_000;
 const START_UP_MS = 4_000;
@@ -216,6 +218,11 @@ function draw(session: Session): void {
   // Among many operations a target would be added too late to hear of most faults.
   if (plan.operations.includes('notify'))
     at(mesh.world, from, () => happen(session, { what: 'notify', args: { host: 'h1', number: 0, ms: 0 } }));
+  // Upgraded hosts refuse deploys while a member is older, so the upgrade ends long before the faults do.
+  for (const host of plan.older)
+    at(mesh.world, from + Math.round(plan.chaosMs * MIXED_SHARE), () =>
+      happen(session, { what: 'upgrade', args: { host } }),
+    );
   for (const [stream, kinds, everyMs] of [
     ['workload', plan.operations, plan.commandEveryMs],
     ['faults', plan.faults, plan.faultEveryMs],

@@ -11,7 +11,7 @@ function wholeNumber(text: string): number {
 }
 
 const { seed, minutes, steps, sites } = new Command('npm run chaos --')
-  .description('Every fifth seed begins with the agents of release 0.7, unless it has sites.')
+  .description('Every fifth seed begins with the agents of release 0.8, unless it has sites.')
   .option('--seed <number>', 'decides the steps and their order', wholeNumber, 1)
   .option('--minutes <number>', 'begin no round after this time', wholeNumber, 10)
   .option('--steps <list>', 'play these rounds instead, such as power-loss:owner+deploy:staging,prune:h2')

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { type Host, until } from '../hosts/bed.ts';
 import { HEAL_MS, messageOf } from '../hosts/run.ts';
 import { live } from '../hosts/scenario.ts';
+import { shoalOf } from '../long/upgrade/released.ts';
 import { type Command, PORTS } from './history.ts';
 import type { World } from './world.ts';
 
@@ -34,7 +35,9 @@ export function operatorOf(world: World, pick: Choose): Operator {
   async function shoal(words: string, { claims = {}, restores, on, env = {}, interruptAt }: Wish = {}) {
     const host = on ?? (await until('an agent runs', HEAL_MS, () => pick(live(bed))));
     const timeout = interruptAt ? ['timeout', '--preserve-status', '--signal', 'INT', `${interruptAt}`] : [];
-    const argv = [...timeout, 'shoal', ...words.split(' ')];
+    // Today's command refuses an older agent.
+    const program = world.older.has(host.name) ? shoalOf() : 'shoal';
+    const argv = [...timeout, program, ...words.split(' ')];
     const at = Date.now();
     const type = async () => bed.exec(host.index, argv, { cwd: SHOP, env, timeoutMs: LONGEST_MS });
     const { code, stdout, stderr } = await type().catch((error) => ({

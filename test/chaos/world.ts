@@ -29,7 +29,7 @@ const tagOf = (app: App): string => RECIPES[app].tags[0]!;
 export const ON_XFS = [1, 2, 3];
 
 export interface Setting {
-  /** the agents begin as those of release 0.7 */
+  /** the agents begin as those of release 0.8 */
   isOlder: boolean;
   /** The hosts behind a home router. Absent: the mesh has no sites. */
   home?: number[] | undefined;
@@ -44,7 +44,7 @@ export interface World extends Pick<Setting, 'home'> {
   history: History;
   /** where the run keeps its files */
   folder: string;
-  /** names of the hosts whose agents are still those of release 0.7 */
+  /** names of the hosts whose agents are still those of release 0.8 */
   older: Set<string>;
   /** the facts of the last look */
   facts: Record<string, string>;

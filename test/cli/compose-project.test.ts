@@ -35,7 +35,7 @@ beforeAll(async () => {
   writeFileSync(join(cwd, 'live.env'), 'TAG=live');
   writeFileSync(join(cwd, 'broken.yaml'), 'services: [');
   agent = await startFakeAgent({
-    'GET /ping': () => ({ host: 'h1', version: '0.7.0' }),
+    'GET /ping': () => ({ host: 'h1', version: '0.9.0' }),
     'GET /services': () => DEPLOYED.map((name) => service({ id: name, name, stack: name.split('_')[0] })),
     'GET /tasks': () =>
       DEPLOYED.map((name) => task({ name: `${name}.1`, serviceId: name, containerId: name })),

@@ -54,7 +54,7 @@ it.each([
   ['deploy', false, 'copiedPaths'],
 ])('`%s` sends a path that needs a copy (%s) in %s, and lists only a copy', async (line, needsCopy, key) => {
   const folder = { key: 'config shop_backups' };
-  agent.answers['GET /ping'] = () => ({ host: 'alpha', version: '0.7.0' });
+  agent.answers['GET /ping'] = () => ({ host: 'alpha', version: '0.9.0' });
   agent.answers['POST /deploy/live-folders'] = () => [{ folder, isLive: true, needsCopy }];
   agent.answers['POST /deploy'] = agent.answers['POST /deploy/replace-compose'];
   expect((await run(line)).err.includes('./backups')).toBe(key === 'copiedPaths');

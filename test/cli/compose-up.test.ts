@@ -108,11 +108,11 @@ describe('a deploy of named services', () => {
   });
 
   it.each(['compose up -d web', 'compose up -d --remove-orphans', 'compose up -d --force-recreate'])(
-    '`%s` is refused by an agent of 0.6 before anything is built',
+    '`%s` is refused by an older agent before anything is built',
     async (line) => {
       addMailFiles();
-      agent.answers['GET /ping'] = () => ({ host: 'alpha', mesh: 'm', version: '0.6.0' });
-      expect(await run(line)).toMatchObject({ code: 1, err: expect.stringContaining('only to 0.7') });
+      agent.answers['GET /ping'] = () => ({ host: 'alpha', mesh: 'm', version: '0.8.0' });
+      expect(await run(line)).toMatchObject({ code: 1, err: expect.stringContaining('needs 0.9 or later') });
       expect([docker(), sent()]).toEqual(['', undefined]);
     },
   );

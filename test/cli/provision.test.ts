@@ -237,7 +237,7 @@ it.each([
     const answers = [JSON.stringify({ data: membership })];
     const silence = `version=${JSON.stringify({ data: { agent: null } })}`;
     const run = async () => ({ code: 0, out: Buffer.from(answers.shift() ?? silence) });
-    const agent = { version: '0.7.0', host: 'h1', id: '', mesh: null, ready: true };
+    const agent = { version: '0.9.0', host: 'h1', id: '', mesh: null, ready: true };
     const host = {
       context: { call: async () => ({ data: { invite: 'an invite' } }), tell: vi.fn() },
       shell: { run, doing: vi.fn() },

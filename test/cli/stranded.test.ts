@@ -24,7 +24,7 @@ describe.skipIf(withoutSshd)('a laptop that knows only the first host', () => {
   const laptop = (name: string, line: string) =>
     shoal(line.split(' '), { env: { ...sshd.env, HOME: join(homes, name) } });
   const setMesh = (mesh: string | null): void => {
-    agent.answers['GET /ping'] = () => ({ host: 'first', mesh, version: '0.7.0' });
+    agent.answers['GET /ping'] = () => ({ host: 'first', mesh, version: '0.9.0' });
   };
 
   beforeAll(async () => {

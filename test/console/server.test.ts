@@ -17,7 +17,7 @@ async function startAgent(host: string, mesh = 'm') {
   const streams = new Set<ServerResponse>();
   const line = (more = {}): string => `${JSON.stringify({ ...more, freshness: freshness({ host }) })}\n`;
   const agent = await startFakeAgent({
-    'GET /ping': () => ({ host, mesh, version: '0.7.0' }),
+    'GET /ping': () => ({ host, mesh, version: '0.9.0' }),
     'GET /state': (_, response) => {
       streams.add(response.on('close', () => streams.delete(response)));
       response.write(line({ snapshot: Object.fromEntries(MESH_STATE_LISTS.map((list) => [list, []])) }));
@@ -110,9 +110,9 @@ test('an old agent, another mesh and a port in use each get their line', async (
     await startAgent('c', 'other'),
   ];
   old.answers['GET /ping'] = () => ({ host: 'old', mesh: 'm', version: '0.3.0' });
-  await expect(serve([old])).rejects.toThrow(/^shoal: the agent of old is too old .*host upgrade old`\n$/);
+  await expect(serve([old])).rejects.toThrow(/^shoal: the agent of old runs .*`shoal host upgrade old`/);
   const { url, told } = await serve([old, good, foreign]);
-  await expect.poll(told).toMatch(/uses b.*too old.*member of another mesh.*no other host/s);
+  await expect.poll(told).toMatch(/uses b.*host upgrade old.*member of another mesh.*no other host/s);
   await expect(serve([good], '--port', new URL(url).port)).rejects.toThrow(
     'is in use: choose another with --port',
   );

@@ -20,10 +20,10 @@ function wordsOf(tree: Tree, covers: Covers): number {
 const project = readTree();
 
 test.each<[string, number, Covers]>([
-  ['the pages that are not generated', 62_500, isWritten],
-  ['the guides', 35_500, isGuide],
-  ['the limits and edge cases', 15_000, (path) => path === pathOf('limits')],
-  ['the upgrade notes', 2_500, (path) => path === pathOf('upgrades')],
+  ['the pages that are not generated', 65_000, isWritten],
+  ['the guides', 37_500, isGuide],
+  ['the limits and edge cases', 15_500, (path) => path === pathOf('limits')],
+  ['the upgrade notes', 800, (path) => path === pathOf('upgrades')],
 ])('%s have at most %i words', (_, most, covers) => {
   const words = wordsOf(project, covers);
   expect(words).toBeGreaterThan(0);

@@ -75,7 +75,7 @@ async function startShop(versions: Versions) {
   }
   const agent = await startFakeAgent();
   agent.answers = {
-    'GET /ping': () => ({ host: 'alpha', mesh: 'm', version: '0.7.0' }),
+    'GET /ping': () => ({ host: 'alpha', mesh: 'm', version: '0.9.0' }),
     'GET /images/:image': () => ({ isHere: true }),
     'GET /services': () => listServices(state()),
     'GET /services/:service': ({ path }) =>

@@ -6,6 +6,7 @@ import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { isoText } from '../../../protocol/base/time.ts';
 import { pairSpecsWithResults } from '../../../protocol/base/wait/standing.ts';
+import { unfinishedUpgradeFailure } from '../../../protocol/control/commands/during-upgrade.ts';
 import { volumeHostnames } from '../../../protocol/model/volumes/hostnames.ts';
 import { type ClonePlan, planClone, refuseTakenCloneName } from '../../../protocol/views/clone/plan.ts';
 import type { CloneCopy } from '../../../protocol/views/clone/sources.ts';
@@ -46,7 +47,9 @@ export function planCloneOrThrow(
   as: string,
   choice: CloneOptions,
 ): ClonePlan {
-  return orFail(member.loop.read((state) => planClone(state, stack, as, choice)));
+  return orFail(
+    member.loop.read((state) => unfinishedUpgradeFailure(state) ?? planClone(state, stack, as, choice)),
+  );
 }
 
 /**

@@ -11,6 +11,7 @@ import { isBindPath } from '../../../protocol/base/formats/folder.ts';
 import { STOPPED_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { STOP_MODES } from '../../../protocol/base/formats/stop.ts';
 import type { State } from '../../../protocol/base/state.ts';
+import { unfinishedUpgradeFailure } from '../../../protocol/control/commands/during-upgrade.ts';
 import { newestFileVersion } from '../../../protocol/model/objects/files/versions.ts';
 import { isGlobal, isStopped, type Service } from '../../../protocol/model/services/read.ts';
 import { withSpecLabels } from '../../../protocol/model/services/write.ts';
@@ -19,6 +20,7 @@ import { stackServices } from '../../../protocol/views/queries/stacks.ts';
 import { ApiError, OutcomeUnknown } from '../../base/api-error.ts';
 import { until } from '../../base/waiting.ts';
 import { appendToError } from '../../between/operations/operation.ts';
+import { orFail } from '../../features/inputs/or-fail.ts';
 import { submitCommand } from '../../loop/core.ts';
 import { declaresVolume, writesVolume } from '../mesh-backup/volumes.ts';
 import { noteOffersRename, noteOffersRevert } from '../tar/former.ts';
@@ -147,6 +149,7 @@ function undoNote(
 export async function revertStackToBackup(work: RestoreRun, backup: StackBackup, supplies: VolumeBackup[]) {
   const { member, dryRun } = work;
   const { stack, stored } = backup.definition;
+  orFail(member.loop.read(unfinishedUpgradeFailure));
   const members = member.loop.read((state) => stackServices(state, stack));
   const definition = mapSavedSpecs(backup.definition, (spec) =>
     member.loop.read((state) => specToRestore(state, backup.definition, spec)),

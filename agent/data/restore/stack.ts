@@ -5,6 +5,7 @@
 
 import { z } from 'zod';
 import type { RepoRestoreItem, RestoredStack } from '../../../protocol/base/contract/recover.ts';
+import { unfinishedUpgradeFailure } from '../../../protocol/control/commands/during-upgrade.ts';
 import { backupPausesOf } from '../../../protocol/model/objects/mesh-backup.ts';
 import { stackServices } from '../../../protocol/views/queries/stacks.ts';
 import { ApiError } from '../../base/api-error.ts';
@@ -12,6 +13,7 @@ import { appendToError } from '../../between/operations/operation.ts';
 import type { LocalApi, RouteRequest } from '../../between/operations/own-routes.ts';
 import type { PlannedOperation } from '../../between/operations/registry.ts';
 import { validateBody } from '../../features/inputs/body.ts';
+import { orFail } from '../../features/inputs/or-fail.ts';
 import { refuseOnWorker } from '../../features/inputs/worker.ts';
 import { type ApiAnswer, submitCommand } from '../../loop/core.ts';
 import { newestDataTime } from '../backups/layout.ts';
@@ -163,7 +165,11 @@ async function completeStack(work: StackWork, backup: Found, supplies: VolumeBac
   const wanted = work.resume ? member.loop.read((state) => withoutPrunedServices(state, whole)) : whole;
   const present = member.loop.read((state) => stackServices(state, whole.stack)).map(({ spec }) => spec);
   const definition = mapSavedSpecs(wanted, (spec) => withPresentProtection(spec, present, present));
-  const specs = specsToCreate(definition.stored, await planStackRestore(routes, definition));
+  const changes = await planStackRestore(routes, definition);
+  // During an upgrade, only data can be restored.
+  if (changes.some(({ type, action }) => type !== 'volume' && (action === 'create' || action === 'update')))
+    orFail(member.loop.read(unfinishedUpgradeFailure));
+  const specs = specsToCreate(definition.stored, changes);
   const steps = await planRestoreSteps(work, specs, supplies);
   if (!work.keepData && !work.resume) refuseKept(member, definition.stack, steps);
   const moments = steps.flatMap(({ action, saved }) => (action === 'fill' ? saved.takenAt : []));

@@ -6,11 +6,14 @@
 
 import { escapeBreaks } from '../../../protocol/base/text/line-breaks.ts';
 import { decode, encode } from '../../../protocol/base/wire/codec.ts';
-import { bytes, list, object, oneOf, optional, text } from '../../../protocol/base/wire/shape.ts';
+import { bytes, integer, list, object, oneOf, optional, text } from '../../../protocol/base/wire/shape.ts';
 import { ADMISSION_BYTES, MAX_ADMISSIONS } from '../../../protocol/control/invites/admission.ts';
+import { RELEASE_LEVEL } from '../../../protocol/membership/verdict/level.ts';
 import type { CallStream } from './frame-stream.ts';
 
 export const HANDSHAKE_PROTOCOL = '/shoal/certificate/1';
+/** Release 0.8 has this level, and does not send it. */
+const LEVEL_IF_UNSAID = 13;
 
 /**
  * Checks the peer's encoded chain. Returns its host id and an admission for it (rule T10), or why it is
@@ -19,6 +22,7 @@ export const HANDSHAKE_PROTOCOL = '/shoal/certificate/1';
 export type CheckPeerChain = (
   chain: Uint8Array,
   admissions: readonly Uint8Array[],
+  level: number,
 ) => Admitted | { refused: string };
 type Admitted = { host: string; admission?: Uint8Array };
 
@@ -44,6 +48,8 @@ interface Note {
   passes?: readonly Uint8Array[];
   /** an admission for the receiver */
   pass?: Uint8Array;
+  /** the level of the sender's release */
+  level?: number;
   refused?: string;
   step?: 'ok' | 'use' | 'spare';
 }
@@ -53,7 +59,7 @@ export async function handshakeAsDialer(
   stream: CallStream,
   greeting: HandshakeOptions,
 ): Promise<HandshakeResult> {
-  await say(stream, { chain: greeting.ownChain, passes: greeting.ownAdmissions });
+  await say(stream, introduction(greeting));
   const { host, admission } = await judged(stream, greeting);
   await say(stream, { step: 'ok', pass: admission });
   return decide(stream, greeting, host);
@@ -64,15 +70,23 @@ export async function handshakeAsListener(
   greeting: HandshakeOptions,
 ): Promise<HandshakeResult> {
   const { host, admission } = await judged(stream, greeting);
-  await say(stream, { chain: greeting.ownChain, passes: greeting.ownAdmissions, pass: admission });
+  await say(stream, { ...introduction(greeting), pass: admission });
   const answer = await hear(stream);
   if (answer.pass) greeting.keep(answer.pass);
   return decide(stream, greeting, host);
 }
 
+const introduction = ({ ownChain, ownAdmissions }: HandshakeOptions): Note => ({
+  chain: ownChain,
+  passes: ownAdmissions,
+  level: RELEASE_LEVEL,
+});
+
 async function judged(stream: CallStream, greeting: HandshakeOptions): Promise<Admitted> {
-  const { chain, passes: admissions = [], pass: admission } = await hear(stream);
-  const verdict = chain ? greeting.judge(chain, admissions) : { refused: 'it presented no certificate' };
+  const { chain, passes: admissions = [], pass: admission, level = LEVEL_IF_UNSAID } = await hear(stream);
+  const verdict = chain
+    ? greeting.judge(chain, admissions, level)
+    : { refused: 'it presented no certificate' };
   if ('host' in verdict) {
     if (admission) greeting.keep(admission);
     return verdict;
@@ -103,6 +117,7 @@ const noteCheck = object({
   passes: optional(list(admissionCheck, MAX_ADMISSIONS)),
   pass: optional(admissionCheck),
   chain: optional(bytes(0, 64 * 1024)),
+  level: optional(integer(0, 1_000_000)),
   refused: optional(text(500)),
   step: optional(oneOf('ok', 'use', 'spare')),
 });

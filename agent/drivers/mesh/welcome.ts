@@ -35,6 +35,7 @@ export interface AdmissionPolicy {
     host: HostId,
     chain: MeshCertificate[],
     admissions: readonly Uint8Array[],
+    level: number,
   ): { refused: string } | { admission?: Uint8Array };
   /** the admissions that this host shows */
   readonly admissions: readonly Uint8Array[];
@@ -111,7 +112,7 @@ async function greet(
 function judge(
   welcoming: HandshakeContext,
   guest: TrackedConnection,
-  ...[encoded, admissions]: Parameters<CheckPeerChain>
+  ...[encoded, admissions, level]: Parameters<CheckPeerChain>
 ): ReturnType<CheckPeerChain> {
   const publicKey = guest.connection.remotePeer.publicKey?.raw;
   if (!publicKey) return { refused: 'its connection has no key' };
@@ -131,7 +132,7 @@ function judge(
     return { refused: 'it presented an invite instead of a certificate: join with the invite first' };
   if (!sameBytes(verdict.subject, publicKey)) return { refused: 'its certificate belongs to another key' };
   if (welcoming.shunned(verdict.host)) return { refused: 'it sent this host too many messages a moment ago' };
-  const answer = welcoming.admitter?.admit(verdict.host, guest.chain, admissions) ?? {};
+  const answer = welcoming.admitter?.admit(verdict.host, guest.chain, admissions, level) ?? {};
   return 'refused' in answer ? answer : { host: verdict.host, ...answer };
 }
 

@@ -60,7 +60,7 @@ export function openAdmissionPolicy(
 
   const admit = (
     state: State,
-    ...[host, chain, shown]: Parameters<AdmissionPolicy['admit']>
+    ...[host, chain, shown, level]: Parameters<AdmissionPolicy['admit']>
   ): ReturnType<AdmissionPolicy['admit']> => {
     const standing = membershipOfChain(state, chain);
     // A removed host is let in whatever its invite, or it would never learn of its removal. It gets no
@@ -73,7 +73,11 @@ export function openAdmissionPolicy(
     const { members, peers } = state.gossip;
     for (const [other, { until }] of admitted)
       if (members.has(other) || (!peers.has(other) && performance.now() > until)) admitted.delete(other);
-    const evidence = { admissions: shown, admitted: [...admitted.values()].flatMap(({ uses }) => uses) };
+    const evidence = {
+      admissions: shown,
+      level,
+      admitted: [...admitted.values()].flatMap(({ uses }) => uses),
+    };
     const refused = whyNotAdmitted(state, chain, Date.now(), evidence);
     if (refused !== null) return { refused };
     if (members.has(host)) return { admission: signAdmission(state, host) };

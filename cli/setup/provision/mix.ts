@@ -22,6 +22,25 @@ function isTooOldFor(version: string, newer: string): boolean {
   return oldest !== null && isOlderVersion(version, oldest);
 }
 
+/** Versions that differ only in their last number belong to one release. */
+const releaseOf = (version: string): string => version.split('.', 2).join('.');
+
+const isOlderRelease = (version: string, than: string): boolean =>
+  isOlderVersion(releaseOf(version), releaseOf(than));
+
+/** Lists the members that are away, and that would block deploys once the others run this version. */
+export const hostsLeftBehind = (hosts: readonly HostInfo[], version: string): HostInfo[] =>
+  hosts.filter((host) => host.state !== 'alive' && isOlderRelease(host.version, version));
+
+/** Throws CommandError for a new host with an older release than all members, which would refuse it. */
+export function checkNewHostRelease(hosts: readonly Host[], { name, version }: Installation): void {
+  const [member] = hosts;
+  if (!member || !hosts.every((host) => isOlderRelease(version, host.version))) return;
+  throw badRequest(
+    `the mesh runs ${member.version}, and ${name} would run ${version}: use a package of ${releaseOf(member.version)}`,
+  );
+}
+
 /**
  * Throws CommandError if the mesh would have incompatible versions after any of the installations, which
  * happen in this order.

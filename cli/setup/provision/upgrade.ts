@@ -8,13 +8,14 @@ import type { HostInfo } from '../../../protocol/base/contract/api.ts';
 import { isOlderVersion } from '../../../protocol/base/formats/releases.ts';
 import { badRequest, CommandError, EXIT, UsageError } from '../../base/failure.ts';
 import { OWN_VERSION, type Versioned, versionText } from '../../base/process/own-version.ts';
+import { ask } from '../../connection/confirm.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
 import type { Package, Processor } from '../../install/archive.ts';
 import { dataOf, readFacts, runWithAgent } from './facts.ts';
 import { install } from './install.ts';
 import { type JobOptions, withJob } from './job.ts';
 import { connectToMembers, type Member, type Mesh, readMesh } from './members.ts';
-import { checkVersionMix } from './mix.ts';
+import { checkVersionMix, hostsLeftBehind } from './mix.ts';
 import { checkLibraries, checkMachine } from './needs.ts';
 import { openPackages, type Packages } from './packages.ts';
 import { doctorOn, tryPaths } from './paths.ts';
@@ -22,6 +23,7 @@ import { doctorOn, tryPaths } from './paths.ts';
 export interface UpgradeOptions extends JobOptions {
   all?: boolean;
   user?: string;
+  yes?: boolean;
   /** in milliseconds */
   timeout?: number;
 }
@@ -169,6 +171,16 @@ async function upgradeAll(context: Context, steps: Step[], mesh: Mesh, ms: numbe
   if (context.json) sayJson(context, { data: results });
 }
 
+/** Asks before an upgrade begins that a member can't finish, since it is away (rule K6). */
+async function confirmWithoutAway(context: Context, steps: Step[], { hosts }: Mesh): Promise<boolean> {
+  const version = steps.find(({ found }) => found !== null)?.found?.version;
+  const away = version === undefined ? [] : hostsLeftBehind(hosts, version);
+  const names = away.filter(({ id }) => !steps.some(({ host }) => host.id === id)).map(({ name }) => name);
+  if (names.length === 0) return true;
+  const effect = `stops deploys until ${names.join(', ')} ${names.length > 1 ? 'are' : 'is'} back and upgraded, or removed`;
+  return ask(context, effect, `This upgrade ${effect}. Continue?`);
+}
+
 export function upgradeHosts(context: Context, names: string[], options: UpgradeOptions): Promise<number> {
   const { all = false, package: sources = [], user, timeout = COME_BACK_MS } = options;
   if (all === names.length > 0)
@@ -195,6 +207,8 @@ export function upgradeHosts(context: Context, names: string[], options: Upgrade
       steps.map(({ host, facts }) => ({ id: host.id, name: host.name, version, processor: facts.processor })),
     );
     for (const step of steps) step.found = await packageFor(step, packages, sources.length > 0);
+    if (!options.yes && !(await confirmWithoutAway(context, steps, mesh)))
+      throw badRequest('nothing was changed');
     await upgradeAll(context, steps, mesh, timeout);
     return EXIT.done;
   });

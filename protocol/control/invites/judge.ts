@@ -1,8 +1,10 @@
 /** Decides whether a host that shows a valid chain of certificates may connect (rules T6, T10, T11). */
 
+import { CURRENT_SHOAL_RELEASE } from '../../base/formats/releases.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { sameBytes } from '../../base/wire/same.ts';
+import { meshLevel, RELEASE_LEVEL } from '../../membership/verdict/level.ts';
 import { hostBody, hostName } from '../../membership/verdict/view.ts';
 import type { InviteRecord } from '../../model/objects/types/invite.ts';
 import { hasServiceOrObjectRows } from '../../model/services/rows.ts';
@@ -20,6 +22,8 @@ interface Evidence {
   admissions?: readonly Uint8Array[];
   /** uses by hosts that were let in here, and whose certificates may still be on their way */
   admitted?: readonly InviteUse[];
+  /** the level of the host's release */
+  level?: number;
 }
 
 /** Returns one line on why the chain's host may not connect, or null. `wall` is this host's clock. */
@@ -27,7 +31,7 @@ export function whyNotAdmitted(
   state: State,
   chain: readonly MeshCertificate[],
   wall: Millis,
-  { admissions = [], admitted = [] }: Evidence = {},
+  { admissions = [], admitted = [], level = RELEASE_LEVEL }: Evidence = {},
 ): string | null {
   const { crypto, gossip, identity } = state;
   const [leaf, first, ownFirst] = [chain[0], chain.at(-1), decodeChain(identity.chain).at(-1)];
@@ -41,6 +45,9 @@ export function whyNotAdmitted(
   // An admission replaces the invite. Otherwise a host that was away would refuse all hosts that have joined
   // meanwhile.
   const hasAdmission = admissions.some((admission) => isAdmissionFor(state, host, admission));
+  // As a member, that host would stop all deploys (rule K6).
+  if (!hasAdmission && level < meshLevel(state))
+    return `${INVITE_REFUSAL_PREFIX}is for a mesh with a newer release of shoal: install ${CURRENT_SHOAL_RELEASE} on this host, and join again`;
   return faultOfChain(
     state,
     inviteUsesIn(chain, crypto.hash),

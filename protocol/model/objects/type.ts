@@ -23,6 +23,8 @@ export interface ObjectType<T = unknown> {
   sealedFor: Readers | null;
   /** the work that a change causes on every host: evaluating all services, or also judging all hosts again */
   wakes: 'nothing' | 'services' | 'hosts';
+  /** True if operators configure the mesh with it. It then can't be set during an upgrade (rule K6). */
+  isSetting: boolean;
   /** A backup without keys has only the names of sealed objects. */
   isInBackups: boolean;
   /** limit on the number of names, since all objects share the watermark row with services (rule W1) */

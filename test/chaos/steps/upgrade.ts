@@ -1,4 +1,4 @@
-// An operator replaces the agent of release 0.7 by today's.
+// An operator replaces the agent of release 0.8 by today's.
 import type { Step } from '../step.ts';
 
 export default {

@@ -28,7 +28,7 @@ const PROBLEMS: Record<ProblemKind, string> = {
   'host-fault': 'A host reports a fault, such as a store that it cannot write, or a copy of its machine.',
   dispute: 'A host has heard of a removal that it does not obey, so there are two meshes.',
   'host-too-old':
-    'The host runs a version before 0.7. Changes to services are refused until it is upgraded or removed.',
+    'The host runs an older release. Upgraded hosts refuse deploys and new settings until it is upgraded or removed.',
   'revocation-ignored':
     'A host was removed, and this one is too old to obey revocations. Only agents before 0.5 report this kind.',
   'engine-down': 'The container engine of a host does not answer.',

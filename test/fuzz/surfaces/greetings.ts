@@ -60,7 +60,7 @@ function make(random: Random): Uint8Array {
  */
 const judgeBy =
   (admitter: AdmissionPolicy, { crypto, wall }: State, faults: unknown[]): CheckPeerChain =>
-  (encoded, admissions) => {
+  (encoded, admissions, level) => {
     let chain: MeshCertificate[];
     try {
       chain = decodeChain(encoded);
@@ -70,7 +70,7 @@ const judgeBy =
     try {
       const verdict = verifyChain(chain, MESH, crypto, wall);
       if (!verdict.ok) return { refused: verdict.why };
-      const answer = admitter.admit(verdict.host, chain, admissions);
+      const answer = admitter.admit(verdict.host, chain, admissions, level);
       return 'refused' in answer ? answer : { host: verdict.host, ...answer };
     } catch (error) {
       faults.push(error);

@@ -32,6 +32,7 @@ const note: Type = {
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'nothing',
+  isSetting: true,
   isInBackups: true,
   most: 2,
 };

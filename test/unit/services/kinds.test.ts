@@ -26,14 +26,6 @@ it.each(FAILURE_KINDS)('a refusal reaches another host as %s', async (kind) => {
   expect(await kindAtCaller(new ApiError('BUSY', 'other words', kind))).toBe(kind);
 });
 
-it.each([
-  ['its agent is still starting: try again in a few seconds', 'still-starting'],
-  ['h1 may not have paused its tasks yet: try again in a moment', 'still-leased'],
-  ['web.1 is already being replaced', undefined],
-])('reads the refusal of 0.5: %s', async (message, kind) => {
-  expect(await kindAtCaller(new ApiError('BUSY', message))).toBe(kind);
-});
-
 const VERDICT = '9 of 10 requests for a.test failed with the new release, and 0 % before';
 
 it.each([

@@ -4,6 +4,7 @@
  */
 
 import type { ApiRouteWith } from '../../../../protocol/base/contract/routes.ts';
+import { unfinishedUpgradeFailure } from '../../../../protocol/control/commands/during-upgrade.ts';
 import type { PlannedOperation } from '../../../between/operations/registry.ts';
 import type { CloneStepContext } from '../../../data/clone/steps.ts';
 import { beginStateRestore } from '../../../data/mesh-backup/restore.ts';
@@ -14,6 +15,7 @@ import { beginMeshRestore } from '../../../data/restore/mesh.ts';
 import { beginStackRestore } from '../../../data/restore/stack.ts';
 import { beginVolumeRestore } from '../../../data/restore/volume.ts';
 import type { ExecSession } from '../../../drivers/engine/engine.ts';
+import { orFail } from '../../../features/inputs/or-fail.ts';
 import { beginOneOffRun, resumeOneOffRun } from '../../../features/run/run.ts';
 import type { ApiAnswer } from '../../../loop/core.ts';
 import {
@@ -22,6 +24,7 @@ import {
   type FreshnessContext,
   localApiFor,
   memberOf,
+  readState,
 } from '../../requests/handler.ts';
 import { accessRuleEndpoints } from './access.ts';
 import { beginAttach } from './attach.ts';
@@ -126,7 +129,10 @@ export const OPERATION_HANDLERS = {
   'POST /repository/restore': (request) =>
     beginMeshRestore(memberOf(request), request, localApiFor(API_HANDLERS, request)),
   'POST /repository/list': (request) => beginRepositoryListing(memberOf(request), request),
-  'POST /restore': (request) => beginStateRestore(request, localApiFor(API_HANDLERS, request)),
+  'POST /restore': (request) => {
+    orFail(readState(request, unfinishedUpgradeFailure));
+    return beginStateRestore(request, localApiFor(API_HANDLERS, request));
+  },
   'POST /stacks/:stack/restore': (request) =>
     beginStackRestore(memberOf(request), request, localApiFor(API_HANDLERS, request)),
   'POST /volumes/:volume/restore': (request) => beginVolumeRestore(memberOf(request), request),

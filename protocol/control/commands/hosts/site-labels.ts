@@ -16,6 +16,7 @@ import { ENCRYPTION_OBJECT_NAME } from '../../../model/objects/types/encryption.
 import { listHostNames } from '../../../network/overlay/changeover.ts';
 import { isMeshEncryptionOn } from '../../../network/overlay/encrypted.ts';
 import { labelGroup } from '../../../rows/records/label.ts';
+import { unfinishedUpgradeFailure } from '../during-upgrade.ts';
 import { setEncryption } from '../objects/encryption.ts';
 
 /** Values by group; undefined removes a label. */
@@ -46,7 +47,8 @@ export function prepareSiteChange(state: State, host: HostId, changes: LabelChan
   if (apart.length > 0)
     notes.push(`${ONE_NAT_SITE_MESSAGE}: make the same change for ${listHostNames(state, apart)}`);
   if (!isGiven || isMeshEncryptionOn(state)) return notes;
-  const refusal = setEncryption(state, ENCRYPTION_OBJECT_NAME, { isOn: true });
+  const refusal =
+    unfinishedUpgradeFailure(state) ?? setEncryption(state, ENCRYPTION_OBJECT_NAME, { isOn: true });
   if (refusal) return failure(refusal.code, `${SITES_NEED_ENCRYPTION_TEXT}, but ${refusal.message}`);
   return [...notes, `encryption is now on: open UDP ${WIREGUARD_PORT} on the hosts with public addresses`];
 }

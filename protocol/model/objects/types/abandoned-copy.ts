@@ -23,5 +23,6 @@ export const abandonedCopyType: ObjectType<AbandonedCopy> = {
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'nothing',
+  isSetting: false,
   isInBackups: false,
 };

@@ -33,6 +33,7 @@ export const accessRuleType: ObjectType<StoredAccessRule> = {
   sealedFor: hasProxy,
   // The sign-in service in `ask` needs a backend.
   wakes: 'services',
+  isSetting: true,
   isInBackups: true,
   isAlwaysWritten: true,
   most: 100,
@@ -49,6 +50,7 @@ export const domainRuleType: ObjectType<{ rule: string; except: string[] }> = {
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'services',
+  isSetting: true,
   isInBackups: true,
   isAlwaysWritten: true,
   most: 200,
@@ -64,5 +66,6 @@ export const publishedConsoleType: ObjectType<{ domain: string; rule: string }> 
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'nothing',
+  isSetting: true,
   isInBackups: true,
 };

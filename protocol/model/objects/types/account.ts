@@ -13,6 +13,7 @@ export const acmeAccountType: ObjectType<ReturnType<typeof shape>> = {
   equalNames: 'newer',
   sealedFor: SEALED_FOR_OPERATORS,
   wakes: 'nothing',
+  isSetting: false,
   isInBackups: true,
   mostBytes: MAX_BYTES_BY_FILE_KIND.account,
   format: 'document',

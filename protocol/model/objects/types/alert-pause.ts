@@ -10,5 +10,6 @@ export const alertPauseType: ObjectType<{ until: number }> = {
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'nothing',
+  isSetting: false,
   isInBackups: false,
 };

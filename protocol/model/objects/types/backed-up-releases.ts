@@ -26,5 +26,6 @@ export const backedUpReleasesType: ObjectType<BackedUpRelease[]> = {
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'nothing',
+  isSetting: false,
   isInBackups: false,
 };

@@ -27,5 +27,6 @@ export const backupRequestType: ObjectType<{
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'nothing',
+  isSetting: false,
   isInBackups: false,
 };

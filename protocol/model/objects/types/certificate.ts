@@ -26,6 +26,7 @@ export const certificateType: ObjectType<ReturnType<typeof shape>> = {
   equalNames: 'newer',
   sealedFor: hasProxy,
   wakes: 'nothing',
+  isSetting: false,
   isInBackups: true,
   mostBytes: MAX_BYTES_BY_FILE_KIND.certificate,
   ends: acmeOrderType,

@@ -13,6 +13,7 @@ export const acmeThumbprintType: ObjectType<ReturnType<typeof shape>> = {
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'nothing',
+  isSetting: false,
   isInBackups: false,
   mostBytes: MAX_BYTES_BY_FILE_KIND.challenge,
   format: 'document',

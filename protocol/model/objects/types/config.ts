@@ -10,6 +10,7 @@ export const configType: ObjectType<ReturnType<typeof shape>> = {
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'services',
+  isSetting: true,
   isInBackups: true,
   mostBytes: MAX_BYTES_BY_FILE_KIND.config,
   format: 'file',

@@ -19,5 +19,6 @@ export const dataRewindsType: ObjectType<DataRewind[]> = {
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'services',
+  isSetting: false,
   isInBackups: false,
 };

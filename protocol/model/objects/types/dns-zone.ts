@@ -24,6 +24,7 @@ export const publicZoneType: ObjectType<PublicZoneSettings> = {
   equalNames: 'newer',
   sealedFor: SEALED_FOR_OPERATORS,
   wakes: 'nothing',
+  isSetting: true,
   isInBackups: true,
   most: 10,
 };
@@ -35,5 +36,6 @@ export const zoneRereadRequestType: ObjectType<{ at: number }> = {
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'nothing',
+  isSetting: false,
   isInBackups: false,
 };

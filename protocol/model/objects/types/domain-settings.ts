@@ -26,6 +26,7 @@ export const domainSettingsType: ObjectType<ReturnType<typeof shape>> = {
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'nothing',
+  isSetting: true,
   isInBackups: true,
   mostBytes: MAX_BYTES_BY_FILE_KIND.settings,
   format: 'document',

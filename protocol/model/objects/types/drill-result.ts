@@ -18,5 +18,6 @@ export const drillResultType: ObjectType<{ at: number; figures: DrillMetrics | n
     equalNames: 'newer',
     sealedFor: null,
     wakes: 'nothing',
+    isSetting: false,
     isInBackups: false,
   };

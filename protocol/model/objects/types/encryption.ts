@@ -15,5 +15,6 @@ export const encryptionType: ObjectType<{ isOn: boolean }> = {
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'hosts',
+  isSetting: true,
   isInBackups: true,
 };

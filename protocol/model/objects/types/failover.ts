@@ -38,5 +38,6 @@ export const failoverType: ObjectType<VolumeFailover> = {
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'nothing',
+  isSetting: false,
   isInBackups: false,
 };

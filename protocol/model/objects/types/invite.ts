@@ -26,6 +26,7 @@ const COMMON = {
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'nothing',
+  isSetting: false,
   isInBackups: false,
 } as const;
 

@@ -10,6 +10,7 @@ export const registryLoginType: ObjectType<ReturnType<typeof shape>> = {
   equalNames: 'newer',
   sealedFor: SEALED_FOR_ALL_HOSTS,
   wakes: 'nothing',
+  isSetting: false,
   isInBackups: true,
   mostBytes: MAX_BYTES_BY_FILE_KIND.login,
   format: 'file',

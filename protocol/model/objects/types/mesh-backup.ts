@@ -16,6 +16,7 @@ const COMMON = { names: PLAIN_NAME_RULE, equalNames: 'newer', wakes: 'nothing', 
 export const meshBackupType: ObjectType<MeshBackupSettings> = {
   ...COMMON,
   type: 'mesh-backup',
+  isSetting: true,
   shape: object({
     to: text(500),
     schedule: text(200),
@@ -32,6 +33,7 @@ export const meshBackupType: ObjectType<MeshBackupSettings> = {
 export const meshBackupKeyType: ObjectType<Omit<ResticRepo, 'image'>> = {
   ...COMMON,
   type: 'backup-password',
+  isSetting: true,
   shape: object({ to: text(500), password: text(4_096), credentials: nullable(text(40_000)) }),
   sealedFor: SEALED_FOR_OPERATORS,
 };
@@ -52,6 +54,7 @@ export type BackupPauseForRestore = ReturnType<typeof hold>;
 export const backupPausesType: ObjectType<BackupPauseForRestore[]> = {
   ...COMMON,
   type: 'backup-hold',
+  isSetting: false,
   shape: list(hold),
   sealedFor: null,
 };

@@ -14,6 +14,7 @@ export const swarmSettingType: ObjectType<string> = {
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'hosts',
+  isSetting: true,
   isInBackups: false,
   format: 'label',
 };

@@ -10,6 +10,7 @@ export const muteType: ObjectType<{ until: number }> = {
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'nothing',
+  isSetting: false,
   isInBackups: false,
   most: 500,
 };

@@ -28,6 +28,7 @@ export const networkType: ObjectType<NetworkInput> = {
   equalNames: 'older',
   sealedFor: null,
   wakes: 'nothing',
+  isSetting: true,
   isInBackups: true,
   most: 500,
   format: 'network',

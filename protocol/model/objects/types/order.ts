@@ -44,6 +44,7 @@ export const acmeOrderType: ObjectType<ReturnType<typeof shape>> = {
   equalNames: 'newer',
   sealedFor: hasProxy,
   wakes: 'nothing',
+  isSetting: false,
   isInBackups: false,
   mostBytes: MAX_BYTES_BY_FILE_KIND.order,
   format: 'document',

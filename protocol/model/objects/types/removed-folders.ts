@@ -27,5 +27,6 @@ export const removedFoldersType: ObjectType<RemovedFolder[]> = {
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'nothing',
+  isSetting: false,
   isInBackups: false,
 };

@@ -25,6 +25,7 @@ export const secretType: ObjectType<ReturnType<typeof shape>> = {
   equalNames: 'newer',
   sealedFor: mayNeed,
   wakes: 'services',
+  isSetting: true,
   isInBackups: true,
   mostBytes: MAX_BYTES_BY_FILE_KIND.secret,
   format: 'file',

@@ -75,5 +75,6 @@ export const stackDeploysType: ObjectType<StoredDeploy[]> = {
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'nothing',
+  isSetting: false,
   isInBackups: false,
 };

@@ -35,5 +35,6 @@ export const composeFileType: ObjectType<ReturnType<typeof shape>> = {
   equalNames: 'newer',
   sealedFor: SEALED_FOR_OPERATORS,
   wakes: 'nothing',
+  isSetting: true,
   isInBackups: false,
 };

@@ -27,5 +27,6 @@ export const stackGrantsType: ObjectType<{ grants: StoredGrant[] }> = {
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'nothing',
+  isSetting: true,
   isInBackups: true,
 };

@@ -22,5 +22,6 @@ export const stackVolumesAndExpiryType: ObjectType<StackVolumesAndExpiry> = {
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'services',
+  isSetting: false,
   isInBackups: false,
 };

@@ -17,6 +17,7 @@ export const alertTargetType: ObjectType<AlertTarget> = {
   equalNames: 'newer',
   sealedFor: SEALED_FOR_OPERATORS,
   wakes: 'nothing',
+  isSetting: true,
   isInBackups: true,
   most: 10,
 };

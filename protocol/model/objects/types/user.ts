@@ -27,6 +27,7 @@ export const removedUserType: ObjectType<{ at: number }> = {
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'nothing',
+  isSetting: false,
   isInBackups: false,
 };
 
@@ -37,6 +38,7 @@ export const meshUserType: ObjectType<StoredUser> = {
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'nothing',
+  isSetting: true,
   isInBackups: true,
   most: 100,
   ends: removedUserType,

@@ -311,7 +311,7 @@ describe('other services and versions', () => {
   });
 
   test('a service that gets a schedule ends its tasks', () => {
-    const [mesh, h1] = withJob(2, serviceSpec('report', 2), { older: ['h2'] });
+    const [mesh, h1] = withJob(2, serviceSpec('report', 2));
     until(mesh, 22);
     expect(idsOf(mesh)).toHaveLength(2);
     deploy(mesh, h1, jobSpec(EVERY_20, 'job:1'));

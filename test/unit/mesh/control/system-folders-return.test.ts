@@ -7,9 +7,8 @@ import { describe, expect, it } from 'vitest';
 import { DATA_FOLDERS_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { planVolumeRestore } from '../../../../protocol/control/commands/volumes/refill.ts';
 import { volumeHome } from '../../../../protocol/model/volumes/home.ts';
-import { renew } from '../../../../sim/faults/upgrade.ts';
 import { cutPower } from '../../../../sim/machine/host.ts';
-import { type Mesh, runFor } from '../../../../sim/mesh/mesh.ts';
+import { runFor } from '../../../../sim/mesh/mesh.ts';
 import { DATABASE, foldersMesh, hostsOf, mounting } from './system-folders.ts';
 
 const ALL = ['h1', 'h2', 'h3'];
@@ -17,11 +16,6 @@ const PROJECT = '/usr/local/src/wiki';
 const DATA = `${PROJECT}/data`;
 const Labels = { [DATA_FOLDERS_LABEL]: JSON.stringify([DATA]) };
 const databaseOn = (host: string) => mounting('db', [`${DATA}:${DATABASE}`], { host, Labels });
-
-function upgrade(mesh: Mesh): void {
-  for (const host of mesh.hosts) renew(host);
-  runFor(mesh, 15_000);
-}
 
 it.each([
   ['a constraint names another host', [databaseOn('h2')]],
@@ -75,21 +69,19 @@ it('replicas that mount an empty system folder still spread', () => {
 });
 
 it('the same file is accepted after an upgrade, although a service has no task and two hosts have files', () => {
-  const { mesh, disks, deploy } = foldersMesh(3, { older: ALL }, PROJECT);
+  const { disks, deploy, storeUnlisted } = foldersMesh(3, {}, PROJECT);
   disks.put(DATA, ['h2', 'h3'], 'filled');
   const services = [mounting('worker', [DATA], { replicas: 0 }), mounting('web', [])];
-  deploy(services);
-  upgrade(mesh);
+  storeUnlisted(services);
   expect(deploy(services).refusal).toBe('');
 });
 
 describe('a stack that is removed after the upgrade, before a deploy has listed its folder', () => {
   function removed(mount: string, settings: { host?: string; replicas?: number } = { host: 'h2' }) {
-    const folders = foldersMesh(3, { older: ALL }, PROJECT);
-    const { mesh, disks, deploy, tell } = folders;
+    const folders = foldersMesh(3, {}, PROJECT);
+    const { mesh, disks, storeUnlisted, tell } = folders;
     disks.put(mount.split(':')[0]!, ALL, 'filled');
-    deploy([mounting('db', [mount], settings)]);
-    upgrade(mesh);
+    storeUnlisted([mounting('db', [mount], settings)]);
     tell({ command: 'removeStack', stack: 'wiki' });
     runFor(mesh, 20_000);
     return folders;
@@ -133,11 +125,10 @@ describe('a stack that is removed after the upgrade, before a deploy has listed 
 });
 
 it('a removal stores no home for a folder that a remaining service writes, which may still move', () => {
-  const { mesh, disks, deploy, tell } = foldersMesh(3, { older: ALL });
+  const { mesh, disks, deploy, storeUnlisted, tell } = foldersMesh(3);
   const writer = (name: string, host: string | null = null) => mounting(name, ['/library'], { host });
   disks.put('/library', ALL, 'filled');
-  deploy([writer('import', 'h2'), writer('db', 'h2')]);
-  upgrade(mesh);
+  storeUnlisted([writer('import', 'h2'), writer('db', 'h2')]);
   tell({ command: 'removeServices', services: ['import'] });
   tell({ command: 'setAvailability', host: 'h2', availability: 'drain' });
   expect(deploy([writer('db', 'h3')]).refusal).toBe('');

@@ -2,13 +2,15 @@
 
 import type { DeployResult } from '../../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { SERVICE_NAME_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { DATA_FOLDERS_LABEL, SERVICE_NAME_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { DeployCommand } from '../../../../protocol/base/input.ts';
 import { checkedMountsOf, hostPathOf } from '../../../../protocol/model/services/options/mounts.ts';
+import { withSpecLabels } from '../../../../protocol/model/services/write.ts';
 import { runningPlans } from '../../../../sim/engine/writers.ts';
 import { command, type Mesh, type MeshOptions, runFor, runUntilTrue } from '../../../../sim/mesh/mesh.ts';
 import { withFindings } from '../../../../sim/workload/search.ts';
 import { hostOf } from '../scenario.ts';
+import { storeServices } from '../stored-rows.ts';
 import { spec, usersMesh } from '../users.ts';
 
 export const DATABASE = '/var/lib/postgresql/data';
@@ -74,5 +76,12 @@ export function foldersMesh(hosts: number, options: Partial<MeshOptions> = {}, p
     const results = (result?.ok ? result.data : []) as DeployResult[];
     return { refusal: result?.ok ? '' : JSON.stringify(result), results };
   }
-  return { ...users, disks, deploy };
+  /** Stores services as 0.7 did, without a list of their data folders. */
+  function storeUnlisted(services: ServiceSpec[]): void {
+    storeServices(hostOf(mesh, 1), { command: 'deploy', stack: 'wiki', services }, (stored) =>
+      withSpecLabels(stored, { [DATA_FOLDERS_LABEL]: undefined }),
+    );
+    runFor(mesh, 20_000);
+  }
+  return { ...users, disks, deploy, storeUnlisted };
 }

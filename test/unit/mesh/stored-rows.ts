@@ -1,0 +1,39 @@
+/** Writes services as earlier releases have stored them, for the tests of their readers. */
+
+import type { DeployResult } from '../../../protocol/base/contract/results.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import type { DeployCommand } from '../../../protocol/base/input.ts';
+import { createService } from '../../../protocol/control/change/spec-rows.ts';
+import { copyState } from '../../../protocol/control/commands/copy-state.ts';
+import { executeCommand } from '../../../protocol/control/commands/execute.ts';
+import { readService } from '../../../protocol/model/services/read.ts';
+import { beginCommandWrites, writeGroup } from '../../../protocol/model/services/write.ts';
+import { entriesOf } from '../../../protocol/rows/records/table.ts';
+import type { Host } from '../../../sim/machine/host.ts';
+import { stateOf } from '../../../sim/mesh/mesh.ts';
+
+/** Stores the new services of a deploy, each changed by `asStored`, and none of the deploy's other rows. */
+export function storeServices(
+  host: Host,
+  command: DeployCommand,
+  asStored: (spec: ServiceSpec) => ServiceSpec,
+): void {
+  const state = stateOf(host);
+  const tried = copyState(state);
+  const results = executeCommand(tried, command) as DeployResult[];
+  beginCommandWrites(state);
+  for (const { id } of results) {
+    const { spec, next } = readService(tried.table, id)!;
+    createService(state, asStored(next?.spec ?? spec));
+  }
+}
+
+/** Takes a key out of each of this host's rows about a service that has it. */
+export function eraseStoredKey(host: Host, id: string, key: string): void {
+  const state = stateOf(host);
+  beginCommandWrites(state);
+  for (const { row, body } of [...entriesOf(state.table, 'service', id)]) {
+    const { [key]: erased, ...rest } = Object(body.value);
+    if (erased !== undefined) writeGroup(state, id, row.group, rest);
+  }
+}
