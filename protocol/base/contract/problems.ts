@@ -9,7 +9,6 @@ export type ProblemKind =
   | 'host-fault'
   | 'dispute'
   | 'host-too-old'
-  | 'revocation-ignored'
   | 'engine-down'
   | 'disk-full'
   | 'no-memory'

@@ -12,7 +12,6 @@ export const MANUAL_FIXES = {
   'host-fault': 'repair that on the host',
   dispute: 'decide which mesh to keep, and have the hosts of the other one join it again',
   'host-too-old': FIXES,
-  'revocation-ignored': 'remove that host from an operator host',
   'engine-down': 'restart Docker on that host',
   'disk-full': FIXES,
   'no-memory': 'add memory or a host, or stop or move a service',

@@ -29,8 +29,6 @@ const PROBLEMS: Record<ProblemKind, string> = {
   dispute: 'A host has heard of a removal that it does not obey, so there are two meshes.',
   'host-too-old':
     'The host runs an older release. Upgraded hosts refuse deploys and new settings until it is upgraded or removed.',
-  'revocation-ignored':
-    'A host was removed, and this one is too old to obey revocations. Only agents before 0.5 report this kind.',
   'engine-down': 'The container engine of a host does not answer.',
   'disk-full': 'A disk of a host, or one with the data of its tasks, is at least 90 % full.',
   'no-memory': 'A host has been low on memory for ten minutes, or its kernel has killed a process meanwhile.',
