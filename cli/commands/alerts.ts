@@ -2,7 +2,6 @@
 
 import { MAX_ALERT_PAUSE_MS } from '../../protocol/base/contract/notify.ts';
 import { withoutRedundantFixes } from '../../protocol/base/formats/problem-groups.ts';
-import { withoutFixAdvice } from '../../protocol/base/words/fixes.ts';
 import { durationText } from '../base/output/output.ts';
 import { type Context, show } from '../connection/context.ts';
 import { describeProblem } from '../follow/problem-text.ts';
@@ -41,7 +40,7 @@ export const define: CommandModule['define'] = (command, act) => {
       show(context, await context.call('GET /alerts', {}), (all) =>
         all.length === 0
           ? 'nothing is wrong'
-          : withoutRedundantFixes(all.map(withoutFixAdvice))
+          : withoutRedundantFixes(all)
               .map((one, at, shown) => describeProblem(one, context.style, shown.slice(0, at)))
               .join('\n'),
       ),

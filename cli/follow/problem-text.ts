@@ -6,12 +6,7 @@ import {
 } from '../../protocol/base/formats/problem-groups.ts';
 import { causalRoleOf } from '../../protocol/base/formats/problem-kinds.ts';
 import { problemOutageLines } from '../../protocol/base/words/address-health.ts';
-import {
-  describeFixEffect,
-  fixWithoutCommand,
-  mergeFixLists,
-  withoutFixAdvice,
-} from '../../protocol/base/words/fixes.ts';
+import { describeFixEffect, fixWithoutCommand, mergeFixLists } from '../../protocol/base/words/fixes.ts';
 import { durationText, oneLine, type Style } from '../base/output/output.ts';
 
 const MAX_EFFECTS = 5;
@@ -55,7 +50,7 @@ export function describeGroup(
   style: Style,
   above: readonly ProblemGroup[] = [],
 ): string {
-  const { text, cause, done, mutedUntil } = withoutFixAdvice(group.cause);
+  const { text, cause, done, mutedUntil } = group.cause;
   const ofServices = group.effects.filter(({ subject }) => subject.type === 'service');
   // List the effects on data first, so that they are not overlooked.
   const ofData = ofServices.filter(({ kind }) => kind === 'waits-for-data');
@@ -64,7 +59,7 @@ export function describeGroup(
   const lines = effects.map((one) => {
     const needsCause = isAll || causalRoleOf(one) === 'update';
     const needsDone = isAll || ofData.includes(one);
-    const details = [needsCause && one.cause, needsDone && withoutFixAdvice(one).done].filter(Boolean);
+    const details = [needsCause && one.cause, needsDone && one.done].filter(Boolean);
     return details.length > 0 ? `${one.text}: ${details.join('; ')}` : one.text;
   });
   const details = {

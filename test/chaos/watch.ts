@@ -1,9 +1,12 @@
 // Fills the history all the time: the orders of a client on each host and of one outside, alerts, and
 // `shoal status`.
+
 import { spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import type { Fix } from '../../protocol/base/contract/problems.ts';
+import { fixText } from '../../protocol/base/words/fixes.ts';
 import type { Host } from '../hosts/bed.ts';
 import { cli } from '../hosts/scenario.ts';
 import type { Told } from './history.ts';
@@ -20,13 +23,14 @@ interface Problem {
   text: string;
   cause: string | null;
   done: string | null;
+  fixes?: Fix[];
   command: string;
 }
 
-export const toldOf = ({ key, subject, text, cause, done, command }: Problem): Told => ({
+export const toldOf = ({ key, subject, text, cause, done, fixes = [], command }: Problem): Told => ({
   key,
   subject: subject?.name ?? '',
-  text: [text, cause, done, `\`${command}\``].filter(Boolean).join('; '),
+  text: [text, cause, done, ...fixes.map(fixText), `\`${command}\``].filter(Boolean).join('; '),
 });
 
 export interface Watch {

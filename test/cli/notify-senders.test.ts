@@ -256,8 +256,7 @@ it('gives the command of a fix a line of its own, and names it once', async () =
     items: [{ ...item, command, fixes }],
   });
   const { text, alerts } = JSON.parse(body);
-  // Receivers that are older than `fixes` read `done`.
-  expect(alerts[0].done).toContain(`\`${command}\` fails over`);
+  expect(alerts[0]).toMatchObject({ done: null, fixes });
   expect(text).toContain(
     't\nFix: bring h2 back\nOr: shoal failover shop\nEffect: fails over, and loses the last 5 s of writes\n\nSent',
   );

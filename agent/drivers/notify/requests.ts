@@ -1,7 +1,6 @@
 /** The HTTP request that each kind of target gets. */
 
 import type { AlertMessage, AlertTargetKind } from '../../../protocol/base/contract/notify.ts';
-import { withFixAdvice } from '../../../protocol/base/words/fixes.ts';
 import type { WebhookRequest } from './http.ts';
 import { alertBody, alertTitle, longAlertBody } from './text.ts';
 
@@ -21,9 +20,8 @@ const json = (value: object, headers = {}): WebhookRequest => ({
 function webhook(message: AlertMessage): WebhookRequest {
   const { id, at, from, items } = message;
   const words = { title: alertTitle(message), text: longAlertBody(message) };
-  const alerts = items.map(withFixAdvice);
   return json(
-    { id, at: new Date(at).toISOString(), from, state: items[0]?.state, ...words, alerts },
+    { id, at: new Date(at).toISOString(), from, state: items[0]?.state, ...words, alerts: items },
     { 'idempotency-key': encodeURIComponent(id) },
   );
 }

@@ -72,7 +72,7 @@ export interface Problem {
   text: string;
   /** null: not known */
   cause: string | null;
-  /** what shoal has done or does about it; null: nothing. Status, alerts and webhooks add the fixes */
+  /** what shoal has done or does about it; null: nothing */
   done: string | null;
   /** the ways to end it, the best first; absent before 0.8 */
   fixes?: Fix[];

@@ -1,5 +1,5 @@
 /** Creates and describes the fixes of problems. */
-import type { Fix, Problem } from '../contract/problems.ts';
+import type { Fix } from '../contract/problems.ts';
 
 /** A fix that no single command carries out. `does` is an instruction, such as `switch h2 on`. */
 export const fixWithoutCommand = (does: string): Fix => ({ command: null, does, loses: null });
@@ -12,26 +12,6 @@ export const describeFixEffect = ({ does, loses }: Fix): string =>
 /** Describes a fix, for use in the middle of a message. */
 export const fixText = (fix: Fix): string =>
   fix.command === null ? describeFixEffect(fix) : `\`${fix.command}\` ${describeFixEffect(fix)}`;
-
-type Advised = Pick<Problem, 'done' | 'fixes'>;
-
-const allFixesText = ({ fixes = [] }: Advised): string => fixes.map(fixText).join('; or ');
-
-/**
- * Appends the fixes to the text in `done`, where programs that were written before `fixes` existed read their
- * advice.
- */
-export function withFixAdvice<T extends Advised>(problem: T): T {
-  const done = [problem.done, allFixesText(problem)].filter(Boolean).join('; ');
-  return { ...problem, done: done || null };
-}
-
-/** Undoes `withFixAdvice`, for a view that shows the fixes on lines of their own. */
-export function withoutFixAdvice(problem: Problem): Problem {
-  const fixes = allFixesText(problem);
-  if (fixes === '' || !problem.done?.endsWith(fixes)) return problem;
-  return { ...problem, done: problem.done.slice(0, -fixes.length).replace(/; $/, '') || null };
-}
 
 interface LabelledFix {
   /** `or`: instead of the fix before it; `and`: for another problem */

@@ -65,11 +65,11 @@ it.concurrent('a bad worker ends with its reason, and `status` names the two rel
     { kind: 'update-stopped', fixes: [{ command: 'shoal rollback two' }, { command: null }] },
   ]);
   expect(err).toContain(troubles[0].text);
-  // Programs of earlier releases read the advice in `done`, but people see it once.
   const [alert] = JSON.parse((await run('alerts --json')).out).data.filter(
     ({ key }: Problem) => key === troubles[0].key,
   );
-  for (const { done } of [troubles[0], alert]) expect(done).toContain('`shoal rollback two`');
+  for (const problem of [troubles[0], alert])
+    expect(JSON.stringify(problem).match(/shoal rollback two/g)).toHaveLength(1);
   for (const line of ['status two', 'alerts'])
     expect((await run(line)).out.match(/shoal rollback two/g), line).toHaveLength(1);
 });

@@ -10,7 +10,6 @@ import {
 } from '../../../../protocol/base/contract/notify.ts';
 import { STORED_FILE_NAME_PATTERN } from '../../../../protocol/base/formats/files.ts';
 import { sameValue } from '../../../../protocol/base/wire/same.ts';
-import { withFixAdvice } from '../../../../protocol/base/words/fixes.ts';
 import {
   alertsReachNobodyWarnings,
   listAlertTargets,
@@ -120,9 +119,9 @@ const testMessage = (host: string, name: string): AlertMessage => ({
 export const alertEndpoints = {
   'GET /alerts': async (request) =>
     readState(request, (state) => ({
-      data: listProblems(state)
-        .map(withFixAdvice)
-        .sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical')),
+      data: listProblems(state).sort(
+        (a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'),
+      ),
       warnings: alertsReachNobodyWarnings(state),
     })),
   'POST /alerts/mute': (request) =>

@@ -1,7 +1,6 @@
 /** Endpoints for the overall status of the mesh or a stack, and for its risks. */
 
 import { z } from 'zod';
-import { withFixAdvice } from '../../../../protocol/base/words/fixes.ts';
 import { findStack } from '../../../../protocol/model/services/find.ts';
 import { overallStatus } from '../../../../protocol/views/overview/status.ts';
 import { validateBody } from '../../../features/inputs/body.ts';
@@ -16,8 +15,7 @@ export const statusEndpoints = {
     data: readState(request, (state) => {
       const stack = request.query.get('stack') ?? undefined;
       if (stack !== undefined) orFail(findStack(state, stack));
-      const status = overallStatus(state, stack);
-      return { ...status, troubles: status.troubles.map(withFixAdvice) };
+      return overallStatus(state, stack);
     }),
   }),
   'POST /status/dismiss': (request) =>
