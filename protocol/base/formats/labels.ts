@@ -96,7 +96,7 @@ export const INTERNAL_NETWORK_OPTION = 'shoal.internal';
 export const NODE_ROLE_LABEL = 'shoal.role';
 /** label of a host, for the name that a Docker client has given to the node */
 export const NODE_NAME_LABEL = 'shoal.name';
-/** in a constraint: keeps a service away from hosts whose version of shoal lacks one of its options */
+/** in a constraint: keeps clones and published ports away from hosts without the overlay network */
 export const NEEDED_FEATURE_LABEL = 'shoal.needs';
 
 // ## On containers

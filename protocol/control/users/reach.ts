@@ -98,8 +98,8 @@ const OPTING_OUT = ['traefik.enable=false', `${label.AUTO_UPDATE_LABEL}=${AUTO_U
 
 export function settingsWithPrivilege(spec: ServiceSpec): Setting[] {
   const options = optionsSetIn(spec).flatMap(
-    ({ option: { reach = 'host', needs, key }, value }): Setting[] => {
-      const what = `\`${needs ?? splitKeyPath(key).at(-1)}\``;
+    ({ option: { reach = 'host', name, key }, value }): Setting[] => {
+      const what = `\`${name ?? splitKeyPath(key).at(-1)}\``;
       if (value === undefined) return [{ reach: 'host', what: `${what} with this value` }];
       return reach === 'named'
         ? []

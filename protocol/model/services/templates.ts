@@ -2,7 +2,7 @@
  * The texts of a service that may have templates: variables, the host name, labels of containers, and mounts.
  */
 import type { TaskTemplate } from '../../base/contract/spec.ts';
-import { hasTemplate, mountTemplateFault, templateFault } from '../../base/formats/templates.ts';
+import { mountTemplateFault, templateFault } from '../../base/formats/templates.ts';
 import { isPlainObject } from './parts.ts';
 
 const mountsIn = ({ ContainerSpec }: TaskTemplate): Record<string, unknown>[] => {
@@ -19,9 +19,6 @@ const textsOf = (task: TaskTemplate): string[] => {
 
 const textsIn = (task: TaskTemplate, key: 'Source' | 'Target'): string[] =>
   mountsIn(task).flatMap((mount) => (typeof mount[key] === 'string' ? mount[key] : []));
-
-export const usesTemplates = (task: TaskTemplate): boolean =>
-  [...textsOf(task), ...textsIn(task, 'Source')].some(hasTemplate);
 
 /** Returns one line about the first template that no host could fill in, or null. */
 export const placeholderFault = (task: TaskTemplate): string | null =>

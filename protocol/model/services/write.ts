@@ -55,7 +55,7 @@ export function fieldGroupsOf(spec: ServiceSpec): Map<string, unknown> {
   const hostPorts = hostPortsOf(spec);
   const other = unknownSpecKeysOf(spec);
   return new Map<string, unknown>([
-    [SERVICE_GROUPS.task, withFeatureNeeds(spec.TaskTemplate, spec)],
+    [SERVICE_GROUPS.task, withFeatureNeeds(spec)],
     [SERVICE_GROUPS.mode, spec.Mode ?? { Replicated: { Replicas: 1 } }],
     [SERVICE_GROUPS.update, spec.UpdateConfig],
     [SERVICE_GROUPS.rollback, spec.RollbackConfig],

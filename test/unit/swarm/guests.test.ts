@@ -44,7 +44,7 @@ it("a worker's guest is known on its network alone, on all hosts, until it is go
     expect([circlesWith(host, address), stateOf(host).zone.services.size]).toEqual([[], 2]);
 });
 
-it('a read-only socket is a need, and a deploy says when a socket has all rights', () => {
+it('a socket can be read-only, and a deploy says when a socket has all rights', () => {
   const mesh = readyMesh(1);
   const host = hostOf(mesh, 1);
   const fileOf = (keys: string): string => `services: {proxy: {image: b, ${keys}}}`;
@@ -59,9 +59,9 @@ it('a read-only socket is a need, and a deploy says when a socket has all rights
   const mount = "volumes: ['/var/run/docker.sock:/var/run/docker.sock:ro']";
   expect(notesOf(mount)).toMatch(ofKind('socket-access', ':ro'));
   expect(notesOf('x-shoal: {socket: read-only}')).not.toContain('sock');
-  expect([...stateOf(host).services.values()][0]?.constraints).toContain(
-    'node.labels.shoal.needs==read_only_socket',
-  );
+  expect([...stateOf(host).services.values()][0]?.spec.TaskTemplate.ContainerSpec.Labels).toMatchObject({
+    'shoal.socket': 'read-only',
+  });
   expect(
     notesOf("volumes: ['/run:/host:ro'], labels: [shoal.socket=read-only], x-shoal: {socket: read-only}"),
   ).toMatch(ofKind('socket-access', 'of /run'));

@@ -6,5 +6,5 @@ export const neededFeatureSubject: ConstraintSubject = {
   form: null,
   matches: (subject) => subject === `node.labels.${NEEDED_FEATURE_LABEL}`,
   value: (host, _, wanted) => (host.meets.includes(wanted) ? wanted : ''),
-  words: (_, value) => `a version of shoal with ${value}`,
+  words: (_, value) => `the overlay network, for ${value.replaceAll('_', ' ')}`,
 };

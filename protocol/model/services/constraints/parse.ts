@@ -18,7 +18,7 @@ export interface HostAttributes {
   host: HostId;
   name: string;
   labels: Record<string, string>;
-  /** features of its version of shoal that services may need (rule D10) */
+  /** the needs of services that it meets (rule D10) */
   meets: readonly string[];
   os: string;
   arch: string;
@@ -65,20 +65,12 @@ const FORM = /^\s*([\w.\-/]+)\s*(==|!=)\s*(.+?)\s*$/;
 const withoutCapitals = (subject: string): string =>
   subject.replace(/^(node\.labels\.|engine\.labels\.|.*$)/i, (attribute) => attribute.toLowerCase());
 
-/**
- * All but the simplest constraints are stored with this prefix. Hosts compare that form at each deploy
- * (rule D10).
- */
-const STORED_PREFIX = `node.labels.${NEEDED_FEATURE_LABEL}==`;
-const STORED_AS_IS = /^\s*node\.(hostname|id|labels\.[\w.\-/]+)\s*(==|!=)/;
+export const NEED_PREFIX = `node.labels.${NEEDED_FEATURE_LABEL}==`;
 
-export const toStoredConstraint = (text: string): string =>
-  STORED_AS_IS.test(text) ? text : `${STORED_PREFIX}${text}`;
-
-/** The constraint as people write it. */
+/** The constraint as people write it. Stored services may have it behind the prefix of needs (rule D10). */
 export const fromStoredConstraint = (stored: string): string =>
-  stored.startsWith(STORED_PREFIX) && FORM.test(stored.slice(STORED_PREFIX.length))
-    ? stored.slice(STORED_PREFIX.length)
+  stored.startsWith(NEED_PREFIX) && FORM.test(stored.slice(NEED_PREFIX.length))
+    ? stored.slice(NEED_PREFIX.length)
     : stored;
 
 /** Returns the parsed expression, or one line that says what is wrong and what is allowed. */

@@ -12,7 +12,7 @@ export const builtImageOption: SpecOption<string> = {
   key: `TaskTemplate.ContainerSpec.Labels.${BUILT_IMAGE_ID_LABEL}`,
   check: text(100),
   toDocker: () => ({}),
-  needs: 'build',
+  name: 'build',
   reach: 'named',
 };
 

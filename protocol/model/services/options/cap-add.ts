@@ -9,6 +9,6 @@ export const capAddOption: SpecOption<string[]> = {
   key: 'TaskTemplate.ContainerSpec.CapabilityAdd',
   check: list(text(40)),
   toDocker: (CapAdd) => ({ HostConfig: { CapAdd } }),
-  needs: 'cap_add',
+  name: 'cap_add',
   reach: { of: (added) => (added.every((one) => BY_DEFAULT.test(one)) ? 'stack' : 'host') },
 };

@@ -5,6 +5,6 @@ export const capDropOption: SpecOption<string[]> = {
   key: 'TaskTemplate.ContainerSpec.CapabilityDrop',
   check: list(text(40)),
   toDocker: (CapDrop) => ({ HostConfig: { CapDrop } }),
-  needs: 'cap_drop',
+  name: 'cap_drop',
   reach: 'stack',
 };

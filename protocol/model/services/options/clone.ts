@@ -16,7 +16,7 @@ export const cloneOption: SpecOption<string> = {
   key: `TaskTemplate.ContainerSpec.Labels.${CLONE_OF_LABEL}`,
   check: text(100),
   toDocker: () => ({}),
-  needs: CLONES_FEATURE,
+  name: 'clones',
   reach: 'mesh',
 };
 

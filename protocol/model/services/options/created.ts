@@ -13,7 +13,7 @@ import type { SpecOption } from './option.ts';
 export const createLabelOption = <T>(
   place: string,
   check: Validator<T>,
-  needs: string,
+  name: string,
   more: Pick<SpecOption<T>, 'requirements' | 'reach'> = {},
 ): SpecOption<T> => ({
   key: `TaskTemplate.ContainerSpec.Labels.${CREATE_OPTIONS_LABEL}.${place}`,
@@ -22,7 +22,7 @@ export const createLabelOption = <T>(
     const [first = '', second] = place.split('.');
     return (second === undefined ? { [first]: value } : { [first]: { [second]: value } }) as ContainerOptions;
   },
-  needs,
+  name,
   ...more,
 });
 

@@ -41,7 +41,7 @@ export const dnsOption: SpecOption<DnsConfig> = {
       ...(Options?.length && { DnsOptions: Options }),
     },
   }),
-  needs: 'dns',
+  name: 'dns',
   reach: 'stack',
 };
 

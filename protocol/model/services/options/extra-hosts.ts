@@ -14,6 +14,6 @@ export const extraHostsOption: SpecOption<string[]> = {
     });
     return { HostConfig: { ExtraHosts } };
   },
-  needs: 'extra_hosts',
+  name: 'extra_hosts',
   reach: 'stack',
 };

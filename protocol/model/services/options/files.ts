@@ -50,7 +50,7 @@ export const configsOption: SpecOption<ConfigUse[]> = {
   key: 'TaskTemplate.ContainerSpec.Configs',
   check: list(object({ File: place, ConfigID: optional(text(30)), ConfigName: name }), MAX_FILES),
   toDocker: () => ({}),
-  needs: 'configs',
+  name: 'configs',
   reach: 'named',
 };
 
@@ -58,6 +58,6 @@ export const secretsOption: SpecOption<SecretUse[]> = {
   key: 'TaskTemplate.ContainerSpec.Secrets',
   check: list(object({ File: place, SecretID: optional(text(30)), SecretName: name }), MAX_FILES),
   toDocker: () => ({}),
-  needs: 'secrets',
+  name: 'secrets',
   reach: 'named',
 };

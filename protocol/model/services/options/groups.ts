@@ -5,6 +5,6 @@ export const groupAddOption: SpecOption<string[]> = {
   key: 'TaskTemplate.ContainerSpec.Groups',
   check: list(text()),
   toDocker: (GroupAdd) => ({ HostConfig: { GroupAdd } }),
-  needs: 'group_add',
+  name: 'group_add',
   reach: 'stack',
 };

@@ -7,5 +7,5 @@ export const pidModeOption: SpecOption<'host'> = {
   key: `TaskTemplate.ContainerSpec.Labels.${PID_MODE_LABEL}`,
   check: oneOf('host'),
   toDocker: (PidMode) => ({ HostConfig: { PidMode } }),
-  needs: 'pid',
+  name: 'pid',
 };

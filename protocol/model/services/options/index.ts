@@ -1,6 +1,6 @@
 /** All options that containers can have. To add one, write its file and a line here. */
 
-import type { ServiceSpec, TaskTemplate } from '../../../base/contract/spec.ts';
+import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import type { ContainerOptions, HostRequirement } from '../../../base/engine.ts';
 import { isPathWithin } from '../../../base/formats/folder.ts';
 import { splitKeyPath } from '../../../base/formats/spec.ts';
@@ -137,21 +137,6 @@ export const SPEC_OPTIONS: readonly SpecOption<unknown>[] = [
   utsNamespaceOption,
   workingDirOption,
 ];
-
-/** The features of shoal that any option may need on a host (`../needs.ts`). */
-export const OPTION_FEATURES = [...new Set(SPEC_OPTIONS.flatMap(({ needs }) => needs ?? []))];
-
-/** The features of shoal that the options in this task template need on a host. */
-export function optionFeaturesOf(TaskTemplate: TaskTemplate): string[] {
-  const spec = stored({ Name: '', TaskTemplate });
-  return [
-    ...new Set(
-      SPEC_OPTIONS.flatMap(({ key, needs }) =>
-        needs === undefined || isEmptyOrDefault(valueAt(spec, key), key) ? [] : needs,
-      ),
-    ),
-  ];
-}
 
 /**
  * Checks all options of a new specification, and adds to `known` the parts that will be applied. Throws a

@@ -10,6 +10,6 @@ export const ipcModeOption: SpecOption<'host' | 'private' | 'shareable' | 'none'
   key: `TaskTemplate.ContainerSpec.Labels.${IPC_LABEL}`,
   check: oneOf('host', 'private', 'shareable', 'none'),
   toDocker: (IpcMode) => ({ HostConfig: { IpcMode } }),
-  needs: 'ipc',
+  name: 'ipc',
   reach: { of: (mode) => (mode === 'host' ? 'host' : 'stack') },
 };

@@ -32,7 +32,7 @@ export const joinsOption: SpecOption<ContainerJoin[]> = {
   key: `TaskTemplate.ContainerSpec.Labels.${JOINED_SERVICES_LABEL}`,
   check,
   toDocker: () => ({}),
-  needs: 'joins',
+  name: 'joins',
   reach: 'named',
 };
 

@@ -15,7 +15,7 @@ export const logDriverOption: SpecOption<{
   toDocker: ({ Name = '', Options = {} }) => ({
     HostConfig: { LogConfig: { Type: Name, Config: Options } },
   }),
-  needs: 'logging',
+  name: 'logging',
   reach: {
     of: ({ Name = '', Options = {} }) =>
       LOCAL.test(Name) && Object.keys(Options).every((key) => PLAIN.test(key)) ? 'stack' : 'host',

@@ -17,18 +17,15 @@ export const meshSocketOption: SpecOption<'true' | 'read-only'> = {
   key: `TaskTemplate.ContainerSpec.Labels.${MESH_DOCKER_SOCKET_LABEL}`,
   check: oneOf('true', 'read-only'),
   toDocker: () => ({}),
-  needs: 'mesh_socket',
+  name: 'mesh_socket',
 };
 
-/**
- * Makes the socket read-only (rule A3). The label `shoal.mesh-socket` repeats the value `read-only`. Agents
- * that do not know `shoal.socket` refuse that value, and so cannot store the service without its constraint.
- */
+/** Makes the socket read-only (rule A3). The label `shoal.mesh-socket` repeats the value `read-only`. */
 export const readOnlySocketOption: SpecOption<'read-only'> = {
   key: `TaskTemplate.ContainerSpec.Labels.${READ_ONLY_SOCKET_LABEL}`,
   check: oneOf('read-only'),
   toDocker: () => ({}),
-  needs: 'read_only_socket',
+  name: 'read_only_socket',
 };
 
 export const asksReadOnlySocket = (labels: Record<string, string> | undefined): boolean =>

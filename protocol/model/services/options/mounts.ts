@@ -237,7 +237,7 @@ export const mountsOption: SpecOption<SpecMount[]> = {
       },
     };
   },
-  needs: 'volumes',
+  name: 'volumes',
   requirements: (given) => given.flatMap(pathsNeededBy).map((path): HostRequirement => `path:${path}`),
   reach: 'named',
 };

@@ -9,7 +9,7 @@ export const networkModeOption: SpecOption<'host' | 'bridge' | 'none'> = {
   key: `TaskTemplate.ContainerSpec.Labels.${NETWORK_MODE_LABEL}`,
   check: oneOf('host', 'bridge', 'none'),
   toDocker: (NetworkMode) => ({ HostConfig: { NetworkMode } }),
-  needs: 'network_mode',
+  name: 'network_mode',
   reach: { of: (mode) => (mode === 'none' ? 'stack' : mode === 'bridge' ? 'mesh' : 'host') },
 };
 

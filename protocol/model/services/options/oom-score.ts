@@ -5,6 +5,6 @@ export const oomScoreOption: SpecOption<number> = {
   key: 'TaskTemplate.ContainerSpec.OomScoreAdj',
   check: integer(-1_000, 1_000),
   toDocker: (OomScoreAdj) => ({ HostConfig: { OomScoreAdj } }),
-  needs: 'oom_score_adj',
+  name: 'oom_score_adj',
   reach: { of: (score) => (score < 0 ? 'mesh' : 'stack') },
 };

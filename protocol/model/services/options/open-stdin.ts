@@ -5,6 +5,6 @@ export const openStdinOption: SpecOption<boolean> = {
   key: 'TaskTemplate.ContainerSpec.OpenStdin',
   check: flag,
   toDocker: (OpenStdin) => ({ OpenStdin }),
-  needs: 'stdin_open',
+  name: 'stdin_open',
   reach: 'stack',
 };

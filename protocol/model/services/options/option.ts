@@ -15,12 +15,8 @@ export interface SpecOption<T> {
   check: Validator<T>;
   /** returns the part of Docker's container-create body that this value stands for */
   toDocker(value: T): ContainerOptions;
-  /**
-   * The name of the feature in the constraint with which a service that has this option is stored
-   * (`../needs.ts`). A new option needs one if hosts of the previous release would ignore the option, so that
-   * its tasks stay away from them.
-   */
-  needs?: string;
+  /** what refusals call it, usually its key in compose files; absent: the last part of `key` */
+  name?: string;
   /** host requirements for this value; a host that does not meet them does not bid */
   requirements?(value: T): HostRequirement[];
   /**

@@ -5,6 +5,6 @@ export const pidsLimitOption: SpecOption<number> = {
   key: 'TaskTemplate.Resources.Limits.Pids',
   check: integer(),
   toDocker: (PidsLimit) => ({ HostConfig: { PidsLimit } }),
-  needs: 'pids',
+  name: 'pids',
   reach: 'stack',
 };

@@ -25,6 +25,6 @@ export const portAddressesOption: SpecOption<string> = {
     }
     return { HostConfig: { PortBindings } };
   },
-  needs: 'port_address',
+  name: 'port_address',
   reach: 'named',
 };

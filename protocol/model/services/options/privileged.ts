@@ -6,6 +6,6 @@ export const privilegedOption: SpecOption<'true' | 'false'> = {
   key: `TaskTemplate.ContainerSpec.Labels.${PRIVILEGED_LABEL}`,
   check: oneOf('true', 'false'),
   toDocker: (value) => ({ HostConfig: { Privileged: value === 'true' } }),
-  needs: 'privileged',
+  name: 'privileged',
   reach: { of: (value) => (value === 'false' ? 'stack' : 'host') },
 };

@@ -41,7 +41,7 @@ export const privilegesOption: SpecOption<Privileges> = {
     AppArmor: optional(object({ Mode: optional(oneOf('default', 'disabled')) })),
   }),
   toDocker: (value) => ({ HostConfig: { SecurityOpt: securityOptions(value) } }),
-  needs: 'security_opt',
+  name: 'security_opt',
   reach: {
     of: (value) =>
       securityOptions(value).every((one) => NO_NEW_PRIVILEGES_PATTERN.test(one)) ? 'stack' : 'host',

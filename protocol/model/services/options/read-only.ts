@@ -5,6 +5,6 @@ export const readOnlyRootfsOption: SpecOption<boolean> = {
   key: 'TaskTemplate.ContainerSpec.ReadOnly',
   check: flag,
   toDocker: (ReadonlyRootfs) => ({ HostConfig: { ReadonlyRootfs } }),
-  needs: 'read_only',
+  name: 'read_only',
   reach: 'stack',
 };

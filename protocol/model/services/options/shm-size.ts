@@ -11,6 +11,6 @@ export const shmSizeOption: SpecOption<string> = {
   key: `TaskTemplate.ContainerSpec.Labels.${SHM_SIZE_LABEL}`,
   check: bytes,
   toDocker: (value) => ({ HostConfig: { ShmSize: Number(value) } }),
-  needs: 'shm_size',
+  name: 'shm_size',
   reach: 'stack',
 };

@@ -5,5 +5,5 @@ export const sysctlsOption: SpecOption<Record<string, string>> = {
   key: 'TaskTemplate.ContainerSpec.Sysctls',
   check: dictionary(text()),
   toDocker: (Sysctls) => ({ HostConfig: { Sysctls } }),
-  needs: 'sysctls',
+  name: 'sysctls',
 };

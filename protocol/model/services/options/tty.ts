@@ -5,6 +5,6 @@ export const ttyOption: SpecOption<boolean> = {
   key: 'TaskTemplate.ContainerSpec.TTY',
   check: flag,
   toDocker: (Tty) => ({ Tty }),
-  needs: 'tty',
+  name: 'tty',
   reach: 'stack',
 };

@@ -27,6 +27,6 @@ export const ulimitsOption: SpecOption<Ulimit[]> = {
   key: 'TaskTemplate.ContainerSpec.Ulimits',
   check: list(ulimit),
   toDocker: (Ulimits) => ({ HostConfig: { Ulimits } }),
-  needs: 'ulimits',
+  name: 'ulimits',
   reach: { of: (all) => (all.some(({ Name }) => Name === 'rtprio' || Name === 'nice') ? 'mesh' : 'stack') },
 };

@@ -1,8 +1,6 @@
 import { expect, it } from 'vitest';
 import type { DeployResult } from '../../../../protocol/base/contract/api.ts';
 import type { Placement, ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { SERVICE_GROUPS } from '../../../../protocol/model/services/read.ts';
-import { latestEntry } from '../../../../protocol/rows/records/table.ts';
 import {
   type Answer,
   deploy,
@@ -10,7 +8,6 @@ import {
   runFor,
   runUntilTrue,
   serviceSpec,
-  stateOf,
 } from '../../../../sim/mesh/mesh.ts';
 import { finding } from '../findings.ts';
 import { atRest, hostOf, readyMesh, runningOn } from '../scenario.ts';
@@ -79,25 +76,6 @@ it('node.role means the label `role` once a host has it', () => {
   deploy(mesh, hostOf(mesh, 1), { ...placed(1, { Constraints: ['node.role==worker'] }), ...global });
   runFor(mesh, 5_000);
   expect(counts(mesh)).toEqual([0, 1]);
-});
-
-it('constraints that hosts of 0.1.0 cannot read are stored so that these never meet them', () => {
-  const mesh = readyMesh(1);
-  const Constraints = ['node.id != x', 'node.role == manager'];
-  const wanted = placed(1, { Constraints, MaxReplicas: 2 });
-  const id = resultOf(deploy(mesh, hostOf(mesh, 1), wanted))?.id ?? '';
-  const { table, services } = stateOf(hostOf(mesh, 1));
-  expect(latestEntry(table, 'service', id, SERVICE_GROUPS.task)?.body.value).toMatchObject({
-    Placement: {
-      Constraints: [
-        'node.id != x',
-        'node.labels.shoal.needs==node.role == manager',
-        'node.labels.shoal.needs==placement',
-      ],
-    },
-  });
-  expect(services.get(id)?.spec.TaskTemplate.Placement).toEqual({ Constraints, MaxReplicas: 2 });
-  expect(resultOf(deploy(mesh, hostOf(mesh, 1), wanted))?.result).toBe('unchanged');
 });
 
 it('a constraint that no host meets is said at the deploy', () => {
