@@ -84,7 +84,7 @@ const isOk = ({ hosts, pairs }: NetworkCheckInfo): boolean =>
   hosts.every(({ faults }) => faults.length === 0) && pairs.every(({ fault }) => fault === null);
 
 const entryLines = (
-  { names, ports, addresses = 0, hosts, faults }: IngressCheckInfo,
+  { names, ports, addresses, hosts, faults }: IngressCheckInfo,
   { style }: Context,
 ): string[] => {
   if (names + ports + addresses === 0) return [];

@@ -55,7 +55,7 @@ const stateOf = (
   const parts = [
     shutdown ? SHUTDOWN_STATE_WORDS[shutdown] : state,
     condition === 'stalled' && state !== 'stalled' ? 'stalled' : '',
-    strainText(strain?.filter((name) => name !== 'disk' || !load?.disk?.isFull)),
+    strainText(strain.filter((name) => name !== 'disk' || !load?.disk?.isFull)),
     availability === 'drain' ? 'drained' : '',
     availability === 'pause' ? 'paused' : '',
     engine === 'gone' ? 'no engine' : '',

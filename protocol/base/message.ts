@@ -46,9 +46,6 @@ export interface StoredAck {
 export interface Pong {
   type: 'pong';
   token: number;
-  /**
-   * the sender's incarnation: it may have restarted since the record that other hosts have; absent from
-   * agents up to 0.1.0
-   */
-  incarnation?: number;
+  /** the sender's incarnation: it may have restarted since the record that other hosts have */
+  incarnation: number;
 }

@@ -85,10 +85,8 @@ export function encodeMessage(message: Message): Uint8Array {
       return encode([WIRE_VERSION, 'granted', message.token, message.owned, message.clear]);
     case 'ping':
       return encode([WIRE_VERSION, 'ping', message.token]);
-    case 'pong': {
-      const { token, incarnation } = message;
-      return encode([WIRE_VERSION, 'pong', token, ...(incarnation === undefined ? [] : [incarnation])]);
-    }
+    case 'pong':
+      return encode([WIRE_VERSION, 'pong', message.token, message.incarnation]);
   }
 }
 
@@ -148,9 +146,8 @@ function readMessage(parts: unknown[], maxBodyBytes: number): Decoded {
     case 'ping':
       return { message: { type: 'ping', token: integer()(parts[2], 'token') } };
     case 'pong': {
-      const pong = { type: 'pong', token: integer()(parts[2], 'token') } as const;
-      if (parts[3] === undefined) return { message: pong };
-      return { message: { ...pong, incarnation: integer()(parts[3], 'incarnation') } };
+      const token = integer()(parts[2], 'token');
+      return { message: { type: 'pong', token, incarnation: integer()(parts[3], 'incarnation') } };
     }
     default:
       return { ignored: `message type ${wordOf(parts[1])}` };

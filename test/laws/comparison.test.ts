@@ -4,7 +4,6 @@
  */
 import { expect, it } from 'vitest';
 import { createRandom, randomBelow, randomFraction } from '../../protocol/base/random.ts';
-import { hostBody } from '../../protocol/membership/verdict/view.ts';
 import { runFor, stateOf } from '../../sim/mesh/mesh.ts';
 import { infoOf, release } from '../unit/mesh/releases.ts';
 import { hostOf } from '../unit/mesh/scenario.ts';
@@ -231,12 +230,6 @@ it('a worker that cannot start hides no failing requests', () => {
   shop.site.app = () => ERROR;
   shop.visit(20);
   expect(shop.kinds()).toContain('requests-fail');
-});
-
-it('the alarm of a host of 0.5, which outlasts its fix, fails no release', () => {
-  const shop = released(1, () => OK);
-  hostBody(shop.state(), stateOf(hostOf(shop.mesh, 2)).self)!.failingDomains = ['shop.test'];
-  expect([shop.kinds(), shop.status().hasBadRelease]).toEqual([['requests-fail'], undefined]);
 });
 
 it('a maintenance page with `watch_requests: false` fails no release', () => {

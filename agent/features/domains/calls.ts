@@ -11,8 +11,8 @@ const MAX_FAULTS = 200;
 const status = object({
   fault: nullable(text()),
   thumbprint: nullable(text()),
-  tokens: optional(list(text(), 20_000)),
-  cannotStart: optional(flag),
+  tokens: list(text(), 20_000),
+  cannotStart: flag,
   image: optional(text()),
   sites: list(object({ name: text(), isServed: flag, serial: optional(text()) }), 20_000),
 });

@@ -15,7 +15,7 @@ const answer: Validator<HostPlatforms> = object({
       image: text(500),
       platform: text(100),
       hasDigest: flag,
-      isDigestItsId: optional(flag),
+      isDigestItsId: flag,
       command: optional(list(text(MAX_IMAGE_ARG_LENGTH), MAX_IMAGE_CMD_ARGS)),
     }),
     MAX_IMAGES_PER_CALL,

@@ -14,8 +14,8 @@ interface ImageCopy {
   /** The copy may have come from a registry, which may have the image for other platforms too. */
   hasDigest: boolean;
   /** Its only digest is its id, which the containerd image store also gives to loaded images. */
-  isDigestItsId: boolean | undefined;
-  /** Its default command, as far as it fits into an answer. Hosts of 0.7 do not send it. */
+  isDigestItsId: boolean;
+  /** Its default command, as far as it fits into an answer. */
   command?: string[] | undefined;
 }
 

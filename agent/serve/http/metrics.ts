@@ -250,7 +250,7 @@ function setHost(one: HostInfo): void {
   tasks.set({ host }, one.tasks);
   if (!one.condition) return;
   condition.set({ host, condition: one.condition }, 1);
-  for (const name of STRAINS) strain.set({ host, strain: name }, one.strain?.includes(name) ? 1 : 0);
+  for (const name of STRAINS) strain.set({ host, strain: name }, one.strain.includes(name) ? 1 : 0);
 }
 
 /** One count for each event ring: a host that leaves its mesh and joins one again gets a new ring. */

@@ -32,7 +32,7 @@ function dependantsOf(services: ServiceInfo[], scope: ServiceInfo[]): ServiceInf
   const found = new Set(services);
   for (const { name } of found)
     for (const other of scope)
-      if (other.dependsOn?.some(({ service, restart }) => restart && service === name)) found.add(other);
+      if (other.dependsOn.some(({ service, restart }) => restart && service === name)) found.add(other);
   return [...found].slice(services.length);
 }
 
@@ -41,7 +41,7 @@ function inStartOrder(services: ServiceInfo[]): ServiceInfo[] {
   const take = (name: string): ServiceInfo[] => {
     const service = waiting.get(name);
     waiting.delete(name);
-    return service ? [...(service.dependsOn ?? []).flatMap((one) => take(one.service)), service] : [];
+    return service ? [...service.dependsOn.flatMap((one) => take(one.service)), service] : [];
   };
   return services.flatMap(({ name }) => take(name));
 }
@@ -108,7 +108,7 @@ export async function restartAll(context: Context, target: Target, options: Rest
 
   const { data: before } = await context.call('GET /services', { query: { outcome: true } });
   const stopped = services.filter((one) => one.stopped && options.startsStopped).map(({ name }) => name);
-  const dependencies = services.flatMap(({ stopped, dependsOn = [] }) => (stopped ? [] : dependsOn));
+  const dependencies = services.flatMap(({ stopped, dependsOn }) => (stopped ? [] : dependsOn));
   const first = stopped.filter((name) => dependencies.some(({ service }) => service === name));
   const last = stopped.filter((name) => !first.includes(name));
   const code = await startStopped(context, first);

@@ -64,7 +64,7 @@ export function containerOf(task: TaskInfo, service: ServiceDetail, hasShortId: 
     Image: task.image,
     Name: task.name,
     Names: task.name,
-    Networks: service.networks?.join() ?? '',
+    Networks: service.networks.join(),
     Ports: Publishers.map((one) => `${addressOf(one)}->${one.TargetPort}/${one.Protocol}`).join(', '),
     Project: service.stack,
     Publishers,

@@ -15,7 +15,7 @@ import type { ClaimEntry } from './order.ts';
 /** A claim's body without the text fields that earlier releases stored. */
 export type Claim = Omit<ClaimBody, keyof LegacyClaimTexts>;
 
-/** Hosts up to 0.7 refuse a claim without `note`. */
+/** Hosts of 0.8 refuse a claim without `note`. */
 const NO_LINES: LegacyClaimTexts = { note: '', failure: undefined, quarantine: undefined };
 
 export const ownClaim = (

@@ -86,7 +86,7 @@ export interface ListedBackup {
   id: string;
   /** ISO time of its start */
   at: string;
-  /** ISO time of its newest data; absent if an older version has made it */
+  /** ISO time of its newest data; absent if the backup does not record it */
   dataAt?: string;
   /** a restore, undo or revert has returned to data older than this backup, so `latest` skips it */
   isSuperseded?: true;
@@ -129,7 +129,7 @@ export interface BackupInfo {
   isOfMesh?: true;
   /** a restore has paused it, as `error` explains */
   isHeld?: true;
-  /** absent for the mesh's repository, which is tested when it is set, and from older agents */
+  /** absent for the mesh's repository, which is tested when it is set */
   trial?: RepositoryTest;
   stack: string | null;
   to: string;

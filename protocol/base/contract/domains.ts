@@ -82,12 +82,9 @@ export interface DomainInfo {
    * first answer; failed: `faults` says why
    */
   state: 'ready' | 'waiting' | 'failed';
-  /** what visitors get at each route that leads to a service; absent before 0.8 */
+  /** what visitors get at each route that leads to a service */
   health?: DomainOrPortHealth[];
-  /**
-   * the proxies and the certificate are ready, whatever the tasks answer; absent in answers of agents before
-   * 0.6
-   */
+  /** the proxies and the certificate are ready, whatever the tasks answer */
   isServed?: boolean;
   isPlain: boolean;
   /**
@@ -107,11 +104,8 @@ export interface DomainInfo {
   certificate: CertificateInfo | null;
   /** host that orders the next certificate; null: none is ordered for this name */
   orderedBy: string | null;
-  /**
-   * open: an order is under way; refused: the CA has refused the last try, or asks for a pause; absent in
-   * answers of agents before 0.3
-   */
-  order?: 'open' | 'refused' | null;
+  /** open: an order is under way; refused: the CA has refused the last try, or asks for a pause */
+  order: 'open' | 'refused' | null;
   /** hosts whose proxies serve the name */
   hosts: string[];
   /** addresses that DNS has for the name */
@@ -126,7 +120,7 @@ export interface DomainInfo {
   records?: DnsRecordStatus;
   /** faults and how to fix them, one line each */
   faults: string[];
-  /** advice about a domain that works, one line each; absent in answers of agents before 0.3 */
+  /** advice about a domain that works, one line each */
   notes?: string[];
 }
 
@@ -143,7 +137,7 @@ export interface IngressCheckInfo {
   names: number;
   ports: number;
   hosts: number;
-  /** number of services whose addresses were tried; absent in answers of agents before 0.3 */
-  addresses?: number;
+  /** number of services whose addresses were tried */
+  addresses: number;
   faults: string[];
 }

@@ -27,10 +27,7 @@ export type ErrorCode = keyof typeof ERROR_HTTP_STATUS;
 export interface Failure {
   code: ErrorCode;
   message: string;
-  /**
-   * the guard that has refused a change, or a kind that distinguishes errors with one code; absent from
-   * agents before 0.6
-   */
+  /** the guard that has refused a change, or a kind that distinguishes errors with one code */
   kind?: FailureKind;
 }
 

@@ -22,9 +22,9 @@ export interface HostInfo {
   address: string;
   port: number;
   state: HostState;
-  /** null while its agent is not heard; absent in answers before 0.6, like `strain` */
-  condition?: HostCondition | null;
-  strain?: HostStrain[];
+  /** null while its agent is not heard */
+  condition: HostCondition | null;
+  strain: HostStrain[];
   availability: 'active' | 'pause' | 'drain';
   /** only during an orderly shutdown, and for as long as the host is expected back */
   shutdown?: 'reboot' | 'power-off';
@@ -55,20 +55,14 @@ export interface HostInfo {
   demotion?: string | undefined;
   engine: string;
   version: string;
-  /**
-   * commit of the agent, as in `PingInfo`; `0.1` or `0.2` for the two releases that print 0.1.0; absent if
-   * unknown
-   */
+  /** commit of the agent, as in `PingInfo`; absent if unknown */
   build?: string | undefined;
-  /**
-   * level of the host's version, 0 for 0.1 and 0.2; the lowest of all members is the mesh's; absent in
-   * answers of 0.1 and 0.2
-   */
-  level?: number | undefined;
+  /** level of the host's version; the lowest of all members is the mesh's */
+  level: number;
   nanoCpus: number;
   memoryBytes: number;
-  /** sum of the reservations of its tasks; absent in answers of 0.1 and 0.2 */
-  reserved?: ReservedResources;
+  /** sum of the reservations of its tasks */
+  reserved: ReservedResources;
   load: (HostLoad & { ageMs: number }) | null;
   tasks: number;
   clockOffsetMs: number | null;

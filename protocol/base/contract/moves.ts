@@ -15,7 +15,7 @@ export interface ShutdownProgress {
 }
 
 export interface WithRestartingTasks {
-  /** the tasks that now start again, with their previous containers; absent from agents before 0.5 */
+  /** the tasks that now start again, with their previous containers */
   restarting?: RestartedTask[];
 }
 
@@ -62,7 +62,7 @@ export interface MoveProgress {
   stage: 'first' | 'changes' | 'stopped';
   /** name of the target */
   to?: string;
-  /** This sync has sent or found unchanged `doneBytes` of `totalBytes`. Older hosts give neither. */
+  /** This sync has sent or found unchanged `doneBytes` of `totalBytes`. */
   doneBytes?: number;
   totalBytes?: number;
   bytesPerSecond?: number;

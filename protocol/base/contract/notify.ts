@@ -35,7 +35,7 @@ export interface AlertMessage {
   at: number;
   /** name of the host that sends the message */
   from: string;
-  /** what visitors get, such as `shop.example.com is down: ...`; absent before 0.8 */
+  /** what visitors get, such as `shop.example.com is down: ...` */
   outages?: string[] | undefined;
   /** for each incident its cause, and then its consequences; empty for a watcher */
   items: AlertItem[];

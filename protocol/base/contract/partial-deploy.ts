@@ -18,7 +18,7 @@ export interface PartialDeploy {
   named?: string[];
   /** replaces the containers of the named services, or of all without `named`, even if nothing has changed */
   renew?: boolean;
-  /** the containers that this deploy replaces leave their anonymous volumes behind; all hosts must run 0.6 */
+  /** the containers that this deploy replaces leave their anonymous volumes behind */
   renewAnonymous?: boolean;
   /**
    * runs finished jobs again if they are named, or if they have a bind mount and the caller is an admin, even
@@ -36,11 +36,9 @@ export interface PartialDeploy {
    */
   liveFolders?: CopiedPath[];
   /**
-   * files and folders that the agent's host only watches, to report an outdated copy; ignored for a deployer,
-   * and refused by agents before 0.6
+   * files and folders that the agent's host only watches, to report an outdated copy; ignored for a deployer
    */
   copiedPaths?: CopiedPath[];
-  /** agents before 0.6 refuse this key */
   project?: ComposeFileFacts;
 }
 

@@ -74,17 +74,17 @@ export interface Problem {
   cause: string | null;
   /** what shoal has done or does about it; null: nothing */
   done: string | null;
-  /** the ways to end it, the best first; absent before 0.8 */
+  /** the ways to end it, the best first */
   fixes?: Fix[];
   /** the command that tells more, quoted for a shell */
   command: string;
-  /** the `key` of the problem that has caused this one, which has no `causedBy` itself; absent before 0.7 */
+  /** the `key` of the problem that has caused this one, which has no `causedBy` itself */
   causedBy?: string;
   /** what `POST /failovers/:stack` can do about it */
   failover?: { stack: string; actions: FailoverSubcommand[] };
-  /** the rollback among its fixes; absent before 0.7 */
+  /** the rollback among its fixes */
   rollback?: RollbackOffer;
-  /** only for a service: the domains and published ports of its stack, if it has any; absent before 0.8 */
+  /** only for a service: the domains and published ports of its stack, if it has any */
   addresses?: DomainOrPortHealth[];
   /** Unix ms until which no alert is sent for it; absent: it is not muted */
   mutedUntil?: number;

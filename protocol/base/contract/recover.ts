@@ -49,7 +49,7 @@ export interface RestoredStack {
   stack: string;
   /** ISO time at which the backup began */
   at: string;
-  /** ISO time of its newest data; agents of 0.4 leave it out */
+  /** ISO time of its newest data; absent if the backup does not record it */
   dataAt?: string;
   items: RepoRestoreItem[];
   notes: string[];

@@ -15,11 +15,8 @@ export interface ServiceInfo {
   mode: 'replicated' | 'global' | 'replicated-job' | 'global-job';
   /** name that people use, `nginx:1.31` */
   image: string;
-  /**
-   * digest that all tasks run, `sha256:...`; null: each host runs its own image of that name; absent from
-   * older agents
-   */
-  digest?: string | null;
+  /** digest that all tasks run, `sha256:...`; null: each host runs its own image of that name */
+  digest: string | null;
   running: number;
   desired: number;
   ports: string[];
@@ -30,33 +27,31 @@ export interface ServiceInfo {
   update: 'updating' | 'paused' | null;
   /**
    * what the update does now, or why it has paused or rolled back, in one line; null if there is nothing to
-   * say; absent from older agents
+   * say
    */
-  progress?: string | null;
+  progress: string | null;
   /** the service has rolled back automatically, since the new version has failed */
-  wentBack?: boolean;
-  /**
-   * the update only waits for the end of its monitoring period; absent from older agents, like the next three
-   */
-  isWatched?: boolean;
+  wentBack: boolean;
+  /** the update only waits for the end of its monitoring period */
+  isWatched: boolean;
   /** the latest release that a command has asked for; a later one sorts after it */
-  release?: string;
+  release: string;
   /** how long a new task must run before a command trusts it */
-  monitorMs?: number;
+  monitorMs: number;
   /** another service waits for this job to complete */
-  isAwaited?: boolean;
+  isAwaited: boolean;
   /** only while the new version of a job waits for a run of a previous version to end */
   awaitsFormerRun?: true;
   /** only while its update stops no task because it waits for these tasks; `allowDowntime` ends that wait */
   heldBackBy?: UpdateBlockingTask[];
-  /** names of its networks; absent in answers of 0.1 and 0.2, like the next two */
-  networks?: string[];
-  dependsOn?: Dependency[];
+  /** names of its networks */
+  networks: string[];
+  dependsOn: Dependency[];
   /**
    * while an update runs or has paused: how many of the `desired` tasks run the version that is wanted now;
    * else null
    */
-  updated?: number | null;
+  updated: number | null;
   /** only if other programs have its published ports: one line for each host and port */
   shutPorts?: string[];
   /** only while its version is on trial: ISO time at which that ends, unless an update is still under way */
@@ -74,7 +69,7 @@ export interface ServiceInfo {
   kept?: DeferredRemoval[];
   /** only with `x-shoal: {autoscale: ...}` */
   autoscale?: AutoscaleInfo;
-  /** only on request: whether its wanted version is good; absent before 0.6 */
+  /** only on request: whether its wanted version is good */
   outcome?: ReleaseOutcome;
   /** only for a failed job whose release was rolled back; `desired` is 0 */
   isWithdrawn?: true;
@@ -194,35 +189,25 @@ export interface TaskInfo {
   containerId: string | null;
   ports: string[];
   address: string | null;
-  /**
-   * exit code of a task that has ended for good; -1: not known, as when it never started; absent from older
-   * agents
-   */
+  /** exit code of a task that has ended for good; -1: not known, as when it never started */
   exitCode?: number | null;
-  /**
-   * true if it does not run the latest release; absent from older agents and while no host has it, like the
-   * next
-   */
+  /** true if it does not run the latest release; absent while no host has it, like the next */
   isFormer?: boolean;
   hasHealthCheck?: boolean;
   /** only while it starts: how long its container may take to become healthy, or to listen */
   startLimitMs?: number;
-  /** absent in answers of 0.1 and 0.2, like the next two */
   reserved?: ReservedResources;
   /** restarts since the task got its version, as its restart policy counts them */
   restarts?: number;
-  /** only while its service is stopped: the exit code of its container; absent before 0.6 */
+  /** only while its service is stopped: the exit code of its container */
   stopCode?: number;
   /**
    * only after a stop or a restart in place: a number that rises with each, and whether the task has kept its
    * container
    */
   resumed?: { turn: number; isKept: boolean };
-  /**
-   * only after a restart: when and how its last container has ended; `isClean`: with code 0, absent before
-   * 0.6
-   */
-  lastExit?: { at: string; text: string; isClean?: boolean };
+  /** only after a restart: when and how its last container has ended; `isClean`: with code 0 */
+  lastExit?: { at: string; text: string; isClean: boolean };
   /**
    * only during the short pause after the loss of its host, or while a host is late to take it: what else
    * keeps it from starting, or an empty text

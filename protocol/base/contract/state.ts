@@ -42,7 +42,7 @@ export interface MeshState {
   /** configs and secrets, without their content */
   files: WithListKey<StoredFile>[];
   troubles: Problem[];
-  /** the domains and published ports; absent before 0.8 */
+  /** the domains and published ports */
   addresses?: WithListKey<DomainOrPortHealth>[] | undefined;
 }
 

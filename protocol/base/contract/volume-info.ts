@@ -28,7 +28,7 @@ export interface VolumeRecoveryOption {
   obstacle: string | null;
   /** quoted for a shell */
   command: string;
-  /** the request that does the same; absent before 0.8 */
+  /** the request that does the same */
   request?: FixRequest;
 }
 

@@ -11,9 +11,9 @@ export interface PlacementInfo {
   holder: string | null;
   state: TaskState;
   message: string | null;
-  /** the fixes that `shoal status` shows for its service, the best first; absent before 0.8 */
+  /** the fixes that `shoal status` shows for its service, the best first */
   fixes?: Fix[];
-  /** why the new version fails, while `state` and `holder` are those of the former one; absent before 0.8 */
+  /** why the new version fails, while `state` and `holder` are those of the former one */
   updateFailure?: string | undefined;
   /** why `holder` got the task, in words that follow its name; missing if that is not known */
   choice?: string | undefined;
@@ -36,7 +36,7 @@ export interface PlacementInfo {
   autoscale?: AutoscaleInfo | undefined;
   /** hosts that could not take the task, and the constraint that refused it */
   refused: { host: string; filter: string; reason: string }[];
-  /** the loads by which hosts were ranked, and their age at that time; null: unknown, or placed before 0.6 */
+  /** the loads by which hosts were ranked, and their age at that time; null: unknown */
   loads: {
     host: string;
     load: HostLoad | null;

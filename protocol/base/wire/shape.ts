@@ -81,6 +81,11 @@ export const optional =
   (value, path) =>
     value === undefined || value === null ? undefined : check(value, path);
 
+export const withDefault =
+  <T>(check: Validator<T>, absent: T): Validator<T> =>
+  (value, path) =>
+    optional(check)(value, path) ?? absent;
+
 export const nullable =
   <T>(check: Validator<T>): Validator<T | null> =>
   (value, path) =>

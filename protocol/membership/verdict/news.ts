@@ -8,7 +8,7 @@ import type { HeartbeatReport } from '../heartbeat/types.ts';
 import { onHeard, onSilent, PING_PAUSE_MS, ping } from './accuse.ts';
 import { isAtOtherSite } from './sites.ts';
 import type { PeerState } from './state.ts';
-import { directPeers, hostBody, hostState, noteHostChanged, peerOf } from './view.ts';
+import { directPeers, hostBody, noteHostChanged, peerOf } from './view.ts';
 
 /**
  * A longer gap between inputs means that the event loop was blocked, since ticks come more often. The second
@@ -113,10 +113,7 @@ export function onPong(state: State, from: HostId, { token, incarnation }: Pong)
   // a copy of the host elsewhere, and our heartbeats must not go there for ever.
   if (peer.silentMs > 0 && record && state.gossip.peers.get(from)?.address === record.address)
     noteAddress(state, from, null);
-  if (incarnation !== undefined) peer.heardIncarnation = incarnation;
-  // Agents up to 0.1.0 send no incarnation in pongs. For them only a new record brings back a failed host.
-  else if (hostState(state, from) === 'failed') return;
-  else peer.heardIncarnation = Math.max(peer.heardIncarnation, record?.incarnation ?? 0);
+  peer.heardIncarnation = incarnation;
   // The main loop has answered, so it is not stalled.
   peer.mainAgeMs = 0;
   onHeard(state, from, Math.min(state.now, token));

@@ -11,18 +11,15 @@ import { acmeOrderOf } from './orders.ts';
 /** After this time the CA is asked anyway, since a late host may not be in DNS. */
 const MAX_WAIT_MINUTES = 10;
 
-/**
- * What a host says of its Caddy. Hosts of 0.5 answer every token, and report neither `tokens` nor
- * `cannotStart`.
- */
+/** What a host says of its Caddy. */
 export interface ProxyReport {
   /** why the proxy does not run as planned, in one line */
   fault: string | null;
   /** no Caddy runs because of that fault */
-  cannotStart: boolean | undefined;
+  cannotStart: boolean;
   /** account whose challenges the proxy answers */
   thumbprint: string | null;
-  tokens: string[] | undefined;
+  tokens: string[];
   sites: { name: string }[];
 }
 
@@ -43,21 +40,17 @@ export const servesDomain = (proxy: ProxyReport, name: string): boolean =>
   proxy.sites.some((site) => site.name === name);
 
 function canAnswer(state: State, name: string, proxy: ProxyReport): boolean {
-  const hasToken = proxy.tokens?.includes(pendingAcmeChallenge(state, name)?.token ?? '') ?? true;
   return (
-    hasToken &&
+    proxy.tokens.includes(pendingAcmeChallenge(state, name)?.token ?? '') &&
     servesDomain(proxy, name) &&
     proxy.thumbprint === readAcmeDocument(state, 'challenge')?.thumbprint
   );
 }
 
-const cannotStart = (proxy: ProxyReport): boolean =>
-  proxy.cannotStart ?? (proxy.fault !== null && proxy.sites.length === 0);
-
 /** A host without a report is late too, because Caddy serves on while its agent is stalled or down. */
 function lateHosts(state: State, name: string, reports: Reports): HostId[] {
   const done = reports.filter(
-    ({ answer }) => answer && (canAnswer(state, name, answer) || cannotStart(answer)),
+    ({ answer }) => answer && (canAnswer(state, name, answer) || answer.cannotStart),
   );
   return ringMembers(state).filter((host) => hasProxy(state, host) && !done.some((one) => one.host === host));
 }

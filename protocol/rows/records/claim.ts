@@ -20,6 +20,7 @@ import {
   pair,
   text,
   type Validator,
+  withDefault,
 } from '../../base/wire/shape.ts';
 import { type LegacyClaimTexts, readClaimReasons, type TaskReasons } from '../../base/words/older.ts';
 import { currentGeneration } from './generation.ts';
@@ -202,7 +203,7 @@ const shape = object({
       /** the last crashes that nothing outside the service explains (rule C60) */
       crashes: optional(list(time, MAX_RECORDED_CRASHES)),
       /** the `crashes` whose container had run for a while */
-      lateCrashes: list(time, MAX_LATE_CRASHES),
+      lateCrashes: withDefault(list(time, MAX_LATE_CRASHES), []),
     }),
   ),
   /** set since 0.7: the crash of the first container on a new volume (rule C59) */
@@ -233,11 +234,8 @@ const shape = object({
   lastFailure: optional(failureRecordShape),
   /** set if the service is in a crash loop on this host (see candidates/quarantine.ts) */
   crashLoop: optional(failureRecordShape),
-  /**
-   * `reason`, `lastFailure` and `crashLoop` as text, as releases up to 0.4 have stored them. Only
-   * words/older.ts reads these.
-   */
-  note: text(MAX_CLAIM_TEXT),
+  /** Stored claims may have `reason`, `lastFailure` and `crashLoop` as text. Only words/older.ts reads it. */
+  note: withDefault(text(MAX_CLAIM_TEXT), ''),
   failure: optional(text(MAX_CLAIM_TEXT)),
   quarantine: optional(text(MAX_CLAIM_TEXT)),
   why: optional(why),

@@ -196,9 +196,9 @@ const parse = object({
   proxyImage: optional(text(500)),
   /** the marks of the access rules that the proxy obeys (rule E18) */
   locks: optional(list(integer(), 5_000)),
-  /** the domains whose latest requests at this host have mostly failed */
+  /** the domains in `domainAlarms`; only hosts of 0.8 read this */
   failingDomains: optional(list(text(253), MAX_FAILING_DOMAINS)),
-  /** the releases that the alarms in `failingDomains` belong to; hosts of 0.5 do not say */
+  /** the domains whose latest requests at this host have mostly failed, each with its release */
   domainAlarms: optional(list(domainAlarm, MAX_FAILING_DOMAINS)),
   /**
    * the domains whose requests mostly fail without an alarm, since their stack lacks a task or changes

@@ -30,7 +30,7 @@ import type { ClaimBody } from '../../rows/records/claim.ts';
 import { unlistenedRoutePorts } from '../queries/closed-ports.ts';
 import { domainRejectionMessage, frontPageProbeResults } from '../queries/probed.ts';
 import { unopenedPorts } from '../queries/services.ts';
-import { domainAlarms } from './requests-fail.ts';
+import { hostsWithAlarm } from './requests-fail.ts';
 
 type Verdict = Pick<DomainOrPortHealth, 'health' | 'reason'>;
 
@@ -114,7 +114,7 @@ function judgeRoute(state: State, domain: Domain, route: ServiceRoute, ofService
   if (proxies.length === 0 || entrancesDownFault(state)) return down('no live host takes visitors');
 
   const hasExcusedFailures = proxies.some((host) => hostBody(state, host)?.excusedDomains?.includes(name));
-  if (domainAlarms(state, domain).length > 0 || (ofService.reason && hasExcusedFailures))
+  if (hostsWithAlarm(state, domain).length > 0 || (ofService.reason && hasExcusedFailures))
     return failing(`most requests get an error${ofService.reason ? `, and ${ofService.reason}` : ''}`);
   if (domainRejectionMessage(state, domain) ?? domainUnreachableFault(state, name))
     return failing('a test request has failed');

@@ -1,6 +1,7 @@
 /** A proxy has seen the latest requests for a domain mostly fail (rule E11). */
 
 import { stackMates } from '../../auction/start-order/dependency-down.ts';
+import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
 import { hostBody, liveHosts, sortedNames } from '../../membership/verdict/view.ts';
@@ -10,20 +11,23 @@ import { hostsTimingOutFor } from '../../network/domains/visits.ts';
 import { isAlarmCurrent } from '../trial/failing-path.ts';
 import { type ProblemCheck, shoalCommand } from './finding.ts';
 
-/** `isOfRelease` is false for a host of 0.5, whose alarm names no release and outlasts the fix. */
-export function domainAlarms(state: State, { name, routes }: Domain) {
-  return liveHosts(state).flatMap((host) => {
-    const body = hostBody(state, host);
-    if (!body?.failingDomains?.includes(name)) return [];
-    const alarm = body.domainAlarms?.find(({ domain }) => domain === name);
-    const services = routes.flatMap((route) => stackMates(state, route.service));
-    return !alarm || isAlarmCurrent(alarm, services) ? { host, isOfRelease: alarm !== undefined } : [];
+/** Lists the live hosts whose proxy has an alarm for the domain under its present release. */
+export function hostsWithAlarm(state: State, { name, routes }: Domain): HostId[] {
+  return liveHosts(state).filter((host) => {
+    const alarm = hostBody(state, host)?.domainAlarms?.find(({ domain }) => domain === name);
+    return (
+      alarm &&
+      isAlarmCurrent(
+        alarm,
+        routes.flatMap((route) => stackMates(state, route.service)),
+      )
+    );
   });
 }
 
 export const failingRequestsProblem: ProblemCheck<Domain> = (state, domain) => {
   const { name, routes } = domain;
-  const hosts = domainAlarms(state, domain).map(({ host }) => host);
+  const hosts = hostsWithAlarm(state, domain);
   const service = routes.findLast(({ redirect }) => redirect === null)?.service;
   if (hosts.length === 0 || !service || routes.some((route) => isStopped(route.service))) return null;
   if (hosts.every((host) => hostsTimingOutFor(state, name).includes(host))) return null;

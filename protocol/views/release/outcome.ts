@@ -12,7 +12,7 @@ import { isUnplacedAddedTask } from '../../base/wait/standing.ts';
 import { isOneOff, type Service } from '../../model/services/read.ts';
 import { type Domain, domainsOf } from '../../network/domains/routes.ts';
 import { domainProblems, serviceProblems } from '../problems/index.ts';
-import { domainAlarms } from '../problems/requests-fail.ts';
+import { hostsWithAlarm } from '../problems/requests-fail.ts';
 import { rollbackOffer } from '../problems/rollback-offer.ts';
 import { unlistenedRoutePorts, unusedPortsWarning } from '../queries/closed-ports.ts';
 import { routeFaults } from '../queries/domains.ts';
@@ -57,7 +57,7 @@ function weightForService(state: State, report: ServiceReport, problem: Problem)
 function answersForRequests(state: State, service: Service, domain: Domain): boolean {
   const watched = stackMates(state, service).filter(areRequestsWatched);
   const isOwn = domain.routes.every((route) => watched.some(({ id }) => id === route.service.id));
-  return isOwn && domainAlarms(state, domain).some(({ isOfRelease }) => isOfRelease);
+  return isOwn && hostsWithAlarm(state, domain).length > 0;
 }
 
 /** DNS, firewalls and the routes of other stacks say nothing about this version. */

@@ -39,7 +39,7 @@ const obtain: CertificateOrderer['obtain'] = async ({ name, order }, steps) => {
 
 const STEP_MS = 1_000;
 const NAMES = ['a.test', 'b.test'];
-const KINDS = ['slow', 'faulty', 'silent', 'stalled', 'older', 'unstartable', 'failed'] as const;
+const KINDS = ['slow', 'faulty', 'silent', 'stalled', 'unstartable', 'failed'] as const;
 
 /** The proxy of h2 keeps its configuration from second `from` on, for `seconds`. */
 interface Delay {
@@ -51,8 +51,8 @@ interface Delay {
 function statusOf(plan: ProxyPlan | null | undefined, kind: Delay['kind'] | null): ProxyStatus {
   return {
     fault: kind === 'faulty' || kind === 'unstartable' ? 'a fault' : null,
-    cannotStart: kind === 'older' ? undefined : kind === 'unstartable',
-    tokens: kind === 'older' ? undefined : (plan?.tokens ?? []),
+    cannotStart: kind === 'unstartable',
+    tokens: plan?.tokens ?? [],
     thumbprint: plan?.thumbprint ?? null,
     image: '',
     sites: (plan?.sites ?? []).map(({ name }) => ({ name, isServed: false, serial: undefined })),
@@ -90,7 +90,7 @@ function startOrders({ kind, from, seconds }: Delay) {
   ca.visit = (token) => {
     for (const host of serving) {
       const plan = loaded.get(host.id);
-      const hasToken = (host === late && kind === 'older') || plan?.tokens?.includes(token);
+      const hasToken = plan?.tokens?.includes(token);
       if (!plan?.thumbprint || !hasToken) notFound.push(host.name);
     }
   };

@@ -21,6 +21,7 @@ const DOMAIN: DomainInfo = {
   routes: [ROUTE],
   certificate: CERTIFICATE,
   orderedBy: 'h1',
+  order: null,
   hosts: ['h1', 'h2'],
   addresses: [],
   faults: [],

@@ -214,7 +214,6 @@ export const messages = (): Message[] => [
   { type: 'held', buckets: [{ bucket: 255, prints: [[1, 0xffffffff]] }] },
   { type: 'want', prints: [[0xffffffff, 2]] },
   { type: 'ping', token: 7 },
-  { type: 'pong', token: 7 },
   { type: 'pong', token: 7, incarnation: 3 },
   { type: 'stored', epoch: 1, seqs: [1, 2, 300], unopposed: [2] },
 ];

@@ -77,7 +77,7 @@ function data({ volumes, unnamed }: UpdateStrategy): Effect {
 
 function dependants({ name }: ServiceInfo, all: readonly ServiceInfo[]): Effect[] {
   const names = all
-    .filter(({ dependsOn }) => dependsOn?.some(({ service, restart }) => restart && service === name))
+    .filter(({ dependsOn }) => dependsOn.some(({ service, restart }) => restart && service === name))
     .map((other) => other.name);
   if (names.length === 0) return [];
   return [{ subject: 'Dependants', text: `${listed(names)} will restart afterwards, as set in depends_on.` }];

@@ -33,10 +33,10 @@ const about = {
 };
 
 /**
- * `isCause` is false for a problem that another one has caused. `by` is the host that has reported it, which
- * only 0.5 reads.
+ * `isCause` is false for a problem that another one has caused. Nothing reads `by`, the host that has
+ * reported it, but hosts of 0.8 refuse a journal without it.
  */
-const member = object({ ...about, isCause: flag, isOver: flag, by: text(80) });
+const member = object({ ...about, isCause: flag, isOver: flag, by: optional(text(80)) });
 export type IncidentProblem = ReturnType<typeof member>;
 
 const incident = object({
@@ -64,7 +64,7 @@ const message = object({
   incident: text(40),
   number: integer(),
   state: oneOf('firing', 'resolved'),
-  /** what visitors of the affected domains get; absent before 0.8 */
+  /** what visitors of the affected domains get */
   outages: optional(list(text(MAX_ALERT_LINE), 100)),
   at: unixMsShape,
   from: text(MAX_ALERT_LINE),

@@ -37,7 +37,7 @@ export interface BackupAction {
   release?: string | undefined;
 }
 
-/** `dataAt`: the moment of its newest data; older versions have recorded none */
+/** `dataAt`: the moment of its newest data; absent if the backup does not record it */
 type Listed = { id: string; at: number; dataAt?: number | undefined; isBeforeRelease?: boolean | undefined };
 
 export interface BackupResult {
@@ -48,8 +48,7 @@ export interface BackupResult {
   warning: string | null;
   /** all backups of this name that the repository has now, the oldest first */
   backups: Listed[];
-  /** absent if the host of the data runs a release before 0.4 */
-  deleted?: Listed[];
+  deleted: Listed[];
   /** for the mesh: the ids of the stacks' backups that it has deleted */
   gone?: string[];
 }
@@ -95,7 +94,7 @@ export const backupDuty: Duty<BackupPlan, BackupMemory, BackupAction, BackupResu
 
   finish(state, { memory }, { name, at, isScheduled, release }, result) {
     if (!memory) return null;
-    const { backups, warning, deleted = [], gone, ...figures } = result;
+    const { backups, warning, deleted, gone, ...figures } = result;
     const cause = deleted.map((one) => `${one.id.slice(0, 8)} of ${formatUtc(one.dataAt ?? one.at)}`);
     if (deleted.length > 0)
       emitEvent(state, {

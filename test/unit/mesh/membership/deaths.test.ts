@@ -291,7 +291,7 @@ describe('a lost host', () => {
     cutPower(victim!);
     runUntilTrue(mesh, 10_000, () => seen() === 'failed');
     hearFrom(judging!, victim!, incarnation, 5_000);
-    const message = { type: 'pong', token: Math.floor(stateOf(judging!).now) - 5_000 } as const;
+    const message = { type: 'pong', token: Math.floor(stateOf(judging!).now) - 5_000, incarnation } as const;
     judging!.agent!.loop.post({ kind: 'message', from: victim!.id, message });
     runFor(mesh, 50);
     expect(seen()).toBe('failed');

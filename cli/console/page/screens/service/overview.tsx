@@ -35,10 +35,10 @@ export function Overview({
   service: ServiceInfo;
   onRestart: (task: string) => void;
 }) {
-  const { name, image, digest, mode, ports, networks = [], dependsOn = [] } = service;
+  const { name, image, digest, mode, ports, networks, dependsOn } = service;
   const { domains = [], services = [] } = mesh.value ?? {};
   const served = domains.filter(({ routes }) => routes.some((route) => route.service === name));
-  const dependants = services.filter((other) => other.dependsOn?.some((one) => one.service === name));
+  const dependants = services.filter((other) => other.dependsOn.some((one) => one.service === name));
   return (
     <>
       <ProblemsOf services={[service]} />
