@@ -30,8 +30,8 @@ interface Options {
 }
 
 /**
- * Ignores a failed request for advice, which must not keep a host from leaving. The agent may be too old, or
- * have left already.
+ * Ignores a failed request for advice, which must not keep a host from leaving. The agent may have left
+ * already.
  */
 const orNothing = <T>(advice: Promise<T>): Promise<T | null> =>
   advice.catch((error) => (error instanceof CommandError ? null : Promise.reject(error)));

@@ -4,7 +4,7 @@ import type { DeployResult } from '../../protocol/base/contract/results.ts';
 import { oneLine } from '../base/output/output.ts';
 import type { Context } from '../connection/context.ts';
 
-/** `untyped` is a note of an answer that has no findings, as from an agent of 0.5. */
+/** `untyped` is a note of an answer that has no findings. */
 type ClientKind =
   | 'dns-record'
   | 'external-network'

@@ -17,7 +17,7 @@ const answer = object({
       container: text(300),
       containerId: text(100),
       endedMs: integer(),
-      generation: optional(text(80)),
+      generation: text(80),
       isStopping: optional(flag),
     }),
     MAX_CONTAINERS,

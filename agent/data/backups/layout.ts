@@ -67,7 +67,7 @@ export interface ResticSnapshot extends BackupRun {
   id: string;
   paths: string[];
   isManifest: boolean;
-  /** for a manifest: the time of its newest data; absent in backups made by older releases */
+  /** for a manifest: the time of its newest data; a stored backup may lack it */
   dataAt?: number | undefined;
   /** for a manifest: this backup supersedes the one before it, whose data an operator has rolled back */
   supersedes?: boolean | undefined;

@@ -39,10 +39,7 @@ async function askLines(member: AskContext, plan: BackupPlan): Promise<string[]>
   return answeredOnly(asked).flatMap(({ answer }) => answer);
 }
 
-/**
- * Returns a function that gives the latest progress lines of backups. Hosts that run an older release or do
- * not answer give none.
- */
+/** Returns a function that gives the latest progress lines of backups. Hosts that do not answer give none. */
 export function watchBackupProgress(member: AskContext): (plans: BackupPlan[]) => Promise<string[]> {
   let lines: string[] = [];
   let askedAt = performance.now();

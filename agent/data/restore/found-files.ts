@@ -25,9 +25,7 @@ export interface ExistingFiles {
   hosts: HostId[];
 }
 
-/**
- * If several hosts have files, the one with the latest change counts. A host of release 0.7 reports no time.
- */
+/** If several hosts have files, the one with the latest change counts. */
 async function choiceText(
   member: RestoreContext,
   { name, saved, hosts }: ExistingFiles,

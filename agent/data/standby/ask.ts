@@ -26,7 +26,7 @@ export const listStandbysCall = queryCall({
     object({
       volume: volumeNameShape,
       takenAt: integer(0, MAX_DATE_MS),
-      bytes: optional(nullable(integer())),
+      bytes: nullable(integer()),
     }),
     MAX_VOLUMES_PER_CALL,
   ),
@@ -38,7 +38,7 @@ export const listStandbysCall = queryCall({
   },
 });
 
-/** Adds the sizes of the standbys. A host of release 0.5 reports none. */
+/** Adds the sizes of the standbys. */
 export async function withStandbySizes(
   member: StandbyContext,
   volumes: VolumeInfo[],

@@ -17,7 +17,7 @@ export interface BindSource {
   path: string;
   id: string;
   isWritten: boolean;
-  /** the stamp of a file when it was first mounted; absent from older agents */
+  /** the stamp of a file when it was first mounted; a stored entry may lack it */
   stamp?: string | undefined;
 }
 

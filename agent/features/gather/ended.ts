@@ -102,7 +102,7 @@ async function endedOn(
   );
 }
 
-const isLatest = (service: Service | undefined, generation: string | undefined): boolean =>
+const isLatest = (service: Service | undefined, generation: string): boolean =>
   service !== undefined && service.next?.spec === undefined && service.generation === generation;
 
 const sourceOf = (

@@ -96,7 +96,7 @@ function fixesFor(standing: ServiceProgress, stack?: string): Fix[] {
   if (problem?.fixes) return problem.fixes;
   if (outcome?.rollback && (stack !== undefined || isResumable(standing)))
     return [rollbackFix(outcome.rollback)];
-  // An agent of 0.7 names neither fixes nor a rollback.
+  // If no problem names a fix, a rollback still ends the update.
   if (problems.some(({ fixes }) => fixes) || !isResumable(standing)) return [];
   return [rollbackFix(stack === undefined ? { type: 'service', name } : { type: 'stack', name: stack })];
 }

@@ -22,7 +22,7 @@ export async function orSilence<T>(look: Promise<T>): Promise<Heard<T>> {
   }
 }
 
-/** Returns an empty list if the agent does not answer, or is too old to know the route. */
+/** Returns an empty list if the agent does not answer. */
 export async function orNone<T>(look: Promise<{ data: T[] }>): Promise<T[]> {
   try {
     return (await look).data;

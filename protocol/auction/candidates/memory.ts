@@ -19,8 +19,8 @@ export const measuredMemory = ({ usedBytes, usedBy, containerId }: ClaimBody): n
   usedBy !== undefined && containerId !== null && usedBy === hash32(containerId) ? usedBytes : undefined;
 
 /**
- * True if the host's load shows this task. Hosts of 0.5 measure nothing, so a container that they have
- * started counts.
+ * True if the host's load shows this task. A claim without `keepsSpread` may never have been measured, so its
+ * container counts.
  */
 export const isInMeasuredLoad = (body: ClaimBody): boolean =>
   measuredMemory(body) !== undefined || (!body.keepsSpread && body.containerId !== null);

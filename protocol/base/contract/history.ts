@@ -24,7 +24,7 @@ export interface UsageHistoryInfo {
    * only if there are any, and not with `host`: all domains, or those of the service, summed over all proxies
    */
   domains?: { domain: string; requests: RequestSeries }[];
-  /** hosts that did not answer within 4 s or whose agent is too old; the sums lack their tasks */
+  /** hosts that did not answer within 4 s; the sums lack their tasks */
   silent: { host: string; reason: string }[];
   /** why a host does not keep all figures now, one line each */
   faults: { host: string; reason: string }[];

@@ -53,7 +53,7 @@ export interface BuildPlatforms {
 
 export interface ImageList {
   images: ImageInfo[];
-  /** hosts that did not answer or whose agent is too old, with the reason */
+  /** hosts that did not answer, with the reason */
   silent: { host: string; reason: string }[];
   /** why a host removes nothing now, or could not remove an image; one line each */
   faults: { host: string; reason: string }[];

@@ -32,10 +32,7 @@ export const frontPageProbesShape = object({
 export type FrontPageResponse = ReturnType<typeof answer>;
 export type FrontPageProbes = ReturnType<typeof frontPageProbesShape>;
 
-/**
- * An empty result. It distinguishes a host that has yet to probe from a host of release 0.5, which never
- * probes.
- */
+/** An empty result, which says that the host has yet to probe. */
 export const NO_FRONT_PAGE_PROBES: FrontPageProbes = { release: '', key: 0, pages: [] };
 
 export const isFrontPageServed = ({ status, flaw }: FrontPageResponse): boolean =>

@@ -50,10 +50,7 @@ const standbyLabel = (bySource: Readonly<Record<string, StandbyInput>>): string 
     .map(([source, given]) => `${source}:${settingsText(given)}`)
     .join(';');
 
-/**
- * Writes the labels for these sources of a service's mounts. Older hosts know only `shoal.copies`, so they
- * treat `fenced` as `manual`.
- */
+/** Writes the labels for these sources of a service's mounts. */
 export function standbyLabels(bySource: Readonly<Record<string, StandbyInput>>): Record<string, string> {
   const fenced = Object.keys(bySource).filter((source) => bySource[source]?.isFenced);
   const pauses = Object.entries(bySource).flatMap(([source, { maxPauseMs }]) =>

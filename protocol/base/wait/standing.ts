@@ -45,7 +45,6 @@ export interface ServiceProgress {
   shutPorts?: string[] | undefined;
   isStopped?: boolean;
   heldBackBy?: ServiceInfo['heldBackBy'];
-  /** absent with an agent of 0.5 */
   outcome?: ServiceInfo['outcome'];
   /** the problems of the outcome that count against the command */
   problems: Problem[];

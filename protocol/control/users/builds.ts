@@ -16,7 +16,7 @@ import { currentAndNextSpecs, refuseStackAccess, userRefusal, whyAdminOnly } fro
 export function refuseImageUpload(user: User, image: string): Failure | null {
   const upload = parseUploadName(image);
   if (!upload) {
-    const advice = 'deploy with shoal 0.6 or later, or push the image to a registry';
+    const advice = 'let `shoal deploy` send it, or push the image to a registry';
     return userRefusal(user, 'send an image under this name', advice);
   }
   return refuseStackAccess(user, upload.stack);

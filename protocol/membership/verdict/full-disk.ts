@@ -18,8 +18,8 @@ const fullDiskIn = (load: HostLoad | undefined): DiskFullness | undefined =>
   load?.disk && (load.disk.isFull || load.disk.usedMille >= NEARLY_FULL_MILLE) ? load.disk : undefined;
 
 /**
- * Returns the host's disk if it is nearly full. Heartbeats count before the record: a full disk may prevent
- * writing it, and 0.5 hosts in a small mesh write none.
+ * Returns the host's disk if it is nearly full. Heartbeats count before the record, since a full disk may
+ * prevent writing it.
  */
 export function fullDiskOf(state: State, host: HostId): DiskFullness | undefined {
   const isNear = host === state.self || isHeard(state, state.membership.peers.get(host));

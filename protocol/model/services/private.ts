@@ -1,6 +1,6 @@
 /**
- * A service with an access rule has its routes in field groups that releases before 0.4 do not read, so that
- * a host of those releases serves none of them (rule E17).
+ * A service with an access rule has its routes in field groups of their own, which count only together with
+ * the rule (rule E17).
  */
 
 import { ADDED_ROUTES_LABEL, DOMAINS_LABEL, EFFECTIVE_ACCESS_LABEL } from '../../base/formats/labels.ts';
@@ -48,9 +48,6 @@ export function labelFieldGroups(labels: Labels): [group: string, value: string 
   ] as [string, string | undefined][];
 }
 
-/**
- * True if an ordinary label of the service has a route, which a host before 0.4 would serve without an access
- * rule.
- */
+/** True if an ordinary label of the service has a route. */
 export const hasUnprotectedRouteLabel = (table: Table, id: string): boolean =>
   [DOMAINS_LABEL, ADDED_ROUTES_LABEL].some((label) => textIn(table, id, labelGroup(label)));

@@ -5,10 +5,7 @@ import type { RowEntry } from '../../rows/records/kind.ts';
 import { entriesOf, latestEntry, type Table } from '../../rows/records/table.ts';
 import { type VolumeBody, volumeRowId } from '../../rows/records/volume.ts';
 
-/**
- * The entry of `forgotten` that has the stamp of the last failover. Older hosts pass that list on, but would
- * drop a field.
- */
+/** The entry of `forgotten` that has the stamp of the last failover. */
 export const FAILOVER_STAMP_KEY = 'takeover:';
 
 /** 0: the volume has never failed over. */

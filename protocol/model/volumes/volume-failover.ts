@@ -22,10 +22,7 @@ import { FAILOVER_STAMP_KEY, latestHomeRow, latestSharedFlag } from './home-row.
 import { slotVolumes } from './of-slot.ts';
 import { standbyRow } from './standbys.ts';
 
-/**
- * Gives up all copies of the volume for the standby on `host`. Older hosts obey too, since they read
- * `forgotten`.
- */
+/** Gives up all copies of the volume for the standby on `host`. */
 export function writeFailover(
   state: State,
   volume: string,

@@ -126,7 +126,7 @@ const shape = object({
   ran: flag,
   /** true if the task ended as its restart policy allows: it holds the slot and serves nothing */
   finished: flag,
-  /** set since 0.8: the claim is released, but its container with volumes still runs (rule F5) */
+  /** the claim is released, but its container with volumes still runs (rule F5) */
   isEnding: optional(flag),
   /** the exit code of a finished or stopped task */
   exitCode: optional(integer(-1, 0x7fffffff)),
@@ -140,9 +140,7 @@ const shape = object({
   term: integer(0, MAX_CLAIM_TERM),
   /** 0..10^6, larger is better */
   score: integer(0, 1_000_000),
-  /**
-   * set since 0.6: the score begins with the host's rank, and the service may be evened out (rules C64, C65)
-   */
+  /** if set, the score begins with the host's rank, and the service may be evened out (rules C64, C65) */
   keepsSpread: optional(flag),
   /** absent if 0.6 or earlier has placed the task, so that an upgrade does not move it (rule C40) */
   movesWithGroup: optional(flag),
@@ -173,15 +171,15 @@ const shape = object({
   isNotListening: optional(flag),
   /** the TCP ports that the container listens on, except on loopback; absent: none are known */
   listening: optional(portListShape),
-  /** set since 0.6 if the container is known to listen on no such port (rule C58) */
+  /** true if the container is known to listen on no such port (rule C58) */
   hasNoPorts: optional(flag),
-  /** set since 0.6: the container's answers at the front pages of its service (rule E24) */
+  /** the container's answers at the front pages of its service (rule E24) */
   probed: optional(frontPageProbesShape),
   /** the ports of the task that this one replaces, until this one is healthy (rule C57) */
   listenedBefore: optional(portListShape),
   /**
-   * set since 0.7: the generation of a task that takes no requests and has stopped for this one; it starts
-   * again if this one fails early (rule D8)
+   * the generation of a task that takes no requests and has stopped for this one; it starts again if this one
+   * fails early (rule D8)
    */
   returnsTo: optional(text(80)),
   /** while the container starts: how long its host lets it take */
@@ -206,7 +204,7 @@ const shape = object({
       lateCrashes: withDefault(list(time, MAX_LATE_CRASHES), []),
     }),
   ),
-  /** set since 0.7: the crash of the first container on a new volume (rule C59) */
+  /** the crash of the first container on a new volume (rule C59) */
   fillCrash: optional(object({ at: time, volume: text(MAX_CLAIM_TEXT), text: text(MAX_CLAIM_TEXT) })),
   /** when the kernel last killed a process for memory while its container ran on */
   oomAt: optional(time),

@@ -151,7 +151,7 @@ const parse = object({
   starts: optional(integer(0, MAX_AGENT_START_COUNT)),
   /** the needs of services that this host meets (`services/needs.ts`) */
   meets: optional(list(text(40), 200)),
-  /** the level of this host's version; hosts of 0.1 and 0.2 write none (rule K6) */
+  /** the level of this host's version; a stored row may lack it (rule K6) */
   level: optional(integer()),
   engineLabels: optional(dictionary(text(), 200)),
   /**

@@ -31,7 +31,7 @@ const parse = object({
       config: text(80),
       slots: list(text(80), 10_000),
       why: text(600),
-      /** set since 0.8: the first failure is that a switch of volumes had no host (rule D20) */
+      /** the first failure is that a switch of volumes had no host (rule D20) */
       isHostless: optional(flag),
     }),
   ),
@@ -52,7 +52,7 @@ const parse = object({
       from: text(80),
       to: text(80),
       why: text(600),
-      /** the release has failed requests (rule C29); hosts of 0.5 do not say */
+      /** the release has failed requests (rule C29); a stored row may lack it */
       isOfRequests: optional(flag),
       times: integer(1, MAX_TIMES),
       at: integer(0, MAX_DATE_MS),

@@ -1,6 +1,5 @@
 /**
  * A host's part in the standby copies of a volume: where it sends them, or the one that it keeps (rule F2).
- * Older hosts do not read this kind, so they never take a standby for the data.
  */
 import { MAX_STANDBY_COPIES } from '../../base/formats/standby.ts';
 import { MAX_DATE_MS } from '../../base/time.ts';
@@ -43,7 +42,7 @@ const held = object({
   lostMs: nullable(integer()),
   /** for `failover: auto` while the primary is failed: why the volume has not failed over to this host */
   waits: nullable(text(MAX_STANDBY_TEXT)),
-  /** with `waits`: the failover only needs time; hosts of 0.5 do not say */
+  /** with `waits`: the failover only needs time; a stored row may lack it */
   isDue: optional(flag),
   /** why this host could not start the tasks */
   fault: optional(text(MAX_STANDBY_TEXT)),

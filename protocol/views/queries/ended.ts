@@ -15,8 +15,7 @@ export interface EndedContainer {
   containerId: string;
   /** Unix ms by this host's clock; 0: not known */
   endedMs: number;
-  /** absent from older agents */
-  generation?: string | undefined;
+  generation: string;
   /** it has lost its claim, and is still ending */
   isStopping?: boolean | undefined;
 }

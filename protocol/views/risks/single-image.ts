@@ -17,7 +17,7 @@ function hasSingleImage(state: State, service: Service): boolean {
   const running = runningClaims(state, service).flatMap(({ row, body }) =>
     body.container === null ? [] : row.origin,
   );
-  // Hosts of 0.5 report nothing, so their containers have to tell.
+  // If a host has not reported yet, its containers have to tell.
   const copies = present.length + unknown.filter((host) => running.includes(host)).length;
   // A service without any copy or container has a problem already.
   return copies === 1 || (copies === 0 && running.length > 0);

@@ -127,8 +127,6 @@ const rights = (): Blocks => [
     ],
   ),
   'A request with `x-shoal-at-work: yes` gets `102 Processing` at once and then every two seconds until its answer, for half a minute at most. That way a client can tell a slow agent from one that hangs.',
-  '',
-  'Agents of 0.2 ignore these headers. A proxy that relies on the first must also refuse the routes that need `admin` itself.',
 ];
 
 const operations = (): Blocks => [

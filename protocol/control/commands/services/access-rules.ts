@@ -18,7 +18,7 @@ import { applyChange } from '../../change/apply.ts';
 
 /**
  * Sets the rule in force: that of the file, or else that of `shoal expose`. The rule and its routes leave the
- * labels of the containers, since hosts that are too old read those, and a rollback would change them.
+ * labels of the containers, since a rollback would change those.
  */
 export function withEffectiveAccessRule(
   held: ServiceSpec | undefined,
@@ -50,8 +50,8 @@ export function withEffectiveAccessRule(
 }
 
 /**
- * Hides the routes that the other side of a partition, or a host that is too old, has written for a service
- * with a rule. Called once a second.
+ * Moves the routes of a service with a rule out of its ordinary labels, where the other side of a partition
+ * or an early release has written them. Called once a second.
  */
 export function hideProtectedRoutes(state: State): void {
   const open = [...state.services.values()].filter(

@@ -29,7 +29,7 @@ const deploy = object({
   plannedAt: optional(integer()),
   /** a checksum that is equal for deploys that ask for the same containers */
   sum: text(40),
-  /** true if it has changed a service for which the deploy before had failed; hosts of 0.7 write none */
+  /** true if it has changed a service for which the deploy before had failed; a stored deploy may lack it */
   isRepair: optional(flag),
   /**
    * after a rollback of this deploy: for each service id, the number of the version that the rollback has
@@ -46,11 +46,9 @@ const deploy = object({
       versions: optional(list(integer(), 2)),
       /** what has changed besides the containers */
       rest: list(text(300)),
-      /** the kind of each entry of `rest`; hosts of 0.5 write none */
+      /** the kind of each entry of `rest`; a stored deploy may lack it */
       restKinds: optional(list(text(40))),
-      /**
-       * how the service was before the deploy; hosts of 0.5 write none, and it is left out if the row is full
-       */
+      /** how the service was before the deploy; a stored deploy may lack it, as when the row is full */
       earlier: optional(
         object({
           /** only the settings that the deploy has changed */

@@ -41,7 +41,7 @@ function hasOldWriter(state: State, volume: string): boolean {
   );
 }
 
-/** Hosts of 0.7 report a container's end only for a stopped service. */
+/** The claim of a stopped service reports its container's end in its reason. */
 const isStillStopping = ({ isEnding, reason }: ClaimBody): boolean =>
   isEnding === true || (reason?.kind === 'stopped' && !reason.hasEnded);
 
