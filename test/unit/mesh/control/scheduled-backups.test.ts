@@ -58,7 +58,10 @@ function shop(settings: Partial<BackupSettings> = {}) {
     store.tries.push({ host, action });
     if (store.isDown) return { ok: false, error: 'connection refused', retryAfterMs: 60_000 };
     const backups = [{ id: 'a', at: action.at }];
-    return { ok: true, result: { id: 'a', pauseMs: 1, bytes: 2, addedBytes: 3, warning: null, backups } };
+    return {
+      ok: true,
+      result: { id: 'a', pauseMs: 1, bytes: 2, addedBytes: 3, warning: null, deleted: [], backups },
+    };
   };
   mesh.world.outside.acts['repository'] = () => ({ ok: true, result: { error: null } });
   const state = () => stateOf(alive(mesh)[0]!);

@@ -241,7 +241,10 @@ it('backups come once for each tick, and alerts are sent', () => {
   acts['repository'] = () => ({ ok: true, result: { error: null } });
   acts['backup'] = () => {
     count += 1;
-    return { ok: true, result: { id: 'a', pauseMs: 1, bytes: 2, addedBytes: 3, warning: null, backups: [] } };
+    return {
+      ok: true,
+      result: { id: 'a', pauseMs: 1, bytes: 2, addedBytes: 3, warning: null, deleted: [], backups: [] },
+    };
   };
   const db = serviceSpec('shop_db', 1, {
     Labels: { [BACKUP_LABEL]: JSON.stringify([{ to: '/mnt/b', schedule: EVERY_20, password: 'shop_pass' }]) },
