@@ -37,6 +37,7 @@ it('reads an invite as Windows saves it, and says what is wrong with other files
   const marked = `\ufeff${invite}\r\n`;
   for (const form of [marked, Buffer.from(marked, 'utf16le')]) expect(idIn(form)).toBe(idIn(invite));
   expect(() => idIn(invite.slice(0, -5))).toThrow('cut short');
+  expect(() => idIn(Buffer.from(`ä${invite}`, 'latin1'))).toThrow('not UTF-8');
   expect(() => idIn('')).toThrow('not an invite');
   expect(() => readInviteFile(dir)).toThrow('regular file');
 });

@@ -2,17 +2,17 @@
  * Reads `--invite-file`, and keeps what must outlast a failed join or a membership: the key, and the used
  * invites (rule T15).
  */
+
 import { constants, existsSync, lstatSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
+import { decodeSecretText } from '../../../protocol/base/formats/secret-text.ts';
 import { inviteFromCertificate, inviteUsesIn } from '../../../protocol/control/invites/uses.ts';
 import { decodeInvite } from '../../../protocol/rows/trust/invite.ts';
 import { type Identity, loadIdentity, saveIdentity, writePrivateFile } from '../../base/keys/keys.ts';
 import { sha256 } from '../../base/keys/node-crypto.ts';
 
 const MAX_FILE_BYTES = 256 * 1024;
-/** By byte order mark. Windows PowerShell redirects output as UTF-16. */
-const ENCODINGS: Record<string, string> = { fffe: 'utf-16le', feff: 'utf-16be' };
 
 export interface InviteFromFile {
   id: string;
@@ -37,8 +37,8 @@ export function readInviteFile(path: string): InviteFromFile {
   if (!stats.isFile() || stats.size > MAX_FILE_BYTES)
     throw new Error('it must be a regular file that contains only the output of `shoal invite`');
   checkWriters(path);
-  const bytes = readFileSync(path);
-  const text = new TextDecoder(ENCODINGS[bytes.toString('hex', 0, 2)]).decode(bytes);
+  const text = decodeSecretText(readFileSync(path));
+  if (text === null) throw new Error('it is not UTF-8: save the output of `shoal invite` as UTF-8');
   const decoded = decodeInvite(text, sha256);
   if (!decoded.ok) throw new Error(decoded.why);
   return { id: inviteFromCertificate(decoded.certificate, sha256).id, text };

@@ -1,32 +1,25 @@
 /**
- * Reads a password or credentials as editors and shells save them: in UTF-8, or in UTF-16 as Windows
- * PowerShell does.
+ * Reads the secrets that users have stored: passwords, credentials, invites and backups. They are in UTF-8,
+ * or in UTF-16 as Windows PowerShell saves them.
  */
+import { tryOr } from '../failures/try-or.ts';
 
-function ofUtf8(bytes: Uint8Array): string | null {
-  try {
-    return decodeURIComponent(Array.from(bytes, (byte) => `%${byte.toString(16).padStart(2, '0')}`).join(''));
-  } catch {
-    return null;
-  }
-}
+/** Node.js and browsers have it, but the language itself does not. */
+declare const TextDecoder: new (
+  encoding: string,
+  options: { fatal: boolean; ignoreBOM: boolean },
+) => { decode(bytes: Uint8Array): string };
 
-function ofUtf16(bytes: Uint8Array, isLittleEndian: boolean): string | null {
-  if (bytes.length % 2 !== 0) return null;
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  let text = '';
-  for (let at = 2; at < bytes.length; at += 2)
-    text += String.fromCharCode(view.getUint16(at, isLittleEndian));
-  return /\p{Surrogate}/u.test(text) || text.includes('\0') ? null : text;
-}
+const UTF16_BY_MARK: Record<string, string> = { fffe: 'utf-16le', feff: 'utf-16be' };
 
 /**
  * Returns null if the bytes are no text. Only a byte order mark makes them UTF-16, as in restic's
- * `--password-file`, so the same file opens the repository without shoal.
+ * `--password-file`, so the same file opens the repository without shoal. The mark of UTF-8 stays in the
+ * text.
  */
 export function decodeSecretText(bytes: Uint8Array): string | null {
-  const [first, second] = bytes;
-  if (first === 0xff && second === 0xfe) return ofUtf16(bytes, true);
-  if (first === 0xfe && second === 0xff) return ofUtf16(bytes, false);
-  return ofUtf8(bytes);
+  const utf16 = UTF16_BY_MARK[bytes.subarray(0, 2).toHex()];
+  const decoder = new TextDecoder(utf16 ?? 'utf-8', { fatal: true, ignoreBOM: !utf16 });
+  const text = tryOr(null, () => decoder.decode(bytes));
+  return utf16 && text?.includes('\0') ? null : text;
 }

@@ -1,5 +1,5 @@
 /** Reads public ssh keys, as `ssh-keygen` and `authorized_keys` have them. */
-import { fromBase64url, toBase64url } from '../wire/base64url.ts';
+import { tryOr } from '../failures/try-or.ts';
 
 export const MAX_SSH_KEYS = 10;
 /** A key as it is stored. sshd would take anything before or after it for an option or a further key. */
@@ -42,12 +42,7 @@ function readKey(line: string): string | { why: string } {
   const [type, written = ''] = at < 0 ? [] : words.slice(at);
   if (type === undefined) return { why: 'expected a public key, such as ssh-ed25519 AAAA...' };
   if (!FIELDS.has(type)) return { why: `keys of the type ${type} are not accepted: ${MAKE}` };
-  const bytes = fromBase64url(
-    written
-      .replaceAll('+', '-')
-      .replaceAll('/', '_')
-      .replace(/={1,2}$/, ''),
-  );
+  const bytes = tryOr(undefined, () => Uint8Array.fromBase64(written));
   const fields = bytes && SSH_KEY_PATTERN.test(`${type} ${written}`) ? fieldsOf(bytes) : [];
   if (!bytes || fields.length !== FIELDS.get(type) || String.fromCharCode(...fields[0]!) !== type)
     return { why: 'the key is damaged or cut off: copy it again, as one line' };
@@ -55,8 +50,7 @@ function readKey(line: string): string | { why: string } {
     return {
       why: `an RSA key needs ${MIN_RSA_BITS} bits, and this one has ${bitsOf(fields[2]!)}: ${MAKE}`,
     };
-  const text = toBase64url(bytes).replaceAll('-', '+').replaceAll('_', '/');
-  return `${type} ${text.padEnd(Math.ceil(text.length / 4) * 4, '=')}`;
+  return `${type} ${bytes.toBase64()}`;
 }
 
 /** Returns the keys of a file, or what is wrong with it. The reason repeats no part of a key. */

@@ -2,7 +2,6 @@
 
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { toBase64url } from '../../base/wire/base64url.ts';
 import { encode } from '../../base/wire/codec.ts';
 import type { RowEntry } from '../../rows/records/kind.ts';
 import { certificateChain } from '../../rows/records/member.ts';
@@ -39,7 +38,7 @@ function unite(entries: readonly RowEntry<KeyRevocationBody>[]): Kept {
   const hashes = new Set<string>();
   for (const { body } of entries)
     for (let at = 0; at < body.kept.length; at += KEEP_LIST_HASH_BYTES)
-      hashes.add(toBase64url(body.kept.subarray(at, at + KEEP_LIST_HASH_BYTES)));
+      hashes.add(body.kept.subarray(at, at + KEEP_LIST_HASH_BYTES).toBase64());
   const lists = Map.groupBy(entries, ({ row, body }) => `${row.group.split('.')[0]} ${body.pieces}`);
   const isComplete = [...lists.values()].some(
     (list) => new Set(list.map(({ row }) => row.group)).size === list[0]?.body.pieces,
@@ -61,7 +60,7 @@ export const rowHash = (state: State, row: Row): Uint8Array =>
 export const rowKeyHash = (state: State, row: Row): Uint8Array => hashOf(state, ['key', rowKey(row)]);
 
 export const survivesRevocation = ({ hashes }: Kept, hash: Uint8Array): boolean =>
-  hashes.has(toBase64url(hash));
+  hashes.has(hash.toBase64());
 
 /** One step of a chain: `by` has signed the invite of `host`. `hash` stands for the certificate of `host`. */
 interface ChainStep {

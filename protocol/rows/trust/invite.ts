@@ -7,7 +7,6 @@ import { tryOr } from '../../base/failures/try-or.ts';
 import type { MeshId } from '../../base/identity.ts';
 import { escapeBreaks } from '../../base/text/line-breaks.ts';
 import type { Millis } from '../../base/time.ts';
-import { fromBase64url, toBase64url } from '../../base/wire/base64url.ts';
 import { decode, encode } from '../../base/wire/codec.ts';
 import { sameBytes } from '../../base/wire/same.ts';
 import { bytes, list, object, text, type Validator } from '../../base/wire/shape.ts';
@@ -39,7 +38,7 @@ export function formatInvite(invite: Invite, hash: Crypto['hash']): string {
   const whole = new Uint8Array(body.length + CHECKSUM_BYTES);
   whole.set(body);
   whole.set(hash(body).subarray(0, CHECKSUM_BYTES), body.length);
-  return PREFIX + toBase64url(whole);
+  return PREFIX + whole.toBase64({ alphabet: 'base64url', omitPadding: true });
 }
 
 /**
@@ -90,7 +89,7 @@ const inviteCheck: Validator<Invite> = object({
 });
 
 function readInvite(letters: string, hash: Crypto['hash']): Invite | undefined {
-  const whole = fromBase64url(letters);
+  const whole = tryOr(undefined, () => Uint8Array.fromBase64(letters, { alphabet: 'base64url' }));
   if (!whole || whole.length <= CHECKSUM_BYTES) return undefined;
   const body = whole.subarray(0, -CHECKSUM_BYTES);
   if (!sameBytes(hash(body).subarray(0, CHECKSUM_BYTES), whole.subarray(-CHECKSUM_BYTES))) return undefined;

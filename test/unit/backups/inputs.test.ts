@@ -23,6 +23,17 @@ it('reads any text in UTF-8 and in both kinds of UTF-16, but none that is cut', 
   }
 });
 
+it.each([
+  ['efbbbf61', '\ufeffa'],
+  ['fffefffe6100', '\ufeffa'],
+  ['61006200', 'a\0b\0'],
+  ['fffe00006100', null],
+  ['fffe00d8', null],
+  ['61e9', null],
+])('reads the stored secret %s as %j, as the release that made its repository did', (hex, text) => {
+  expect(decodeSecretText(Uint8Array.fromHex(hex))).toBe(text);
+});
+
 it('reads the rules of --keep as they are shown, and refuses others', () => {
   for (let seed = 1; seed < 64; seed++) {
     const rules = KEEP_RULES.filter((_, at) => seed & (1 << at));

@@ -1,4 +1,4 @@
-import { fromBase64url } from '../../../base/wire/base64url.ts';
+import { tryOr } from '../../../base/failures/try-or.ts';
 import { flag, object, oneOf, optional, refine, text } from '../../../base/wire/shape.ts';
 import type { SpecOption } from './option.ts';
 
@@ -14,7 +14,9 @@ interface Privileges {
 
 /** Decodes a profile, in which non-ASCII characters are escaped; undefined if the text is not base64. */
 const textOf = (base64 = ''): string | undefined => {
-  const bytes = fromBase64url(base64.replaceAll('+', '-').replaceAll('/', '_').replace(/=+$/, ''));
+  // Stored rows may have either alphabet, and any padding.
+  const letters = base64.replaceAll('-', '+').replaceAll('_', '/').replace(/=+$/, '');
+  const bytes = tryOr(undefined, () => Uint8Array.fromBase64(letters));
   return bytes && Array.from(bytes, (byte) => String.fromCharCode(byte)).join('');
 };
 
