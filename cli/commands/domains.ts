@@ -31,8 +31,8 @@ const readPem = ({ io }: Context, file: string): string => {
     return readTextFile(resolve(io.cwd, file));
   } catch (error) {
     if (!(error instanceof TextFileError)) throw error;
-    const why = error.line === 0 ? error.message : 'this is not in PEM format: convert it with openssl';
-    throw badRequest(`${file}: ${why}`);
+    const advice = error.line === 0 ? '' : ', or convert it with openssl if it is not in PEM format';
+    throw badRequest(`${file}: ${error.message}${advice}`);
   }
 };
 

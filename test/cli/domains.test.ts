@@ -42,9 +42,8 @@ it('too many domains for one service are refused with a way out', async () => {
 });
 
 describe('a certificate of your own', () => {
-  it.each<[string, (text: string) => string | Buffer]>([
+  it.each<[string, (text: string) => string]>([
     ['line ends of Windows and a byte order mark', (text) => `\ufeff${text.replaceAll('\n', '\r\n')}`],
-    ['UTF-16', (text) => Buffer.from(`\ufeff${text}`, 'utf16le')],
     ['a heading and blanks before each line', (text) => `Bag Attributes\n${text.replace(/^/gm, '  ')}`],
     ['no line ends', (text) => text.replaceAll('\n', '')],
     ['its issuer first', (text) => selfSigned(host.dir, 'DNS:issuer.test').cert + text],
@@ -199,7 +198,7 @@ it('a zone takes a token from a file of Windows, shows it nowhere, comes back fr
       '--api-url',
       cloudflare.url,
       '--cloudflare',
-      saved(Buffer.from(`\ufeff"${token}"\r\n`, 'utf16le')),
+      saved(`\ufeff"${token}"\r\n`),
     );
   expect(await add(TOKENS.read)).toMatchObject({
     code: 1,

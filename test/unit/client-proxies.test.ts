@@ -67,8 +67,8 @@ it('names the services and health checks whose calls would go to the proxy', () 
 
 it('reads the file as Windows saves it, and with keys in any case', () => {
   const text = '\uFEFF{"Proxies":\r\n{"default": {"HTTPSProxy": "p", "noProxy": null}}}\r\n';
-  for (const encoding of ['utf8', 'utf16le'] as const)
-    expect(apply(Buffer.from(text, encoding)).env).toEqual(['HTTPS_PROXY=p', 'https_proxy=p']);
+  expect(apply(text).env).toEqual(['HTTPS_PROXY=p', 'https_proxy=p']);
+  expect(() => apply(Buffer.from(text, 'utf16le'))).toThrow('save it as UTF-8');
 });
 
 it('refuses broken proxies, and ignores a file that has none', () => {

@@ -26,7 +26,7 @@ const HEADER = 'name,cpu_milli,memory_mib,arrive_s,leave_s\n';
 it.each([
   `${HEADER}a,500,1024,1.5,\n`,
   'Tasks of May\r\n\r\nLeave_s;Name;note;CPU milli;memory_mib;arrive_s\r\n;"a;b";;500;1 024;1,5\r\n;;;;;\r\n',
-  Buffer.from(`\uFEFF${HEADER}a,500,1024,1.5`.replaceAll(',', '\t'), 'utf16le'),
+  `\uFEFF${HEADER}a,500,1024,1.5`.replaceAll(',', '\t'),
 ])('reads a list as people save it, from the folder of the caller: %j', (text) => {
   expect(tasksIn(text)).toEqual([
     { cpuMilli: 500, memoryMib: 1024, arriveS: 1.5, leaveS: Number.POSITIVE_INFINITY },

@@ -2,6 +2,7 @@
  * Writes and reads the file of a backup, which only its owner can read. The agent checks what the file
  * contains.
  */
+
 import { hash } from 'node:crypto';
 import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from 'node:fs';
 import type { StateBackup } from '../../../protocol/base/contract/api.ts';
@@ -11,9 +12,9 @@ import {
   MAX_RESTORE_BYTES,
   toBackupDocument,
 } from '../../../protocol/base/formats/backup-file.ts';
+import { decodeSecretText } from '../../../protocol/base/formats/secret-text.ts';
 import { badRequest, messageOf } from '../../base/failure.ts';
-import { readTextFile, STDIN, TextFileError } from '../../base/text/text-file.ts';
-import { placeOf } from '../../compose/read/position.ts';
+import { readFileBytes, STDIN, TextFileError } from '../../base/text/text-file.ts';
 
 const sha256 = (text: string): string => hash('sha256', text);
 
@@ -68,7 +69,7 @@ const parse = (path: string, text: string): unknown => {
   try {
     return JSON.parse(text);
   } catch {
-    const isCut = text.trimStart().startsWith('{');
+    const isCut = text.startsWith('{');
     throw badRequest(
       isCut ? `${path} is damaged: it is truncated or was edited` : `${path} is not a shoal backup`,
     );
@@ -77,10 +78,11 @@ const parse = (path: string, text: string): unknown => {
 
 const readText = (path: string): string => {
   try {
-    return readTextFile(path === '-' ? STDIN : path);
+    const text = decodeSecretText(readFileBytes(path === '-' ? STDIN : path));
+    if (text === null) throw badRequest(`${path} is damaged or is not a shoal backup: it is not UTF-8`);
+    // This also removes a byte order mark.
+    return text.trimStart();
   } catch (error) {
-    if (!(error instanceof TextFileError)) throw error;
-    const { line, column, message } = error;
-    throw badRequest(`cannot read ${placeOf({ file: path, line, column })}: ${message}`);
+    throw error instanceof TextFileError ? badRequest(`cannot read ${path}: ${error.message}`) : error;
   }
 };

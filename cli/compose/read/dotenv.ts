@@ -26,7 +26,7 @@ const BETWEEN = /(?:\s|#.*)*/y;
 const KEY = /(?:export[^\S\n]+)?([^=:\n]*)([=:]?)[^\S\n]*/y;
 const RULES = 'a KEY cannot contain spaces, and a multi-line value needs quotes';
 const VALID_NAME = /^[\p{L}\p{N}_.[\]-]+$/u;
-const QUOTED = /"((?:[^"\\]|\\[\s\S])*)"|'((?:[^'\\]|\\[\s\S])*)'/y;
+const QUOTED = /"(?:[^"\\]|\\[\s\S])*"|'(?:[^'\\]|\\[\s\S])*'/y;
 const REST = /[^\n]*/y;
 
 const ESCAPES = new Map([
@@ -62,10 +62,11 @@ const readValue = (reader: Reader, lookup: Lookup): Filled => {
   }
   const quoted = take(reader, QUOTED);
   if (!quoted) throw new InterpolationError('the quote is never closed');
-  const [, double, single = ''] = quoted;
-  return double === undefined
-    ? { text: single.replaceAll("\\'", "'"), missing: [] }
-    : interpolate(withoutEscapes(double), lookup);
+  // A file means the same with the line ends of Windows.
+  const inside = quoted[0].slice(1, -1).replaceAll('\r\n', '\n');
+  return quoted[0].startsWith("'")
+    ? { text: inside.replaceAll("\\'", "'"), missing: [] }
+    : interpolate(withoutEscapes(inside), lookup);
 };
 
 /** Returns a function that finds line and column of offsets, in rising order. */

@@ -12,7 +12,7 @@ import {
   Scalar,
   type YAMLMap,
 } from 'yaml';
-import { lostCharsWarning, placeAfter } from '../../base/text/text-file.ts';
+import { placeAfter } from '../../base/text/text-file.ts';
 import { problem, type Report } from '../report.ts';
 import { type Parsed, parseYaml } from './document.ts';
 import { countSize, MAX_LEVELS, refuseProject, TOO_DEEP } from './limits.ts';
@@ -126,8 +126,7 @@ const buildMap = (build: Build, node: YAMLMap, at: Position): MapValue => {
     const value = asNode(pair.value);
     const name = isScalar(key) ? String(key.value ?? '') : '';
     countSize(build.size, keyAt, 0, name.length);
-    const fault = isScalar(key) ? lostCharsWarning(name) : 'expected plain text as key';
-    if (fault !== undefined) problem(build.report, keyAt, '', fault);
+    if (!isScalar(key)) problem(build.report, keyAt, '', 'expected plain text as key');
     else map.entries.set(name, { keyAt, value: value ? buildValue(build, value) : nothing(keyAt) });
   }
   for (const pair of node.items) if (isMergeKey(pair)) mergeInto(build, map, asNode(pair.value));

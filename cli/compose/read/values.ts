@@ -4,7 +4,6 @@
  */
 import { didYouMean } from '../../../protocol/base/text/nearest.ts';
 import { parseNanos } from '../../base/text/duration.ts';
-import { lostCharsWarning } from '../../base/text/text-file.ts';
 import { note, noteUnset, problem, type Report, unsupported } from '../report.ts';
 import { parseBytes, parseNanoCpus } from './amount.ts';
 import { InterpolationError, interpolate, type Lookup } from './interpolate.ts';
@@ -67,8 +66,6 @@ const typedText = (plain: string): string | undefined =>
 const fill = (value: ScalarValue, scope: Scope): string | undefined => {
   try {
     const { text, missing } = interpolate(value.text, scope.lookup);
-    const lost = lostCharsWarning(text);
-    if (lost !== undefined) return reject(value, scope, lost);
     for (const name of missing) noteUnset(scope.report, value.at, scope.key, name);
     return text;
   } catch (error) {

@@ -5,7 +5,7 @@
 
 import { relative } from 'node:path';
 import { templateFault } from '../../../protocol/base/formats/templates.ts';
-import { lostCharsWarning, placeAfter, readTextFile, TextFileError } from '../../base/text/text-file.ts';
+import { readTextFile, TextFileError } from '../../base/text/text-file.ts';
 import type { EnvFileDraft, ProjectDraft } from '../draft.ts';
 import { type OnUnset, parseDotenv, parseRaw } from '../read/dotenv.ts';
 import { isPipe } from '../read/files.ts';
@@ -55,9 +55,6 @@ const readPairs = (
   const name = relative(cwd, path) || '.';
   const text = readSource(path, name, file, key, report) ?? '';
   countSize(report.size, file.at, 0, text.length);
-  const lost = lostCharsWarning(text);
-  if (lost !== undefined)
-    problem(report, { file: name, ...placeAfter(text.slice(0, text.indexOf('\uFFFD'))) }, '', lost);
   const values = (file.isRaw ? parseRaw : parseDotenv)(name, text, lookup, report, onUnset);
   for (const [variable, value] of values) {
     const fault = templateFault(value);

@@ -64,6 +64,11 @@ it.each<[string, (text: string) => string, string]>([
   expect(complaint()).toBe(said);
 });
 
+it.each(['utf8', 'utf16le'] as const)('a backup that Windows has saved in %s opens', (encoding) => {
+  writeFileSync(file, `\uFEFF${readFileSync(file, 'utf8').replaceAll('\n', '\r\n')}`, encoding);
+  expect(readBackup(file)).toEqual(BACKUP);
+});
+
 it('a missing backup is named', () => {
   rmSync(file);
   expect(complaint()).toMatch(/^cannot read FILE: there is no such file$/);

@@ -26,6 +26,7 @@ describe('a .env file', () => {
     ['A: b\nexport B=c\nexport\tC: d', { A: 'b', B: 'c', C: 'd' }],
     ['A=\nB=""\nC=\'\'', { A: '', B: '', C: '' }],
     ['A=b\r\nB="c"\r\n', { A: 'b', B: 'c' }],
+    ['A="b\r\nc\\r\\n"\r\nB=\'d\r\ne\'\r\n', { A: 'b\nc\r\n', B: 'd\ne' }],
     ['A=#1e90ff\nB=x#y\nC=x # y\nD= # z', { A: '#1e90ff', B: 'x#y', C: 'x', D: '# z' }],
     ['A="x # y" # z\nB=\'x # y\'# z', { A: 'x # y', B: 'x # y' }],
     ['A="first\n  # second\nthird"\nB=1', { A: 'first\n  # second\nthird', B: '1' }],

@@ -58,9 +58,9 @@ describe('the variables of files', () => {
     expect(notesOf('environment: {NONE: own}')).toEqual([]);
   });
 
-  it('can be in UTF-16, as PowerShell writes it', () => {
-    const utf16 = Buffer.from('\uFEFFA=ö\r\n', 'utf16le');
-    expect(envOf(withKeys('env_file: win.env'), { beside: { 'win.env': utf16 } })).toEqual(['A=ö']);
+  it('can have a byte order mark and the line ends of Windows', () => {
+    const beside = { 'win.env': '\uFEFFA=ö\r\nB="b"\r\n' };
+    expect(envOf(withKeys('env_file: win.env'), { beside })).toEqual(['A=ö', 'B=b']);
   });
 });
 
@@ -74,11 +74,8 @@ describe('a mistake gives one line with its place', () => {
       'bad.env:2:1: expected KEY=VALUE; a KEY cannot contain spaces, and a multi-line value needs quotes',
     ],
     ['open.env', 'open.env:1:1: A: the quote is never closed'],
-    ['lost.env', 'lost.env:2:4: characters were lost here and replaced by \uFFFD; write them again'],
-    [
-      'latin.env',
-      'latin.env:2:5: not UTF-8 but probably WINDOWS-1252; save it as UTF-8, for example with iconv -f WINDOWS-1252 -t UTF-8',
-    ],
+    ['win.env', 'win.env:1:1: not UTF-8; save it as UTF-8'],
+    ['latin.env', 'latin.env:2:5: not UTF-8; save it as UTF-8'],
     ['[{path: bad.env, format: raw}]', 'bad.env:2:1: expected KEY=VALUE, without spaces in KEY'],
     [
       'slot.env',
@@ -104,7 +101,7 @@ describe('a mistake gives one line with its place', () => {
       ...beside,
       'bad.env': 'A=1\nA B=2',
       'open.env': 'A="open',
-      'lost.env': 'A=1\nB=x\uFFFD',
+      'win.env': Buffer.from('\uFEFFA=1\r\n', 'utf16le'),
       'latin.env': Buffer.from('A=1\nB=Größe für Müller', 'latin1'),
       'slot.env': 'A={{.Task.Age}}',
     };

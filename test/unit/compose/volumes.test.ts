@@ -89,7 +89,7 @@ describe('a named volume', () => {
   it('keeps any options of its driver, in one order', () => {
     const text = fc
       .string({ unit: 'grapheme', maxLength: 20 })
-      .filter((read) => !/[\p{C}\u2028\u2029\uFFFD]/u.test(read));
+      .filter((read) => !/[\p{C}\u2028\u2029]/u.test(read));
     const options = fc.dictionary(fc.stringMatching(/^[a-z.]{1,9}$/), text, { minKeys: 1, maxKeys: 5 });
     fc.assert(
       fc.property(options, (Options) => {
