@@ -1,6 +1,7 @@
 /** Warns of a proxy image that is older than the default, since no upgrade of shoal replaces it (rule E9). */
 
 import { DEFAULT_CADDY_VERSION, DEFAULT_PROXY_IMAGE } from '../../base/formats/domains.ts';
+import { isOlderVersion } from '../../base/formats/releases.ts';
 import type { State } from '../../base/state.ts';
 import { hostBody } from '../../membership/verdict/view.ts';
 import { allRuleBindings } from './access/guards.ts';
@@ -21,12 +22,9 @@ const ASK_FAULT = 'can let a visitor past an access rule with --ask (GHSA-6365-7
 
 export const PROXY_UPDATE_COMMAND = `shoal domain set --image ${DEFAULT_PROXY_IMAGE}`;
 
-const rankOf = (parts: readonly (string | undefined)[]): number =>
-  parts.reduce((rank, part) => rank * 1000 + Number(part ?? 999), 0);
-
 function isBelow(image: string, version: string): boolean {
-  const parts = OFFICIAL.exec(image)?.slice(1);
-  return parts !== undefined && rankOf(parts) < rankOf(version.split('.'));
+  const [, major, minor, patch = '999'] = OFFICIAL.exec(image) ?? [];
+  return major !== undefined && isOlderVersion(`${major}.${minor}.${patch}`, version);
 }
 
 export const isOldProxy = (image: string): boolean => isBelow(image, DEFAULT_CADDY_VERSION);
