@@ -1,6 +1,7 @@
 /** Checks addresses and CIDR ranges, and finds an address in them. */
+
 import { BlockList, isIP } from 'node:net';
-import { ipv4Bytes } from '../../../protocol/base/addresses/subnet.ts';
+import ipaddr from 'ipaddr.js';
 
 const familyOf = (address: string) => (isIP(address) === 6 ? 'ipv6' : 'ipv4');
 
@@ -26,14 +27,9 @@ export function allowedRangeFault(range: string): string | null {
   const { address = '', bits } = parse(range) ?? {};
   if (bits === undefined) return `'${range}': write an address, or a range such as 198.51.100.0/24`;
   if (bits === 0) return `'${range}' would allow everybody: list the address ranges of your visitors`;
-  const number = address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0);
-  const first =
-    isIP(address) === 4
-      ? ipv4Bytes(number - (number % 2 ** (32 - bits))).join('.')
-      : bits > 112 || /:0+$/.test(address)
-        ? address
-        : address.replace(/:[\da-f]+$/i, ':').replace(/(?<!:):$/, '::');
-  return first === address
+  const family = isIP(address) === 6 ? ipaddr.IPv6 : ipaddr.IPv4;
+  const first = family.networkAddressFromCIDR(`${address}/${bits}`).toString();
+  return first === family.parse(address).toString()
     ? null
     : `'${range}' is not the start of a range: write ${address} for that address, or ${first}/${bits}`;
 }

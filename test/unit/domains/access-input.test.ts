@@ -34,6 +34,8 @@ it('no open path has a letter that Caddy or an application would interpret', () 
 it.each([
   ['10.0.0.5/8', 'write 10.0.0.5 for that address, or 10.0.0.0/8'],
   ['2001:db8::5/32', 'or 2001:db8::/32'],
+  ['2001:db8:1::/32', 'or 2001:db8::/32'],
+  ['2001:db8::5/120', 'or 2001:db8::/120'],
   ['0.0.0.0/0', 'everybody'],
   ['office.example.com', 'write an address'],
 ])('the range %s is refused', (range, words) => {
