@@ -108,7 +108,11 @@ it.each<[string, Buffer, string]>([
   ['no data', Buffer.alloc(0), 'there is no data'],
   ['an empty tar', Buffer.alloc(10_240), 'has no files'],
   ['an SQL dump', gzipSync('INSERT INTO orders;\n'.repeat(100)), 'is not a tar'],
-  ['xz', Buffer.concat([Buffer.from('fd377a585a00', 'hex'), rows]), 'compressed with xz'],
+  [
+    'xz',
+    Buffer.concat([Buffer.from('fd377a585a00', 'hex'), rows]),
+    'not a tar archive, either plain or compressed with gzip or zstd',
+  ],
   ['a path that leads up', tar('-P', '../file'), 'a path with `..`'],
   [
     'a path through a link',

@@ -55,7 +55,7 @@ export async function unpackArchive(
 
 function explain(said: string, bytes: number): string {
   if (bytes === 0) return 'there is no data';
-  if (said.includes('does not look like a tar'))
+  if (/does not look like a tar|Archive is compressed/.test(said))
     return 'the data is not a tar archive, either plain or compressed with gzip or zstd';
   if (said.includes("contains '..'"))
     return 'the archive has a path with `..`, which could point outside the volume';

@@ -35,7 +35,7 @@ import { identifyCaller, jsonForCaller, missingRightError } from '../requests/ca
 import { type ApiRequest, memberOf, withFreshness } from '../requests/handler.ts';
 import type { AgentHost } from '../requests/host.ts';
 import { parseJson, readBodyBytes } from '../requests/read-body.ts';
-import { matchRoute, type RouteMatch } from '../requests/router.ts';
+import { createRouter, type RouteMatch } from '../requests/router.ts';
 import { readUpgradeBody, refuseUpgrade } from '../requests/upgrade.ts';
 import {
   API_HANDLERS,
@@ -65,6 +65,7 @@ const ROUTES = Object.keys({
   ...OPERATION_HANDLERS,
   ...HTTP_UPGRADE_HANDLERS,
 }) as (keyof ApiRoutes)[];
+const matchRoute = createRouter(ROUTES);
 
 const isKind = <Kind extends ApiRouteKind>(
   route: keyof ApiRoutes,
@@ -346,7 +347,7 @@ function admit(
 
 function findRoute(method: string, path: string): RouteMatch<keyof ApiRoutes> {
   const inside = path.startsWith(`${API_PREFIX}/`) ? path.slice(API_PREFIX.length) : '';
-  const found = matchRoute(ROUTES, method, inside);
+  const found = matchRoute(method, inside);
   if (!Array.isArray(found)) return found;
   if (found.length > 0) throw new ApiError('BAD_REQUEST', `${method} ${path}: use ${found.join(' or ')}`);
   throw new ApiError('NOT_FOUND', `${method} ${path}: there is no such endpoint`, 'unknown-route');

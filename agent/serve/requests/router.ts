@@ -1,45 +1,33 @@
 /** Finds the route and the parameters of `METHOD path`. There are few patterns, so it tries them in turn. */
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
+
 export interface RouteMatch<R extends string> {
   route: R;
   params: Record<string, string>;
 }
 
-/** Returns the match, or the methods that this path allows. An empty list: no route has this path. */
-export function matchRoute<R extends string>(
-  routes: readonly R[],
-  method: string,
-  path: string,
-): RouteMatch<R> | string[] {
-  const parts = path.split('/');
-  const methods: string[] = [];
-  for (const route of routes) {
-    const [wanted = '', pattern = ''] = route.split(' ');
-    const params = matchPath(pattern.split('/'), parts);
-    if (!params) continue;
-    if (wanted === method) return { route, params };
-    methods.push(wanted);
-  }
-  return methods;
+/**
+ * Returns a function that gives the match, or the methods that this path allows. An empty list: no route has
+ * this path.
+ */
+export function createRouter<R extends string>(routes: readonly R[]) {
+  const all = routes.map((route) => {
+    const [method = '', pathname = ''] = route.split(' ');
+    return { route, method, pattern: new URLPattern({ pathname }) };
+  });
+  return (method: string, path: string): RouteMatch<R> | string[] => {
+    for (const one of all) {
+      const params = one.method === method && paramsOf(one.pattern, path);
+      if (params) return { route: one.route, params };
+    }
+    return all.filter(({ pattern }) => paramsOf(pattern, path)).map((one) => one.method);
+  };
 }
 
-function matchPath(pattern: string[], parts: string[]): Record<string, string> | null {
-  if (pattern.length !== parts.length) return null;
-  const params: Record<string, string> = {};
-  for (const [i, piece] of pattern.entries()) {
-    const part = parts[i] ?? '';
-    if (piece.startsWith(':')) {
-      const value = decodePart(part);
-      if (value === null || value === '') return null;
-      params[piece.slice(1)] = value;
-    } else if (piece !== part) return null;
-  }
-  return params;
-}
-
-function decodePart(part: string): string | null {
-  try {
-    return decodeURIComponent(part);
-  } catch {
-    return null;
-  }
+/** Null: the path does not match, or has a wrong percent escape. */
+function paramsOf(pattern: URLPattern, pathname: string): Record<string, string> | null {
+  const groups = pattern.exec({ pathname })?.pathname.groups;
+  if (!groups) return null;
+  const decoded = () => Object.entries(groups).map(([name, part = '']) => [name, decodeURIComponent(part)]);
+  return tryOr(null, () => Object.fromEntries(decoded()));
 }
