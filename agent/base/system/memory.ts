@@ -1,7 +1,6 @@
 /**
- * Returns memory that Node would keep to the system. This is optional: it needs Linux with glibc, and koffi's
- * binary to call the C library. `cli/base/process/agent-process.ts` has the settings that keep the heaps
- * small.
+ * Returns memory that Node would keep to the system. This is optional: it needs Linux with glibc.
+ * `cli/base/process/agent-process.ts` has the settings that keep the heaps small.
  */
 import { readFileSync } from 'node:fs';
 

@@ -77,7 +77,7 @@ export async function openMirror(context: MirrorContext, options: MirrorOptions)
   const { engine } = context;
   const { volumes, signal, bytesPerSecond, pauseLimitMs: limitMs = MAX_PAUSE_MS } = options;
   const host = context.loop.read((state) => hostName(state, state.self));
-  if (!(await canMirror())) throw new MirrorUnsupported(`this host ${CANNOT_MIRROR_MESSAGE}`);
+  if (!canMirror()) throw new MirrorUnsupported(`this host ${CANNOT_MIRROR_MESSAGE}`);
   const folders = await volumeFolders(engine, volumes);
   signal?.throwIfAborted();
   const channel = await connect(context, options);

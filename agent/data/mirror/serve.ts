@@ -59,13 +59,8 @@ export const CANNOT_MIRROR_MESSAGE =
 /** A session that was just closed takes a moment to end. */
 const ENDING_MS = 5_000;
 
-export async function canMirror(): Promise<boolean> {
-  if (process.platform !== 'linux' || !['x64', 'arm64'].includes(process.arch)) return false;
-  return import('koffi').then(
-    () => true,
-    () => false,
-  );
-}
+export const canMirror = (): boolean =>
+  process.platform === 'linux' && ['x64', 'arm64'].includes(process.arch);
 
 /** Standbys have a call of their own, which checks who sends. */
 export function serveMirrorCall(
@@ -110,7 +105,7 @@ export async function receiveMirror(
 ): Promise<MirrorSession> {
   const { volumes, purpose } = request;
   const host = loop.read((state) => hostName(state, state.self));
-  if (!(await canMirror())) throw new CallRefused('BUSY', `${host} ${CANNOT_MIRROR_MESSAGE}`, 'no-mirror');
+  if (!canMirror()) throw new CallRefused('BUSY', `${host} ${CANNOT_MIRROR_MESSAGE}`, 'no-mirror');
   if (volumes.length === 0 || new Set(volumes).size < volumes.length)
     throw new Error('name each volume once');
   const store = await openMirrorStore(engine);

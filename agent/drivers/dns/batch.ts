@@ -1,6 +1,6 @@
 /**
- * Receives and sends many datagrams with one system call each, which halves the cost of an answer. It is
- * optional: it needs Linux and koffi's binary to call the C library.
+ * Receives and sends many datagrams with one system call each, which halves the cost of an answer. This
+ * needs Linux.
  */
 import { getSystemErrorName } from 'node:util';
 import { MAX_DNS_UDP_BYTES } from '../../../protocol/network/dns/wire.ts';
@@ -46,14 +46,7 @@ export interface DatagramBatcher {
 /** Returns undefined if this machine does not support batching. */
 export async function createDatagramBatcher(): Promise<DatagramBatcher | undefined> {
   if (process.platform !== 'linux' || !['x64', 'arm64'].includes(process.arch)) return undefined;
-  try {
-    return batchBy((await import('koffi')).default);
-  } catch {
-    return undefined;
-  }
-}
-
-function batchBy(koffi: typeof import('koffi').default): DatagramBatcher {
+  const { default: koffi } = await import('koffi');
   const libc = koffi.load(null);
   const socket = libc.func('int socket(int, int, int)');
   const bind = libc.func('int bind(int, uint8_t *, unsigned int)');

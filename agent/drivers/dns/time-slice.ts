@@ -16,17 +16,12 @@ const SLICE_NS = 100_000n;
 export async function shortenTimeSlice(): Promise<bigint | undefined> {
   const [set, get] = (process.platform === 'linux' && CALLS[process.arch]) || [];
   if (set === undefined || get === undefined) return undefined;
-  try {
-    const { default: koffi } = await import('koffi');
-    const syscall = koffi.load(null).func('long syscall(long, int, uint8_t *, unsigned int, unsigned int)');
-    const attributes = Buffer.alloc(ATTRIBUTES_BYTES);
-    const read = (): boolean => syscall(get, 0, attributes, attributes.length, 0) === 0;
-    if (!read()) return undefined;
-    attributes.writeBigUInt64LE(SLICE_NS, SLICE_AT);
-    syscall(set, 0, attributes, 0, 0);
-    return read() ? attributes.readBigUInt64LE(SLICE_AT) : undefined;
-  } catch {
-    // koffi is optional.
-    return undefined;
-  }
+  const { default: koffi } = await import('koffi');
+  const syscall = koffi.load(null).func('long syscall(long, int, uint8_t *, unsigned int, unsigned int)');
+  const attributes = Buffer.alloc(ATTRIBUTES_BYTES);
+  const read = (): boolean => syscall(get, 0, attributes, attributes.length, 0) === 0;
+  if (!read()) return undefined;
+  attributes.writeBigUInt64LE(SLICE_NS, SLICE_AT);
+  syscall(set, 0, attributes, 0, 0);
+  return read() ? attributes.readBigUInt64LE(SLICE_AT) : undefined;
 }

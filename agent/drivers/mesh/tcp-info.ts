@@ -1,7 +1,4 @@
-/**
- * Reads what the kernel knows about a TCP connection. This needs Linux, and koffi's binary to call the C
- * library.
- */
+/** Reads what the kernel knows about a TCP connection. This needs Linux. */
 import type { Socket } from 'node:net';
 
 export interface TcpInfo {
@@ -25,15 +22,11 @@ let getOption: ((...parameters: unknown[]) => number) | undefined;
 
 export async function loadTcpInfoBinding(): Promise<void> {
   if (getOption || process.platform !== 'linux') return;
-  try {
-    const { default: koffi } = await import('koffi');
-    getOption = koffi.load(null).func('int getsockopt(int, int, int, uint8_t *, uint32_t *)');
-  } catch {
-    // koffi is optional.
-  }
+  const { default: koffi } = await import('koffi');
+  getOption = koffi.load(null).func('int getsockopt(int, int, int, uint8_t *, uint32_t *)');
 }
 
-/** Returns null if the socket is closed, or `loadTcpInfoBinding` has not succeeded. */
+/** Returns null if the socket is closed, or `loadTcpInfoBinding` has loaded nothing. */
 export function tcpInfo(socket: Socket): TcpInfo | null {
   const descriptor: unknown = Reflect.get(socket, '_handle')?.fd;
   if (!getOption || typeof descriptor !== 'number') return null;

@@ -29,7 +29,7 @@ export const checkVethLookup = (): Promise<string[]> =>
   readVethAddresses(new Map()).then(
     () => [],
     (error) => [
-      `containers on this host get no multicast or broadcast (${errorText(error)}): the agent needs Linux 4.20 or later and the package koffi`,
+      `containers on this host get no multicast or broadcast (${errorText(error)}): the agent needs Linux 4.20 or later`,
     ],
   );
 

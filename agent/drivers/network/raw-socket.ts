@@ -1,4 +1,4 @@
-/** Opens sockets of kinds that Node lacks. This needs koffi's binary to call the C library. */
+/** Opens sockets of kinds that Node lacks. This needs Linux. */
 import { getSystemErrorName } from 'node:util';
 
 export const AF_INET = 2;
@@ -16,9 +16,7 @@ export interface RawSocket {
 }
 
 async function loadLibrary() {
-  const { default: koffi } = await import('koffi').catch(() => {
-    throw new Error('the optional package koffi is missing');
-  });
+  const { default: koffi } = await import('koffi');
   const libc = koffi.load(null);
   return {
     errno: () => koffi.errno(),

@@ -60,7 +60,6 @@ it('each package for Linux has Node and both libraries for its own processor, an
     );
     for (const part of ['node.v24', 'koffi', 'classic-level'])
       expect(code.map(([path]) => path)).toContainEqual(expect.stringContaining(part));
-    // The agent goes on without a word if koffi does not load.
     const load = "require('koffi').load(null); require('classic-level')";
     if (processor === process.arch) await must(['env', '-C', join(folder, 'dist'), NODE, '-e', load]);
   }
