@@ -1,6 +1,6 @@
 /** Freezes all writers of some volumes for a moment (rules M3, M5). */
 
-import { createSerialQueue, type SerialQueue } from '../../base/serial-queue.ts';
+import pLimit, { type LimitFunction } from 'p-limit';
 import type { BriefFreeze, Engine, VolumeFreeze } from '../../drivers/engine/engine.ts';
 import { recordLastPause } from '../volumes/last-pause.ts';
 
@@ -15,7 +15,7 @@ export interface PauseRequest {
 }
 
 /** One freeze at a time: two may concern one container, and the first thaw would end both. */
-const turns = new WeakMap<Engine, SerialQueue>();
+const turns = new WeakMap<Engine, LimitFunction>();
 
 export const pauseTooLongError = ({ volumes, limitMs, advice }: PauseRequest): PauseTooLong =>
   new PauseTooLong(
@@ -32,7 +32,7 @@ export function whileFrozen(
   capture: (leftMs: number) => Promise<boolean>,
 ): Promise<{ takenAtMs: number; pauseMs: number }> {
   const { volumes, limitMs } = pause;
-  const inTurn = turns.getOrInsertComputed(engine, () => createSerialQueue());
+  const inTurn = turns.getOrInsertComputed(engine, () => pLimit(1));
   return inTurn(async () => {
     const freeze = (await engine.freezeWriters?.(volumes, limitMs)) ?? (await pauseAll(engine, volumes));
     const passedMs = (): number => Math.max(0, Date.now() - freeze.sinceMs);

@@ -6,8 +6,8 @@ import { execFile } from 'node:child_process';
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import pLimit, { type LimitFunction } from 'p-limit';
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
-import { createSerialQueue, type SerialQueue } from '../../base/serial-queue.ts';
 import { writeStateFileAsync } from '../../base/state-file.ts';
 import { firstLineOf, oneLine } from '../../base/system/error-text.ts';
 import { openLoneBulkChild } from '../../between/bulk/channel.ts';
@@ -53,9 +53,9 @@ export interface MirrorStore {
   /** the readers, by the mirror's folder; a reader's controller aborts when its copy is taken away */
   readers: Map<string, Set<AbortController>>;
   /** Opening, patching, taking and removing happen one after the other. */
-  inTurn: SerialQueue;
+  inTurn: LimitFunction;
   /** Writes of the catalog happen one after the other. */
-  inCatalog: SerialQueue;
+  inCatalog: LimitFunction;
 }
 
 const stores = new WeakMap<Engine, MirrorStore>();
@@ -67,8 +67,8 @@ export async function openMirrorStore(engine: Engine): Promise<MirrorStore> {
     root,
     sessions: new Map(),
     readers: new Map(),
-    inTurn: createSerialQueue(),
-    inCatalog: createSerialQueue(),
+    inTurn: pLimit(1),
+    inCatalog: pLimit(1),
   };
   stores.set(engine, store);
   store.root = root;

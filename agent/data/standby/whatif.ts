@@ -3,13 +3,13 @@
  * copies they have.
  */
 import { setImmediate } from 'node:timers/promises';
+import pLimit from 'p-limit';
 import type { WhatIfReport } from '../../../protocol/base/contract/whatif.ts';
 import { simulateScenarios } from '../../../protocol/control/whatif/answer.ts';
 import { possiblyLocalImages, type ReportedImageCopies } from '../../../protocol/control/whatif/images.ts';
 import type { PausableComputation } from '../../../protocol/control/whatif/place.ts';
 import type { WhatIfScenario } from '../../../protocol/control/whatif/scenario.ts';
 import { hostName, liveHosts } from '../../../protocol/membership/verdict/view.ts';
-import { createSerialQueue } from '../../base/serial-queue.ts';
 import { MAX_IMAGES_PER_CALL, platformsCall } from '../../features/images/call-platforms.ts';
 import type { ImageManager } from '../../features/images/open.ts';
 import { isFromRegistry } from '../../features/images/platforms.ts';
@@ -21,7 +21,7 @@ const HOSTS_MS = 4_000;
 const SLICE_MS = 5;
 
 /** Computations run one after the other, so that many clients cannot stall the agent together. */
-const inTurn = createSerialQueue();
+const inTurn = pLimit(1);
 
 export type WhatIfContext = StandbyContext & { images: Pick<ImageManager, 'platforms'> };
 

@@ -2,6 +2,8 @@
  * Lists this host's images with their use, and removes those that `protocol/reconcile/images` gives up
  * (rule N22).
  */
+
+import pLimit from 'p-limit';
 import type { ImageInfo } from '../../../protocol/base/contract/images.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { domainSettings } from '../../../protocol/network/domains/documents.ts';
@@ -20,7 +22,6 @@ import {
   mayRemoveImage,
   withImageNeeds,
 } from '../../../protocol/reconcile/images/removal.ts';
-import { createSerialQueue } from '../../base/serial-queue.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
 import type { ImageStore } from '../../drivers/engine/docker/image-store.ts';
@@ -82,7 +83,7 @@ export function openImageCleanup(
     needs: new Map(),
     retryAt: new Map(),
   };
-  const inTurn = createSerialQueue();
+  const inTurn = pLimit(1);
   let isLooking = false;
   const sweepInTurn = (isAsked: boolean): Promise<HostImages> => inTurn(() => sweep(parts, isAsked));
   return {

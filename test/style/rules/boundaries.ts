@@ -44,7 +44,7 @@ const BORDERS: Record<string, Border> = {
       within('cli')(path) ||
       SHARED.test(path) ||
       ['agent/base/system/calendar.ts', 'agent/features/offline-check.ts'].includes(path),
-    packages: ['@balena/dockerignore', 'commander', 'rolldown', 'tar-stream', 'ws', 'yaml', 'zod'],
+    packages: ['@balena/dockerignore', 'commander', 'p-limit', 'rolldown', 'tar-stream', 'ws', 'yaml', 'zod'],
   },
   // The agent starts the published console as a process of its own.
   agent: {

@@ -1,7 +1,7 @@
 import { type FSWatcher, fstatSync, ftruncateSync, readFileSync, watch } from 'node:fs';
 import { type FileHandle, open, rename, stat, writeFile } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { createSerialQueue } from '../../../base/serial-queue.ts';
+import pLimit from 'p-limit';
 import { type LinePiece, type LineSplitter, lineSplitter } from '../lines.ts';
 import { processFilePaths } from './state.ts';
 
@@ -60,7 +60,7 @@ export function collectOutput(folder: string, collectMs: number, ended: () => vo
   const sources = STREAMS.map(
     (name): Source => ({ name, file: files[name], read: offsets[name], splitter: lineSplitter() }),
   );
-  const exclusive = createSerialQueue();
+  const exclusive = pLimit(1);
   let timer: NodeJS.Timeout | null = null;
   let generation = 0;
   let finished = false;

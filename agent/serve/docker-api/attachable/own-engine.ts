@@ -1,6 +1,6 @@
 /** Reaches the engine of this host for its plain containers on attachable networks. */
 
-import { createSerialQueue } from '../../../base/serial-queue.ts';
+import pLimit from 'p-limit';
 import { askEngine, type EngineCaller } from '../engine.ts';
 import { assignedMeshAddress, type NetworkedContainer } from '../fleet/networks.ts';
 import type { DockerRequest } from '../handler.ts';
@@ -39,4 +39,4 @@ export const inspectLocalContainer = (
  * Changes guests one after the other. Otherwise a guest whose container is still being created would count as
  * gone.
  */
-export const inGuestQueue = createSerialQueue();
+export const inGuestQueue = pLimit(1);

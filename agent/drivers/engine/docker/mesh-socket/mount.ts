@@ -4,13 +4,13 @@ import { chmodSync, chownSync, rmSync, statSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import pLimit from 'p-limit';
 import type { ContainerPlan } from '../../../../../protocol/base/engine.ts';
 import { HOST_ID_LABEL, MESH_DOCKER_SOCKET_LABEL } from '../../../../../protocol/base/formats/labels.ts';
 import {
   asksReadOnlySocket,
   isDockerSocket,
 } from '../../../../../protocol/model/services/options/mesh-socket.ts';
-import { createSerialQueue } from '../../../../base/serial-queue.ts';
 import { until } from '../../../../base/waiting.ts';
 import type { EngineSetup } from '../../contract.ts';
 import { type DockerApi, DockerFailed, stringField } from '../connection.ts';
@@ -31,7 +31,7 @@ export function meshSocketMounter(
   // An engine on another machine cannot mount a socket of this machine.
   if (engineSocket === undefined || agentSocket === undefined) return withEngineSocket;
   const [full, reading] = [relaySocketPaths(agentSocket), relaySocketPaths(agentSocket, true)];
-  const inTurn = createSerialQueue();
+  const inTurn = pLimit(1);
 
   /**
    * A running container cannot mount a new socket. So if the relay has died, this kills the containers that
