@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
+import { convertProcessSignalToExitCode } from 'node:util';
 import { endNow } from './process/ending.ts';
-import { exitCodeOf } from './process/interrupt.ts';
 
 /** A stream of the process, or of a test. */
 export interface Sink {
@@ -46,7 +46,7 @@ export const writeTo = (
   return new Promise((resolve) => {
     const end = (): void => {
       sink.off?.('error', end);
-      if (!isDroppable) return endNow(exitCodeOf('SIGPIPE'));
+      if (!isDroppable) return endNow(convertProcessSignalToExitCode('SIGPIPE'));
       stopped.add(sink);
       resolve();
     };

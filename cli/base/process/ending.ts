@@ -1,5 +1,5 @@
 /** Undoes what this process has started on other hosts, however the process ends. */
-import { exitCodeOf } from './interrupt.ts';
+import { convertProcessSignalToExitCode } from 'node:util';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
@@ -23,7 +23,9 @@ export const withUndo = async <T>(job: () => Promise<T>, undo: () => Promise<voi
     undone ??= undo();
     return undone;
   };
-  const leave = SIGNALS.map((signal) => [signal, () => endNow(exitCodeOf(signal))] as const);
+  const leave = SIGNALS.map(
+    (signal) => [signal, () => endNow(convertProcessSignalToExitCode(signal))] as const,
+  );
   takeBack = undoOnce;
   for (const [signal, end] of leave) process.once(signal, end);
   try {

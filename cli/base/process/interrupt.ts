@@ -1,7 +1,5 @@
 /** Ends commands on Ctrl-C, with the exit code that shells expect. */
-import { constants } from 'node:os';
-
-export const exitCodeOf = (signal: NodeJS.Signals): number => 128 + constants.signals[signal];
+import { convertProcessSignalToExitCode } from 'node:util';
 
 /**
  * Ends the process on Ctrl-C after `farewell`, which a second Ctrl-C cuts short. Returns the function that
@@ -10,7 +8,7 @@ export const exitCodeOf = (signal: NodeJS.Signals): number => 128 + constants.si
 export const endOnInterrupt = (farewell: () => unknown = () => {}): (() => void) => {
   const end = async (): Promise<void> => {
     await farewell();
-    process.exit(exitCodeOf('SIGINT'));
+    process.exit(convertProcessSignalToExitCode('SIGINT'));
   };
   process.once('SIGINT', end);
   return () => void process.off('SIGINT', end);

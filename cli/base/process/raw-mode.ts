@@ -2,8 +2,8 @@
  * Raw mode of a terminal, which passes every key on unchanged. The terminal is restored however this process
  * ends.
  */
+import { convertProcessSignalToExitCode } from 'node:util';
 import type { Source } from '../io.ts';
-import { exitCodeOf } from './interrupt.ts';
 
 const SIGNALS = ['SIGTERM', 'SIGHUP', 'SIGINT'] as const;
 
@@ -12,7 +12,7 @@ const SIGNALS = ['SIGTERM', 'SIGHUP', 'SIGINT'] as const;
  * leave it too.
  */
 export const enterRawMode = (terminal: Source): (() => void) => {
-  const end = (signal: NodeJS.Signals): void => process.exit(exitCodeOf(signal));
+  const end = (signal: NodeJS.Signals): void => process.exit(convertProcessSignalToExitCode(signal));
   const leave = (): void => {
     process.off('exit', leave);
     for (const signal of SIGNALS) process.off(signal, end);

@@ -2,7 +2,9 @@
  * `up --abort-on-container-exit` and its relatives: runs services until one exits, stops the others, and
  * returns an exit code.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import { convertProcessSignalToExitCode } from 'node:util';
 import type { TaskInfo } from '../../../protocol/base/contract/api.ts';
 import type { DeployedService } from '../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
@@ -10,7 +12,6 @@ import { createDeployWait } from '../../../protocol/base/wait/waiting.ts';
 import { stopAll } from '../../actions/services/stop.ts';
 import { EXIT, UsageError } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
-import { exitCodeOf } from '../../base/process/interrupt.ts';
 import { shortfallOf } from '../../base/words/end-words.ts';
 import type { Context } from '../../connection/context.ts';
 import { ageOf, fetchServicesAndTasks } from '../../follow/wait/converge.ts';
@@ -65,7 +66,7 @@ const hasEnded = ({ isFormer, exitCode }: TaskInfo): boolean => !isFormer && typ
 
 /** A task that never ran has no code, which must not look like a success. */
 function codeOf(task: TaskInfo | undefined): number {
-  const code = task?.exitCode ?? task?.stopCode ?? exitCodeOf('SIGTERM');
+  const code = task?.exitCode ?? task?.stopCode ?? convertProcessSignalToExitCode('SIGTERM');
   return code < 0 ? EXIT.failed : code;
 }
 

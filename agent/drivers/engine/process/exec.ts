@@ -1,9 +1,10 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
+import { convertProcessSignalToExitCode } from 'node:util';
 import { RESET_OOM_SCORE_SH } from '../../../base/system/oom.ts';
 import type { ExecOptions, ExecOutput, ExecSession } from '../exec.ts';
 import { waitForStreamDrain } from '../writing.ts';
-import { signalExitCode, signalProcessGroup } from './group.ts';
+import { signalProcessGroup } from './group.ts';
 import { parseUidGid } from './spawn.ts';
 import type { SupervisedProcess } from './supervise.ts';
 
@@ -68,7 +69,9 @@ function sessionOf(
   kill: () => void,
 ): ExecSession {
   const exited = new Promise<number>((resolve) => {
-    child.once('exit', (code, signal) => resolve(code ?? signalExitCode(signal ?? 'SIGKILL')));
+    child.once('exit', (code, signal) =>
+      resolve(code ?? convertProcessSignalToExitCode(signal ?? 'SIGKILL')),
+    );
   });
   // A command may stop reading its input. What is written afterwards is dropped.
   child.stdin.on('error', () => undefined);

@@ -45,6 +45,3 @@ export function signalNumber(name: string | undefined): number {
   const found = Object.entries(constants.signals).find(([signal]) => signal === full);
   return found?.[1] ?? constants.signals.SIGTERM;
 }
-
-/** Exit code of a process that a signal ended, as in shells and Docker: 137 for signal 9. */
-export const signalExitCode = (signal: NodeJS.Signals): number => 128 + constants.signals[signal];

@@ -1,10 +1,11 @@
 import type { ChildProcess } from 'node:child_process';
+import { convertProcessSignalToExitCode } from 'node:util';
 import type { ObservedContainer } from '../../../../protocol/base/engine.ts';
 import { LAST_LINE_LOOKBACK, lastLogLineOf } from '../last-words.ts';
 import { claimFromLabels, joinedAndCheckFromLabels } from '../owner.ts';
 import type { EngineTiming } from '../timing.ts';
 import { collectOutput, type OutputCollector } from './collect.ts';
-import { isProcessAlive, killOrphanedGroup, signalExitCode } from './group.ts';
+import { isProcessAlive, killOrphanedGroup } from './group.ts';
 import { superviseHealth } from './health.ts';
 import { processEngineLogs } from './logs.ts';
 import { type ProcessRecord, readProcessStatus, writeProcessRecord } from './state.ts';
@@ -113,7 +114,10 @@ export function superviseProcess(
   }
 
   child?.once('exit', (code, signal) => {
-    end(readProcessStatus(folder).exitCode ?? (signal ? signalExitCode(signal) : (code ?? KILLED)));
+    end(
+      readProcessStatus(folder).exitCode ??
+        (signal ? convertProcessSignalToExitCode(signal) : (code ?? KILLED)),
+    );
   });
   if (stored.exitCode !== undefined) end(stored.exitCode);
   check();

@@ -28,4 +28,4 @@ export function shortened(text: string): string {
  * Returns a pattern that finds the text in any case, and that `split` keeps. Null: nothing is searched for.
  */
 export const patternOf = (search: string): RegExp | null =>
-  search === '' ? null : new RegExp(`(${search.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')})`, 'i');
+  search === '' ? null : new RegExp(`(${RegExp.escape(search)})`, 'i');
