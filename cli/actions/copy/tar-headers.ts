@@ -2,7 +2,14 @@
  * Reads and writes the headers of tar entries (ustar, GNU and PAX). Names are bytes, held as Latin-1 text.
  */
 
-import { paddedTarSize, TAR_BLOCK_BYTES } from '../../../protocol/base/formats/tar.ts';
+import {
+  paddedTarSize,
+  readTarField,
+  readTarSize,
+  TAR_BLOCK_BYTES,
+  TAR_FIELDS,
+  type TarField,
+} from '../../../protocol/base/formats/tar.ts';
 
 /** Limit for long names and extended attributes, as in Docker's reader. */
 const MAX_EXTENDED_BYTES = 1024 * 1024;
@@ -21,36 +28,17 @@ export interface Entry {
   records: Map<string, string>;
 }
 
-const FIELDS = {
-  name: [0, 100],
-  size: [124, 136],
-  checksum: [148, 156],
-  type: [156, 157],
-  link: [157, 257],
-  magic: [257, 263],
-  prefix: [345, 500],
-} as const;
-type Field = keyof typeof FIELDS;
-
 const [PAX, GLOBAL_PAX, LONG_NAME, LONG_LINK] = ['x', 'g', 'L', 'K'];
 /** The tar of macOS stores the name of a sparse file in this record. */
 const SPARSE_NAME = 'GNU.sparse.name';
 
 const untilZero = (text: string): string => text.split('\0', 1)[0] ?? '';
-const read = (block: Buffer, field: Field): string => untilZero(block.toString('latin1', ...FIELDS[field]));
 /** GNU's format uses the place of the prefix for other values. */
-const hasPrefix = (block: Buffer): boolean => read(block, 'magic') === 'ustar';
+const hasPrefix = (block: Buffer): boolean => readTarField(block, 'magic') === 'ustar';
 
-function write(block: Buffer, field: Field, text: string): void {
-  const [start, end] = FIELDS[field];
+function write(block: Buffer, field: TarField, text: string): void {
+  const [start, end] = TAR_FIELDS[field];
   block.fill(0, start, end).write(text, start, end - start, 'latin1');
-}
-
-/** GNU tar writes sizes from 8 GiB on in binary, and marks them by the highest bit. */
-function sizeIn(block: Buffer): number {
-  const [start, end] = FIELDS.size;
-  if (block.readInt8(start) < 0) return Number(block.readBigUInt64BE(end - 8));
-  return Number.parseInt(read(block, 'size').trim() || '0', 8);
 }
 
 async function exactly(take: ReadBytes, bytes: number): Promise<Buffer> {
@@ -83,7 +71,7 @@ export async function readEntry(take: ReadBytes): Promise<Entry | null> {
   for (;;) {
     const block = await exactly(take, TAR_BLOCK_BYTES);
     if (block.every((byte) => byte === 0)) return null;
-    const [type, size] = [read(block, 'type'), sizeIn(block)];
+    const [type, size] = [readTarField(block, 'type'), readTarSize(block)];
     if (![PAX, GLOBAL_PAX, LONG_NAME, LONG_LINK].includes(type)) return entryOf(block, extended);
     if (!(size >= 0 && size <= MAX_EXTENDED_BYTES)) throw damaged();
     extended.set(type, (await exactly(take, paddedTarSize(size))).toString('latin1', 0, size));
@@ -92,19 +80,19 @@ export async function readEntry(take: ReadBytes): Promise<Entry | null> {
 
 function entryOf(block: Buffer, extended: ReadonlyMap<string, string>): Entry {
   const records = new Map(recordsIn(extended.get(PAX) ?? ''));
-  const type = read(block, 'type');
-  const prefix = hasPrefix(block) ? read(block, 'prefix') : '';
-  const short = `${prefix && `${prefix}/`}${read(block, 'name')}`;
+  const type = readTarField(block, 'type');
+  const prefix = hasPrefix(block) ? readTarField(block, 'prefix') : '';
+  const short = `${prefix && `${prefix}/`}${readTarField(block, 'name')}`;
   const name = records.get(SPARSE_NAME) ?? records.get('path') ?? extended.get(LONG_NAME) ?? short;
-  const link = records.get('linkpath') ?? extended.get(LONG_LINK) ?? read(block, 'link');
+  const link = records.get('linkpath') ?? extended.get(LONG_LINK) ?? readTarField(block, 'link');
   // Links, devices, folders and pipes have no content.
-  const size = /[1-6]/.test(type) ? 0 : Number(records.get('size') ?? sizeIn(block));
+  const size = /[1-6]/.test(type) ? 0 : Number(records.get('size') ?? readTarSize(block));
   if (!Number.isSafeInteger(size) || size < 0) throw damaged();
   return { block, name: untilZero(name), link: untilZero(link), isHardLink: type === '1', size, records };
 }
 
 function sealed(block: Buffer): Buffer {
-  const sum = block.fill(' ', ...FIELDS.checksum).reduce((all, byte) => all + byte, 0);
+  const sum = block.fill(' ', ...TAR_FIELDS.checksum).reduce((all, byte) => all + byte, 0);
   write(block, 'checksum', `${sum.toString(8).padStart(6, '0')}\0 `);
   return block;
 }
@@ -114,7 +102,7 @@ function extendedHeader(type: string, text: string): Buffer {
   write(whole, 'name', type === PAX ? 'PaxHeader' : '././@LongLink');
   write(whole, 'size', text.length.toString(8).padStart(11, '0'));
   write(whole, 'type', type);
-  whole.write(type === PAX ? 'ustar\x0000' : 'ustar  ', FIELDS.magic[0], 'latin1');
+  whole.write(type === PAX ? 'ustar\x0000' : 'ustar  ', TAR_FIELDS.magic[0], 'latin1');
   whole.write(text, TAR_BLOCK_BYTES, 'latin1');
   sealed(whole.subarray(0, TAR_BLOCK_BYTES));
   return whole;
@@ -130,8 +118,8 @@ export function headersOf({ block, name, link, records }: Entry): Buffer {
   if (hasPrefix(own)) write(own, 'prefix', '');
   return Buffer.concat([
     ...(kept.size > 0 ? [extendedHeader(PAX, [...kept].map(recordText).join(''))] : []),
-    ...(link.length > FIELDS.name[1] ? [extendedHeader(LONG_LINK, `${link}\0`)] : []),
-    ...(name.length > FIELDS.name[1] ? [extendedHeader(LONG_NAME, `${name}\0`)] : []),
+    ...(link.length > TAR_FIELDS.name[1] ? [extendedHeader(LONG_LINK, `${link}\0`)] : []),
+    ...(name.length > TAR_FIELDS.name[1] ? [extendedHeader(LONG_NAME, `${name}\0`)] : []),
     sealed(own),
   ]);
 }

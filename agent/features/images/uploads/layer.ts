@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { pipeline } from 'node:stream';
 import { createGunzip, createZstdDecompress } from 'node:zlib';
-import { readTarText, tarSplitter } from '../../../../protocol/base/formats/tar.ts';
+import { readTarField, TAR_FIELDS, tarSplitter } from '../../../../protocol/base/formats/tar.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
 import type { HardLinkCost } from './links.ts';
 import type { ByteStream, SpooledFile } from './spool.ts';
@@ -24,7 +24,7 @@ const WITHOUT_CONTENT = ['1', '2', '3', '4', '5', '6', '\0'];
 const magicOf = (bytes: Uint8Array): string => Buffer.from(bytes.subarray(0, 6)).toString('hex');
 const latin1 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
 const slashesIn = (bytes: Uint8Array): number => latin1(bytes).split('/').length - 1;
-const typeOf = (headers: Uint8Array): string => latin1(headers.subarray(-BLOCK).subarray(156, 157));
+const typeOf = (headers: Uint8Array): string => latin1(headers.subarray(-BLOCK).subarray(...TAR_FIELDS.type));
 
 /** Yields a layer as a plain tar. */
 export async function* decompressLayer(file: SpooledFile): ByteStream {
@@ -44,7 +44,9 @@ export async function* decompressLayer(file: SpooledFile): ByteStream {
  * says.
  */
 function hasPlainSize(headers: Uint8Array, size: number): boolean {
-  const fields = [headers, headers.subarray(-BLOCK)].map((header) => latin1(header.subarray(124, 136)));
+  const fields = [headers, headers.subarray(-BLOCK)].map((header) =>
+    latin1(header.subarray(...TAR_FIELDS.size)),
+  );
   if (!fields.every((field) => /^ *[0-7]*[ \0]*$/.test(field))) return false;
   const records = latin1(headers.subarray(BLOCK, -BLOCK));
   const recorded = [...records.matchAll(/\d size=([^\n]{0,100})/g)].map(([, text]) => text);
@@ -81,7 +83,7 @@ function entryCounter(copiedFor: HardLinkCost): (bytes: Uint8Array) => Created {
           'a layer is not a plain tar, or has a sparse file or a file of 8 GiB or more: push the image to a registry instead',
         );
       // Docker also creates the folders of a path that the layer does not list.
-      const prefix = readTarText(bytes.subarray(-BLOCK).subarray(345, 500));
+      const prefix = readTarField(bytes.subarray(-BLOCK), 'prefix');
       const path = `${prefix}/${name}`.split('/').filter((part) => part !== '');
       const firstNew = path.findIndex((part, at) => part !== previous[at]);
       count += firstNew < 0 ? 1 : path.length - firstNew;

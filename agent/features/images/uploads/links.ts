@@ -3,7 +3,7 @@
  * it.
  */
 import { hash } from 'node:crypto';
-import { readTarText } from '../../../../protocol/base/formats/tar.ts';
+import { readTarField, type TarField } from '../../../../protocol/base/formats/tar.ts';
 
 const BLOCK = 512;
 /** Limits the memory for one layer. A link to a later file counts as a copy. */
@@ -13,14 +13,13 @@ const MAX_PATHS = 500_000;
 export type HardLinkCost = (headers: Uint8Array, size: number) => number;
 
 function entryOf(headers: Uint8Array) {
-  const field = (from: number, to: number): string =>
-    readTarText(headers.subarray(-BLOCK).subarray(from, to));
+  const field = (name: TarField): string => readTarField(headers.subarray(-BLOCK), name);
   const records = Buffer.from(headers.subarray(BLOCK, -BLOCK)).toString('latin1');
   const recorded = (pattern: RegExp) => [...records.matchAll(pattern)].at(-1)?.[1];
   return {
-    type: field(156, 157),
-    path: recorded(/\d path=(.+)/g) ?? [field(345, 500), field(0, 100)].filter(Boolean).join('/'),
-    target: recorded(/\d linkpath=(.+)/g) ?? field(157, 257),
+    type: field('type'),
+    path: recorded(/\d path=(.+)/g) ?? [field('prefix'), field('name')].filter(Boolean).join('/'),
+    target: recorded(/\d linkpath=(.+)/g) ?? field('link'),
   };
 }
 
