@@ -2,7 +2,7 @@
 
 import { MAX_ALERT_PAUSE_MS } from '../../protocol/base/contract/notify.ts';
 import { withoutRedundantFixes } from '../../protocol/base/formats/problem-groups.ts';
-import { durationText } from '../base/output/output.ts';
+import { durationText } from '../../protocol/base/text/duration-text.ts';
 import { type Context, show } from '../connection/context.ts';
 import { describeProblem } from '../follow/problem-text.ts';
 import { duration } from './arguments/duration.ts';

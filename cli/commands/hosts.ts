@@ -5,10 +5,11 @@
 
 import type { HostInfo } from '../../protocol/base/contract/api.ts';
 import { formatBytes } from '../../protocol/base/text/bytes.ts';
+import { durationText } from '../../protocol/base/text/duration-text.ts';
 import { SHUTDOWN_STATE_WORDS } from '../../protocol/base/words/shutdown.ts';
 import { describeReachability } from '../../protocol/base/words/sites.ts';
 import { strainText } from '../../protocol/base/words/strain.ts';
-import { durationText, wholePercent } from '../base/output/output.ts';
+import { wholePercent } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { type Context, show } from '../connection/context.ts';
 import type { CommandModule } from './command.ts';

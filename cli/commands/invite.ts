@@ -6,8 +6,9 @@
 import { text as readText } from 'node:stream/consumers';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { InviteInfo } from '../../protocol/base/contract/invites.ts';
+import { durationText } from '../../protocol/base/text/duration-text.ts';
 import { UsageError } from '../base/failure.ts';
-import { durationText, oneLine } from '../base/output/output.ts';
+import { oneLine } from '../base/output/output.ts';
 import { table } from '../base/output/table.ts';
 import { type Context, sayJson, show, tellFreshness } from '../connection/context.ts';
 import type { InviteOptions } from '../setup/provision/cloud-init.ts';

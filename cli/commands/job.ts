@@ -2,6 +2,7 @@
 
 import { calendar } from '../../agent/base/system/calendar.ts';
 import type { JobInfo, JobRun } from '../../protocol/base/contract/jobs.ts';
+import { durationText } from '../../protocol/base/text/duration-text.ts';
 import {
   describeJobRun,
   isFailedJobResult,
@@ -9,7 +10,7 @@ import {
   lastEndedJobRun,
 } from '../../protocol/base/words/job-words.ts';
 import { EXIT } from '../base/failure.ts';
-import { durationText, type Style } from '../base/output/output.ts';
+import type { Style } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { type Context, show } from '../connection/context.ts';
 import { followRun } from '../follow/wait/job-run.ts';

@@ -2,6 +2,7 @@
  * `shoal notify`: adds, lists, removes, tests and pauses the targets of alerts. No output contains an
  * address.
  */
+
 import { text as readText } from 'node:stream/consumers';
 import { type Command, Option } from 'commander';
 import {
@@ -11,9 +12,10 @@ import {
   MAX_ALERT_PAUSE_MS,
 } from '../../protocol/base/contract/notify.ts';
 import { STORED_FILE_NAME_PATTERN } from '../../protocol/base/formats/files.ts';
+import { durationText } from '../../protocol/base/text/duration-text.ts';
 import { askHidden } from '../actions/files/read.ts';
 import { EXIT, UsageError } from '../base/failure.ts';
-import { durationText, oneLine, type Style } from '../base/output/output.ts';
+import { oneLine, type Style } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { type Context, show } from '../connection/context.ts';
 import { duration } from './arguments/duration.ts';

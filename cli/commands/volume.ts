@@ -5,6 +5,7 @@ import type { VolumeInfo } from '../../protocol/base/contract/api.ts';
 import { isBindPath } from '../../protocol/base/formats/folder.ts';
 import { isSetAsideName } from '../../protocol/base/formats/standby.ts';
 import { formatBytes } from '../../protocol/base/text/bytes.ts';
+import { durationText } from '../../protocol/base/text/duration-text.ts';
 import { shortList } from '../../protocol/base/text/few-of.ts';
 import {
   describeVolumeCopy,
@@ -17,7 +18,7 @@ import { backupVolume, type MoveOptions, moveVolume } from '../actions/copy/volu
 import { deletedText, deleteVolume, deleteVolumes } from '../actions/delete-volumes.ts';
 import { type RestoreOptions, restoreAnyVolume, withBackupOptions } from '../actions/recover/volume.ts';
 import { CommandError, EXIT } from '../base/failure.ts';
-import { durationText, since, tree } from '../base/output/output.ts';
+import { since, tree } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { ask, confirm } from '../connection/confirm.ts';
 import { type Context, sayJson, show } from '../connection/context.ts';

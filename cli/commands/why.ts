@@ -1,10 +1,11 @@
 /** `shoal why SERVICE[.SLOT]`: explains where each task runs, and which hosts were compared or ruled out. */
 
 import type { PlacementInfo } from '../../protocol/base/contract/why.ts';
+import { durationText } from '../../protocol/base/text/duration-text.ts';
 import { autoscaleText } from '../../protocol/base/words/autoscale.ts';
 import { strainText } from '../../protocol/base/words/strain.ts';
 import { candidateHostsOf, explainPlacement } from '../../protocol/base/words/why.ts';
-import { durationText, oneLine, type Style, wholePercent } from '../base/output/output.ts';
+import { oneLine, type Style, wholePercent } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { type Context, show } from '../connection/context.ts';
 import { fixLines } from '../follow/problem-text.ts';

@@ -2,9 +2,10 @@
  * The demo: starts three agents, deploys, runs the scripted steps or waits for Ctrl-C, and removes
  * everything.
  */
+
 import { join } from 'node:path';
+import { durationText } from '../../protocol/base/text/duration-text.ts';
 import { EXIT, messageOf } from '../base/failure.ts';
-import { durationText } from '../base/output/output.ts';
 import { userOf } from '../connection/context.ts';
 import { agentAt } from '../console/server/agents.ts';
 import { type Served, serveConsole } from '../console/server/serve.ts';

@@ -1,5 +1,5 @@
 /** Prints one line for each step with its time. On a terminal the time runs while the step does. */
-import { durationText } from '../base/output/output.ts';
+import { durationText } from '../../protocol/base/text/duration-text.ts';
 
 export interface Out {
   write(text: string): boolean;

@@ -1,6 +1,6 @@
 /** `npm start -- --once`: runs the scripted steps: resolve, fetch, restart, lose a host, heal. */
 
-import { durationText } from '../base/output/output.ts';
+import { durationText } from '../../protocol/base/text/duration-text.ts';
 import { createClient } from '../connection/client/client.ts';
 import { shoalOn } from './command.ts';
 import { cutPower } from './power.ts';

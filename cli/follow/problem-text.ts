@@ -5,9 +5,10 @@ import {
   problemsToFix,
 } from '../../protocol/base/formats/problem-groups.ts';
 import { causalRoleOf } from '../../protocol/base/formats/problem-kinds.ts';
+import { durationText } from '../../protocol/base/text/duration-text.ts';
 import { problemOutageLines } from '../../protocol/base/words/address-health.ts';
 import { describeFixEffect, fixWithoutCommand, mergeFixLists } from '../../protocol/base/words/fixes.ts';
-import { durationText, oneLine, type Style } from '../base/output/output.ts';
+import { oneLine, type Style } from '../base/output/output.ts';
 
 const MAX_EFFECTS = 5;
 

@@ -1,9 +1,10 @@
 /** Takes the backup that a deploy or an update needs first (rule G14). */
+
 import { Option } from 'commander';
 import type { BackupInfo } from '../../../protocol/base/contract/backups.ts';
 import { formatBytes } from '../../../protocol/base/text/bytes.ts';
+import { durationText } from '../../../protocol/base/text/duration-text.ts';
 import { CommandError } from '../../base/failure.ts';
-import { durationText } from '../../base/output/output.ts';
 import type { Context } from '../../connection/context.ts';
 import { showOperation } from '../../follow/operation.ts';
 

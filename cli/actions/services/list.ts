@@ -2,9 +2,9 @@
 
 import type { ServiceInfo } from '../../../protocol/base/contract/api.ts';
 import { shortImageName } from '../../../protocol/base/formats/image-name.ts';
+import { durationText } from '../../../protocol/base/text/duration-text.ts';
 import { autoscaleSuffix, describeLastScaling } from '../../../protocol/base/words/autoscale.ts';
 import { isFailedJobResult } from '../../../protocol/base/words/job-words.ts';
-import { durationText } from '../../base/output/output.ts';
 import { type Cell, table } from '../../base/output/table.ts';
 import { type Context, show } from '../../connection/context.ts';
 

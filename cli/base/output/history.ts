@@ -6,8 +6,9 @@ import type {
   UsageSeries,
 } from '../../../protocol/base/contract/history.ts';
 import { formatBytes } from '../../../protocol/base/text/bytes.ts';
+import { durationText } from '../../../protocol/base/text/duration-text.ts';
 import { percent, summaryOf } from '../words/history.ts';
-import { durationText, oneLine, type Style } from './output.ts';
+import { oneLine, type Style } from './output.ts';
 import { table } from './table.ts';
 
 const HEAD = ['cpu', 'peak', 'memory', 'peak', 'net in', 'net out', 'restarts', 'measured'];

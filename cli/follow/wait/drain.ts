@@ -8,6 +8,7 @@ import type {
   DrainResult,
   MoveProgressLine,
 } from '../../../protocol/base/contract/moves.ts';
+import { durationText } from '../../../protocol/base/text/duration-text.ts';
 import {
   containerCountOn,
   describeDrainRemainder,
@@ -17,7 +18,6 @@ import {
 } from '../../../protocol/base/words/moves.ts';
 import { CommandError, EXIT, unreachable } from '../../base/failure.ts';
 import { sanitizeLine } from '../../base/output/harmless.ts';
-import { durationText } from '../../base/output/output.ts';
 import { ask } from '../../connection/confirm.ts';
 import { type Context, sayJson, show } from '../../connection/context.ts';
 import { untilOutOfDns } from '../domains/records.ts';

@@ -1,7 +1,9 @@
 /** Waits for one run of a scheduled job, and prints its output. Ctrl-C ends only the wait. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ApiEnvelope } from '../../../protocol/base/contract/api.ts';
 import type { JobInfo, JobRunReceipt } from '../../../protocol/base/contract/jobs.ts';
+import { durationText } from '../../../protocol/base/text/duration-text.ts';
 import {
   decisiveTaskOfRun,
   describeJobRun,
@@ -10,7 +12,7 @@ import {
   isJobRunOver,
 } from '../../../protocol/base/words/job-words.ts';
 import { CommandError, EXIT } from '../../base/failure.ts';
-import { durationText, oneLine } from '../../base/output/output.ts';
+import { oneLine } from '../../base/output/output.ts';
 import { endOnInterrupt } from '../../base/process/interrupt.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
 import { logPrinter } from '../log-printer.ts';

@@ -8,13 +8,14 @@ import type {
   DowntimeOption,
   RolloutOptions,
 } from '../../../protocol/base/contract/results.ts';
+import { durationText } from '../../../protocol/base/text/duration-text.ts';
 import type { WaitScope } from '../../../protocol/base/wait/scope.ts';
 import { type ServiceProgress, unchangedService } from '../../../protocol/base/wait/standing.ts';
 import { shownTaskState, taskMessage } from '../../../protocol/base/wait/wait-rows.ts';
 import { DEFAULT_WAIT_TIMEOUT_MS, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
 import { mergeFixLists } from '../../../protocol/base/words/fixes.ts';
 import { EXIT } from '../../base/failure.ts';
-import { durationText, oneLine } from '../../base/output/output.ts';
+import { oneLine } from '../../base/output/output.ts';
 import { parseMillis } from '../../base/text/duration.ts';
 import { endNotes } from '../../base/words/end-notes.ts';
 import { causesOf, doneText, problemsOf, shortfallOf, warningsOf } from '../../base/words/end-words.ts';

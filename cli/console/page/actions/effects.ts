@@ -1,7 +1,9 @@
 /** Says what a change of a service will do: in which order, with what downtime, and to its data. */
+
 import type { ServiceInfo, TaskInfo } from '../../../../protocol/base/contract/api.ts';
 import type { UpdateStrategy } from '../../../../protocol/base/contract/results.ts';
-import { count, duration, listed } from '../parts/words.ts';
+import { durationText } from '../../../../protocol/base/text/duration-text.ts';
+import { count, listed } from '../parts/words.ts';
 
 export interface Effect {
   subject: 'Order' | 'Downtime' | 'Data' | 'On failure' | 'Dependants';
@@ -38,7 +40,7 @@ export function orderText(
     : 'The new container starts first, and the old one stops once the new one is ready.';
   if (tasks < 2) return each;
   if (parallelism === null || parallelism >= tasks) return `All ${tasks} tasks at once. ${each}`;
-  const pause = delayMs >= 1000 ? `, with a pause of ${duration(delayMs)}` : '';
+  const pause = delayMs >= 1000 ? `, with a pause of ${durationText(delayMs)}` : '';
   return `${parallelism === 1 ? 'One task' : `${parallelism} tasks`} at a time${pause}. ${each}`;
 }
 

@@ -1,8 +1,10 @@
 /** The past usage of a host or service: a choice of ranges, and its charts. */
+
 import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import type { UsageHistoryInfo } from '../../../../protocol/base/contract/history.ts';
-import { duration, Empty, Failed, Loading, Notice, useCall } from '../parts/index.ts';
+import { durationText } from '../../../../protocol/base/text/duration-text.ts';
+import { Empty, Failed, Loading, Notice, useCall } from '../parts/index.ts';
 import { Chart } from './chart.tsx';
 import { FIGURES, REPLICAS, REQUEST_FIGURES } from './figures.ts';
 import './charts.css';
@@ -64,7 +66,7 @@ function Charts({ host, service }: Subject) {
   return (
     <>
       <span class="usage-note">
-        {host === undefined ? 'All tasks together, in' : 'In'} intervals of {duration(stepMs)}
+        {host === undefined ? 'All tasks together, in' : 'In'} intervals of {durationText(stepMs)}
       </span>
       <Gaps history={data} isHost={host !== undefined} />
       {isMeasured ? (

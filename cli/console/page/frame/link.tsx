@@ -1,17 +1,7 @@
 /** Says how old the view is, which hosts do not answer, and what happens while no host answers. */
+import { durationText } from '../../../../protocol/base/text/duration-text.ts';
 import { freshness, link, mesh } from '../connection/index.ts';
-import {
-  Age,
-  duration,
-  Empty,
-  hostTone,
-  Loading,
-  listed,
-  Notice,
-  now,
-  Sentence,
-  State,
-} from '../parts/index.ts';
+import { Age, Empty, hostTone, Loading, listed, Notice, now, Sentence, State } from '../parts/index.ts';
 import { downSinceMs, hasView, isChangingHost } from './view.ts';
 
 function withState(name: string): string {
@@ -31,7 +21,7 @@ export function ViewAge() {
         ) : (
           <State tone="bad">Not connected</State>
         )}
-        {hasView.value && <span class="muted">{duration(now.value - downSinceMs.value)} old</span>}
+        {hasView.value && <span class="muted">{durationText(now.value - downSinceMs.value)} old</span>}
       </div>
     );
   return (

@@ -1,6 +1,6 @@
 /** The time since a moment, kept up to date. */
+import { durationText } from '../../../../protocol/base/text/duration-text.ts';
 import { now } from '../frame/clock.ts';
-import { duration } from './words.ts';
 
 export function Age({ at }: { at: string | number }) {
   const date = new Date(at);
@@ -8,7 +8,7 @@ export function Age({ at }: { at: string | number }) {
   const ms = now.value - date.getTime();
   return (
     <time dateTime={date.toISOString()} title={date.toLocaleString()}>
-      {ms < 1000 ? 'just now' : `${duration(ms)} ago`}
+      {ms < 1000 ? 'just now' : `${durationText(ms)} ago`}
     </time>
   );
 }

@@ -18,4 +18,4 @@ export { HostStatus, Notice, ServiceStatus, State, TaskStatus } from './state.ts
 export { type Column, Facts, Reason, Table } from './table.tsx';
 export { hostTone, TASK_TONES, type Tone } from './tones.ts';
 export { useCall } from './use-call.ts';
-export { byName, commandLine, compareNames, count, duration, listed, messageOf, percent } from './words.ts';
+export { byName, commandLine, compareNames, count, listed, messageOf, percent } from './words.ts';

@@ -1,12 +1,5 @@
-/** Writes durations, counts, lists and commands for people, and sorts names. */
+/** Writes counts, lists and commands for people, and sorts names. */
 import { shellQuote } from '../../../../protocol/base/text/shell-word.ts';
-
-export function duration(ms: number): string {
-  const seconds = Math.max(0, Math.floor(ms / 1000));
-  if (seconds < 60) return `${seconds} s`;
-  if (seconds < 3600) return `${Math.floor(seconds / 60)} min`;
-  return seconds < 172_800 ? `${Math.floor(seconds / 3600)} h` : `${Math.floor(seconds / 86_400)} days`;
-}
 
 export const count = (amount: number, noun: string): string =>
   `${amount.toLocaleString('en')} ${noun}${amount === 1 ? '' : 's'}`;

@@ -1,6 +1,8 @@
 /** Shows the current problems and the targets of alerts. The console never gets the address of a target. */
+
 import { useState } from 'preact/hooks';
 import type { AlertTestResult, ListedAlertTarget } from '../../../../../protocol/base/contract/notify.ts';
+import { durationText } from '../../../../../protocol/base/text/duration-text.ts';
 import { call } from '../../connection/index.ts';
 import {
   Age,
@@ -8,7 +10,6 @@ import {
   type Column,
   Confirm,
   count,
-  duration,
   Empty,
   Failed,
   Loading,
@@ -39,7 +40,7 @@ type Verb = keyof typeof EFFECTS;
 function Status({ pausedUntil, error, waiting, exposedTo }: ListedAlertTarget) {
   return (
     <div>
-      {pausedUntil !== null && <State tone="warn">paused for {duration(pausedUntil - now.value)}</State>}
+      {pausedUntil !== null && <State tone="warn">paused for {durationText(pausedUntil - now.value)}</State>}
       {pausedUntil === null && <State tone={error ? 'bad' : 'ok'}>{error ?? 'active'}</State>}
       {waiting > 0 && <div class="muted">{count(waiting, 'message')} to be sent</div>}
       {exposedTo.length > 0 && (
@@ -59,7 +60,7 @@ const COLUMNS: Column<ListedAlertTarget>[] = [
   {
     title: 'Kind',
     isMinor: true,
-    cell: ({ kind, everyMs }) => (everyMs ? `${kind}, every ${duration(everyMs)}` : kind),
+    cell: ({ kind, everyMs }) => (everyMs ? `${kind}, every ${durationText(everyMs)}` : kind),
   },
   { title: 'State', cell: (target) => <Status {...target} /> },
   { title: 'Last alert', isMinor: true, cell: ({ lastSentAt }) => lastSentAt && <Age at={lastSentAt} /> },

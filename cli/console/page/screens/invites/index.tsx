@@ -1,12 +1,13 @@
 /** Lists the invites by id, and removes one. The console never gets the text of an invite. */
+
 import { useState } from 'preact/hooks';
 import type { InviteInfo } from '../../../../../protocol/base/contract/invites.ts';
+import { durationText } from '../../../../../protocol/base/text/duration-text.ts';
 import { call } from '../../connection/index.ts';
 import {
   Button,
   type Column,
   Confirm,
-  duration,
   Empty,
   Failed,
   Loading,
@@ -27,7 +28,7 @@ const COLUMNS: Column<InviteInfo>[] = [
   { title: 'ID', cell: ({ id }) => <strong>{id}</strong> },
   { title: 'Role', cell: ({ role, isToken }) => (isToken ? `${role} (join token)` : role) },
   { title: 'Created on', isMinor: true, cell: ({ by }) => by },
-  { title: 'Expires', cell: ({ expiresAt }) => `in ${duration(expiresAt - now.value)}` },
+  { title: 'Expires', cell: ({ expiresAt }) => `in ${durationText(expiresAt - now.value)}` },
   { title: 'Used', cell: ({ hosts, uses }) => `${hosts.length}${uses === null ? '' : ` of ${uses}`}` },
   { title: 'Hosts', isMinor: true, cell: ({ hosts }) => hosts.join(', ') },
 ];

@@ -6,6 +6,7 @@ import type { TaskInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { Problem } from '../../../../../protocol/base/contract/problems.ts';
 import type { MeshState } from '../../../../../protocol/base/contract/state.ts';
 import { detailsCommand, type ProblemGroup } from '../../../../../protocol/base/formats/problem-groups.ts';
+import { durationText } from '../../../../../protocol/base/text/duration-text.ts';
 import { link } from '../../connection/index.ts';
 import { isChangingHost } from '../../frame/view.ts';
 import {
@@ -13,7 +14,6 @@ import {
   Command,
   commandLine,
   count,
-  duration,
   hostTone,
   Icon,
   isLive,
@@ -48,7 +48,7 @@ interface Said {
   groups?: ProblemGroup[];
 }
 
-const Since = ({ at }: { at: number }) => <span aria-hidden="true"> · {duration(now.value - at)}</span>;
+const Since = ({ at }: { at: number }) => <span aria-hidden="true"> · {durationText(now.value - at)}</span>;
 
 /**
  * Returns why a task does not start, or '' if it is starting. The short pause after a host's loss does not

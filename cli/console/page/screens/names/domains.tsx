@@ -8,6 +8,7 @@ import {
   domainTableRoutes,
   NO_ROUTE_PORT,
 } from '../../../../../protocol/base/formats/domains.ts';
+import { durationText } from '../../../../../protocol/base/text/duration-text.ts';
 import { ADDRESS_HEALTH_WORDS } from '../../../../../protocol/base/words/address-health.ts';
 import { mesh } from '../../connection/index.ts';
 import {
@@ -15,7 +16,6 @@ import {
   Button,
   type Column,
   count,
-  duration,
   Empty,
   Failed,
   links,
@@ -67,7 +67,7 @@ function Certificate({ domain: { isPlain, certificate, orderedBy } }: Row) {
   return (
     <>
       <time dateTime={until} title={until}>
-        {leftMs > 0 ? `${duration(leftMs)} left` : 'expired'}
+        {leftMs > 0 ? `${durationText(leftMs)} left` : 'expired'}
       </time>
       <span class="muted"> · {isOwn ? `your own, from ${issuer}` : issuer}</span>
     </>

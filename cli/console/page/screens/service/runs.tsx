@@ -1,13 +1,14 @@
 /** The schedule and the last runs of a scheduled job, and the confirmation of a manual run. */
+
 import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { JobRun } from '../../../../../protocol/base/contract/jobs.ts';
+import { durationText } from '../../../../../protocol/base/text/duration-text.ts';
 import { describeJobRun, isFailedJobResult } from '../../../../../protocol/base/words/job-words.ts';
 import type { ActionProps } from '../../actions/change.tsx';
 import { call } from '../../connection/index.ts';
 import {
   type Column,
   Confirm,
-  duration,
   Empty,
   Facts,
   Failed,
@@ -46,7 +47,7 @@ const COLUMNS: Column<JobRun>[] = [
     title: 'Took',
     isMinor: true,
     cell: ({ startedAt, endedAt }) =>
-      startedAt && endedAt && duration(Date.parse(endedAt) - Date.parse(startedAt)),
+      startedAt && endedAt && durationText(Date.parse(endedAt) - Date.parse(startedAt)),
   },
   { title: 'Result', cell: (run) => <Result run={run} /> },
 ];
@@ -72,7 +73,7 @@ export function Runs({ service: { id, name } }: { service: ServiceInfo }) {
               ['Schedule', <code key="schedule">{job.schedule}</code>],
               ['Time zone', job.timezone],
               ['Next run', job.next ? timeText(job.next) : 'none'],
-              ['Timeout', duration(job.timeoutMs)],
+              ['Timeout', durationText(job.timeoutMs)],
             ]}
           />
           <Table

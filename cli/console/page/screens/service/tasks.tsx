@@ -3,6 +3,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { ServiceInfo, TaskInfo } from '../../../../../protocol/base/contract/api.ts';
 import { restrictedUser } from '../../../../../protocol/base/formats/rights.ts';
+import { durationText } from '../../../../../protocol/base/text/duration-text.ts';
 import { isRestartable } from '../../../../base/words/restarting.ts';
 import { restartHistory } from '../../../../base/words/restarts.ts';
 import { isGlobal } from '../../actions/effects.ts';
@@ -13,7 +14,6 @@ import {
   Button,
   byName,
   type Column,
-  duration,
   Empty,
   Failed,
   links,
@@ -31,7 +31,7 @@ const FIRST_ROWS = 50;
 
 const isWell = ({ state }: TaskInfo): number => Number(state === 'running' || state === 'finished');
 
-const ago = (time: string): string => duration(now.value - Date.parse(time));
+const ago = (time: string): string => durationText(now.value - Date.parse(time));
 
 interface TasksProps {
   services: readonly ServiceInfo[];

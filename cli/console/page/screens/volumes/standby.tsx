@@ -1,7 +1,9 @@
 /** The standby copies of volumes, with their ages. */
+
 import type { StandbyListRow, VolumeInfo } from '../../../../../protocol/base/contract/volume-info.ts';
+import { durationText } from '../../../../../protocol/base/text/duration-text.ts';
 import { standbyLines } from '../../../../../protocol/base/words/volume-info.ts';
-import { duration, now, State, useCall } from '../../parts/index.ts';
+import { now, State, useCall } from '../../parts/index.ts';
 
 const ASK_EVERY_MS = 5_000;
 
@@ -23,7 +25,7 @@ export function useStandbyDetails(volumes: readonly VolumeInfo[]): (volume: Volu
 }
 
 export const standbysOf = (volume: VolumeInfo): StandbyListRow[] =>
-  standbyLines(volume, (time) => duration(now.value - Date.parse(time)));
+  standbyLines(volume, (time) => durationText(now.value - Date.parse(time)));
 
 export const StandbyState = ({ volume, line }: { volume: VolumeInfo; line: StandbyListRow }) => (
   <>
