@@ -40,11 +40,13 @@ export async function loadApps(apps: readonly App[], dockerSockets: readonly str
   const layers = await Promise.all(apps.map((app) => layerOf(folderOf(app), APPS[app], base)));
   const work = mkdtempSync(join(CACHE, 'load-'));
   try {
-    symlinkSync(base.archive, join(work, 'base.tar'));
+    // tar stores a second name of a file as a hard link, which Docker does not read, so each layer has one.
+    const archives = new Map([base, ...layers].map((layer) => [fileOf(layer), layer.archive]));
+    for (const [file, archive] of archives) symlinkSync(archive, join(work, file));
     const manifest = apps.map((app, at) => {
-      symlinkSync(layers[at]!.archive, join(work, `${app}.tar`));
-      writeFileSync(join(work, `${app}.json`), configOf(app, [base, layers[at]!]));
-      return { Config: `${app}.json`, RepoTags: APPS[app].tags, Layers: ['base.tar', `${app}.tar`] };
+      const own = [base, layers[at]!];
+      writeFileSync(join(work, `${app}.json`), configOf(app, own));
+      return { Config: `${app}.json`, RepoTags: APPS[app].tags, Layers: own.map(fileOf) };
     });
     writeFileSync(join(work, 'manifest.json'), JSON.stringify(manifest));
     const script = 'tar -c --dereference -C "$0" . | docker --host "unix://$1" load --quiet';
@@ -55,6 +57,8 @@ export async function loadApps(apps: readonly App[], dockerSockets: readonly str
     rmSync(work, { recursive: true, force: true });
   }
 }
+
+const fileOf = ({ digest }: Layer): string => `${digest.replace(':', '-')}.tar`;
 
 function folderOf(app: App): string {
   const image = APPS[app];
