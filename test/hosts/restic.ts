@@ -1,14 +1,15 @@
 // Makes restic's image from conda-forge's build, with busybox and ssh as in the official image.
 import { cpSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { RESTIC_IMAGE, TESTED_RESTIC_VERSION } from '../../protocol/base/formats/backups.ts';
+import { RESTIC_IMAGE } from '../../protocol/base/formats/backups.ts';
 import type { Bed } from './bed.ts';
 import { condaProgram } from './conda.ts';
 import { loadFolder } from './load-folder.ts';
 import { run } from './run.ts';
 import { setUp } from './setup.ts';
 
-export const testedRestic = condaProgram('restic', TESTED_RESTIC_VERSION);
+/** Older than the default image, since no later build could be fetched from conda-forge. */
+export const testedRestic = condaProgram('restic', '0.18.1');
 
 /** Gives all hosts of a bed the image that shoal would pull. */
 export async function prepareResticImage(bed: Bed): Promise<void> {

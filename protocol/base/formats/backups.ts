@@ -6,8 +6,7 @@ import {
   type MeshBackupSettings,
 } from '../contract/backups.ts';
 
-export const TESTED_RESTIC_VERSION = '0.18.1';
-export const RESTIC_IMAGE = `restic/restic:${TESTED_RESTIC_VERSION}`;
+export const RESTIC_IMAGE = 'restic/restic:0.20.0';
 
 /** The name of the backup with the mesh's settings. No stack or volume can have it. */
 export const MESH_BACKUP_NAME = '@mesh';
