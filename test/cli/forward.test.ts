@@ -6,7 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { buffer, text } from 'node:stream/consumers';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { startForwarding } from '../../cli/actions/tasks/forward.ts';
 import { createClient } from '../../cli/connection/client/client.ts';
@@ -96,7 +96,7 @@ it('gives each connection its own bytes back, whole and in order, while others b
     size: fc.oneof(fc.nat(2), fc.nat(2_000_000)),
     breaksOff: fc.boolean(),
   });
-  const law = fc.asyncProperty(fc.array(client, { minLength: 2, maxLength: 6 }), async (clients) => {
+  const law = fc.property(fc.array(client, { minLength: 2, maxLength: 6 }), async (clients) => {
     const runs = clients.map(async ({ way, size, breaksOff }, index) => {
       const sent = createHash('shake128', { outputLength: size }).update(String(index)).digest();
       const socket = ways[way]!.open();

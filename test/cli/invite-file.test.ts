@@ -7,7 +7,7 @@ import { chmodSync, chownSync, mkdtempSync, readFileSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, it } from 'vitest';
 import { ApiError } from '../../agent/base/api-error.ts';
 import { createFounderIdentity, makeInvite } from '../../agent/base/keys/membership-files.ts';
@@ -63,7 +63,7 @@ it('tries an invite after each restart, until the host has joined with it, was r
     fc.constantFrom(newInvite(), newInvite(), newInvite()),
     fc.constantFrom('unreachable', 'refused', 'joined', 'left'),
   );
-  const law = fc.asyncProperty(fc.array(step), async (steps) => {
+  const law = fc.property(fc.array(step), async (steps) => {
     const dataDir = mkdtempSync(join(dir, 'data-'));
     const ended = new Set<string>();
     for (const [invite, outcome] of steps) {

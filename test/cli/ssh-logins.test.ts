@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Client, createClient } from '../../cli/connection/client/client.ts';
 import { readSshAddress } from '../../cli/connection/ssh/address.ts';
@@ -71,7 +71,7 @@ describe.skipIf(withoutSshd)('a command by ssh', () => {
 
   it('logs in once, however many requests it sends', async () => {
     const bursts = fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 1, maxLength: 4 });
-    const law = fc.asyncProperty(bursts, fc.nat(2), async (sizes, streams) => {
+    const law = fc.property(bursts, fc.nat(2), async (sizes, streams) => {
       const ask = async (client: Client) => {
         for (const size of sizes) await times(size, () => ping(client));
       };

@@ -1,6 +1,6 @@
 /** The progress lines of a deploy in a log, and its timeout while an image is pulled. */
 import { PassThrough } from 'node:stream';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 import { unreachable } from '../../cli/base/failure.ts';
 import { createContext } from '../../cli/connection/context.ts';
@@ -90,10 +90,10 @@ it.each<[string, (second: number) => string, number]>([
   expect(second).toBe(expected);
 });
 
-it('a wait ends as soon as the task was monitored in full, and the service has been complete for half a second', () => {
+it('a wait ends as soon as the task was monitored in full, and the service has been complete for half a second', async () => {
   const time = fc.nat(60).map((tenths) => tenths * 100);
   const isOrNot = fc.boolean();
-  fc.assert(
+  await fc.assert(
     fc.property(
       time,
       time,

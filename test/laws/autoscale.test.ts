@@ -5,7 +5,7 @@
  * demand.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { listProblems } from '../../protocol/views/problems/index.ts';
 import { boot, cutPower, type Host, killAgent, startAgent } from '../../sim/machine/host.ts';
@@ -74,8 +74,8 @@ function disturb(play: Play, { kind, host }: { kind: keyof typeof DISTURBANCES; 
   return [...during, ...play.countsDuring(3 * MINUTE)];
 }
 
-it.each(SEEDS)('the count follows the demand, and nothing else: seed %i', (seed) => {
-  const { min, max, target, startUpMs, past, cores: demand, later } = draw(scenario, seed);
+it.each(SEEDS)('the count follows the demand, and nothing else: seed %i', async (seed) => {
+  const { min, max, target, startUpMs, past, cores: demand, later } = await draw(scenario, seed);
   const visited = visitedMesh(3, { seed, tunables: SHORT_WAITS }, startUpMs);
   const { mesh, count, visit, countsDuring } = visited;
   const release: Play['release'] = (image, FailureAction = 'pause') =>
@@ -105,10 +105,10 @@ it.each(SEEDS)('the count follows the demand, and nothing else: seed %i', (seed)
 
 const CROWDED = { busy: { cpuMille: 900 }, full: { memoryMille: 930 } };
 
-it.each(SEEDS)('added replicas go only to hosts with room, and doubt removes none: seed %i', (seed) => {
+it.each(SEEDS)('added replicas go only to hosts with room, and doubt removes none: seed %i', async (seed) => {
   const crowding = fc.array(fc.constantFrom(CROWDED.busy, CROWDED.full), { minLength: 1, maxLength: 2 });
   const doubt = fc.constantFrom('lost host' as const, 'silent agent' as const, 'partition' as const);
-  const [crowded, kind, host] = draw(fc.tuple(crowding, doubt, fc.nat(1)), seed);
+  const [crowded, kind, host] = await draw(fc.tuple(crowding, doubt, fc.nat(1)), seed);
   const visited = visitedMesh(3, { seed, tunables: SHORT_WAITS });
   const { mesh, others, count, visit, countsDuring } = visited;
   visited.deploy(web(1, 'max=20'));
@@ -182,8 +182,8 @@ it.each(
   SEEDS.flatMap((seed) => Object.keys(WAYS_ON).map((way) => [way as keyof typeof WAYS_ON, seed] as const)),
 )(
   'the added replicas of lost hosts never fill the memory of the last one, and then %s: seed %i',
-  (way, seed) => {
-    const [last, fitting] = draw(fc.tuple(fc.nat(2), fc.integer({ min: 5, max: 6 })), seed);
+  async (way, seed) => {
+    const [last, fitting] = await draw(fc.tuple(fc.nat(2), fc.integer({ min: 5, max: 6 })), seed);
     const visited = visitedMesh(3, { seed, tunables: SHORT_WAITS });
     const { mesh, others, visit } = visited;
     const release = (image: string) => void visited.deploy(web(2, 'max=9', image));

@@ -2,7 +2,7 @@
  * Makes valid rows of every record kind, for the laws. It does not compile if a kind is missing. There are
  * only a few ids and values, so that rows often meet: only then can a merge go wrong.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { HostRequirement } from '../../protocol/base/engine.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { FailureReason, FailureRecord, TaskReason } from '../../protocol/base/reasons/reason.ts';

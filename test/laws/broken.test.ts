@@ -1,5 +1,5 @@
 /** Merges with one planted fault each. Some law must notice each of them, or the laws prove nothing. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { RECORD_KINDS } from '../../protocol/rows/records/index.ts';
 import { mergeRow } from '../../protocol/rows/records/merge.ts';
@@ -74,8 +74,9 @@ test.each<[string, Merge, string, Law, fc.Arbitrary<Parameters<Merge>[1][]>]>([
   ['digest keeps what was replaced', digestKeepsReplaced, 'digest', accountsAgree, oneKind],
   ['known rows are counted twice', countsTwice, 'idempotent', repeats, oneKind],
   ['any row raises the epoch', epochByAnyRow, 'repair', repairEnds, wildRows(['host', 'alert'])],
-])('%s: a law notices it (%#)', (_fault, merge, complaint, law, rows) => {
-  const verdict = fc.check(law(merge, rows), { numRuns: 2_000, seed: 1, endOnFailure: true });
-  expect(verdict.failed).toBe(true);
-  expect(String(verdict.errorInstance)).toContain(`Error: ${complaint}`);
+])('%s: a law notices it (%#)', async (_fault, merge, complaint, law, rows) => {
+  const runs = { numRuns: 2_000, seed: 1, endOnFailure: true };
+  await expect(fc.assert(law(merge, rows), runs)).rejects.toMatchObject({
+    cause: { message: expect.stringMatching(`^${complaint}`) },
+  });
 });

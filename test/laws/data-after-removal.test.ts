@@ -25,8 +25,8 @@ const REMOVALS: Command[] = [
   { command: 'deploy', stack: 's', services: [service('web:1')], prune: true },
 ];
 
-it.each(CASES)('after a switch that %s, a rename needs a stop first, with seed %i', (fault, seed) => {
-  const { mesh, old, next, about } = failedSwitch(fault, seed);
+it.each(CASES)('after a switch that %s, a rename needs a stop first, with seed %i', async (fault, seed) => {
+  const { mesh, old, next, about } = await failedSwitch(fault, seed);
   for (const source of ['empty', next]) {
     const answer = prune(mesh, [named('store', source)]);
     expect(mountedIn(mesh), about).toEqual([old]);
@@ -39,21 +39,27 @@ it.each(CASES)('after a switch that %s, a rename needs a stop first, with seed %
   expect(mountedIn(mesh), about).toEqual([next]);
 });
 
-it.each(CASES)('after a switch that %s and a removal, the data is named, with seed %i', (fault, seed) => {
-  const { mesh, old, next, rollsBack: isRenamed, about } = failedSwitch(fault, seed);
-  const removal = command(mesh, mesh.hosts[0]!, REMOVALS[seed % REMOVALS.length]!);
-  runFor(mesh, 15_000);
-  expect.soft(JSON.stringify(removal.result), about).toMatch(RegExp(`[" ]${old}\\b`));
-  expect(told(removal.result), about).not.toMatch(ofKind('kept-data', next));
-  const answer = deploy(mesh, [named(isRenamed ? 'store' : 'db', next)]);
-  expect(answer, about).toMatch(ofKind('swapped-volume', next, old));
-});
+it.each(CASES)(
+  'after a switch that %s and a removal, the data is named, with seed %i',
+  async (fault, seed) => {
+    const { mesh, old, next, rollsBack: isRenamed, about } = await failedSwitch(fault, seed);
+    const removal = command(mesh, mesh.hosts[0]!, REMOVALS[seed % REMOVALS.length]!);
+    runFor(mesh, 15_000);
+    expect.soft(JSON.stringify(removal.result), about).toMatch(RegExp(`[" ]${old}\\b`));
+    expect(told(removal.result), about).not.toMatch(ofKind('kept-data', next));
+    const answer = deploy(mesh, [named(isRenamed ? 'store' : 'db', next)]);
+    expect(answer, about).toMatch(ofKind('swapped-volume', next, old));
+  },
+);
 
-it.each(CASES)('after a switch that %s, a rename may keep the data in use, with seed %i', (fault, seed) => {
-  const { mesh, old, about } = failedSwitch(fault, seed);
-  expect(prune(mesh, [named('store', old)]), about).not.toMatch(/other-folder/);
-  expect(mountedIn(mesh), about).toEqual([old]);
-});
+it.each(CASES)(
+  'after a switch that %s, a rename may keep the data in use, with seed %i',
+  async (fault, seed) => {
+    const { mesh, old, about } = await failedSwitch(fault, seed);
+    expect(prune(mesh, [named('store', old)]), about).not.toMatch(/other-folder/);
+    expect(mountedIn(mesh), about).toEqual([old]);
+  },
+);
 
 it('a confirmed rename may go back to an earlier volume, and hears of the later one', () => {
   const mesh = releaseMesh(1, { image });
@@ -63,14 +69,14 @@ it('a confirmed rename may go back to an earlier volume, and hears of the later 
   expect(mountedIn(mesh)).toEqual(['old']);
 });
 
-it('two new services may take over both volumes of a failed switch', () => {
-  const { mesh, old, next } = failedSwitch('crashes', 1);
+it('two new services may take over both volumes of a failed switch', async () => {
+  const { mesh, old, next } = await failedSwitch('crashes', 1);
   expect(prune(mesh, [named('a', old), named('b', next)])).not.toMatch(/other-folder/);
   expect(mountedIn(mesh).sort()).toEqual([next, old].sort());
 });
 
-it('a service that only reads the data in use does not take it over', () => {
-  const { mesh, old, next } = failedSwitch('crashes', 1);
+it('a service that only reads the data in use does not take it over', async () => {
+  const { mesh, old, next } = await failedSwitch('crashes', 1);
   const reader = named('dump', old);
   Object.assign((reader.TaskTemplate.ContainerSpec.Mounts as object[])[0]!, { ReadOnly: true });
   expect(prune(mesh, [named('store', next), reader])).toContain(`or keep ${old} mounted`);

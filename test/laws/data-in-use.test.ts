@@ -39,8 +39,8 @@ import {
   said,
 } from './switches.ts';
 
-it.each(CASES)('after a switch that %s, a deploy needs a stop first, with seed %i', (fault, seed) => {
-  const { mesh, file, old, next, rollsBack, about } = failedSwitch(fault, seed);
+it.each(CASES)('after a switch that %s, a deploy needs a stop first, with seed %i', async (fault, seed) => {
+  const { mesh, file, old, next, rollsBack, about } = await failedSwitch(fault, seed);
   if (rollsBack && fault !== 'migration') said(mesh, { command: 'rollback', service: 's_db', to: 1 });
   const answer = deploy(mesh, file('mended', next));
   expect(mountedIn(mesh), about).toEqual([old]);
@@ -55,8 +55,8 @@ it.each(CASES)('after a switch that %s, a deploy needs a stop first, with seed %
   expect(mountedIn(mesh), about).toEqual([next]);
 });
 
-it.each(CASES)('after a switch that %s, the data stays in use, with seed %i', (fault, seed) => {
-  const { mesh, file, old, next, about } = failedSwitch(fault, seed);
+it.each(CASES)('after a switch that %s, the data stays in use, with seed %i', async (fault, seed) => {
+  const { mesh, file, old, next, about } = await failedSwitch(fault, seed);
   const home = homeOf(mesh, old);
   const saved = stackDefinition(stateOf(home), 's').services.find(({ name }) => name === 's_db')!;
   expect.soft(saved.spec.TaskTemplate.ContainerSpec, about).toMatchObject({
@@ -121,19 +121,22 @@ function push(mesh: Mesh, name: string): void {
   runFor(mesh, 330_000);
 }
 
-it.each(SEEDS.flatMap((seed) => [seed, -seed]))('a late image completes no switch, with seed %i', (seed) => {
-  const { mesh, file, old, next, more, about } = failedSwitch('missing', seed);
-  push(mesh, 'db:missing');
-  expect(mountedIn(mesh), about).toEqual([old]);
-  reboot(mesh);
-  expect(mountedIn(mesh), about).toEqual([old]);
-  const advice = more === RETURNS ? 'deploy again' : '`shoal update --force s_db` and `shoal start s_db`';
-  expect(deploy(mesh, file('missing', next)), about).toMatch(ofKind('other-folder', advice));
-  said(mesh, { command: 'stop', names: ['s_db'] });
-  if (more === RETURNS) deploy(mesh, file('missing', next));
-  else forceAndStart(mesh);
-  expect(mountedIn(mesh), about).toEqual([next]);
-});
+it.each(SEEDS.flatMap((seed) => [seed, -seed]))(
+  'a late image completes no switch, with seed %i',
+  async (seed) => {
+    const { mesh, file, old, next, more, about } = await failedSwitch('missing', seed);
+    push(mesh, 'db:missing');
+    expect(mountedIn(mesh), about).toEqual([old]);
+    reboot(mesh);
+    expect(mountedIn(mesh), about).toEqual([old]);
+    const advice = more === RETURNS ? 'deploy again' : '`shoal update --force s_db` and `shoal start s_db`';
+    expect(deploy(mesh, file('missing', next)), about).toMatch(ofKind('other-folder', advice));
+    said(mesh, { command: 'stop', names: ['s_db'] });
+    if (more === RETURNS) deploy(mesh, file('missing', next));
+    else forceAndStart(mesh);
+    expect(mountedIn(mesh), about).toEqual([next]);
+  },
+);
 
 function forceAndStart(mesh: Mesh): void {
   said(mesh, { command: 'update', service: 's_db', change: { force: true } });
@@ -192,8 +195,8 @@ it.each<Command>([
   { command: 'update', service: 's_migrate', change: { image: 'migrate:mended' } },
   { command: 'deploy', stack: 's', services: [service('migrate:mended')] },
   { command: 'removeServices', services: ['s_migrate'] },
-])('$command of a failed migration completes a switch only after a stop', (wanted) => {
-  const { mesh, old, next } = failedSwitch('migration', 3);
+])('$command of a failed migration completes a switch only after a stop', async (wanted) => {
+  const { mesh, old, next } = await failedSwitch('migration', 3);
   expect(said(mesh, wanted)).toMatch(ofKind('other-folder', '`shoal stop s_db`', '`shoal start s_db`'));
   expect(mountedIn(mesh)).toEqual([old]);
   said(mesh, { command: 'stop', names: ['s_db'] });

@@ -3,7 +3,7 @@
  * after the drain.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { drainWarnings } from '../../protocol/base/words/moves.ts';
 import { commandOk, runFor } from '../../sim/mesh/mesh.ts';
@@ -17,8 +17,8 @@ const story = fc.record({
   order: fc.shuffledSubarray(HOSTS, { minLength: 3 }),
 });
 
-it.each(SEEDS)('drains warn of a lost majority, with seed %i', (seed) => {
-  const { places, order } = draw(story, seed);
+it.each(SEEDS)('drains warn of a lost majority, with seed %i', async (seed) => {
+  const { places, order } = await draw(story, seed);
   const mesh = readyMesh(3, { seed });
   const operator = hostOf(mesh, 1);
   const services = places.map((host, at) =>

@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { openNullEngine } from '../../agent/drivers/engine/none.ts';
 import { withMeshImages } from '../../agent/features/images/with-mesh.ts';
@@ -56,7 +56,7 @@ it.each(['none', 'process:', 'docker'])(
     // This Docker is down, so a stop would be retried for ever.
     const possible = OPERATIONS.filter((make) => kind !== 'docker' || make('any').op !== 'stop');
     const orders = fc.shuffledSubarray(possible, { minLength: possible.length });
-    const law = fc.asyncProperty(orders, fc.nat(50), async (order, joinMs) => {
+    const law = fc.property(orders, fc.nat(50), async (order, joinMs) => {
       const engine = agentsEngine(kind);
       for (const [index, make] of order.entries()) engine.perform(make(`early-${index}`));
       await sleep(joinMs);
@@ -106,7 +106,7 @@ const ANSWERS = ['looked', 'pulled', 'pullFailed', 'started', 'startFailed', 'go
 
 it.each([...QUESTIONS, ...ANSWERS])(
   'the last host takes over a service and updates it, although `%s` gets lost',
-  (kind) => {
+  async (kind) => {
     const law = fc.property(losses, ({ seed, count, replicas, firstHostLivesMs }) => {
       const mesh = readyMesh(2, { seed });
       const last = hostOf(mesh, 2);
@@ -135,6 +135,6 @@ it.each([...QUESTIONS, ...ANSWERS])(
       atRest(mesh, 300_000);
       expect(lost).toBeGreaterThan(0);
     });
-    fc.assert(law, RUNS);
+    await fc.assert(law, RUNS);
   },
 );

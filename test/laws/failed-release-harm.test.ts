@@ -3,7 +3,7 @@
  * C59, D8).
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import type { ImageModel } from '../../sim/engine/model.ts';
@@ -27,34 +27,37 @@ function scheduled(Image: string, dependsOn?: string): ServiceSpec {
   return { ...service(Image, 1, dependsOn), TaskTemplate: { ContainerSpec }, Mode: { ReplicatedJob: {} } };
 }
 
-it.each(SEEDS)('a scheduled job runs only versions whose migration has succeeded, with seed %i', (seed) => {
-  const ends = draw(fc.shuffledSubarray(['ok', 'fail', 'fail'], { minLength: 3 }), seed);
-  const mesh = releaseMesh(2, { seed });
-  function imagesWithin(ms: number): string[] {
-    const seen = new Set<string>();
-    for (let passedMs = 0; passedMs < ms; passedMs += 500) {
-      runFor(mesh, 500);
-      for (const image of imagesOf(mesh, 'nightly')) seen.add(image);
+it.each(SEEDS)(
+  'a scheduled job runs only versions whose migration has succeeded, with seed %i',
+  async (seed) => {
+    const ends = await draw(fc.shuffledSubarray(['ok', 'fail', 'fail'], { minLength: 3 }), seed);
+    const mesh = releaseMesh(2, { seed });
+    function imagesWithin(ms: number): string[] {
+      const seen = new Set<string>();
+      for (let passedMs = 0; passedMs < ms; passedMs += 500) {
+        runFor(mesh, 500);
+        for (const image of imagesOf(mesh, 'nightly')) seen.add(image);
+      }
+      return [...seen];
     }
-    return [...seen];
-  }
-  let good = '';
-  for (const [at, end] of ['ok', ...ends].entries()) {
-    const image = `nightly:ok-1.${at}`;
-    const specs = [
-      scheduled(image, seed % 2 ? undefined : AFTER_MIGRATION),
-      ...shop(`${end}-30.${at}`, `${at}`),
-    ];
-    for (const host of mesh.hosts) {
-      release(mesh, host, specs);
-      const during = imagesWithin(12_000);
-      if (good) expect(during).toEqual([good]);
+    let good = '';
+    for (const [at, end] of ['ok', ...ends].entries()) {
+      const image = `nightly:ok-1.${at}`;
+      const specs = [
+        scheduled(image, seed % 2 ? undefined : AFTER_MIGRATION),
+        ...shop(`${end}-30.${at}`, `${at}`),
+      ];
+      for (const host of mesh.hosts) {
+        release(mesh, host, specs);
+        const during = imagesWithin(12_000);
+        if (good) expect(during).toEqual([good]);
+      }
+      runFor(mesh, 20_000);
+      if (end === 'ok') good = image;
+      expect(imagesWithin(20_000)).toEqual([good]);
     }
-    runFor(mesh, 20_000);
-    if (end === 'ok') good = image;
-    expect(imagesWithin(20_000)).toEqual([good]);
-  }
-});
+  },
+);
 
 it('a scheduled job does not wait for a job that depends on it', () => {
   const mesh = releaseMesh(1);
@@ -74,8 +77,11 @@ it.each(
   SEEDS.flatMap((seed) => ['crashes', 'loses its host', 'recovers'].map((fate) => [fate, seed] as const)),
 )(
   'a worker that is released with its database and %s ends in a working version, with seed %i',
-  (fate, seed) => {
-    const next: Partial<ImageModel> = { exitMs: draw(fc.integer({ min: 10, max: 900 }), seed), exitCode: 1 };
+  async (fate, seed) => {
+    const next: Partial<ImageModel> = {
+      exitMs: await draw(fc.integer({ min: 10, max: 900 }), seed),
+      exitCode: 1,
+    };
     const image = (name: string) => ({
       listens: { ports: [], afterMs: 0 },
       ...(name === 'worker:2' && next),

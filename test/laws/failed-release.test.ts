@@ -4,7 +4,7 @@
  * containers.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { stackDefinition } from '../../agent/data/backups/definition.ts';
 import { desiredStateOf } from '../../agent/data/backups/desired-state.ts';
@@ -68,8 +68,8 @@ const story = fc.record({
   events: fc.shuffledSubarray([...EVENTS], { minLength: 6 }),
 });
 
-it.each(SEEDS)('the last version that worked serves until a rollback, with seed %i', (seed) => {
-  const drawn = draw(story, seed);
+it.each(SEEDS)('the last version that worked serves until a rollback, with seed %i', async (seed) => {
+  const drawn = await draw(story, seed);
   const mesh = releaseMesh(drawn.hosts, { image, seed });
   let { replicas } = drawn;
   const ship = (name: string) =>

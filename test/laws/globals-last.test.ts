@@ -3,7 +3,7 @@
  * engine's containers.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { cutPower } from '../../sim/machine/host.ts';
@@ -28,8 +28,8 @@ function pinned(spec: ServiceSpec): ServiceSpec {
   return spec;
 }
 
-it.each(cases)('a $how stops global services last, with seed $seed', ({ seed, how }) => {
-  const { stopMs, replicas, lostHosts, dependency } = draw(story, seed);
+it.each(cases)('a $how stops global services last, with seed $seed', async ({ seed, how }) => {
+  const { stopMs, replicas, lostHosts, dependency } = await draw(story, seed);
   const mesh = readyMesh(3, { seed, image: (name) => (['db:1', 'app:1'].includes(name) ? { stopMs } : {}) });
   const host = hostOf(mesh, 1);
   const runs = (name: string) => imagesOf({ ...mesh, hosts: [host] }, name).length > 0;

@@ -6,7 +6,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { joinedAndCheckFromLabels } from '../../agent/drivers/engine/owner.ts';
 import { findPreTrafficFault, repeatPreTrafficCheck } from '../../agent/features/checks/first-visit.ts';
@@ -131,7 +131,7 @@ async function released(old: App, next: App) {
 
 it('good releases pass', () =>
   fc.assert(
-    fc.asyncProperty(TRAITS, TRAITS, async (old, next) => {
+    fc.property(TRAITS, TRAITS, async (old, next) => {
       fc.pre(next.front !== 'sockets' || ['sockets', 'upgrade'].includes(old.front));
       const found = await released(appOf(old), appOf(next));
       expect(found).toEqual({ health: 'healthy', update: null, firstDeploy: null });
@@ -141,7 +141,7 @@ it('good releases pass', () =>
 
 it('a failing health path fails the check', () =>
   fc.assert(
-    fc.asyncProperty(TRAITS, async (traits) => {
+    fc.property(TRAITS, async (traits) => {
       expect(await released(appOf(traits), appOf(traits, 500))).toMatchObject({ health: 'unhealthy' });
     }),
     { numRuns: 20, seed: 1 },
@@ -149,7 +149,7 @@ it('a failing health path fails the check', () =>
 
 it('a loop of any length is stopped', () =>
   fc.assert(
-    fc.asyncProperty(TRAITS, fc.integer({ min: 1, max: 4 }), async (traits, length) => {
+    fc.property(TRAITS, fc.integer({ min: 1, max: 4 }), async (traits, length) => {
       const loop: App = ({ url = '' }) => to(`https://a.test/${'x'.repeat(url.length % length)}`);
       const found = await released(FRONTS.page, appOf(traits, 200, loop));
       expect(found).toEqual({
@@ -168,7 +168,7 @@ it('a container of release 0.5 keeps its request', async () => {
 
 it('status 500 stops a release only if the old version works and no migration may be due', () =>
   fc.assert(
-    fc.asyncProperty(
+    fc.property(
       TRAITS,
       fc.constantFrom(200, 404, 500, 503),
       fc.boolean(),

@@ -1,6 +1,6 @@
 /** Setting a config or secret runs no job again, and a job's next run has the new content (rule D11). */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { oneOffSpec } from '../../agent/features/run/spec.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
@@ -80,32 +80,35 @@ function shop({ restart, Mode, Labels, isAwaited }: Job, kind: 'config' | 'secre
 }
 
 describe.each(SEEDS)('with seed %i', (seed) => {
-  it.each(Object.entries(JOBS))('%s stays finished, and runs next with the new content', (name, how) => {
-    const choices = fc.tuple(fc.constantFrom('config', 'secret'), fc.boolean());
-    const [kind, isByDocker] = draw(choices, seed * 100 + name.length);
-    const isExternal = seed % 2 === 0;
-    const { must, set, deploy, job, seenBy } = shop(how, kind, isExternal);
-    deploy();
-    const { generation } = job();
-    set('second', isByDocker);
-    expect([job().generation, seenBy('web')]).toEqual([generation, 'second']);
-    deploy();
-    expect([job().generation, seenBy('web')]).toEqual([generation, isExternal ? 'second' : 'first']);
+  it.each(Object.entries(JOBS))(
+    '%s stays finished, and runs next with the new content',
+    async (name, how) => {
+      const choices = fc.tuple(fc.constantFrom('config', 'secret'), fc.boolean());
+      const [kind, isByDocker] = await draw(choices, seed * 100 + name.length);
+      const isExternal = seed % 2 === 0;
+      const { must, set, deploy, job, seenBy } = shop(how, kind, isExternal);
+      deploy();
+      const { generation } = job();
+      set('second', isByDocker);
+      expect([job().generation, seenBy('web')]).toEqual([generation, 'second']);
+      deploy();
+      expect([job().generation, seenBy('web')]).toEqual([generation, isExternal ? 'second' : 'first']);
 
-    set('third');
-    const run = oneOffSpec(job().spec, {}, 'a');
-    must(deploying(null, [run]));
-    must(deploying('copy', [{ ...job().spec, Name: 'copy' }], { exact: true }));
-    expect([run.Name, 'copy', 'job'].map(seenBy)).toEqual(['third', 'third', 'first']);
-    for (const service of ['job', 'db']) {
-      set(service);
-      must({ command: 'update', service, change: { force: true } });
-      expect(seenBy('job')).toBe(service);
-    }
-    set('last');
-    deploy(isExternal ? 'job:ok-2' : 'job:ok-1', 'last');
-    expect(seenBy('job')).toBe('last');
-  });
+      set('third');
+      const run = oneOffSpec(job().spec, {}, 'a');
+      must(deploying(null, [run]));
+      must(deploying('copy', [{ ...job().spec, Name: 'copy' }], { exact: true }));
+      expect([run.Name, 'copy', 'job'].map(seenBy)).toEqual(['third', 'third', 'first']);
+      for (const service of ['job', 'db']) {
+        set(service);
+        must({ command: 'update', service, change: { force: true } });
+        expect(seenBy('job')).toBe(service);
+      }
+      set('last');
+      deploy(isExternal ? 'job:ok-2' : 'job:ok-1', 'last');
+      expect(seenBy('job')).toBe('last');
+    },
+  );
 });
 
 it.each([

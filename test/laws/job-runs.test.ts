@@ -1,6 +1,6 @@
 /** A job runs exactly when its `x-shoal: {runs: ...}` says so (rule C67). */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { deployFromBackup } from '../../agent/data/mesh-backup/carry-out.ts';
 import { backupFileShape } from '../../agent/data/mesh-backup/request.ts';
@@ -61,7 +61,7 @@ function shop(seed: number, container = {}) {
 }
 
 describe.each(SEEDS)('with seed %i', (seed) => {
-  it('only `update --force` and the removal of its stack repeat a job with `runs: once`', () => {
+  it('only `update --force` and the removal of its stack repeat a job with `runs: once`', async () => {
     const { must, deploy, deployWithoutItsHost, removeAndRestore, expectRuns } = shop(
       seed,
       seed % 2 ? {} : { Mounts: [volume('data')] },
@@ -84,7 +84,10 @@ describe.each(SEEDS)('with seed %i', (seed) => {
     deploy('job:fail-1');
     deploy();
     let expected = 2;
-    for (const [name, runs, act] of draw(fc.shuffledSubarray(steps, { minLength: steps.length }), seed)) {
+    for (const [name, runs, act] of await draw(
+      fc.shuffledSubarray(steps, { minLength: steps.length }),
+      seed,
+    )) {
       act();
       expected += runs;
       expectRuns(expected, name);

@@ -3,7 +3,7 @@
  * law is a property over rows. If it does not hold, it throws an Error that begins with the law's name.
  */
 import { isDeepStrictEqual } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { compareRows } from '../../protocol/rows/records/merge.ts';
 import { type Row, rowKey } from '../../protocol/rows/records/row.ts';
 import {
@@ -17,7 +17,7 @@ import {
 import { describeRow } from './rows.ts';
 
 export type Merge = (table: Table, row: Row) => unknown;
-export type Law = (merge: Merge, rows: fc.Arbitrary<Row[]>) => fc.IPropertyWithHooks<[Row[][]]>;
+export type Law = (merge: Merge, rows: fc.Arbitrary<Row[]>) => fc.Property<[Row[][]]>;
 
 const law =
   (split: (rows: Row[]) => fc.Arbitrary<Row[][]>, check: (merge: Merge, parts: Row[][]) => void): Law =>

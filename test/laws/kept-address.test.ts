@@ -3,7 +3,7 @@
  * containers.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parseAddressRange } from '../../protocol/base/addresses/range.ts';
 import { splitClaimId } from '../../protocol/base/slot.ts';
@@ -27,8 +27,8 @@ const story = fc.record({
 });
 const cases = SEEDS.flatMap((seed) => ['a volume', 'stop-first'].map((cause) => ({ seed, cause })));
 
-it.each(cases)('a task with $cause keeps its address, with seed $seed', ({ seed, cause }) => {
-  const { replicas, parallelism, events } = draw(story, seed);
+it.each(cases)('a task with $cause keeps its address, with seed $seed', async ({ seed, cause }) => {
+  const { replicas, parallelism, events } = await draw(story, seed);
   const mesh = readyMesh(1, { range, seed, image: (name) => FAULTS[name] ?? {} });
   const host = hostOf(mesh, 1);
   const tasks = () => running(host.engine).map((one) => ({ ...one, ...splitClaimId(one.claim) }));

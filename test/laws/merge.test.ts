@@ -1,5 +1,5 @@
 /** Tests the laws of merging with every record kind. A new kind is covered without a new test. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type KindName, RECORD_KINDS } from '../../protocol/rows/records/index.ts';
 import { mergeRow } from '../../protocol/rows/records/merge.ts';
@@ -59,8 +59,8 @@ describe.each(ANY)('for any rows: %s', (_name, rows) => {
   test.each(Object.entries(ALWAYS))('%s', (_law, law) => fc.assert(law(mergeRow, rows), { numRuns: RUNS }));
 });
 
-test.each(ALL_KINDS)('generated rows of kind %s are valid', (kind) => {
-  fc.assert(
+test.each(ALL_KINDS)('generated rows of kind %s are valid', async (kind) => {
+  await fc.assert(
     fc.property(wildRows([kind], 1), ([row]) => {
       expect(mergeRow(createTable(), row!)).toMatchObject({ outcome: 'held' });
     }),

@@ -1,6 +1,6 @@
 /** Each task gets its requests on the container port of its own version (rule E3). */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { desiredStateOf } from '../../agent/data/backups/desired-state.ts';
 import { publishedPortRules } from '../../agent/drivers/network/ports.ts';
@@ -76,10 +76,10 @@ function watch(mesh: Mesh, ms: number): void {
 
 it.each(SEEDS.flatMap((seed) => ['pause', 'rollback'].map((action) => [action, seed] as const)))(
   'requests reach the port of each version, with failure action %s and seed %i',
-  (action, seed) => {
+  async (action, seed) => {
     const names = ['web:bad-8000', 'web:bad-9000', 'web:good-3000'];
-    const releases = draw(fc.shuffledSubarray(names, { minLength: 3 }), seed);
-    const lostAfter = draw(fc.constantFrom(...names.slice(0, 2)), seed);
+    const releases = await draw(fc.shuffledSubarray(names, { minLength: 3 }), seed);
+    const lostAfter = await draw(fc.constantFrom(...names.slice(0, 2)), seed);
     const mesh = releaseMesh(3, { ...FLAT, image, seed });
     let good = 'web:good-80';
     deploy(mesh, good, 80, action);

@@ -3,7 +3,7 @@
  * once the damage does (rules C80, C81). The oracle counts the healthy containers in the engines.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { running, sicken } from '../../sim/engine/engine.ts';
@@ -68,45 +68,48 @@ const KINDS = ['replicas', 'members'].flatMap((group) =>
 );
 const CASES = SEEDS.flatMap((seed) => KINDS.map((kind, at) => ({ ...kind, seed: seed * KINDS.length + at })));
 
-it.each(CASES)('$group keep their budget with one $damage, with seed $seed', ({ group, damage, seed }) => {
-  const drawn = draw(story, seed);
-  const { size, parallelism, change } = drawn;
-  const about = JSON.stringify(drawn);
-  const config = parallelism > 1 ? { Parallelism: parallelism } : undefined;
-  function specs(tag: string, ForceUpdate = 0): ServiceSpec[] {
-    const all = group === 'members' ? members(tag, size, drawn.dependsOn) : [database('db', tag, size)];
-    for (const spec of all) Object.assign(spec.TaskTemplate, { ForceUpdate });
-    return all.map((spec) => ({ ...spec, UpdateConfig: config, RollbackConfig: config }));
-  }
-  const mesh = meshWith(specs('1'), seed);
-  if (change === 'rollback') {
-    deploy(mesh, specs('2'));
-    expect(fewestDuring(mesh, 70_000), about).toBeGreaterThanOrEqual(size - parallelism);
-  }
-  const old = serving(mesh);
-  expect(old, about).toHaveLength(size);
-  const victim = old[drawn.victim]!;
-  if (damage === 'sick') sicken(victim.host.engine, victim.name);
-  else cutPower(victim.host);
-  runFor(mesh, 40_000);
-  const before = serving(mesh).length;
-  expect(before, about).toBeLessThan(size);
+it.each(CASES)(
+  '$group keep their budget with one $damage, with seed $seed',
+  async ({ group, damage, seed }) => {
+    const drawn = await draw(story, seed);
+    const { size, parallelism, change } = drawn;
+    const about = JSON.stringify(drawn);
+    const config = parallelism > 1 ? { Parallelism: parallelism } : undefined;
+    function specs(tag: string, ForceUpdate = 0): ServiceSpec[] {
+      const all = group === 'members' ? members(tag, size, drawn.dependsOn) : [database('db', tag, size)];
+      for (const spec of all) Object.assign(spec.TaskTemplate, { ForceUpdate });
+      return all.map((spec) => ({ ...spec, UpdateConfig: config, RollbackConfig: config }));
+    }
+    const mesh = meshWith(specs('1'), seed);
+    if (change === 'rollback') {
+      deploy(mesh, specs('2'));
+      expect(fewestDuring(mesh, 70_000), about).toBeGreaterThanOrEqual(size - parallelism);
+    }
+    const old = serving(mesh);
+    expect(old, about).toHaveLength(size);
+    const victim = old[drawn.victim]!;
+    if (damage === 'sick') sicken(victim.host.engine, victim.name);
+    else cutPower(victim.host);
+    runFor(mesh, 40_000);
+    const before = serving(mesh).length;
+    expect(before, about).toBeLessThan(size);
 
-  if (change === 'rollback')
-    commandOk(mesh, operator(mesh), { command: 'rollbackStack', stack: 'shop', force: true });
-  else deploy(mesh, change === 'update' ? specs('2') : specs('1', 1));
-  const ignoresLoss = change === 'rollback' && damage === 'lost';
-  const floor = ignoresLoss ? before - parallelism : Math.min(before, size - parallelism);
-  const replaced = () => serving(mesh).filter(({ name }) => !old.some((one) => one.name === name)).length;
-  if (damage === 'lost') {
-    expect(fewestDuring(mesh, 60_000), about).toBeGreaterThanOrEqual(floor);
-    if (ignoresLoss && !drawn.dependsOn) expect(replaced(), about).toBe(before);
-    boot(victim.host);
-  }
-  const fewest = fewestDuring(mesh, 180_000, () => replaced() === size);
-  expect(fewest, about).toBeGreaterThanOrEqual(floor);
-  expect(replaced(), about).toBe(size);
-});
+    if (change === 'rollback')
+      commandOk(mesh, operator(mesh), { command: 'rollbackStack', stack: 'shop', force: true });
+    else deploy(mesh, change === 'update' ? specs('2') : specs('1', 1));
+    const ignoresLoss = change === 'rollback' && damage === 'lost';
+    const floor = ignoresLoss ? before - parallelism : Math.min(before, size - parallelism);
+    const replaced = () => serving(mesh).filter(({ name }) => !old.some((one) => one.name === name)).length;
+    if (damage === 'lost') {
+      expect(fewestDuring(mesh, 60_000), about).toBeGreaterThanOrEqual(floor);
+      if (ignoresLoss && !drawn.dependsOn) expect(replaced(), about).toBe(before);
+      boot(victim.host);
+    }
+    const fewest = fewestDuring(mesh, 180_000, () => replaced() === size);
+    expect(fewest, about).toBeGreaterThanOrEqual(floor);
+    expect(replaced(), about).toBe(size);
+  },
+);
 
 it('a release that crashes reaches one member, and its fix reaches all', () => {
   const mesh = meshWith(members('1'));

@@ -2,7 +2,7 @@
  * Gives a core any valid rows that other members may write. No row, and no order of rows, may make a step or
  * a query fail: one faulty or newer host must never stop the others.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { createCoreState, step } from '../../protocol/agent.ts';
 import { defaultCoreConfig } from '../../protocol/base/config.ts';
@@ -218,15 +218,15 @@ test('an ordinary service is merged, placed and shown', () => {
   expect(state.local.work.size).toBeGreaterThan(0);
 });
 
-test('no row of a member makes a step or a query fail', () => {
-  fc.assert(
+test('no row of a member makes a step or a query fail', async () => {
+  await fc.assert(
     fc.property(memberRows, (rows) => void hear(rows)),
     { numRuns: RUNS },
   );
 });
 
-test('no specification of a service makes a step or a query fail', () => {
-  fc.assert(
+test('no specification of a service makes a step or a query fail', async () => {
+  await fc.assert(
     fc.property(fc.tuple(serviceRows, memberRows), (rows) => void hear(rows.flat())),
     { numRuns: RUNS },
   );

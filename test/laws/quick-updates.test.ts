@@ -1,7 +1,7 @@
 /** A rollback takes the requests at once, and a wait is never silent. */
 
 import { PassThrough } from 'node:stream';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, expect, it, vi } from 'vitest';
 import { streamCopy } from '../../cli/actions/copy/there.ts';
 import { createProgress, showTransfer } from '../../cli/base/output/progress.ts';
@@ -16,8 +16,8 @@ import { draw, SEEDS } from './projects.ts';
 
 afterEach(() => void vi.useRealTimers());
 
-it.each(SEEDS)('a rollback takes the requests before its monitoring ends, with seed %i', (seed) => {
-  const mesh = releaseMesh(draw(fc.integer({ min: 1, max: 3 }), seed), { seed });
+it.each(SEEDS)('a rollback takes the requests before its monitoring ends, with seed %i', async (seed) => {
+  const mesh = releaseMesh(await draw(fc.integer({ min: 1, max: 3 }), seed), { seed });
   const good = 'app:slow-2';
   for (const image of [good, 'app:bad']) {
     release(mesh, mesh.hosts[0]!, [service(image)]);
@@ -37,10 +37,10 @@ function terminal() {
   return { written, io: { stderr, stdout: stderr, env: {}, cwd: '/' } };
 }
 
-it.each(SEEDS)('progress is never silent for ten seconds until it is cleared, with seed %i', (seed) => {
+it.each(SEEDS)('progress is never silent for ten seconds until it is cleared, with seed %i', async (seed) => {
   const { io, written } = terminal();
   const progress = createProgress(io);
-  for (const lines of fc.sample(fc.subarray(['a', 'b']), { seed, numRuns: 30 })) {
+  for (const lines of await fc.sample(fc.subarray(['a', 'b']), { seed, numRuns: 30 })) {
     progress.show(lines);
     written.length = 0;
     vi.advanceTimersByTime(9_000);

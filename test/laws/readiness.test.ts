@@ -3,7 +3,7 @@
  * (rules C57, C89).
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { delay } from '../../agent/base/waiting.ts';
 import { ENGINE_SOCKET_LABEL } from '../../protocol/base/formats/labels.ts';
@@ -122,7 +122,7 @@ async function play({ release, start, badState }: Story, seed: number) {
 }
 
 it.each(seeds(16))('whatever becomes ready under Docker alone becomes ready, with seed %i', async (seed) => {
-  const story = draw(stories(Object.keys(CHECKS) as CheckKind[]), seed);
+  const story = await draw(stories(Object.keys(CHECKS) as CheckKind[]), seed);
   const { serving, started, failures } = await play(story, seed);
   expect(failures, JSON.stringify(story)).toBeLessThanOrEqual(0);
   expect(ageOf(world, serving)).toBeLessThanOrEqual(
@@ -141,7 +141,7 @@ it.each(seeds(12))('an honest check passes as soon as the program works, with se
   const known = stories(['honest', 'hanging']).filter(
     ({ start, hasUnusedPort }) => start !== 'first' || !hasUnusedPort,
   );
-  const story = draw(known, seed);
+  const story = await draw(known, seed);
   const { serving } = await play(story, seed);
   const lateMs = ageOf(world, serving) - serving.program.worksMs;
   expect(lateMs, JSON.stringify(story)).toBeLessThanOrEqual(story.laterMs <= 500 ? 1_000 : 5_000);
@@ -177,7 +177,7 @@ const updates = fc.record({
 
 /** Deploys the release while a client asks at each address that has worked and is still in the file. */
 async function update({ addresses = ADDRESSES, ...change }: (typeof GOOD)[string], seed: number) {
-  const { kind, times, replicas, badState } = draw(updates, seed);
+  const { kind, times, replicas, badState } = await draw(updates, seed);
   begin(2, seed);
   const old = {
     program: OLD,

@@ -4,7 +4,7 @@
  */
 
 import { Resolver } from 'node:dns/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, expect, it, vi } from 'vitest';
 import { offlineDomainWarnings } from '../../agent/features/domains/retiring.ts';
 import { onlyWorkersWarnings } from '../../protocol/control/commands/hosts/leave.ts';
@@ -42,7 +42,7 @@ function lookUp(at: Host, going: Host, records: string[] | null) {
 }
 
 it.each(SEEDS)('exactly the domains that depend on a host are named, with seed %i', async (seed) => {
-  const { addresses, fates } = draw(story, seed);
+  const { addresses, fates } = await draw(story, seed);
   const mesh = readyMesh(5, { seed });
   const first = hostOf(mesh, 1);
   const members = new Map(mesh.hosts.map((host, at) => [host, addresses[at]!]));

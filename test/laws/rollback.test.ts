@@ -1,6 +1,6 @@
 /** A rollback equals deploying the earlier file, apart from what it keeps (rule C51). */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import type { Command } from '../../protocol/base/input.ts';
@@ -74,8 +74,8 @@ describe.each(SEEDS)('with seed %i', (seed) => {
     ['a service', OF_WEB, 'web:2', 1],
     ["Docker's client", null, 'web:2', 1],
     ['two versions', { ...OF_WEB, to: 1 }, 'web:2', 1],
-  ])('the rollback of %s equals a deploy of the earlier file', (what, rollback, image, tries) => {
-    const [earlier, later] = draw(fc.tuple(drawnFile, drawnFile), seed * 100 + what.length);
+  ])('the rollback of %s equals a deploy of the earlier file', async (what, rollback, image, tries) => {
+    const [earlier, later] = await draw(fc.tuple(drawnFile, drawnFile), seed * 100 + what.length);
     const { deploy, must, stored, state, ofDocker } = shop();
     deploy(...fileOf('web:1', 'a.test', earlier, { ...earlier, access: 'public' }));
     must({ command: 'storeStackFile', stack: 'shop', text: 'earlier' }, 0);

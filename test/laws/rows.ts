@@ -2,7 +2,7 @@
  * Makes rows of several hosts, epochs, sequence numbers and stamps, both as honest hosts write them and as
  * any host might.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { HostId } from '../../protocol/base/identity.ts';
 import { hash32 } from '../../protocol/base/random.ts';
 import { encode } from '../../protocol/base/wire/codec.ts';

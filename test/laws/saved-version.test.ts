@@ -3,7 +3,7 @@
  * (rule G13).
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { stackDefinition } from '../../agent/data/backups/definition.ts';
 import { updateConfigStamp } from '../../protocol/auction/slots/rollout-rows.ts';
@@ -54,8 +54,8 @@ const story = fc.record({
   kinds: fc.shuffledSubarray(['good', 'crashes', 'errs', 'refused'], { minLength: 4 }),
 });
 
-it.each(SEEDS)('a backup holds the last good version and the last migration, with seed %i', (seed) => {
-  const drawn = draw(story, seed);
+it.each(SEEDS)('a backup holds the last good version and the last migration, with seed %i', async (seed) => {
+  const drawn = await draw(story, seed);
   const { hosts, replicas, policy, kinds } = drawn;
   const mesh = releaseMesh(hosts, { image, seed });
   let good = '';

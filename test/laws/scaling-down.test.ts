@@ -4,7 +4,7 @@
  * DNS.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parseAddressRange } from '../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
@@ -91,20 +91,23 @@ const cases = (['plain', 'apart', 'data'] as const).flatMap((shape, at) =>
   SEEDS.map((seed) => ({ shape, damage: seed % 2 ? 'loss' : 'crash', seed: seed * 3 + at })),
 );
 
-it.each(cases)('$shape replicas serve on after a $damage, with seed $seed', ({ shape, damage, seed }) => {
-  const { wanted, surplus, victim } = draw(story, seed);
-  const { mesh, host } = damaged(shape, wanted + surplus, damage, 1 + (victim % wanted), seed);
-  scale(mesh, wanted);
-  expectAtLeast(mesh, wanted, 15_000);
-  expect(served(mesh)).toHaveLength(wanted);
-  expectAtLeast(mesh, wanted, 75_000);
-  if (shape === 'data' && damage === 'loss') {
-    boot(host);
-    runFor(mesh, 70_000);
-  }
-  expect(started(mesh)).toEqual(upTo(wanted));
-  expect(served(mesh)).toEqual(upTo(wanted));
-});
+it.each(cases)(
+  '$shape replicas serve on after a $damage, with seed $seed',
+  async ({ shape, damage, seed }) => {
+    const { wanted, surplus, victim } = await draw(story, seed);
+    const { mesh, host } = damaged(shape, wanted + surplus, damage, 1 + (victim % wanted), seed);
+    scale(mesh, wanted);
+    expectAtLeast(mesh, wanted, 15_000);
+    expect(served(mesh)).toHaveLength(wanted);
+    expectAtLeast(mesh, wanted, 75_000);
+    if (shape === 'data' && damage === 'loss') {
+      boot(host);
+      runFor(mesh, 70_000);
+    }
+    expect(started(mesh)).toEqual(upTo(wanted));
+    expect(served(mesh)).toEqual(upTo(wanted));
+  },
+);
 
 it.each(['port', 'room', 'network'] as const)('a surplus replica gives up the %s that is needed', (shape) => {
   const { mesh } = damaged(shape, 2, 'loss');

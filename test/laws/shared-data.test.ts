@@ -3,7 +3,7 @@
  * (rule D4).
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { volumeHome } from '../../protocol/model/volumes/home.ts';
 import { bind, deploying, spec, usersMesh, volume } from '../unit/mesh/users.ts';
@@ -12,9 +12,9 @@ import { draw } from './projects.ts';
 const MOUNTS = [volume('shop_a'), volume('shop_b'), volume('shop_c'), bind('/srv/data')];
 const stacks = fc.array(fc.subarray(MOUNTS, { minLength: 1, maxLength: 2 }), { minLength: 4, maxLength: 5 });
 
-it.each([1, 2, 3, 4, 5, 6, 7, 8])('the data of each task begins on one host, with seed %i', (seed) => {
+it.each([1, 2, 3, 4, 5, 6, 7, 8])('the data of each task begins on one host, with seed %i', async (seed) => {
   const { state, tell } = usersMesh();
-  const stack = draw(stacks, seed);
+  const stack = await draw(stacks, seed);
   const services = stack.map((Mounts, at) => spec(`shop_s${at}`, { Mounts }));
   expect(tell(deploying('shop', services))).toBe('');
   for (const mounts of stack) {

@@ -4,7 +4,7 @@
  * files of the engines' containers.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Command } from '../../protocol/base/input.ts';
 import { newestFileVersion } from '../../protocol/model/objects/files/versions.ts';
@@ -22,8 +22,8 @@ const story = fc.record({
 });
 
 /** The broker has a volume, so it stops first. */
-function sharing(seed: number, side = 'clients') {
-  const { hosts, replicas, Order, releases, ...drawn } = draw(story, seed);
+async function sharing(seed: number, side = 'clients') {
+  const { hosts, replicas, Order, releases, ...drawn } = await draw(story, seed);
   const failing = side === 'broker' ? ['broker'] : drawn.failing;
   const kind = seed % 2 === 0 ? 'config' : 'secret';
   const broken = new Set<string>();
@@ -79,8 +79,8 @@ describe.each(SEEDS)('a shared file, with seed %i', (seed) => {
     ['stop', 'clients'],
     ['rollback', 'broker'],
     ['stop', 'broker'],
-  ])('changes for nobody until the advised %s of the %s', (way, side) => {
-    const { set, must, failReleases, expectOneContent } = sharing(seed, side);
+  ])('changes for nobody until the advised %s of the %s', async (way, side) => {
+    const { set, must, failReleases, expectOneContent } = await sharing(seed, side);
     failReleases();
     expect(set('first')).toBe('');
     const refusal = set('second');
@@ -99,8 +99,8 @@ describe.each(SEEDS)('a shared file, with seed %i', (seed) => {
     ['stays', 'broker:good web:bad api:bad', 'broker:good web:fixed api:fixed'],
     ['goes back', 'broker:bad web:bad api:bad', 'broker:fixed web:fixed api:bad.2'],
     ['goes back', 'broker:good web:bad api:good', ''],
-  ])('%s for all in a rollback of the stack, if it came with %s', (fate, first, second) => {
-    const { mesh, ship, newest, must, expectOneContent } = sharing(seed);
+  ])('%s for all in a rollback of the stack, if it came with %s', async (fate, first, second) => {
+    const { mesh, ship, newest, must, expectOneContent } = await sharing(seed);
     const original = newest();
     ship(first.split(' '), 'second');
     if (second) ship(second.split(' '));
@@ -111,8 +111,8 @@ describe.each(SEEDS)('a shared file, with seed %i', (seed) => {
       expect([...new Set(imagesOf(mesh, name))]).toEqual([`${name}:good`]);
   });
 
-  it('can be corrected when its own change has failed', () => {
-    const { mesh, failing, broken, set, expectOneContent } = sharing(seed);
+  it('can be corrected when its own change has failed', async () => {
+    const { mesh, failing, broken, set, expectOneContent } = await sharing(seed);
     for (const name of failing) broken.add(`${name}:good`);
     expect(set('wrong')).toBe('');
     expect(infoOf(mesh, failing[0]!)?.update).toBe('paused');

@@ -1,6 +1,6 @@
 /** No task writes the old copy after a switch of volumes, unless the user accepts that (rule D44). */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { running } from '../../sim/engine/engine.ts';
@@ -58,44 +58,47 @@ const CASES = SEEDS.flatMap((seed) =>
   Object.keys(MODES).flatMap((mode) => OBSTACLES.map((obstacle) => [mode, obstacle, seed] as const)),
 ).filter(([mode, obstacle]) => mode !== 'global' || obstacle !== 'elsewhere');
 
-it.each(CASES)('a %s service with the obstacle %s ends on the copy that it wrote, seed %i', (...given) => {
-  const [mode, obstacle, seed] = given;
-  const { policy, hosts, splitsAfterMs } = draw(story, seed);
-  const mesh = releaseMesh(hosts, { image, seed });
-  const more = { ...policy, ...MODES[mode as keyof typeof MODES] } as Partial<ServiceSpec>;
-  deploy(mesh, [db('good', 'old', more)]);
-  const before = mountedIn(mesh);
-  const last = mesh.hosts.findLast((host) => hasOld(host).length > 0)!;
-  const next = db('2', 'new', more);
-  copy(mesh, obstacle === 'elsewhere');
-  if (obstacle === 'full') {
-    Object.assign(next.TaskTemplate, mostOfMemory(mesh, last));
-    fill(mesh, last);
-  }
-  const first = send(mesh, next);
-  runFor(mesh, 300);
-  const isRefused = first.result?.ok === false;
-  if (isRefused) {
-    expect(told(first.result)).toMatch(obstacle === 'full' ? /memory/ : /`shoal stop s_db`/);
-    runFor(mesh, 60_000);
-    expect(mountedIn(mesh)).toEqual(before);
-    if (obstacle === 'full') said(mesh, { command: 'removeServices', services: ['f_filler'] });
-    else said(mesh, { command: 'stop', names: ['s_db'] });
-    send(mesh, next);
-  }
-  runFor(mesh, splitsAfterMs);
-  // Several tasks that run take turns, and a partition would delay that.
-  const isAtOnce = obstacle === 'elsewhere' || mode === 'single';
-  const cutOff = homeOf(mesh, 'new');
-  if (isAtOnce) split(mesh, [cutOff], mesh.hosts.toSpliced(mesh.hosts.indexOf(cutOff), 1));
-  for (let second = 0; second < 180; second++) {
-    if (second === 100) heal(mesh);
-    runFor(mesh, 1_000);
-    if (isAtOnce || second > 30) expect(mountedIn(mesh).join()).not.toContain('old');
-  }
-  expect(mountedIn(mesh)).toHaveLength(before.length);
-  expect(isRefused).toBe(obstacle !== 'none');
-});
+it.each(CASES)(
+  'a %s service with the obstacle %s ends on the copy that it wrote, seed %i',
+  async (...given) => {
+    const [mode, obstacle, seed] = given;
+    const { policy, hosts, splitsAfterMs } = await draw(story, seed);
+    const mesh = releaseMesh(hosts, { image, seed });
+    const more = { ...policy, ...MODES[mode as keyof typeof MODES] } as Partial<ServiceSpec>;
+    deploy(mesh, [db('good', 'old', more)]);
+    const before = mountedIn(mesh);
+    const last = mesh.hosts.findLast((host) => hasOld(host).length > 0)!;
+    const next = db('2', 'new', more);
+    copy(mesh, obstacle === 'elsewhere');
+    if (obstacle === 'full') {
+      Object.assign(next.TaskTemplate, mostOfMemory(mesh, last));
+      fill(mesh, last);
+    }
+    const first = send(mesh, next);
+    runFor(mesh, 300);
+    const isRefused = first.result?.ok === false;
+    if (isRefused) {
+      expect(told(first.result)).toMatch(obstacle === 'full' ? /memory/ : /`shoal stop s_db`/);
+      runFor(mesh, 60_000);
+      expect(mountedIn(mesh)).toEqual(before);
+      if (obstacle === 'full') said(mesh, { command: 'removeServices', services: ['f_filler'] });
+      else said(mesh, { command: 'stop', names: ['s_db'] });
+      send(mesh, next);
+    }
+    runFor(mesh, splitsAfterMs);
+    // Several tasks that run take turns, and a partition would delay that.
+    const isAtOnce = obstacle === 'elsewhere' || mode === 'single';
+    const cutOff = homeOf(mesh, 'new');
+    if (isAtOnce) split(mesh, [cutOff], mesh.hosts.toSpliced(mesh.hosts.indexOf(cutOff), 1));
+    for (let second = 0; second < 180; second++) {
+      if (second === 100) heal(mesh);
+      runFor(mesh, 1_000);
+      if (isAtOnce || second > 30) expect(mountedIn(mesh).join()).not.toContain('old');
+    }
+    expect(mountedIn(mesh)).toHaveLength(before.length);
+    expect(isRefused).toBe(obstacle !== 'none');
+  },
+);
 
 it('a service whose host is down may go to a copy on another host', () => {
   const mesh = releaseMesh(3, { image });

@@ -1,6 +1,6 @@
 /** SRV records exist for every port number, and name only ports that the client can reach (rule N31). */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { ipBlockOf } from '../../protocol/base/addresses/range.ts';
 import { applyDelta } from '../../protocol/network/dns/zone.ts';
@@ -22,7 +22,7 @@ const story = fc.record({
 const taskAt = (slot: number, containerAddress: string, host = hosts[0]!) =>
   task(String(slot), host, { containerAddress, flat: true });
 
-it.each(SEEDS)('a port number leads to the tasks that the client can reach, with seed %i', (seed) => {
+it.each(SEEDS)('a port number leads to the tasks that the client can reach, with seed %i', async (seed) => {
   const law = fc.property(story, ({ port, protocol, isPublished, places, network, name }) => {
     const ports = [{ protocol, target: port, published: PUBLISHED }];
     const tasks = places.map((host, at) => ({
@@ -48,5 +48,5 @@ it.each(SEEDS)('a port number leads to the tasks that the client can reach, with
     expect(ask(name, CLIENT)).toEqual(['NOERROR', ...(network === 'back' ? recordsAt(port) : fromOutside)]);
     expect(ask(`app.shop.${DOMAIN}`, STRANGER)).toEqual(['NOERROR', ...fromOutside]);
   });
-  fc.assert(law, { seed, numRuns: 40 });
+  await fc.assert(law, { seed, numRuns: 40 });
 });

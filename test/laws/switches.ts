@@ -1,6 +1,6 @@
 /** Stories in which a service goes from one volume or folder to another (rule D20). */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import type { Command } from '../../protocol/base/input.ts';
@@ -94,8 +94,8 @@ export const CASES = SEEDS.flatMap((seed) =>
 );
 
 /** The operator copies the data beside the old one, and releases a version that mounts the copy and fails. */
-export function failedSwitch(fault: string, seed: number) {
-  const drawn = draw(story, seed);
+export async function failedSwitch(fault: string, seed: number) {
+  const drawn = await draw(story, seed);
   const { hosts, old, next, more, isElsewhere } = drawn;
   const mesh = releaseMesh(hosts, { image, seed });
   const file = (tag: string, source: string): ServiceSpec[] =>

@@ -7,7 +7,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import type { DeployCommand } from '../../protocol/base/input.ts';
 import { dryRunDeploy } from '../../protocol/control/commands/dry-run.ts';
@@ -108,8 +108,10 @@ it.each(SEEDS)(
     const versions = { ...FIRST };
     const deploy = await startShop(versions);
     expect((await deploy('-d')).started).toHaveLength(6);
-    const single = draw(fc.shuffledSubarray(EDITS, { minLength: EDITS.length }), seed).map((edit) => [edit]);
-    const mixed = draw(fc.array(fc.subarray(EDITS), { minLength: 4, maxLength: 4 }), seed);
+    const single = (await draw(fc.shuffledSubarray(EDITS, { minLength: EDITS.length }), seed)).map((edit) => [
+      edit,
+    ]);
+    const mixed = await draw(fc.array(fc.subarray(EDITS), { minLength: 4, maxLength: 4 }), seed);
     for (const edits of [...single, ...mixed]) {
       for (const edit of edits) versions[edit]++;
       const plan = await deploy('--dry-run');

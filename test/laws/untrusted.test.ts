@@ -2,7 +2,7 @@
  * Gives the parsers what strangers may send: any value as a body, any bytes as a message or a stored row.
  * Nothing may throw an unexpected error.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Message } from '../../protocol/base/message.ts';
 import { encode } from '../../protocol/base/wire/codec.ts';
@@ -42,11 +42,11 @@ function replaceAt(value: unknown, other: unknown, pick: number, depth: number):
   return Array.isArray(value) ? value.with(Number(key), inner) : { ...value, [key]: inner };
 }
 
-function refusesCleanly(
+async function refusesCleanly(
   parse: (value: unknown, path: string) => unknown,
   values: fc.Arbitrary<unknown>,
-): void {
-  fc.assert(
+): Promise<void> {
+  await fc.assert(
     fc.property(values, (value) => {
       try {
         parse(value, '');
@@ -58,21 +58,21 @@ function refusesCleanly(
   );
 }
 
-test.each(ALL_KINDS)('a body of kind %s is read, or refused with a ShapeError', (kind) => {
+test.each(ALL_KINDS)('a body of kind %s is read, or refused with a ShapeError', async (kind) => {
   const { parse }: RecordKind<unknown> = RECORD_KINDS[kind];
   const { body }: KindRows<unknown> = ROWS[kind];
-  refusesCleanly(parse, fc.oneof(anything, spoilt(body)));
+  await refusesCleanly(parse, fc.oneof(anything, spoilt(body)));
 });
 
-test('a kind that does not check what it reads is noticed', () => {
+test('a kind that does not check what it reads is noticed', async () => {
   const trusting = (value: unknown): unknown => Reflect.get(Object(value), 'address').length;
   const cause = expect.objectContaining({ message: expect.stringContaining('not a ShapeError: TypeError') });
-  expect(() => refusesCleanly(trusting, fc.oneof(anything, spoilt(ROWS.host.body)))).toThrow(
+  await expect(refusesCleanly(trusting, fc.oneof(anything, spoilt(ROWS.host.body)))).rejects.toThrow(
     expect.objectContaining({ cause }),
   );
 });
 
-test('a row with any kind, key and body is held, void or refused', () => {
+test('a row with any kind, key and body is held, void or refused', async () => {
   const word = fc.oneof(
     fc.string({ maxLength: 30 }),
     fc.constantFrom('', '__proto__', 'toString', 'label.', '.', '|'),
@@ -88,7 +88,7 @@ test('a row with any kind, key and body is held, void or refused', () => {
     body: fc.oneof(fc.uint8Array({ maxLength: 40 }), fc.constant(encode({})), fc.constant(encode(null))),
     sig: fc.uint8Array({ minLength: 64, maxLength: 64 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(row, { maxLength: 5 }), (rows) => {
       const table = createTable();
       for (const one of rows)
@@ -127,8 +127,8 @@ const mutated = (bytes: fc.Arbitrary<Uint8Array>): fc.Arbitrary<Uint8Array> =>
 
 const garbage = fc.uint8Array({ maxLength: 300 });
 
-test('a message is the same after encoding and decoding', () => {
-  fc.assert(
+test('a message is the same after encoding and decoding', async () => {
+  await fc.assert(
     fc.property(messages, (message) => {
       expect(decodeMessage(encodeMessage(message), LIMITS)).toEqual({ message });
     }),
@@ -136,8 +136,8 @@ test('a message is the same after encoding and decoding', () => {
   );
 });
 
-test('bytes that are no message give an error and no exception', () => {
-  fc.assert(
+test('bytes that are no message give an error and no exception', async () => {
+  await fc.assert(
     fc.property(fc.oneof(garbage, mutated(messages.map(encodeMessage))), (bytes) => {
       const decoded = decodeMessage(bytes, LIMITS);
       expect(Object.keys(decoded)).toHaveLength(1);
@@ -151,9 +151,9 @@ test('a message over the size limit is refused before it is decoded', () => {
   expect(decodeMessage(bytes, { ...LIMITS, maxMessageBytes: bytes.length - 1 })).toHaveProperty('error');
 });
 
-test('a stored row is the same after decoding, and damaged bytes are refused with a plain Error', () => {
+test('a stored row is the same after decoding, and damaged bytes are refused with a plain Error', async () => {
   const rows: fc.Arbitrary<Row> = wildRows(ALL_KINDS, 1).map(([row]) => row!);
-  fc.assert(
+  await fc.assert(
     fc.property(rows, mutated(rows.map(encodeRow)), garbage, (row, spoiltBytes, other) => {
       expect(decodeRow(encodeRow(row), LIMITS.maxBodyBytes)).toEqual(row);
       for (const bytes of [spoiltBytes, other]) {

@@ -3,7 +3,7 @@
  * (rules C58, D8).
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { running } from '../../sim/engine/engine.ts';
@@ -30,8 +30,8 @@ const story = fc.record({
   kinds: fc.shuffledSubarray(KINDS, { minLength: KINDS.length }),
 });
 
-it.each(SEEDS)('a worker never runs twice, and outlasts broken releases, with seed %i', (seed) => {
-  const { hosts, replicas, stopMs, policy, kinds } = draw(story, seed);
+it.each(SEEDS)('a worker never runs twice, and outlasts broken releases, with seed %i', async (seed) => {
+  const { hosts, replicas, stopMs, policy, kinds } = await draw(story, seed);
   const listens = { ports: [], afterMs: 0 };
   const image = (name: string) => ({ listens, stopMs, ...BEHAVIOURS[name.split(/[:.]/)[1]!] });
   const mesh = releaseMesh(hosts, { image, seed });

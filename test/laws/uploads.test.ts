@@ -4,7 +4,7 @@
  */
 import { tmpdir } from 'node:os';
 import { buffer } from 'node:stream/consumers';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { awaitSessionSuccess } from '../../agent/drivers/engine/copy.ts';
 import type { Engine } from '../../agent/drivers/engine/engine.ts';
@@ -29,7 +29,7 @@ const built = (Image: string, id?: string) =>
   deploying('shop', [spec('shop_web', { Image, ...(id && { Labels: { 'shoal.built': id } }) })]);
 
 function* piecesOf(bytes: Buffer): Iterable<Buffer> {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const piece = bytes.subarray(at, at + 1 + randomBelow(random, 3_000));
     at += piece.length;
     yield piece;
@@ -43,9 +43,9 @@ it.each(KINDS)('an archive with %s gives Docker one whole image, or nothing', as
   }
 });
 
-it('a name is valid for Docker, and tells its stack', () => {
+it('a name is valid for Docker, and tells its stack', async () => {
   const stacks = fc.stringMatching(/^[a-cA-C0-9]([a-cA-C_-]{0,60}[a-c0-9])?$/);
-  fc.assert(
+  await fc.assert(
     fc.property(stacks, fc.string(), (stack, image) => {
       const upload = { stack, id: idOf('a') };
       const name = uploadedImageName(image, upload);

@@ -63,7 +63,7 @@ export const CLEAN: Record<string, string> = {
     "import { turn } from '../../agent/loop/loop.ts';\nimport { step } from '../../protocol/agent.ts';\nturn();\nstep();\n",
   'test/README.md': README,
   'test/unit/agent.test.ts': [
-    "import fc from 'fast-check';",
+    "import * as fc from 'fast-check';",
     "import { expect, test } from 'vitest';",
     "import { encode } from '../../protocol/base/wire/codec.ts';",
     "import { CHECKS } from '../../sim/checks/index.ts';",

@@ -1,6 +1,6 @@
 /** The parsers of Docker's API, with any input. */
 import { Readable } from 'node:stream';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { demuxStream } from '../../agent/drivers/engine/docker/frames.ts';
 import { DockerError, forAdmins } from '../../agent/serve/docker-api/handler.ts';
@@ -13,18 +13,18 @@ const SEEDED = { seed: 1, numRuns: 300 };
 const word = fc.string({ unit: 'grapheme', minLength: 1 }).filter((text) => text !== '__proto__');
 const asked = (filters: string) => ({ query: new URLSearchParams({ filters }) });
 
-it('both forms of filters mean the same', () => {
+it('both forms of filters mean the same', async () => {
   const holds = (values: string[]): void => {
     for (const name of [values, Object.fromEntries(values.map((value) => [value, true]))])
       expect(dockerFiltersOf(asked(JSON.stringify({ name })), ['name']).name?.sort()).toEqual(
         values.toSorted(),
       );
   };
-  fc.assert(fc.property(fc.uniqueArray(word, { minLength: 1 }), holds), SEEDED);
+  await fc.assert(fc.property(fc.uniqueArray(word, { minLength: 1 }), holds), SEEDED);
   expect(() => dockerFiltersOf(asked('{"colour":["red"]}'), ['name'])).toThrow("Invalid filter 'colour'");
 });
 
-it('any filter, time or version is read or refused as a bad request', () => {
+it('any filter, time or version is read or refused as a bad request', async () => {
   const holds = (text: string): void => {
     for (const read of [
       () => dockerFiltersOf(asked(text)),
@@ -40,7 +40,7 @@ it('any filter, time or version is read or refused as a bad request', () => {
       expect(result).not.toBeNaN();
     }
   };
-  fc.assert(fc.property(fc.oneof(word, fc.json(), fc.stringMatching(/^[\d.]+$/)), holds), SEEDED);
+  await fc.assert(fc.property(fc.oneof(word, fc.json(), fc.stringMatching(/^[\d.]+$/)), holds), SEEDED);
 });
 
 it('a label filter needs each key, and the whole value if it has one', () => {
@@ -53,13 +53,13 @@ it('a label filter needs each key, and the whole value if it has one', () => {
   ]);
 });
 
-it('a name in a path reaches its handler unchanged, also with slashes', () => {
+it('a name in a path reaches its handler unchanged, also with slashes', async () => {
   const find = dockerRouter({ '* /containers/*name/:action': forAdmins(() => ({})) });
   const holds = (parts: string[]): void => {
     const path = `/containers/${parts.map(encodeURIComponent).join('/')}/json`;
     expect(find('GET', path)?.params).toEqual({ name: parts.join('/'), action: 'json' });
   };
-  fc.assert(fc.property(fc.array(word, { minLength: 1 }), holds), SEEDED);
+  await fc.assert(fc.property(fc.array(word, { minLength: 1 }), holds), SEEDED);
 });
 
 it('frames are read back as they were written', async () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { LogRing } from '../../agent/base/system/log-ring.ts';
 
@@ -8,7 +8,7 @@ const { signal } = new AbortController();
 
 it('a log keeps its newest lines up to 1 MiB, and gives any range of them', async () => {
   const sizes = fc.array(fc.nat(16_000), { maxLength: 300, size: 'max' });
-  const law = fc.asyncProperty(sizes, fc.nat(100), fc.nat(300), async (lengths, tail, sinceMs) => {
+  const law = fc.property(sizes, fc.nat(100), fc.nat(300), async (lengths, tail, sinceMs) => {
     const ring = new LogRing();
     const written = lengths.map((length, ms) => `${ms} ${'é'.repeat(length)}`);
     for (const [ms, line] of written.entries()) ring.add(timeOf(ms), line);
@@ -29,7 +29,7 @@ it('a log keeps its newest lines up to 1 MiB, and gives any range of them', asyn
 });
 
 it('a follower gets each line once, or is told how many it has missed', async () => {
-  const law = fc.asyncProperty(fc.array(fc.integer({ min: 1, max: 200 })), async (bursts) => {
+  const law = fc.property(fc.array(fc.integer({ min: 1, max: 200 })), async (bursts) => {
     const [ring, over] = [new LogRing(), new AbortController()];
     const reader = ring.read({ follow: true, signal: over.signal });
     let waiting = reader.next();

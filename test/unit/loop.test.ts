@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { coalesceEffects } from '../../agent/loop/batch.ts';
 import { createLoop, type Drivers, type Loop } from '../../agent/loop/loop.ts';
@@ -136,7 +136,7 @@ it.each([30, 70, 500])(
   },
 );
 
-it('the one DNS update of a turn gives the same zone as those of its steps', () => {
+it('the one DNS update of a turn gives the same zone as those of its steps', async () => {
   const id = fc.constantFrom('a', 'b', 'c');
   const service = fc.record({ id, name: fc.string(), fullName: id, tasks: fc.constant([]) });
   const delta = fc.record(
@@ -159,5 +159,5 @@ it('the one DNS update of a turn gives the same zone as those of its steps', () 
     expect(joined.map(({ kind }) => kind)).toEqual(['zone', 'drop']);
     expect(zoneAfter(joined)).toEqual(zoneAfter(effects));
   });
-  fc.assert(law, { seed: 1 });
+  await fc.assert(law, { seed: 1 });
 });

@@ -8,7 +8,7 @@ import { readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { RESTIC_IMAGE } from '../../protocol/base/formats/backups.ts';
 import { DEFAULT_PROXY_IMAGE } from '../../protocol/base/formats/domains.ts';
@@ -166,10 +166,10 @@ it('notes a package of Node.js that lags behind the others', () => {
   ]);
 });
 
-it('picks the highest patch, whatever the order and the other tags', () => {
+it('picks the highest patch, whatever the order and the other tags', async () => {
   const patches = fc.array(fc.nat(200), { minLength: 1 });
   const otherTags = fc.array(fc.string().filter((tag) => !tag.startsWith('1.2.')));
-  fc.assert(
+  await fc.assert(
     fc.property(patches, otherTags, (numbers, others) => {
       const tags = [...others, ...numbers.map((patch) => `1.2.${patch}`)];
       expect(newestOf(`1.2.${numbers[0]}`, tags, 'minor')).toBe(`1.2.${Math.max(...numbers)}`);

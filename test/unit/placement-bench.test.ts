@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, it, vi } from 'vitest';
 import { createFigures } from '../bench/figures.ts';
 import { bestFit, bestScore } from '../bench/placement/central.ts';
@@ -43,7 +43,7 @@ it.each([
   expect(() => tasksIn(text)).toThrow(message);
 });
 
-it('reads quoted cells back as they were, and fails on other text only with a message', () => {
+it('reads quoted cells back as they were, and fails on other text only with a message', async () => {
   const cell = fc.string({ unit: fc.constantFrom(...'x1,;"\n ') });
   const law = fc.property(cell, cell, (a, b) => {
     const quoted = [`x${a}x`, b].map((text) => `"${text.replaceAll('"', '""')}"`).join();
@@ -54,7 +54,7 @@ it('reads quoted cells back as they were, and fails on other text only with a me
       expect(error).toBeInstanceOf(InputError);
     }
   });
-  fc.assert(law, { seed: 1 });
+  await fc.assert(law, { seed: 1 });
 });
 
 const HOSTS = {

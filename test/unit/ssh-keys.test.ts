@@ -1,5 +1,5 @@
 /** Public keys are read as people save them, and nothing but a key reaches `authorized_keys`. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { readSshKeys, SSH_KEY_PATTERN } from '../../protocol/base/formats/ssh-keys.ts';
 import { keyOf, madeUpKey } from './made-up-key.ts';
@@ -29,12 +29,12 @@ it.each([
 
 it('takes RSA from 2048 bits on', () => expect(readSshKeys(rsa(0x80, 256))).toEqual([rsa(0x80, 256)]));
 
-it('gives only plain keys that read the same again, whatever surrounds them', () => {
+it('gives only plain keys that read the same again, whatever surrounds them', async () => {
   const piece = fc.oneof(
     fc.string({ unit: 'binary', maxLength: 5 }),
     fc.constantFrom(ONE, TWO, ONE.slice(0, 40), ' ', '\n', '\r', '"', '\\', '='),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece, { maxLength: 8 }), (pieces) => {
       const keys = readSshKeys(pieces.join(''));
       if ('why' in keys) return;

@@ -1,12 +1,12 @@
 /** The command line reads text files in UTF-8, and refuses all others. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decodeText } from '../../cli/base/text/text-file.ts';
 import { tryOr } from '../../protocol/base/failures/try-or.ts';
 
-it('reads any text in UTF-8, with or without a byte order mark', () => {
+it('reads any text in UTF-8, with or without a byte order mark', async () => {
   const texts = fc.string({ unit: 'binary' }).map((letters) => `A${letters.replaceAll('\0', '')}\n`);
-  fc.assert(
+  await fc.assert(
     fc.property(texts, fc.constantFrom('', '\uFEFF'), (text, mark) => {
       expect(decodeText(Buffer.from(mark + text))).toBe(text);
     }),
@@ -30,8 +30,8 @@ it('refuses lines that end with a carriage return alone, which would be read as 
   expect(decodeText(Buffer.from('A=1\r2\r\n'))).toBe('A=1\r2\r\n');
 });
 
-it('loses no letter silently, whatever the bytes are', () => {
-  fc.assert(
+it('loses no letter silently, whatever the bytes are', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 6 }), (bytes) => {
       const text = tryOr(null, () => decodeText(bytes));
       if (text !== null) expect(Buffer.from(text)).toEqual(Buffer.from(bytes));

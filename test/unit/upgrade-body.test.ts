@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { readUpgradeBody } from '../../agent/serve/requests/upgrade.ts';
 
@@ -28,7 +28,7 @@ const paths = fc.constantFrom('/', '/late');
 const cuts = fc.array(fc.oneof(fc.constantFrom(0, 1, 2), fc.nat(400_000)), { maxLength: 4 });
 
 it('loses and repeats no byte', async () => {
-  const law = fc.asyncProperty(paths, size, size, cuts, async (path, bodyBytes, restBytes, positions) => {
+  const law = fc.property(paths, size, size, cuts, async (path, bodyBytes, restBytes, positions) => {
     const body = 'b'.repeat(bodyBytes);
     const rest = 'r'.repeat(restBytes);
     const client = connect((server.address() as AddressInfo).port, '127.0.0.1').setNoDelay();
@@ -46,5 +46,5 @@ it('loses and repeats no byte', async () => {
     client.end('last');
     expect((await answer) === `${body}|${rest}last`).toBe(true);
   });
-  await fc.assert(law, { seed: 1, numRuns: 150, timeout: 10_000, endOnFailure: true });
+  await fc.assert(law, { seed: 1, numRuns: 150, plugins: [fc.timeout(10_000)], endOnFailure: true });
 });

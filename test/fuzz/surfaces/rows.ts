@@ -1,7 +1,7 @@
 /**
  * Rows with a valid signature of a member, through the merge, the core's steps and the queries of the API.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Random } from '../../../protocol/base/random.ts';
 import { decode, encode } from '../../../protocol/base/wire/codec.ts';
 import { decodeRow, encodeRow } from '../../../protocol/gossip/validate.ts';
@@ -25,15 +25,13 @@ const MEMBERS = [...KEYS.keys()];
 /** The rows of the laws have every kind and field. Here the members of the sample write them. */
 const ofMembers = (text: string): string =>
   HOSTS.reduce((all, id, at) => all.replaceAll(id, MEMBERS[at]!), text);
-const drawn = fc
-  .sample(wildRows(ALL_KINDS, 1), { seed: 1, numRuns: 200 })
-  .flat()
-  .map((row) => ({
-    ...row,
-    id: ofMembers(row.id),
-    group: ofMembers(row.group),
-    origin: ofMembers(row.origin),
-  }));
+const samples = await fc.sample(wildRows(ALL_KINDS, 1), { seed: 1, numRuns: 200 });
+const drawn = samples.flat().map((row) => ({
+  ...row,
+  id: ofMembers(row.id),
+  group: ofMembers(row.group),
+  origin: ofMembers(row.origin),
+}));
 
 const template = SAMPLE.rows.find(({ group }) => group === 'TaskTemplate')!;
 const options = Object.entries(MADE).map(([key, [value]]) => ({

@@ -1,6 +1,6 @@
 /** Deploys releases to the present world, and tells what its clients get. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import type { Healthcheck, ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL } from '../../../protocol/base/formats/labels.ts';

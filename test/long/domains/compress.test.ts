@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { type IncomingMessage, type OutgoingHttpHeaders, type RequestListener, request } from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import { createGunzip, gunzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CADDY, OLD_CADDY } from '../../hosts/public/images.ts';
 import { ready } from '../../hosts/public/world.ts';
@@ -91,7 +91,7 @@ describe.skipIf(!ready.ok)('the option compress', () => {
     ['2.6', OLD_CADDY],
   ] as const)('changes no status, content or condition in dialect %s', async (dialect, program) => {
     const { open } = await start(program, dialect, files);
-    const law = fc.asyncProperty(visits, async ({ file, accepted, method, range, condition, tags }) => {
+    const law = fc.property(visits, async ({ file, accepted, method, range, condition, tags }) => {
       const query = encodeURIComponent(JSON.stringify(file));
       const read = async (answer: IncomingMessage) => [
         answer.statusCode,

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { Agent, get, type RequestListener } from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { REQUEST_LOG_FILE } from '../../../agent/features/domains/proxy/admin.ts';
 import { openRequestCounter } from '../../../agent/features/domains/requests.ts';
@@ -121,7 +121,7 @@ describe.skipIf(!ready.ok)('the count of requests', () => {
     async (_, maxPauseMs) => {
       const { send, requests, countOf } = await startCounting();
       const burst = fc.tuple(fc.integer({ min: 100, max: 1_000 }), fc.nat(maxPauseMs));
-      const bursts = fc.sample(burst, { numRuns: 6, unbiased: true });
+      const bursts = await fc.sample(fc.noBias(burst), { numRuns: 6 });
       let sent = 0;
       for (const [size, pauseMs] of bursts) {
         await Promise.all(

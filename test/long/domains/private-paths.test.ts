@@ -2,7 +2,7 @@
 
 import { posix } from 'node:path';
 import { unescape as decoded } from 'node:querystring';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ProxyRoute } from '../../../protocol/network/domains/proxy.ts';
 import { CADDY, OLD_CADDY } from '../../hosts/public/images.ts';
@@ -67,7 +67,7 @@ for (const [dialect, program] of [
       for (const path of [...open, '/a%20b/50%25', '/.well-known/x', '/?next=//x/../admin;%7B'])
         expect((await ask(path)).status, path).toBe(200);
       const names = fc.constantFrom<string>('app.test', 'APP.test.', 'www.app.test:80');
-      const law = fc.asyncProperty(names, spellings, async (host, path) => {
+      const law = fc.property(names, spellings, async (host, path) => {
         const { status, text } = await ask(path, { headers: { host } });
         expect([200, 400, 403]).toContain(status);
         if (status !== 200) return;

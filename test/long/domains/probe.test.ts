@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import type { RequestListener } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { probeHttp } from '../../../agent/features/domains/probe.ts';
 import { PROXY_OPTIONS_LABEL } from '../../../protocol/base/formats/labels.ts';
@@ -37,7 +37,7 @@ const TEST = fc.constantFrom(
 );
 /** Each path gives one of two replies, depending on a header. */
 const APP = fc.array(fc.record({ test: TEST, met: REPLY, unmet: REPLY }), { minLength: 3, maxLength: 3 });
-const APPS = fc.sample(APP, { numRuns: 40, seed: 1, unbiased: true });
+const APPS = await fc.sample(fc.noBias(APP), { numRuns: 40, seed: 1 });
 
 const listenerOf =
   (app: (typeof APPS)[number], mount: string): RequestListener =>

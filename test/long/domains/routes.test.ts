@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type DomainRoute, routeKey, routeText } from '../../../protocol/base/formats/route.ts';
 import { saveObject } from '../../../protocol/model/objects/store.ts';
@@ -18,7 +18,8 @@ import { selfSigned } from '../../self-signed.ts';
 import { atRest, hostOf, readyMesh } from '../../unit/mesh/scenario.ts';
 import { absentTask, startProxy, startTask } from './loopback.ts';
 
-const some = <T>(from: fc.Arbitrary<T>, numRuns: number): T[] => fc.sample(from, { numRuns, unbiased: true });
+const some = <T>(from: fc.Arbitrary<T>, numRuns: number): Promise<T[]> =>
+  fc.sample(fc.noBias(from), { numRuns });
 
 const ZONES = ['p.test', 'q.test', 'r.test', 's.test', 't.test', 'u.test'];
 const NAMES = ZONES.flatMap((zone) => [`*.${zone}`, `a.${zone}`, `b.${zone}`]);
@@ -28,7 +29,7 @@ const PRIVATE_NAMES = ['b.p.test', 'b.q.test', 'b.r.test', 'c.p.test'];
 /** The port of each route leads to a task that answers with the route's key. */
 async function generatedRoutes(): Promise<DomainRoute[]> {
   const paths = fc.shuffledSubarray(['', '/api', '/Api/v1', '/apis'], { maxLength: 3 });
-  const shapes = some(fc.record({ paths, isPlain: fc.boolean() }), NAMES.length);
+  const shapes = await some(fc.record({ paths, isPlain: fc.boolean() }), NAMES.length);
   const routes = shapes.flatMap(({ paths, isPlain }, index) =>
     paths.map(async (path) => {
       const name = NAMES[index]!;
@@ -85,7 +86,7 @@ describe.skipIf(!ready.ok).each([
     const { plan, tls } = planOf(routes);
     const { ask, tlsPort } = await startProxy(program, dialect, [], plan);
     const newlyServed = new Set<number>();
-    for (const { host, path, isPlain } of some(REQUEST, 300)) {
+    for (const { host, path, isPlain } of await some(REQUEST, 300)) {
       const route = routeFor(routes, host, path);
       const former = routeIn05(routes, host, path);
       if (former) expect(route).toBe(former);
@@ -110,7 +111,7 @@ describe.skipIf(!ready.ok).each([
       fc.string({ unit: segment, maxLength: 5 }),
       fc.constantFrom('', '?to=//a/../b'),
     );
-    for (const [prefix, rest, query] of some(parts, 60))
+    for (const [prefix, rest, query] of await some(parts, 60))
       expect((await ask(prefix + rest + query)).text).toBe((rest || '/') + query);
     for (const path of ['//v1.0+/a', '/x/../v1.0+/a', '/v1.0+/../v1.0+/a', '/%761.0+/a'])
       expect((await ask(path)).text, path).toBe('/a');
@@ -128,7 +129,7 @@ describe.skipIf(!ready.ok).each([
       });
     const endpoints = [await start(), await start(), await absentTask()].flatMap(({ to }) => to.endpoints);
     const { ask } = await startProxy(program, dialect, [{ path: '', to: { endpoints } }]);
-    const endings = some(fc.constantFrom('good', 'error', 'close', 'reset', 'lost'), 40);
+    const endings = await some(fc.constantFrom('good', 'error', 'close', 'reset', 'lost'), 40);
     const paths = endings.map((ending, index) => [`/${index}/first`, `/${index}/${ending}`]);
     // The first request of each pair leaves an idle connection.
     await Promise.all(

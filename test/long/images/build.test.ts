@@ -3,7 +3,7 @@
 
 import { globSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { contextPaths } from '../../../cli/actions/build/checksum.ts';
 import { type Ran, shoal } from '../../cli/run.ts';
@@ -230,7 +230,7 @@ describe.skipIf(needs.some((need) => !need.ok))('hosts of both image stores', ()
     const files = ['x.log', 'X.LOG', 'a/x.log', 'a/b/y.md', 'a/b/c/x.log', '(g)/y.md', 'g/y.md', 'c++/z.h'];
     const patterns = '* *.log **/*.log **.log /a ./a/b/ a/** a/*/y.md **/b (g) c++ [a-c] ?.log #a';
     const line = fc.tuple(fc.constantFrom('', '', '!', ' '), fc.constantFrom(...patterns.split(' ')));
-    const law = fc.asyncProperty(fc.array(line, { minLength: 2, maxLength: 4 }), async (lines) => {
+    const law = fc.property(fc.array(line, { minLength: 2, maxLength: 4 }), async (lines) => {
       const folder = folderWith({
         ...Object.fromEntries(files.map((path) => [path, path])),
         '.dockerignore': `\uFEFF${lines.map((parts) => parts.join('')).join('\r\n')}`,

@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { BUILD_CHECKSUM_LABEL, BUILT_IMAGE_ID_LABEL } from '../../../protocol/base/formats/labels.ts';
@@ -87,7 +87,7 @@ it('the law of builds holds with each builder', async () => {
     running: async () => running(),
   };
   const kinds = fc.constantFrom<BuilderKind>('classic', 'buildx', 'remote');
-  const law = fc.asyncProperty(kinds, stories(5), async (kind, story) => {
+  const law = fc.property(kinds, stories(5), async (kind, story) => {
     docker = Object.assign(new FakeDocker(), { kind });
     stored = undefined;
     await playBuilds(builder, 'shop', story);
@@ -256,7 +256,7 @@ it("law: a service that runs a build never returns to the registry's old image",
     isFresh: fc.boolean(),
     fails: fc.boolean(),
   });
-  const law = fc.asyncProperty(fc.array(round, { minLength: 4, maxLength: 4 }), async (rounds) => {
+  const law = fc.property(fc.array(round, { minLength: 4, maxLength: 4 }), async (rounds) => {
     await run('deploy --build');
     for (const { code, isFresh, fails } of rounds) {
       const { TaskTemplate } = stored!.spec;
@@ -286,7 +286,7 @@ it.each([false, true])('keeps pulling, and sends what the hosts may not pull (%s
 
 it('law: equal builds run once, and each service gets its own code under its own name', async () => {
   const drawn = fc.record({ context: fc.constantFrom('a', 'b'), target: fc.constantFrom('x', 'y') });
-  const law = fc.asyncProperty(fc.array(drawn, { minLength: 5, maxLength: 5 }), async (builds) => {
+  const law = fc.property(fc.array(drawn, { minLength: 5, maxLength: 5 }), async (builds) => {
     docker = new FakeDocker();
     const services = Object.fromEntries(
       builds.map((build, at) => [`s${at}`, { build, image: `shop_s${at}` }]),

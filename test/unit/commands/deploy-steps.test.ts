@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import { on, type Ran, type Surroundings, shoal } from '../../cli/run.ts';
@@ -62,7 +62,7 @@ it('a deploy asks at most once, before any build, and only a person who loses a 
   }
   await deploy('law', fileOf([]));
   await expect.poll(async () => (await on(host, 'ps')).out.match(/running/g)).toHaveLength(2);
-  const law = fc.asyncProperty(DEPLOYS, async ({ unmounted, builds, isFaulty, caller }) => {
+  const law = fc.property(DEPLOYS, async ({ unmounted, builds, isFaulty, caller }) => {
     expect(await deploy('law', fileOf([]))).toMatchObject({ code: 0 });
     const keys = {
       ...(builds && { image: undefined, build: '.' }),

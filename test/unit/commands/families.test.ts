@@ -7,7 +7,7 @@ import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { DEFAULTS, type Default } from '../../../cli/actions/defaults.ts';
 import { startFakeAgent } from '../../cli/fake-agent.ts';
@@ -77,11 +77,9 @@ function setBoth(row: Default, value: boolean): void {
 }
 
 it.each(SEEDS)('both families agree, with seed %i', { timeout: 120_000 }, async (seed) => {
-  const { values, order, restarts, steps, targets } = fc.sample(story, {
-    seed,
-    numRuns: 1,
-    unbiased: true,
-  })[0]!;
+  const { values, order, restarts, steps, targets } = (
+    await fc.sample(fc.noBias(story), { seed, numRuns: 1 })
+  )[0]!;
   for (const [at, row] of [...new Set(ROWS)].entries()) setBoth(row, values[at]!);
   const services = order.map((name, at) => {
     const needs =

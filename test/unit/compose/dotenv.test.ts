@@ -1,6 +1,6 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of compose files
 /** shoal reads the same values from a `.env` file as Docker Compose. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseDotenv } from '../../../cli/compose/read/dotenv.ts';
 import { createReport } from '../../../cli/compose/report.ts';
@@ -77,8 +77,8 @@ describe('a mistake in a .env file is reported with its line, and the next lines
 describe('any text in a .env file', () => {
   const text = fc.string({ unit: 'grapheme' }).map((letters) => letters.replaceAll('\r', ''));
 
-  it('is read unchanged from double quotes if its \\, " and $ are escaped', () => {
-    fc.assert(
+  it('is read unchanged from double quotes if its \\, " and $ are escaped', async () => {
+    await fc.assert(
       fc.property(text, text, (first, second) => {
         const quote = (value: string) => `"${value.replace(/[\\"$]/g, '\\$&')}"`;
         expect(read(`A=${quote(first)}\nB=${quote(second)}`).values).toEqual({ A: first, B: second });
@@ -87,7 +87,7 @@ describe('any text in a .env file', () => {
     );
   });
 
-  it('is read to its end, and each mistake has a line', () => {
+  it('is read to its end, and each mistake has a line', async () => {
     const signs = fc.constantFrom(
       'A',
       '=',
@@ -104,7 +104,7 @@ describe('any text in a .env file', () => {
       'export ',
       '0',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(signs, { maxLength: 30 }), (parts) => {
         expect(read(`${parts.join('')}\nLAST=1`).problems.every((line) => /^\d+:\d+ /.test(line))).toBe(true);
       }),

@@ -1,6 +1,6 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of compose files
 /** `env_file` gives a service the variables of files, in every form that the Compose specification has. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseRaw } from '../../../cli/compose/read/dotenv.ts';
 import { createReport } from '../../../cli/compose/report.ts';
@@ -115,9 +115,9 @@ describe('format: raw', () => {
     return { values: parseRaw('raw.env', text, () => undefined, report), report };
   };
 
-  it('keeps every value as it is written', () => {
+  it('keeps every value as it is written', async () => {
     const value = fc.string({ unit: 'grapheme' }).map((text) => text.replaceAll(/[\r\n]/g, ''));
-    fc.assert(
+    await fc.assert(
       fc.property(value, value, (first, second) => {
         const { values, report } = read(`A=${first}\r\n  B=${second}\n`);
         expect([...values]).toEqual([
@@ -130,9 +130,9 @@ describe('format: raw', () => {
     );
   });
 
-  it('has a line for each mistake, and reads the rest', () => {
+  it('has a line for each mistake, and reads the rest', async () => {
     const sign = fc.constantFrom('A', '=', ' ', '#', '"', '$', '\n', '\r\n', '\t');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(sign, { maxLength: 30 }), (signs) => {
         const { values, report } = read(`${signs.join('')}\nLAST=1`);
         expect(values.get('LAST')).toBe('1');

@@ -2,7 +2,7 @@
  * Folders and files of hosts, and folders in memory: each way to write them gives the right mount, and few
  * notes.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { load, mistakes, withKeys } from './load-text.ts';
 
@@ -80,7 +80,7 @@ describe('a folder in memory', () => {
   });
 });
 
-it('whatever stands there, it is mounted or refused in one line', () => {
+it('whatever stands there, it is mounted or refused in one line', async () => {
   const piece = fc.constantFrom(
     ...[
       '/',
@@ -112,7 +112,7 @@ it('whatever stands there, it is mounted or refused in one line', () => {
     expect(lines.length).toBeLessThanOrEqual(1);
     if (lines.length === 0) expect(load(file, { env }).services).toHaveLength(1);
   };
-  fc.assert(fc.property(fc.constantFrom('volumes', 'tmpfs'), text, holds), { seed: 1, numRuns: 500 });
+  await fc.assert(fc.property(fc.constantFrom('volumes', 'tmpfs'), text, holds), { seed: 1, numRuns: 500 });
 });
 
 it('names shared folders in a label, and leaves the containers as they are', () => {

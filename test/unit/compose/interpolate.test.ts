@@ -1,6 +1,6 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of compose files
 /** shoal fills in variables and their defaults as Docker Compose does. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { interpolate } from '../../../cli/compose/read/interpolate.ts';
 
@@ -45,8 +45,8 @@ describe('a $ in a compose file', () => {
 });
 
 describe('any text in a compose file', () => {
-  it('is read unchanged if each $ is doubled', () => {
-    fc.assert(
+  it('is read unchanged if each $ is doubled', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'grapheme' }), (text) => {
         expect(fill(text.replaceAll('$', '$$$$'))).toBe(text);
       }),
@@ -54,13 +54,13 @@ describe('any text in a compose file', () => {
     );
   });
 
-  it('can be the default of a variable if it is JSON', () => {
+  it('can be the default of a variable if it is JSON', async () => {
     const name = fc.stringMatching(/^[^${}"\\]*$/);
     const json = fc.letrec((tie) => ({
       value: fc.oneof({ maxDepth: 4 }, name, fc.integer(), fc.array(tie('value')), tie('object')),
       object: fc.dictionary(name, tie('value')),
     }));
-    fc.assert(
+    await fc.assert(
       fc.property(json.object, (object) => {
         const text = JSON.stringify(object);
         expect(fill(`\${NONE:-${text}}`)).toBe(text);

@@ -2,7 +2,7 @@
  * Each way to write a named volume gives the right mount, and each other mount gives one line that says what
  * to write.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { load, mistakes } from './load-text.ts';
 
@@ -86,12 +86,12 @@ describe('a named volume', () => {
     ]);
   });
 
-  it('keeps any options of its driver, in one order', () => {
+  it('keeps any options of its driver, in one order', async () => {
     const text = fc
       .string({ unit: 'grapheme', maxLength: 20 })
       .filter((read) => !/[\p{C}\u2028\u2029]/u.test(read));
     const options = fc.dictionary(fc.stringMatching(/^[a-z.]{1,9}$/), text, { minKeys: 1, maxKeys: 5 });
-    fc.assert(
+    await fc.assert(
       fc.property(options, (Options) => {
         const written = (entries: [string, string][]): string =>
           JSON.stringify(Object.fromEntries(entries)).replaceAll('$', '$$$$');

@@ -1,5 +1,5 @@
 /** The label `shoal.access`, and the ranges of a rule. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { allowedRangeFault } from '../../../agent/features/domains/ranges.ts';
 import { readAccessRule } from '../../../protocol/base/formats/access.ts';
@@ -19,9 +19,9 @@ it('`only` takes paths, which `except` may follow', () => {
   expect(readAccessRule('public, only /a')).toHaveProperty('why');
 });
 
-it('no open path has a letter that Caddy or an application would interpret', () => {
+it('no open path has a letter that Caddy or an application would interpret', async () => {
   const path = fc.string({ unit: fc.constantFrom(...'//aa..*;%\\{}(|$?#'), maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(path, (one) => {
       const accessRule = readAccessRule(`staff except /${one}`);
       if (!('why' in accessRule))

@@ -5,7 +5,7 @@
 import { execFileSync } from 'node:child_process';
 import { syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, expect, it, vi } from 'vitest';
 import {
   type CertificateOrderer,
@@ -120,9 +120,10 @@ function startOrders({ kind, from, seconds }: Delay) {
 }
 
 const times = fc.record({ from: fc.nat(4), seconds: fc.integer({ min: 1, max: 120 }) });
-const delays = KINDS.flatMap((kind, seed) =>
-  fc.sample(times, { seed, numRuns: 2, unbiased: true }).map((time) => ({ kind, ...time })),
+const drawnTimes = await Promise.all(
+  KINDS.map((_, seed) => fc.sample(fc.noBias(times), { seed, numRuns: 2 })),
 );
+const delays = KINDS.flatMap((kind, at) => drawnTimes[at]!.map((time) => ({ kind, ...time })));
 
 it.each(delays)('the CA gets no 404 with a proxy that is $kind from $from for $seconds s', async (delay) => {
   const { state, notFound, isDone, runUntil } = startOrders(delay);

@@ -3,7 +3,7 @@
 import { appendFileSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 import { createStatusTally } from '../../../agent/features/domains/answers.ts';
 import { openRequestCounter } from '../../../agent/features/domains/requests.ts';
@@ -83,14 +83,14 @@ it('blames an application that rejects everything, but not one that rejects its 
   expect([burst(0), answer(200, 1_500), burst(4_000), burst(8_000)]).toEqual([false, false, false, true]);
 });
 
-it('a check is a path, a port or both, and nothing that a request line could not hold', () => {
+it('a check is a path, a port or both, and nothing that a request line could not hold', async () => {
   expect(['/up', ':81/up?a=1', '81', 'up', '0/up', '/a b', ''].map(readHttpCheck)).toEqual([
     { port: null, path: '/up' },
     { port: 81, path: '/up?a=1' },
     { port: 81, path: '/' },
     ...Array(4).fill(null),
   ]);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom('', '/', '80/'), fc.string({ unit: 'binary-ascii' }), (start, rest) => {
       const check = readHttpCheck(start + rest);
       if (check)

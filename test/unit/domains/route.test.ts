@@ -1,5 +1,5 @@
 /** The text of routes, as labels and `shoal expose` take it. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type DomainRoute, readDomainRoutes, routeText } from '../../../protocol/base/formats/route.ts';
 
@@ -32,7 +32,7 @@ describe('routes', () => {
     expect(readDomainRoutes(text)).toEqual({ why: expect.stringContaining(why) }),
   );
 
-  it('are read as they were written', () => {
+  it('are read as they were written', async () => {
     const route = fc.record<DomainRoute>({
       name: fc.domain(),
       path: fc.stringMatching(/^(\/\w{1,5}){0,3}$/),
@@ -42,10 +42,10 @@ describe('routes', () => {
     });
     const holds = (routes: DomainRoute[]) =>
       void expect(readDomainRoutes(routes.map(routeText).join(', '))).toEqual(routes);
-    fc.assert(fc.property(fc.array(route), holds), SEEDED);
+    await fc.assert(fc.property(fc.array(route), holds), SEEDED);
   });
 
-  it('give one line for any text, or routes in which Caddy finds no placeholder', () => {
+  it('give one line for any text, or routes in which Caddy finds no placeholder', async () => {
     const unit = fc.constantFrom(
       'a',
       'b.test',
@@ -67,6 +67,6 @@ describe('routes', () => {
       expect(cleaned(text)).not.toMatch('why' in routes ? /\n/ : /[{%]/);
       if (!('why' in routes)) expect(readDomainRoutes(cleaned(text))).toEqual(routes);
     };
-    fc.assert(fc.property(fc.string({ unit }), holds), SEEDED);
+    await fc.assert(fc.property(fc.string({ unit }), holds), SEEDED);
   });
 });

@@ -2,7 +2,7 @@
  * What the agent concludes from a sampled log (rule E11). test/long/domains/counting.test.ts has the real
  * logger.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
   createLogLineWeigher,
@@ -40,35 +40,34 @@ function play(loads: number[]) {
   return sums;
 }
 
-it('counts within 3%, and judges by a sample that has the true share of errors', () => {
+it('counts within 3%, and judges by a sample that has the true share of errors', async () => {
   const load = fc.oneof(fc.constant(0), fc.nat(200), fc.nat(3_000));
   const law = fc.property(fc.array(load, { minLength: 30, maxLength: 30 }), (loads) => {
     const { sent, counted, fair, fairErrors } = play(loads);
     expect(Math.abs(counted / sent - 1)).toBeLessThan(0.03);
     expect(Math.abs(fairErrors / fair - 0.1)).toBeLessThan(0.04);
   });
-  fc.assert(law, { numRuns: 10, unbiased: true, endOnFailure: true });
+  await fc.assert(law, { numRuns: 10, plugins: [fc.unbiased()], endOnFailure: true });
 });
 
 it('is exact below 200 requests a second', () => {
   expect(play(Array(20).fill(99))).toMatchObject({ counted: 1_980, fair: 1_980 });
 });
 
-it("beside a busy domain, a quiet one's new errors count, and its usual ones stay a sample", () => {
-  function counted(seed: number, percentBefore: number, percentAfter: number): number {
+it("beside a busy domain, a quiet one's new errors count, and its usual ones stay a sample", async () => {
+  async function counted(seed: number, percentBefore: number, percentAfter: number): Promise<number> {
     const findOutage = createOutageDetector();
-    const drawn = fc.sample(fc.tuple(fc.nat(99), fc.nat(REQUEST_LOG_SAMPLING.thereafter - 1)), {
-      seed,
-      numRuns: 660,
-      unbiased: true,
-    });
+    const drawn = await fc.sample(
+      fc.noBias(fc.tuple(fc.nat(99), fc.nat(REQUEST_LOG_SAMPLING.thereafter - 1))),
+      { seed, numRuns: 660 },
+    );
     return drawn.filter(([chance, turn], at) => {
       if (chance < (at < 600 ? percentBefore : percentAfter)) return findOutage('a.test', 500, 1);
       return turn === 0 && findOutage('a.test', 200, REQUEST_LOG_SAMPLING.thereafter);
     }).length;
   }
   for (let seed = 1; seed <= 20; seed++) {
-    expect(counted(seed, 0, 100)).toBeGreaterThan(50);
-    expect(counted(seed, 1.5 * seed, 1.5 * seed)).toBe(0);
+    expect(await counted(seed, 0, 100)).toBeGreaterThan(50);
+    expect(await counted(seed, 1.5 * seed, 1.5 * seed)).toBe(0);
   }
 });

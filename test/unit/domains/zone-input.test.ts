@@ -1,5 +1,5 @@
 /** Keys and addresses as people write them. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { readCloudflareToken, readTsigKey } from '../../../agent/features/domains/zones/key.ts';
 import { canonicalIpAddress, readPublicAddresses } from '../../../protocol/base/formats/public-address.ts';
@@ -26,8 +26,8 @@ it.each([
   expect(readCloudflareToken(text)).toBe(TOKEN);
 });
 
-it('any other text is refused in one line that does not repeat it', () => {
-  fc.assert(
+it('any other text is refused in one line that does not repeat it', async () => {
+  await fc.assert(
     fc.property(fc.string(), (text) => {
       for (const read of [readCloudflareToken, readTsigKey])
         expect(() => read(`${text} hush !`)).toThrow(/^the file (?!.*hush).*$/);
@@ -37,9 +37,9 @@ it('any other text is refused in one line that does not repeat it', () => {
   expect(() => readTsigKey(`hmac-md5:shoal:${SECRET}`)).toThrow('hmac-sha256');
 });
 
-it('an IPv6 address is written as URLs write it', () => {
+it('an IPv6 address is written as URLs write it', async () => {
   const groups = fc.array(fc.constantFrom('0', '0', '00A', 'db8'), { minLength: 8, maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(groups, (all) => {
       const plain = new URL(`http://[${all.join(':')}]`).hostname.slice(1, -1);
       expect([canonicalIpAddress(all.join(':')), canonicalIpAddress(plain)]).toEqual([plain, plain]);

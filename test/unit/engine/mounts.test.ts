@@ -1,5 +1,5 @@
 /** Reads the tables of mounts. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { mountContaining, parseMountTable } from '../../../agent/base/system/mounts.ts';
 
@@ -21,14 +21,14 @@ it('finds the mount of a path: not that of a longer name, nor a hidden one', () 
   ]);
 });
 
-it('reads each point as the kernel writes it', () => {
+it('reads each point as the kernel writes it', async () => {
   const name = fc.string({
     unit: fc.constantFrom('a', ' ', '\t', '\n', '\\', '0', '4', '#', 'é'),
     minLength: 1,
   });
   const escaped = (text: string) =>
     text.replace(/[\s\\]/g, (sign) => `\\${sign.charCodeAt(0).toString(8).padStart(3, '0')}`);
-  fc.assert(
+  await fc.assert(
     fc.property(name, (one) => {
       expect(parseMountTable(`x /${escaped(one)} xfs rw 0 0`)).toEqual([{ point: `/${one}`, type: 'xfs' }]);
     }),

@@ -1,6 +1,6 @@
 /** Heartbeats between sites are encrypted (rule X9). */
 import { generateKeySync } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decryptHeartbeat, encryptHeartbeat } from '../../../agent/drivers/heartbeat/encryption.ts';
 import { hostIdPrefix } from '../../../protocol/membership/heartbeat/packet.ts';
@@ -10,8 +10,8 @@ const KEY = generateKeySync('hmac', { length: 256 });
 const OTHER = generateKeySync('hmac', { length: 256 });
 const keysOf = (prefix: string) => (prefix === hostIdPrefix(idOf(1)) ? [OTHER, KEY] : []);
 
-it('a datagram is unreadable on the line, and opens only whole and with its key', () => {
-  fc.assert(
+it('a datagram is unreadable on the line, and opens only whole and with its key', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ minLength: 62, maxLength: 160 }), fc.nat(), (datagram, draw) => {
       const sent = encryptHeartbeat(datagram, idOf(1), KEY);
       const place = draw % sent.length;

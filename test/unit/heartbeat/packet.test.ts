@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
   encodeHeartbeat,
@@ -46,8 +46,8 @@ const packets: fc.Arbitrary<HeartbeatPacket> = fc.record({
   ),
 });
 
-it('a packet can be written and read without a change, within 160 bytes', () => {
-  fc.assert(
+it('a packet can be written and read without a change, within 160 bytes', async () => {
+  await fc.assert(
     fc.property(packets, (packet) => {
       const bytes = encodeHeartbeat(packet, idOf(2), testMac(idOf(1)))!;
       const loads = [packet.load, ...packet.relayed.map((relayed) => relayed.load)];
@@ -62,8 +62,8 @@ it('a packet can be written and read without a change, within 160 bytes', () => 
   );
 });
 
-it('a number that is too large for its field becomes the largest one', () => {
-  const [sample] = fc.sample(packets, { numRuns: 1, seed: 1 });
+it('a number that is too large for its field becomes the largest one', async () => {
+  const [sample] = await fc.sample(packets, { numRuns: 1, seed: 1 });
   const packet = {
     ...sample!,
     mainAgeMs: 1e9,

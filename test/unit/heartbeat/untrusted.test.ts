@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createHeartbeat, stepHeartbeat } from '../../../protocol/membership/heartbeat/machine.ts';
 import { parseHeartbeat } from '../../../protocol/membership/heartbeat/packet.ts';
@@ -102,10 +102,10 @@ describe('a datagram is dropped, and counted, when', () => {
     expect(machine.counters.flooded).toBeGreaterThanOrEqual(160);
   });
 
-  it('it has random content', () => {
+  it('it has random content', async () => {
     const { world } = settled();
     const [host] = world.hosts;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), fc.boolean(), (noise, isDressed) => {
         const bytes = Uint8Array.from(noise);
         if (isDressed)

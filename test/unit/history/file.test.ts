@@ -1,5 +1,5 @@
 /** The file of past usage in virtual time, compared with a plain list of all samples. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
   createUsageBuffer,
@@ -64,7 +64,7 @@ const lives = fc.array(fc.tuple(pause, fc.option(fc.nat(100_000)), fc.nat(3)), {
 });
 
 it('returns the mean of each step and gaps elsewhere, over many rounds of all rings', async () => {
-  const property = fc.asyncProperty(lives, fc.integer({ min: 1, max: 1_000 }), async (life, points) => {
+  const property = fc.property(lives, fc.integer({ min: 1, max: 1_000 }), async (life, points) => {
     const file = disk();
     const all: { tick: number; value: number | null; restarts: number }[] = [];
     let now = START;
@@ -123,7 +123,7 @@ it('shows gaps but no wrong figure after damage, a cut or a full disk, and goes 
     fc.tuple(fc.constantFrom('noise', 'cut', 'full'), place, fc.uint8Array({ minLength: 1, maxLength: 99 })),
     { minLength: 1, maxLength: 5 },
   );
-  const property = fc.asyncProperty(harms, async (list) => {
+  const property = fc.property(harms, async (list) => {
     const file = disk();
     let now = START;
     const go = async (ticks: number) => {

@@ -1,6 +1,6 @@
 /** The law of rule N29: a cut answer parses, and is the longest prefix of whole records that fits. */
 import { decode, encode } from 'dns-packet';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { cnameReply, planSearchDomains } from '../../../protocol/network/dns/search.ts';
 import { readUpstreamAnswer, upstreamReply } from '../../../protocol/network/dns/upstream-answer.ts';
@@ -42,9 +42,9 @@ function expectLongestPrefix(
   if (got.flag_tc) expect(cut.length + bytesOf(count)).toBeGreaterThan(limit);
 }
 
-test('a forwarded answer, new or from the cache', () => {
+test('a forwarded answer, new or from the cache', async () => {
   const lists = fc.array(records, { maxLength: 15, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(lists, lists, clients, limits, fc.nat(70), (answers, authorities, client, limit, age) => {
       const refusal = send(zone, question(NAME, 'A', client), client).bytes;
       const questionEnd = replyWith([]).length;
@@ -56,9 +56,9 @@ test('a forwarded answer, new or from the cache', () => {
   );
 });
 
-test('an answer that was found by a search domain', () => {
+test('an answer that was found by a search domain', async () => {
   const lists = fc.array(addresses, { minLength: 1, maxLength: 120, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(lists, clients, limits, (answers, client, limit) => {
       const packet = question('nas', 'A', client);
       const refusal = send(zone, packet, client).bytes;
@@ -70,8 +70,8 @@ test('an answer that was found by a search domain', () => {
   );
 });
 
-test('an answer of the mesh', () => {
-  fc.assert(
+test('an answer of the mesh', async () => {
+  await fc.assert(
     fc.property(limits, fc.nat(1_000), (limit, rotation) => {
       const packet = question(`big.${DOMAIN}`, 'A', { edns: { udpPayloadSize: limit } });
       const whole = send(zone, packet, { rotation, transport: 'tcp' }).bytes;

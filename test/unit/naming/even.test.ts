@@ -2,7 +2,7 @@
  * The law of rule N27: over all rotations, each healthy replica of the client's zone comes first equally
  * often.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ipBlockOf } from '../../../protocol/base/addresses/range.ts';
 import { applyDelta, createMeshZone, type MeshZone } from '../../../protocol/network/dns/zone.ts';
@@ -79,7 +79,7 @@ function wantedFirst({ zones, replicas, isHostBound }: Layout): number[] {
   return [onHost, inZone, atSite, healthy].find(({ length }) => length > 0)!.map(({ number }) => number);
 }
 
-test('each healthy replica comes first equally often, by every name and between other lookups', () => {
+test('each healthy replica comes first equally often, by every name and between other lookups', async () => {
   const law = fc.property(layouts, (layout) => {
     const zone = zoneOf(layout);
     const firsts = Array.from({ length: ROTATIONS }, (_, rotation) => {
@@ -91,5 +91,5 @@ test('each healthy replica comes first equally often, by every name and between 
     const wanted = wantedFirst(layout);
     expect(firsts.sort()).toEqual(wanted.flatMap((number) => Array(ROTATIONS / wanted.length).fill(number)));
   });
-  fc.assert(law, { numRuns: 60 });
+  await fc.assert(law, { numRuns: 60 });
 });

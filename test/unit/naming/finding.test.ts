@@ -1,6 +1,6 @@
 /** Replies of other resolvers, which are as untrusted as questions. */
 import { decode, encode } from 'dns-packet';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readUpstreamAnswer, upstreamReply } from '../../../protocol/network/dns/upstream-answer.ts';
 import { mesh, question, send } from './mesh.ts';
@@ -36,9 +36,9 @@ const spoilt = fc
     return bytes;
   });
 
-test('a damaged reply is dropped, or can be passed on safely', () => {
+test('a damaged reply is dropped, or can be passed on safely', async () => {
   let told = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(spoilt, fc.nat(100), fc.integer({ min: 100, max: 1232 }), (reply, ageSeconds, limit) => {
       const finding = readUpstreamAnswer(reply, questionEnd);
       if (finding === undefined) return;

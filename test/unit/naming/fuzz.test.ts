@@ -3,7 +3,7 @@
  * decoder cannot read.
  */
 import { decode } from 'dns-packet';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { answerDnsQuery } from '../../../protocol/network/dns/answer.ts';
 import { applyDelta, createMeshZone, type MeshZone } from '../../../protocol/network/dns/zone.ts';
@@ -48,9 +48,9 @@ const clients = fc.oneof(
   fc.string(),
 );
 
-test('damaged and random packets get a valid reply or none', () => {
+test('damaged and random packets get a valid reply or none', async () => {
   const zone = mesh();
-  fc.assert(
+  await fc.assert(
     fc.property(
       packets,
       fc.constantFrom('udp' as const, 'tcp' as const),
@@ -120,8 +120,8 @@ const shape = (zone: MeshZone) =>
     )
     .sort();
 
-test('single changes lead to the same zone as its last state loaded at once', () => {
-  fc.assert(
+test('single changes lead to the same zone as its last state loaded at once', async () => {
+  await fc.assert(
     fc.property(deltas, (steps) => {
       const grown = createMeshZone(DOMAIN, 'h1');
       const last = new Map<string, ZoneService>();

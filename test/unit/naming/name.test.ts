@@ -1,5 +1,5 @@
 /** Reading and writing of names and addresses. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseIpv4, parseSubnet, subnetContains } from '../../../protocol/base/addresses/subnet.ts';
 import {
@@ -15,8 +15,8 @@ const byte = fc.integer({ min: 1, max: 255 }).filter((code) => code !== 0x2e);
 const label = fc.array(byte, { minLength: 1, maxLength: 63 }).map((codes) => String.fromCharCode(...codes));
 const names = fc.array(label, { maxLength: 5 }).map((labels) => labels.join('.'));
 
-test('a written name is read back in lower case', () => {
-  fc.assert(
+test('a written name is read back in lower case', async () => {
+  await fc.assert(
     fc.property(names, (name) => {
       const wire = encodeName(name);
       if (wire === undefined) expect(name.length).toBeGreaterThan(253);

@@ -1,6 +1,6 @@
 /** The names of a service's replicas and ports belong to the stack that its own name means (rule N6). */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { applyDelta, createMeshZone } from '../../../protocol/network/dns/zone.ts';
 import type { ZoneService } from '../../../protocol/network/dns/zone-view.ts';
@@ -39,20 +39,20 @@ function answersIn(apps: readonly ZoneService[]): unknown[] {
     .map(({ data }) => Object(data).port ?? data);
 }
 
-it('other stacks change no answer about a service of the client’s own stack', () => {
+it('other stacks change no answer about a service of the client’s own stack', async () => {
   const others = fc.array(deployed, { minLength: 1, maxLength: STACKS.length - 1 });
   const law = fc.property(deployed, others, (own, rest) => {
     const apps = [own, ...rest].map((one, at) => appOf(at, one));
     expect(answersIn(apps)).toEqual(answersIn(apps.slice(0, 1)));
   });
-  fc.assert(law, { seed: 1 });
+  await fc.assert(law, { seed: 1 });
 });
 
-it('the replicas of a name that two other stacks have lead nowhere', () => {
+it('the replicas of a name that two other stacks have lead nowhere', async () => {
   const law = fc.property(deployed, deployed, (first, second) => {
     expect(answersIn([appOf(1, first), appOf(2, second)])).toEqual([]);
   });
-  fc.assert(law, { seed: 1 });
+  await fc.assert(law, { seed: 1 });
 });
 
 it('the replicas of a name that only one other stack has are found', () => {

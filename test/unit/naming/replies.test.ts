@@ -2,7 +2,7 @@
  * The agent keeps DNS replies in memory: a kept reply has the same bytes as a new one, for every client and
  * rotation.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { answerDnsQuery } from '../../../protocol/network/dns/answer.ts';
 import { clearDnsClients } from '../../../protocol/network/dns/client.ts';
@@ -75,12 +75,12 @@ function packetOf({ name, type, letters, spoilt, ...rest }: Asked): Uint8Array {
   return packet;
 }
 
-test('a reply from memory equals the reply that a new zone makes', () => {
+test('a reply from memory equals the reply that a new zone makes', async () => {
   const steps = fc.array(fc.oneof({ weight: 20, arbitrary: asked }, fc.constantFrom(...news)), {
     minLength: 50,
     maxLength: 100,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (all) => {
       const [warm, cold] = [mesh(), mesh()];
       for (const step of all) {

@@ -5,7 +5,7 @@
 
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { draw, SEEDS } from '../../laws/projects.ts';
 import { mounting } from '../mesh/control/system-folders.ts';
@@ -45,7 +45,7 @@ const CASES = SEEDS.flatMap((seed) =>
 );
 
 it.each(CASES)('a removed stack finds its data after %s: seed %i', async (what, seed) => {
-  const { others, isOneService, emptyAt } = draw(project, seed);
+  const { others, isOneService, emptyAt } = await draw(project, seed);
   const written = ['./data', ...others];
   const { bed, order, running } = await newMesh(1);
   const onDisk = (path: string): string => folderOf(bed.machines.get('h1')!.docker, path);

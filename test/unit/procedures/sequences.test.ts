@@ -2,7 +2,7 @@
  * Plays sequences of procedures on data, and checks the laws after each step. `SHOAL_SEQUENCES=100-199` plays
  * other seeds.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { isoText } from '../../../protocol/base/time.ts';
 import { beginShutdown } from '../mesh/shutdown.ts';
@@ -33,7 +33,7 @@ async function beginWeek(
   volumes = [DB, UPLOADS],
 ): Promise<Week> {
   const { bed } = await newMesh(3);
-  const draws = fc.sample(fc.noBias(fc.nat()), { seed, numRuns: 10 * LENGTH });
+  const draws = await fc.sample(fc.noBias(fc.nat()), { seed, numRuns: 10 * LENGTH });
   const week: Week = {
     bed,
     protection,

@@ -1,5 +1,5 @@
 /** Each container option in `services/options/` is checked, and reaches Docker. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { containerCreateBody } from '../../../agent/drivers/engine/docker/create.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
@@ -92,7 +92,7 @@ const anything = fc.dictionary(
   fc.oneof(fc.jsonValue({ maxDepth: 3 }), fc.constantFrom(...Object.values(MADE).map(([value]) => value))),
 );
 
-it('whatever is asked for is either refused in one line or in what Docker is asked for, and never an error', () => {
+it('whatever is asked for is either refused in one line or in what Docker is asked for, and never an error', async () => {
   const holds = (values: Record<string, unknown>): void => {
     const spec = specWith(values);
     const made = containerOptions(spec);
@@ -107,7 +107,7 @@ it('whatever is asked for is either refused in one line or in what Docker is ask
     );
     expect(Object.keys({ ...made, ...made.HostConfig }).length).toBeGreaterThanOrEqual(asked.length);
   };
-  fc.assert(fc.property(anything, holds), { seed: 1, numRuns: 500 });
+  await fc.assert(fc.property(anything, holds), { seed: 1, numRuns: 500 });
 });
 
 it('an image that replaces a built one is not called built', () => {

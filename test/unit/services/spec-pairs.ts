@@ -1,5 +1,5 @@
 /** Generates pairs of specifications that differ in a few settings. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 
 /** Every variable, command, label and option of a driver has this in its value. */
@@ -89,13 +89,13 @@ function specOf(settings: Setting[]): ServiceSpec {
   return spec;
 }
 
-export function specPairs(count: number): [ServiceSpec, ServiceSpec][] {
+export async function specPairs(count: number): Promise<[ServiceSpec, ServiceSpec][]> {
   const setting = fc.constantFrom(
     ...settingsOf('', SERVICE),
     ...settingsOf('TaskTemplate/ContainerSpec/', CONTAINER),
   );
   const some = (maxLength: number) => fc.array(setting, { maxLength, size: 'max' });
-  return fc
-    .sample(fc.tuple(some(30), some(5), some(5)), { seed: 1, numRuns: count, unbiased: true })
-    .map(([both, old, now]) => [specOf([...both, ...old]), specOf([...both, ...now])]);
+  const settings = fc.tuple(some(30), some(5), some(5));
+  const drawn = await fc.sample(fc.noBias(settings), { seed: 1, numRuns: count });
+  return drawn.map(([both, old, now]) => [specOf([...both, ...old]), specOf([...both, ...now])]);
 }

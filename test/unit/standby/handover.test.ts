@@ -3,7 +3,7 @@
  * (rules D28, D30).
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Command } from '../../../protocol/base/input.ts';
 import { planUndoFailover } from '../../../protocol/control/commands/volumes/after-failover.ts';
@@ -120,7 +120,7 @@ it('writes that turn up after a restore are told, without the offer of an undo',
   expect(alertsAt(other)).toMatchObject([{ kind: 'set-aside', failover: { actions: ['keep'] } }]);
 });
 
-it('the announced spans cover each lost second once, and no other', () => {
+it('the announced spans cover each lost second once, and no other', async () => {
   const gap = fc.tuple(fc.nat(50), fc.nat(10)).map(([at, length]) => [at * 1_000, (at + length) * 1_000]);
   const law = fc.property(fc.array(gap, { minLength: 1 }), (gaps) => {
     const text = describeLostWrites(gaps.map(([since, until]) => ({ since, until }) as FailoverWithAside));
@@ -130,5 +130,5 @@ it('the announced spans cover each lost second once, and no other', () => {
       expect(told.filter(covers).length).toBe(Number(gaps.some(covers)));
     }
   });
-  fc.assert(law, { seed: 1, numRuns: 30 });
+  await fc.assert(law, { seed: 1, numRuns: 30 });
 });

@@ -1,5 +1,5 @@
 /** Bodies are read as Docker reads them, and compared by their meaning. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parseDockerClientSpec } from '../../../protocol/views/swarm/given-spec.ts';
 import { canonicalText, fromGoJson } from '../../../protocol/views/swarm/go-json.ts';
@@ -13,8 +13,8 @@ it('keys may have any case, but labels and arguments stay as they are', () => {
   expect(fromGoJson(given)).toEqual({ Mode: { ReplicatedJob: {} }, Labels: { tty: '' }, Args: [''] });
 });
 
-it('reading a body twice changes nothing more', () => {
-  fc.assert(
+it('reading a body twice changes nothing more', async () => {
+  await fc.assert(
     fc.property(
       fc.jsonValue(),
       (value) => void expect(fromGoJson(fromGoJson(value))).toEqual(fromGoJson(value)),
@@ -32,7 +32,7 @@ it.each([
   expect(canonicalText(one)).not.toBe(canonicalText(other));
 });
 
-it('any value at any place of a specification is taken, or refused in one line', () => {
+it('any value at any place of a specification is taken, or refused in one line', async () => {
   const state = stateOf(hostOf(readyMesh(1), 1));
   const some = (...keys: string[]) => fc.dictionary(fc.constantFrom(...keys), fc.jsonValue(), { maxKeys: 1 });
   const parts = [
@@ -51,5 +51,5 @@ it('any value at any place of a specification is taken, or refused in one line',
       expect(result.TaskTemplate.ForceUpdate ?? 0).toSatisfy(Number.isSafeInteger);
     else expect(result.message).toMatch(/^.+$/);
   });
-  fc.assert(law, RUNS);
+  await fc.assert(law, RUNS);
 });

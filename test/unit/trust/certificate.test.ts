@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { generateKeys, sha256 } from '../../../agent/base/keys/node-crypto.ts';
 import {
@@ -121,9 +121,9 @@ describe('a chain of certificates is refused', () => {
     expect(why(issue(mesh, 'host', party))).toMatch(/at most 16/);
   });
 
-  test('if any byte is changed', () => {
+  test('if any byte is changed', async () => {
     const whole = encodeChain(joined.chain);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(whole.length - 1), fc.integer({ min: 1, max: 255 }), (at, mask) => {
         const bent = whole.slice();
         bent[at]! ^= mask;

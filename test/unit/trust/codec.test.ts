@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { decode, encode } from '../../../protocol/base/wire/codec.ts';
 
@@ -22,8 +22,8 @@ const plain = fc.letrec((tie) => ({
   ),
 })).value;
 
-test('an encoded value can be decoded', () => {
-  fc.assert(
+test('an encoded value can be decoded', async () => {
+  await fc.assert(
     fc.property(plain, (value) => {
       expect(decode(encode(value))).toEqual(value);
     }),
@@ -37,8 +37,8 @@ test('the bytes do not depend on the order of keys, and undefined fields are lef
   expect(one).toEqual(two);
 });
 
-test('random bytes give an Error or a value', () => {
-  fc.assert(
+test('random bytes give an Error or a value', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       try {
         decode(bytes);

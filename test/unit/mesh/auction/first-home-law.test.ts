@@ -3,7 +3,7 @@
  * the stack start (rules D4, D6).
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { DEPENDS_ON_LABEL } from '../../../../protocol/base/formats/labels.ts';
@@ -67,8 +67,8 @@ function expectSingleCopies(mesh: Mesh, { services }: Plan): void {
   expect(new Set(users).size, FOLDER).toBeLessThan(2);
 }
 
-it.each(Array.from({ length: SEEDS }, (_, at) => at + 1))('seed %i starts on single copies', (seed) => {
-  const plan = fc.sample(plans, { seed, numRuns: 1, unbiased: true })[0]!;
+it.each(Array.from({ length: SEEDS }, (_, at) => at + 1))('seed %i starts on single copies', async (seed) => {
+  const plan = (await fc.sample(fc.noBias(plans), { seed, numRuns: 1 }))[0]!;
   const { mesh, tell } = usersMesh(4, { seed });
   if (plan.isHostDown) cutPower(hostOf(mesh, 4));
   const leader = spec('s_vpn', {}, replicated(plan.replicas));

@@ -1,5 +1,5 @@
 /** Tasks go where there really is memory for them, and always find a host (rule C66). */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { running } from '../../../../sim/engine/engine.ts';
 import { cutPower, type Host } from '../../../../sim/machine/host.ts';
@@ -18,8 +18,8 @@ const plans = fc.record({
 
 it.each(Array.from({ length: SEEDS }, (_, at) => at + 1))(
   'seed %i fills no host while another has room',
-  (seed) => {
-    const { used, mebibytes, replicas } = fc.sample(plans, { seed, numRuns: 1, unbiased: true })[0]!;
+  async (seed) => {
+    const { used, mebibytes, replicas } = (await fc.sample(fc.noBias(plans), { seed, numRuns: 1 }))[0]!;
     const mesh = readyMesh(used.length, { seed });
     const loads: Loads = {
       ofHost: (host) => ({ memoryMille: used[mesh.hosts.indexOf(host)]! }),

@@ -1,6 +1,6 @@
 /** Replicas stay spread on hosts that are no longer new and that run other services (rules C64, C65). */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { splitClaimId } from '../../../../protocol/base/slot.ts';
@@ -63,8 +63,8 @@ function expectEvenSteps(mesh: Mesh, plan: Plan, what: string): void {
   expect(isWhole, what).toBe(true);
 }
 
-it.each(Array.from({ length: SEEDS }, (_, at) => at + 1))('seed %i keeps a service even', (seed) => {
-  const plan = fc.sample(plans, { seed, numRuns: 1, unbiased: true })[0]!;
+it.each(Array.from({ length: SEEDS }, (_, at) => at + 1))('seed %i keeps a service even', async (seed) => {
+  const plan = (await fc.sample(fc.noBias(plans), { seed, numRuns: 1 }))[0]!;
   const mesh = settledMesh(seed, plan);
   const first = hostOf(mesh, 1);
   let version = 0;

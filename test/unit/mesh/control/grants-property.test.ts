@@ -1,5 +1,5 @@
 /** Plays random commands of an admin and a deployer against a model of what is granted (rule A10). */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { GRANT_KINDS, type Grant } from '../../../../protocol/base/contract/users.ts';
@@ -89,7 +89,7 @@ it.each(SEEDS)('a deployer can return, and gains nothing that no admin gave: see
   }
 });
 
-it('a typed grant is refused, or has a stored form that can be typed again', () => {
+it('a typed grant is refused, or has a stored form that can be typed again', async () => {
   const part = fc.constantFrom(
     '80',
     '0',
@@ -114,5 +114,5 @@ it('a typed grant is refused, or has a stored form that can be typed again', () 
       else expect([normalizeGrant(grant), grantCovers(grant, grant)]).toEqual([grant, true]);
     },
   );
-  fc.assert(property, { seed: 1, numRuns: 1_000 });
+  await fc.assert(property, { seed: 1, numRuns: 1_000 });
 });

@@ -4,7 +4,7 @@
  * single host (rule D6).
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { listVolumes } from '../../../../protocol/views/queries/volumes.ts';
@@ -64,8 +64,8 @@ const hostsWith = ({ hosts }: Mesh, path: string): string[] =>
     runningPlans(engine).some(({ options }) => JSON.stringify(options).includes(`"${path}"`)) ? name : [],
   );
 
-it.each(Array.from({ length: SEEDS }, (_, at) => at + 1))('seed %i moves nothing', (seed) => {
-  const plan = fc.sample(plans, { seed, numRuns: 1, unbiased: true })[0]!;
+it.each(Array.from({ length: SEEDS }, (_, at) => at + 1))('seed %i moves nothing', async (seed) => {
+  const plan = (await fc.sample(fc.noBias(plans), { seed, numRuns: 1 }))[0]!;
   const about = JSON.stringify(plan);
   const own = plan.services.map((_, at) => `${plan.project}/data${at}`);
   const { mesh, tell, deploy, disks } = foldersMesh(4, { seed, older: [...HOSTS, 'h4'] }, plan.project);

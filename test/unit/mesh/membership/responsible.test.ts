@@ -2,7 +2,7 @@
  * Today's hosts choose the same host for each duty as hosts of 0.4 do (rule K5). The formulas here are those
  * of that release.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { keepsSpareImage } from '../../../../protocol/auction/images/copies.ts';
 import { jobRecordSuccessor } from '../../../../protocol/auction/jobs/finished.ts';
@@ -82,7 +82,7 @@ function choicesOfRelease(state: State, key: string): object {
   };
 }
 
-it('each duty goes to the host that 0.2 chooses', () => {
+it('each duty goes to the host that 0.2 chooses', async () => {
   const mesh = readyMesh(HOSTS);
   const standings = fc.array(standing, { minLength: HOSTS, maxLength: HOSTS });
   const same = fc.property(fc.integer({ min: 1, max: HOSTS }), standings, fc.string(), (self, all, key) => {
@@ -97,14 +97,14 @@ it('each duty goes to the host that 0.2 chooses', () => {
       orderer: acmeHostFor(state, key),
     }).toEqual(choicesOfRelease(state, key));
   });
-  fc.assert(same, RUNS);
+  await fc.assert(same, RUNS);
 });
 
-it('an interrupted order goes to the next host, as in 0.2', () => {
+it('an interrupted order goes to the next host, as in 0.2', async () => {
   const same = fc.property(fc.uniqueArray(fc.string()), fc.nat(100), (hosts, breaks) => {
     expect(rendezvousHostFor(null, hosts, { turn: breaks })).toBe(hosts[breaks % hosts.length]);
   });
-  fc.assert(same, RUNS);
+  await fc.assert(same, RUNS);
 });
 
 it('the hash is that of 0.2', () => {

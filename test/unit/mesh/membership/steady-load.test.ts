@@ -1,5 +1,5 @@
 /** The load in a host's record follows lasting changes, and nothing else (rule C66). */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { hostBody } from '../../../../protocol/membership/verdict/view.ts';
 import { type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
@@ -19,7 +19,7 @@ function measure(mesh: Mesh, readings: number[]): void {
 const recordedIn = (mesh: Mesh): number =>
   hostBody(stateOf(hostOf(mesh, 2)), hostOf(mesh, 1).id)?.load?.cpuMille ?? 0;
 
-it('other hosts learn of a lasting load, and short peaks cause no write', () => {
+it('other hosts learn of a lasting load, and short peaks cause no write', async () => {
   const mesh = readyMesh(2);
   const host = hostOf(mesh, 1);
   const law = fc.property(mille, fc.array(peak, { maxLength: 4 }), (usual, peaks) => {
@@ -29,10 +29,10 @@ it('other hosts learn of a lasting load, and short peaks cause no write', () => 
     for (const readings of peaks) measure(mesh, [...readings, usual]);
     expect(stateOf(host).meta.seq).toBe(writes);
   });
-  fc.assert(law, { numRuns: 20 });
+  await fc.assert(law, { numRuns: 20 });
 });
 
-it('records the load that has lasted, and not a peak at the moment of the write', () => {
+it('records the load that has lasted, and not a peak at the moment of the write', async () => {
   const mesh = readyMesh(2);
   const law = fc.property(mille, mille, (usual, last) => {
     const before = recordedIn(mesh);
@@ -40,5 +40,5 @@ it('records the load that has lasted, and not a peak at the moment of the write'
     const recorded = recordedIn(mesh);
     if (recorded !== before) expect(Math.abs(recorded - usual)).toBeLessThan(125);
   });
-  fc.assert(law, { numRuns: 30 });
+  await fc.assert(law, { numRuns: 30 });
 });

@@ -3,7 +3,7 @@
  * E24).
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { routesInLabel } from '../../../../protocol/model/services/routes.ts';
 import { domainsOf } from '../../../../protocol/network/domains/routes.ts';
@@ -57,7 +57,7 @@ it('law: a good release never has a problem, however it starts', () => {
     status: fc.constantFrom(0, 200, 302, 401, 404, 426, 503),
     firstAnswers: fc.subarray([{ status: 502 }, { status: 500 }, { status: 400, flaw: 'rejected' as const }]),
   });
-  const law = fc.asyncProperty(fc.tuple(start, start), async (starts) => {
+  const law = fc.property(fc.tuple(start, start), async (starts) => {
     const { tell, state, held, run } = probedMesh(2, (image) => {
       const { status, firstAnswers } = starts[Number(image[1])]!;
       return firstAnswers.shift() ?? { status };

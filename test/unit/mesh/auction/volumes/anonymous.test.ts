@@ -1,5 +1,5 @@
 /** A slot keeps its anonymous volumes, and stays on their host for as long as it can (rules D18, D19). */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec, TaskTemplate } from '../../../../../protocol/base/contract/spec.ts';
 import { DEPENDS_ON_LABEL, REBALANCE_LABEL } from '../../../../../protocol/base/formats/labels.ts';
@@ -69,11 +69,11 @@ const crash = ({ engine }: Host): void => {
 
 it.each([1, 2, 3])(
   'a slot gets a new volume exactly when a release that asks for one succeeds (seed %i)',
-  (seed) => {
+  async (seed) => {
     const { mesh, home, other, before } = started();
     const had = [...before];
     const steps = ['renew', 'renew', 'renew badly', 'update', 'update', 'crash'];
-    const [story = []] = fc.sample(fc.shuffledSubarray(steps, { minLength: steps.length }), {
+    const [story = []] = await fc.sample(fc.shuffledSubarray(steps, { minLength: steps.length }), {
       seed,
       numRuns: 1,
     });
