@@ -1,8 +1,8 @@
 /** Compares pins with the releases in their registries. */
 import { oneLineOf } from '../../agent/base/system/error-text.ts';
 import type { Pin } from './pins.ts';
-import { imageTags, packageVersions } from './releases.ts';
-import { newestOf, versionOf } from './versions.ts';
+import { imageTags, packageReleases, type Releases } from './releases.ts';
+import { isUpdate, newestOf, versionOf } from './versions.ts';
 
 export interface Registries {
   npm: string;
@@ -23,12 +23,18 @@ export async function problemOf(pin: Pin, registries: Registries): Promise<strin
 
 async function newestRelease({ kind, name, version }: Pin, registries: Registries): Promise<string> {
   if (versionOf(version) === null) throw new Error('pin a full version, such as 1.2.3');
-  const releases =
-    kind === 'image' ? await imageTags(name, registries.images) : await packageVersions(name, registries.npm);
+  const { versions, latest = '' }: Releases =
+    kind === 'image'
+      ? { versions: await imageTags(name, registries.images) }
+      : await packageReleases(name, registries.npm);
   // Without this, an empty or stale list would pass as "nothing is newer".
-  if (!releases.includes(version)) throw new Error('its registry does not list this version');
-  // Node.js has no branch for a minor version, so its security fixes may come with a new one.
-  return newestOf(version, releases, kind === 'node' ? 'major' : 'minor');
+  if (!versions.includes(version)) throw new Error('its registry does not list this version');
+  // The project chooses the major version of Node.js, since users need it too.
+  const followsNode = kind === 'node' || name === '@types/node';
+  // A version above `latest` is a preview, or was published by mistake.
+  const isCandidate = (release: string): boolean =>
+    followsNode ? versionOf(release)?.major === versionOf(version)?.major : !isUpdate(latest, release);
+  return newestOf(version, versions.filter(isCandidate));
 }
 
 /**
@@ -39,7 +45,7 @@ export function nodeNotes(pins: readonly Pin[]): string[] {
   const nodes = pins.filter(({ kind }) => kind === 'node');
   const versions = nodes.map(({ version }) => version);
   return nodes.flatMap(({ name, version }) => {
-    const newest = newestOf(version, versions, 'major');
+    const newest = newestOf(version, versions);
     return newest === version ? [] : [`note: ${name} is at ${version}, while other platforms have ${newest}`];
   });
 }

@@ -1,6 +1,6 @@
 /**
- * `npm run outdated`: lists each pinned program or library that has a newer patch release, and fails if there
- * is one.
+ * `npm run outdated`: lists each pinned program or library that has a newer release, and fails if there is
+ * one.
  */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';

@@ -5,11 +5,17 @@ import { imageRegistry, imageRepository } from '../../protocol/base/formats/imag
 const MAX_REQUEST_MS = 60_000;
 const MAX_PAGES = 100;
 
-export async function packageVersions(name: string, registry: string): Promise<string[]> {
+export interface Releases {
+  versions: string[];
+  /** the version that npm installs by default */
+  latest?: string;
+}
+
+export async function packageReleases(name: string, registry: string): Promise<Releases> {
   const url = below(registry, name.replace('/', '%2f'));
   const response = await get(url, { accept: 'application/vnd.npm.install-v1+json' });
-  const { versions } = await bodyOf<{ versions?: object }>(response);
-  return Object.keys(versions ?? {});
+  const body = await bodyOf<{ versions?: object; 'dist-tags'?: { latest?: string } }>(response);
+  return { versions: Object.keys(body.versions ?? {}), latest: body['dist-tags']?.latest };
 }
 
 /** Asks `mirror` if there is one, and otherwise the image's own registry. */

@@ -16,22 +16,14 @@ export function versionOf(text: string): Version | null {
   return { variant: prefix + suffix, major: Number(major), minor: Number(minor), patch: Number(patch) };
 }
 
-/**
- * Returns the newest release that has the same major or minor version as `pinned`, or `pinned` if none is
- * newer.
- */
-export function newestOf(pinned: string, releases: readonly string[], line: 'major' | 'minor'): string {
-  let newest = pinned;
-  for (const release of releases) {
-    if (isUpdate(newest, release, line)) newest = release;
-  }
-  return newest;
+/** Returns the newest release of the same variant as `pinned`, or `pinned` if none is newer. */
+export function newestOf(pinned: string, releases: readonly string[]): string {
+  return releases.reduce((newest, release) => (isUpdate(newest, release) ? release : newest), pinned);
 }
 
-function isUpdate(from: string, to: string, line: 'major' | 'minor'): boolean {
+export function isUpdate(from: string, to: string): boolean {
   const old = versionOf(from);
   const next = versionOf(to);
-  if (!old || !next || next.variant !== old.variant || next.major !== old.major) return false;
-  if (next.minor === old.minor) return next.patch > old.patch;
-  return line === 'major' && next.minor > old.minor;
+  if (!old || !next || next.variant !== old.variant) return false;
+  return (next.major - old.major || next.minor - old.minor || next.patch - old.patch) > 0;
 }

@@ -22,7 +22,7 @@ const TAGS_PER_PAGE = 2;
 
 let server: Server;
 let address: string;
-/** What the server lists, by package name or image path. A string is sent as it is. */
+/** What the server lists, by package or image. The last is npm's `latest`. A string is sent as it is. */
 let releases: Map<string, string[] | string>;
 
 /**
@@ -36,7 +36,10 @@ function answer(request: IncomingMessage, response: ServerResponse): void {
   const listed = releases.get(image ?? decodeURIComponent(url.pathname.replace('/npm/', '')));
   if (listed === undefined) return void response.writeHead(404).end();
   if (typeof listed === 'string') return void response.end(listed);
-  if (image === undefined) return json({ versions: Object.fromEntries(listed.map((one) => [one, {}])) });
+  if (image === undefined) {
+    const versions = Object.fromEntries(listed.map((one) => [one, {}]));
+    return json({ versions, 'dist-tags': { latest: listed.at(-1) } });
+  }
   const scope = `repository:${image}:pull`;
   if (request.headers.authorization !== `Bearer ${scope}`) {
     const challenge = `Bearer realm="${address}/token",service="test",scope="${scope}"`;
@@ -131,10 +134,11 @@ it.each([['--all'], ['--image-mirror', 'mirror']])('refuses %s in one line', asy
 });
 
 it.each([
-  ['library', '1.2.9', ['1.2.10', '1.2.9', '1.2.8', '1.3.0'], '1.2.10'],
-  ['library', '1.2.3', ['1.2.3', '1.2.4-rc.1', '1.3.0', '2.2.4'], null],
-  ['node', '24.21.3', ['24.21.3', '24.24.0', '24.22.9', '26.30.0'], '24.24.0'],
-  ['image', '2.11.3', ['2', '2.11', '2.11.3', '2.11.8-alpine', '2.12.0', 'latest', '2.11.5'], '2.11.5'],
+  ['library', '1.2.9', ['1.2.9', '1.2.8', '1.2.10'], '1.2.10'],
+  ['library', '1.2.3', ['1.2.3', '1.2.4', '1.3.0', '2.0.0'], '2.0.0'],
+  ['library', '1.2.3', ['1.2.4-rc.1', '9.0.0', '1.2.3'], null],
+  ['node', '24.21.3', ['24.21.3', '24.24.0', '26.30.0', '24.22.9'], '24.24.0'],
+  ['image', '2.11.3', ['2', '2.11', '2.11.3', '2.11.8-alpine', '2.12.0', 'latest', '2.11.5'], '2.12.0'],
   ['image', 'v3.6.1', ['v3.6.1', 'v3.6.2', 'v3.6.3-arm64', '3.6.4'], 'v3.6.2'],
 ] as const)('a pin of the kind %s at %s among %j needs %s', async (kind, version, listed, newest) => {
   const expected = newest && `pins: some/thing ${version} is behind: update it to ${newest}`;
@@ -166,13 +170,20 @@ it('notes a package of Node.js that lags behind the others', () => {
   ]);
 });
 
-it('picks the highest patch, whatever the order and the other tags', async () => {
-  const patches = fc.array(fc.nat(200), { minLength: 1 });
-  const otherTags = fc.array(fc.string().filter((tag) => !tag.startsWith('1.2.')));
+it('keeps the types of Node.js on its major version', async () => {
+  const pin = pinOf('@types/node');
+  releases.set(pin.name, [pin.version, '999.0.0']);
+  expect(await problemOf(pin, { npm: `${address}/npm` })).toBeNull();
+});
+
+it('picks the highest version, whatever the order and the other tags', async () => {
+  const ranks = fc.array(fc.nat(7_999), { minLength: 1 });
+  const tagOf = (rank: number): string => [400, 20, 1].map((unit) => Math.floor(rank / unit) % 20).join('.');
+  const otherTags = fc.array(fc.string().filter((tag) => !/^\d+\.\d+\.\d+$/.test(tag)));
   await fc.assert(
-    fc.property(patches, otherTags, (numbers, others) => {
-      const tags = [...others, ...numbers.map((patch) => `1.2.${patch}`)];
-      expect(newestOf(`1.2.${numbers[0]}`, tags, 'minor')).toBe(`1.2.${Math.max(...numbers)}`);
+    fc.property(ranks, otherTags, (numbers, others) => {
+      const tags = [...others, ...numbers.map(tagOf)];
+      expect(newestOf(tagOf(numbers[0]!), tags)).toBe(tagOf(Math.max(...numbers)));
     }),
   );
 });
