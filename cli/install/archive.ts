@@ -2,7 +2,6 @@
 import { createHash } from 'node:crypto';
 import { createReadStream, createWriteStream, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
 import { extract, pack } from 'tar-stream';
@@ -24,6 +23,8 @@ export interface Package extends Versioned {
   file: string;
   processor: Processor;
   sha256: string;
+  /** false for a package of 0.8, whose Node needs the library of the host */
+  hasLibatomic: boolean;
 }
 
 /** files of a program: the source of each by its path in `dist/` */
@@ -31,6 +32,7 @@ export type Files = Map<string, string>;
 
 /** Other releases look for this name in a package, so it stays the same for every version of Node. */
 export const NODE = 'node_modules/.bin/node.v24';
+export const LIBATOMIC = 'node_modules/.bin/libatomic.so.1';
 /** The installer and the launcher write these into an installation. */
 const NOT_PACKED = /^(\.package$|node_modules\/\.cache\/)/;
 /** These files also stand beside `dist/`, where the installer's line and npm look for them. */
@@ -84,15 +86,17 @@ export async function writePackage(files: Files, file: string): Promise<void> {
 
 /** Reads the whole file, so that damage shows before any host gets it. Throws an Error with the reason. */
 export async function readPackage(file: string): Promise<Package> {
-  const [manifest, node] = ['package/dist/package.json', `package/dist/${NODE}`];
+  const manifest = 'package/dist/package.json';
+  const node = `package/dist/${NODE}`;
+  const libatomic = `package/dist/${LIBATOMIC}`;
   const starts = new Map<string, Buffer>();
-  const keepStart = (name: string, content: Readable): void =>
-    void content.on('data', (chunk: Buffer) => {
-      const start = starts.get(name) ?? Buffer.alloc(0);
-      if (start.length < 65_536) starts.set(name, Buffer.concat([start, chunk]));
-    });
+  const keepStart = (name: string, chunk: Uint8Array): void => {
+    const start = starts.get(name) ?? Buffer.alloc(0);
+    if (start.length < 65_536) starts.set(name, Buffer.concat([start, chunk]));
+  };
   const entries = extract().on('entry', ({ name }, content, next) => {
-    if (name === manifest || name === node) keepStart(name, content);
+    if ([manifest, node, libatomic].includes(name))
+      content.on('data', (chunk) => keepStart(name, chunk as Uint8Array));
     content
       .on('error', () => undefined)
       .on('end', () => next())
@@ -108,5 +112,5 @@ export async function readPackage(file: string): Promise<Package> {
   if (name !== 'shoal') throw new Error('it is not a shoal package');
   const processor = processorOf(starts.get(node) ?? Buffer.alloc(0));
   if (!processor) throw new Error('it does not include Node.js for Linux');
-  return { file, version, build, processor, sha256: hash.digest('hex') };
+  return { file, version, build, processor, sha256: hash.digest('hex'), hasLibatomic: starts.has(libatomic) };
 }

@@ -1,5 +1,5 @@
 /**
- * Makes the package for a processor from a checkout or an installation, on any machine. Only Node and two
+ * Makes the package for a processor from a checkout or an installation, on any machine. Only Node and three
  * libraries differ between processors; npm fetches those that are not at hand.
  */
 import { execFile } from 'node:child_process';
@@ -17,6 +17,7 @@ import {
   type Target,
   writePackage,
 } from './archive.ts';
+import { writeLinuxNode } from './libatomic.ts';
 
 /** versions and checksums from the lock file, which `pack.mjs` writes into `native.json` */
 type Pins = Record<string, { version: string; integrity: string }>;
@@ -82,7 +83,9 @@ async function fetchMachineCode(program: string, processor: Processor, work: str
   const pins = pinsOf(program);
   const koffi = `@koromix/koffi-linux-${processor}`;
   const node = await fetchLibrary(`node-linux-${processor}`, pins, work);
-  const files: Files = new Map([[NODE, node.get('bin/node') ?? '']]);
+  const folder = mkdtempSync(join(work, 'node-'));
+  writeLinuxNode(node.get('bin/node') ?? '', program, folder);
+  const files = filesOf(folder);
   for (const [path, source] of await fetchLibrary(koffi, pins, work))
     files.set(`node_modules/${koffi}/${path}`, source);
   for (const [path, source] of await fetchLibrary('classic-level', pins, work))

@@ -34,7 +34,7 @@ const PACKED_NODE = `${NODE}.v24`;
 /** parts of the project whose manuals and other files a host gets; their code is in the bundle */
 const SHIPPED = ['README.md', 'CHANGELOG.md', 'SECURITY.md', 'LICENSE', 'docs', 'agent', 'cli', 'protocol'];
 const NOT_SHIPPED =
-  /^cli\/(demo|setup\/bundle|console\/page|install\/((action|get|image)\.sh|runtime))(\/|$)|\.(ts|mjs)$|tsconfig\.json$/;
+  /^cli\/(demo|setup\/bundle|console\/page|install\/((action|get|image|libatomic\/fetch)\.sh|runtime))(\/|$)|\.(ts|mjs)$|tsconfig\.json$/;
 
 /** files that are never loaded at run time, mostly headers, maps and code for other platforms */
 const NOT_LOADED = [
@@ -83,12 +83,14 @@ async function pack() {
   if (!process.features.typescript) throw new Error(`Node 26 is needed, this is ${process.versions.node}`);
   const { bundle, NATIVE } = await import('../setup/bundle/bundle.ts');
   const { licencesOf } = await import('../setup/bundle/licences.ts');
+  const { writeLinuxNode } = await import('./libatomic.ts');
   clean();
   for (const part of SHIPPED) copy(part, (path) => !NOT_SHIPPED.test(path));
   writeFileSync(join(DIST, 'LICENSES-OF-LIBRARIES'), licencesOf(await bundle(DIST)));
   for (const path of new Set(NATIVE.flatMap(withDependencies))) copy(path, isLoaded);
   writeFileSync(join(DIST, 'native.json'), `${JSON.stringify(pinsOfMachineCode(), null, 2)}\n`);
   if (!hasNode) return;
+  if (process.platform === 'linux') return writeLinuxNode(join(ROOT, NODE), ROOT, DIST);
   mkdirSync(dirname(join(DIST, PACKED_NODE)), { recursive: true });
   // Copy the program itself, since npm leaves out links.
   copyFileSync(join(ROOT, NODE), join(DIST, PACKED_NODE));

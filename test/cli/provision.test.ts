@@ -107,9 +107,9 @@ describe('a machine', () => {
     ['apt-get', 'libatomic1'],
     ['dnf', 'libatomic'],
     ['zypper', 'libatomic1'],
-  ])('without libatomic gets it by %s, and is not upgraded before', (manager, name) => {
+  ])('without libatomic needs nothing, but a package of 0.8 needs it by %s', (manager, name) => {
     const bare = facts({ hasLibatomic: false, programs: [...TOOLS, manager] });
-    expect(missingPackages(bare, [])?.fix).toMatch(new RegExp(`^${manager} .* ${name}$`));
+    expect(missingPackages(bare, [])).toBeNull();
     expect(() => checkLibraries('h1', bare)).toThrow(new RegExp(`^h1 .* '${manager} .* ${name}'$`));
     expect(() => checkLibraries('h1', { ...bare, hasLibatomic: true })).not.toThrow();
   });

@@ -23,7 +23,7 @@ export interface Facts {
   hasDockerChains: boolean;
   /** empty with another C library */
   glibc: string;
-  /** the host has the library libatomic, without which Node does not start */
+  /** the host has the library libatomic, which a package of 0.8 needs */
   hasLibatomic: boolean;
   /** those of `PROGRAMS` that the host has */
   programs: string[];
@@ -57,9 +57,6 @@ const PROGRAMS =
   'tar gzip ip nft iptables ethtool wg wireguard-go mkfs.xfs rsync dockerd docker apt-get dnf yum zypper pacman';
 const PROCESSORS: Readonly<Record<string, Processor>> = { 'Linux x86_64': 'x64', 'Linux aarch64': 'arm64' };
 
-/** A condition for the shell. */
-export const HAS_LIBATOMIC = 'ldconfig -p | grep -qF libatomic.so.1';
-
 /** Loads the agent's settings. The socket is always named, so that no context of root's applies. */
 const SETTINGS = `if [ -f /etc/default/shoal ]; then . /etc/default/shoal; fi
 socket=$(printf '%s\\n' " $SHOAL_FLAGS" | sed -n 's/.* --socket[ =]\\([^ ]*\\).*/\\1/p')
@@ -75,7 +72,7 @@ echo "kernel=$(uname -r)"
 if grep -qs addrtype /proc/net/ip_tables_matches || modprobe -nq xt_addrtype; then echo matches=yes; fi
 if iptables -w -S DOCKER-USER >/dev/null; then echo chains=yes; fi
 echo "glibc=$(getconf GNU_LIBC_VERSION)"
-${HAS_LIBATOMIC} && echo libatomic=yes
+ldconfig -p | grep -qF libatomic.so.1 && echo libatomic=yes
 echo programs=$(for name in ${PROGRAMS}; do command -v $name >/dev/null && echo $name; done)
 echo docker=$(timeout 30 docker -H unix:///var/run/docker.sock info --format '{{.ServerVersion}} {{.DockerRootDir}}' | grep '^[0-9]')
 [ ! -d /run/systemd/system ] || echo systemd=yes

@@ -106,19 +106,19 @@ export function dockerPackage(manager: string, systems: string[]): string {
 export const ipPackage = (manager: string): string =>
   manager === 'dnf' || manager === 'yum' ? 'iproute' : 'iproute2';
 
-export const libatomicPackage = (manager: string): string =>
+const libatomicPackage = (manager: string): string =>
   manager === 'apt-get' || manager === 'zypper' ? 'libatomic1' : 'libatomic';
 
 const managerOf = ({ programs }: Facts): string =>
   Object.keys(INSTALL).find((manager) => programs.includes(manager)) ?? '';
 
-/** Throws CommandError if the Node of a package would not start on the host. */
+/** Throws CommandError if the Node of a package without its own libatomic would not start on the host. */
 export function checkLibraries(name: string, facts: Facts): void {
   if (facts.hasLibatomic) return;
   const manager = managerOf(facts);
   const fix = `${installCommand(manager)} ${libatomicPackage(manager)}`;
   const advice = manager ? `run there: sudo sh -c ${quote(fix)}` : 'install that there, and run this again';
-  throw badRequest(`${name} has no libatomic, which Node.js needs; ${advice}`);
+  throw badRequest(`${name} has no libatomic, which this package needs; ${advice}`);
 }
 
 /** Returns the command that installs the packages whose names follow it. */
@@ -172,7 +172,6 @@ export function missingPackages(
     iptables: 'iptables',
     tar: 'tar',
     gzip: 'gzip',
-    ...(!facts.hasLibatomic && { libatomic: libatomicPackage(manager) }),
     ...(facts.hasVmxnet3 && { ethtool: 'ethtool' }),
     ...(encrypts && { wg: 'wireguard-tools' }),
     ...(encrypts && !facts.hasKernelWireGuard && { 'wireguard-go': 'wireguard-go' }),

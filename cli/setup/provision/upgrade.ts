@@ -68,7 +68,7 @@ async function packageFor(
     );
   const found = await packages.get(checkMachine(host.name, facts), host.name);
   if (isSame(runs, found)) return null;
-  checkLibraries(host.name, facts);
+  if (!found.hasLibatomic) checkLibraries(host.name, facts);
   return found;
 }
 

@@ -1,8 +1,7 @@
 /** Writes the user data with which cloud-init turns a bare server into a host. */
 import { stringify } from 'yaml';
 import type { Processor } from '../../install/archive.ts';
-import { HAS_LIBATOMIC } from './facts.ts';
-import { DOCKER_REPOSITORY, dockerPackage, installCommand, ipPackage, libatomicPackage } from './needs.ts';
+import { DOCKER_REPOSITORY, dockerPackage, installCommand, ipPackage } from './needs.ts';
 import { quote } from './shell.ts';
 
 export interface Download {
@@ -42,7 +41,6 @@ function branchOf({ condition, manager, ids }: (typeof SYSTEMS)[number]): string
     `${condition}; then`,
     `need dockerd ${quote(docker)}`,
     `need ip ${ipPackage(manager)}`,
-    `need_libatomic ${libatomicPackage(manager)}`,
     `install=${quote(installCommand(manager))}`,
     `install_only=${quote(installCommand(manager, { withRecommended: false }))}`,
   ];
@@ -68,7 +66,6 @@ set -eu
 fail() { echo "shoal: $*" >&2; exit 1; }
 has() { command -v "$1" >/dev/null; }
 need() { has "$1" || missing="$missing $2"; }
-need_libatomic() { ${HAS_LIBATOMIC} || missing="$missing $1"; }
 # Just after a boot, the network may not work yet, or another package manager may hold its lock.
 retry() {
   for _ in $(seq 60); do
@@ -98,7 +95,6 @@ if ${SYSTEMS.map(branchOf).join('\nelif ')}
 else
   need dockerd docker
   need ip iproute2
-  need_libatomic libatomic
   install='fail this system has no known package manager: use an image that has'
   install_only=$install
 fi

@@ -20,7 +20,8 @@ import { npmEnv, PACK_MS } from './released.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'shoal-release-'));
 const fileOf = (target: Target): string => join(dir, packageName(VERSION, target));
-const machineCodeIn = (folder: string) => [...filesOf(folder)].filter(([path]) => /\.(node|v24)$/.test(path));
+const machineCodeIn = (folder: string) =>
+  [...filesOf(folder)].filter(([path]) => /\.(node|v24|so\.1)$/.test(path));
 
 afterAll(() => rmSync(dir, { recursive: true }));
 
@@ -51,14 +52,14 @@ it('npm installs the package without Node, which can make a working package for 
   expect(await must([join(await unpack(made, dir), 'cli/shoal'), 'agent', '--help'])).toContain('--data-dir');
 });
 
-it('each package for Linux has Node and both libraries for its own processor, and for no other', async () => {
+it('each package for Linux has Node and the libraries for its own processor, and for no other', async () => {
   for (const processor of PROCESSORS) {
     const folder = await unpack(fileOf(`linux-${processor}`), dir);
     const code = machineCodeIn(folder);
     expect(new Set(code.map(([, source]) => processorOf(readFileSync(source))))).toEqual(
       new Set([processor]),
     );
-    for (const part of ['node.v24', 'koffi', 'classic-level'])
+    for (const part of ['node.v24', 'libatomic', 'koffi', 'classic-level'])
       expect(code.map(([path]) => path)).toContainEqual(expect.stringContaining(part));
     const load = "require('koffi').load(null); require('classic-level')";
     if (processor === process.arch) await must(['env', '-C', join(folder, 'dist'), NODE, '-e', load]);
