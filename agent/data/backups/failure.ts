@@ -3,6 +3,7 @@ import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
 import { oneLine } from '../../base/system/error-text.ts';
 
 /** restic's exit codes */
+export const RESTIC_EXIT_PARTIAL = 3;
 export const RESTIC_EXIT_NO_REPO = 10;
 export const RESTIC_EXIT_LOCKED = 11;
 const WRONG_PASSWORD = 12;

@@ -10,7 +10,7 @@ import { oneLineOf } from '../../base/system/error-text.ts';
 import { fetchImageFromMesh } from '../../features/images/fetch.ts';
 import { maxFutureDatedBackups } from './ahead.ts';
 import { DAY_MS, exceptSupersededBackups, expiredPreReleaseBackups } from './displaced.ts';
-import { RESTIC_EXIT_LOCKED, RESTIC_EXIT_NO_REPO, ResticFailed } from './failure.ts';
+import { RESTIC_EXIT_LOCKED, RESTIC_EXIT_NO_REPO, RESTIC_EXIT_PARTIAL, ResticFailed } from './failure.ts';
 import {
   BACKUP_MANIFEST_PATH,
   BACKUP_MANIFEST_TAG,
@@ -169,12 +169,12 @@ async function deleteOld(
     const newestAt = named.findLast(({ isManifest }) => isManifest)?.at ?? 0;
     return named.filter(({ at }) => at < Math.min(newestAt, run.at));
   });
-  /** restic before 0.19 ends with 0 although the store has refused to delete. */
+  /** The list shows whether the store has refused to delete, since restic before 0.19 then ends with 0. */
   async function forget(ids: string[], ...flags: string[]): Promise<void> {
     if (ids.length === 0) return;
     const failure = await restic('forget', ...flags, RETRY_LOCK_FLAG, ...ids).then(
       () => null,
-      (error: Error) => error,
+      (error: Error) => (error instanceof ResticFailed && error.code === RESTIC_EXIT_PARTIAL ? null : error),
     );
     const left = (await listFor(member, request, options)).map(({ id }) => id);
     for (const id of ids) if (!left.includes(id)) gone.add(id);

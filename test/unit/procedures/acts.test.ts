@@ -229,3 +229,14 @@ it('only a backup of the schedule deletes old ones, and none of the last day unl
   await configure('* * * * *', { last: 1 });
   expect(await play(bed, 180_000, () => count() === 1)).toBe(true);
 });
+
+it.each([
+  ['0.18', 0],
+  ['0.20', 3],
+])('a store that refuses to delete gets advice with restic %s, which ends with %i', async (_, code) => {
+  const { mesh, bed } = await sceneOf();
+  bed.repository.refusedDeleteCode = code;
+  await mesh.order('POST /backups', { repository: from, schedule: '* * * * *', keep: { last: 1 } });
+  await play(bed, 150_000);
+  expect(JSON.stringify(await mesh.order('GET /backups'))).toContain('allow your storage credentials');
+});

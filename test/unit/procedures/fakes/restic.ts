@@ -13,7 +13,13 @@ export interface Saved {
 }
 
 /** null: the repository was not created yet */
-export type Repository = { snapshots: Saved[] | null; isReadOnly?: boolean; forgotten?: number };
+export type Repository = {
+  snapshots: Saved[] | null;
+  isReadOnly?: boolean;
+  forgotten?: number;
+  /** the store refuses to delete, and `forget` ends with this code */
+  refusedDeleteCode?: number;
+};
 
 export interface Invocation {
   args: string[];
@@ -67,6 +73,7 @@ export function* restic(
       );
       const groups = [...Map.groupBy(manifests, ({ hostname }) => hostname).values()];
       if (args.includes('--dry-run')) return [0, groups.map((all) => ({ remove: all.slice(0, -kept) }))];
+      if (repository.refusedDeleteCode !== undefined) return [repository.refusedDeleteCode, ''];
       repository.snapshots = snapshots.filter(({ id }) => !args.includes(id));
       repository.forgotten = (repository.forgotten ?? 0) + snapshots.length - repository.snapshots.length;
       return [0, ''];
