@@ -51,8 +51,8 @@ function servePackage(name: string, version: string, elfMachine = 62): string {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}/${name}`;
 }
 
-const X64 = servePackage('x64', '0.7.0');
-const ARM64 = servePackage('arm64', '0.7.0', 183);
+const X64 = servePackage('x64', '0.9.0');
+const ARM64 = servePackage('arm64', '0.9.0', 183);
 const WORKER = ['--cloud-init', '--role', 'worker'];
 
 const invite = (flags: string[], env = {}) => shoal(['invite', ...flags], { socket: agent.socket, env });
@@ -133,7 +133,7 @@ describe('the command', () => {
     ['is not a URL', [...WORKER, '--package', 'shoal.tgz']],
     ['contains a login', [...WORKER, '--package', X64.replace('//', '//me:password@')]],
     ['not a package', [...WORKER, '--package', X64.replace('x64', 'package/dist/package.json')]],
-    ['cannot join by itself', [...WORKER, '--package', servePackage('old', '0.6.0')]],
+    ['does not admit', [...WORKER, '--package', servePackage('old', '0.8.0')]],
     ['can share a mesh only', [...WORKER, '--package', servePackage('new', '0.9.0')]],
     ['write NAME or NAME:PORT', [...WORKER, '--seed', 'two words.test']],
     ['write NAME or NAME:PORT', [...WORKER, '--seed', 'mesh.test:65536']],
