@@ -2,8 +2,8 @@
 # Makes the container image shoal:VERSION on the local engine, without a registry. It contains a static busybox, the shared
 # libraries that Node needs, and the package of `npm pack`.
 #
-#   npm run image                         then: docker save shoal:0.8.0 | ssh HOST docker load
-#   npm run image -- shoal-0.8.0.tgz      from an existing package
+#   npm run image                         then: docker save shoal:0.9.0 | ssh HOST docker load
+#   npm run image -- shoal-0.9.0.tgz      from an existing package
 #
 # DOCKER_HOST chooses the engine.
 set -eu

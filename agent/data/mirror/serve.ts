@@ -53,9 +53,7 @@ export interface MirrorHooks {
   whyNot?: (() => string | null) | undefined;
 }
 
-/** Other hosts look for this exact text in a refusal. */
-export const CANNOT_MIRROR_MESSAGE =
-  'cannot copy by blocks: that needs Linux on amd64 or arm64, and the package koffi';
+export const CANNOT_MIRROR_MESSAGE = 'cannot copy by blocks: that needs Linux on amd64 or arm64';
 /** A session that was just closed takes a moment to end. */
 const ENDING_MS = 5_000;
 

@@ -7,12 +7,14 @@ import type { ServiceInBackup, StateBackup } from '../../../protocol/base/contra
 import type { RepoRestoreItem } from '../../../protocol/base/contract/recover.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { sameValue } from '../../../protocol/base/wire/same.ts';
+import { unfinishedUpgradeFailure } from '../../../protocol/control/commands/during-upgrade.ts';
 import { fileUses } from '../../../protocol/model/files/uses.ts';
 import { backupSecretsOf } from '../../../protocol/model/services/backups.ts';
 import { listChanges } from '../../../protocol/model/services/changes.ts';
 import { lostHostName } from '../../../protocol/model/volumes/lost.ts';
 import { servicesForBackup, volumesForBackup } from '../../../protocol/views/queries/backup.ts';
 import { stackServices } from '../../../protocol/views/queries/stacks.ts';
+import { orFail } from '../../features/inputs/or-fail.ts';
 import { submitCommand } from '../../loop/core.ts';
 import { deployFromBackup } from '../mesh-backup/carry-out.ts';
 import type { RestoreChange } from '../mesh-backup/change.ts';
@@ -101,6 +103,7 @@ export async function restoreReleaseIfWaiting(
       ] as const,
   );
   if (!exists || lost.length === 0 || hasData) return null;
+  orFail(member.loop.read(unfinishedUpgradeFailure));
   // A volume that only the backup's release has would otherwise start empty.
   const added = (stored.volumes ?? []).filter(({ name }) => saved.includes(name) && !lost.includes(name));
   for (const { name: volume, hostName, isShared } of dryRun ? [] : added)

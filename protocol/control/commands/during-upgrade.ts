@@ -10,9 +10,12 @@ import type { Command, DeployCommand } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
 import { sameValue } from '../../base/wire/same.ts';
+import { readIfValid } from '../../base/wire/shape.ts';
 import { hostsToUpgrade } from '../../membership/verdict/level.ts';
 import { hostArgument, hostState, sortedNames } from '../../membership/verdict/view.ts';
 import { FILES_API_TYPES, objectTypeNamed } from '../../model/objects/index.ts';
+import { loadObject } from '../../model/objects/store.ts';
+import { accessRuleType } from '../../model/objects/types/access.ts';
 
 const MAX_NAMED_HOSTS = 8;
 const WAITS = true;
@@ -24,7 +27,8 @@ type Answer<Of extends Name> = boolean | ((command: Command & { command: Of }, s
 /** Whether each command waits for the end of an upgrade. Types of objects answer in their `isSetting`. */
 const WAITS_FOR_UPGRADE: { [Of in Name]: Answer<Of> } = {
   deploy: (command, state) => !onlyScales(state, command),
-  update: WAITS,
+  update: ({ change: { image, envAdd, envRemove, force } }) =>
+    Boolean(image || envAdd?.length || envRemove?.length || force),
   rollback: WAITS,
   rollbackStack: WAITS,
   storeStackFile: WAITS,
@@ -34,7 +38,10 @@ const WAITS_FOR_UPGRADE: { [Of in Name]: Answer<Of> } = {
   addUser: WAITS,
   grant: WAITS,
   setFile: ({ file }) => FILES_API_TYPES[file.kind].isSetting,
-  putObject: ({ type }) => objectTypeNamed(type)?.isSetting ?? WAITS,
+  putObject: (command, state) =>
+    (objectTypeNamed(command.type)?.isSetting ?? WAITS) && !onlyRemovesVisitors(state, command),
+  // A rotation removes the invites of Docker's clients.
+  editCluster: ({ rotated }) => rotated.length === 0,
 
   // Services
   finishDeploy: GOES_ON,
@@ -57,9 +64,8 @@ const WAITS_FOR_UPGRADE: { [Of in Name]: Answer<Of> } = {
   updateUser: GOES_ON,
   revoke: GOES_ON,
 
-  // Hosts. The replacement of a lost host needs an invite and labels. `editCluster` revokes Docker's tokens.
+  // Hosts. The replacement of a lost host needs an invite and labels.
   recordInvite: GOES_ON,
-  editCluster: GOES_ON,
   editHost: GOES_ON,
   setAvailability: GOES_ON,
   setHostLabels: GOES_ON,
@@ -101,6 +107,18 @@ function onlyScales(state: State, { edit, services: [spec] }: DeployCommand): bo
   const held = typeof edit === 'object' && !edit.isRollback ? state.services.get(edit.id) : undefined;
   if (!held?.spec.Mode?.Replicated || !spec?.Mode?.Replicated) return false;
   return sameValue({ ...spec, Mode: held.spec.Mode }, held.spec);
+}
+
+/** `shoal access set --rm-user` stores the whole rule again, with fewer users. */
+function onlyRemovesVisitors(
+  state: State,
+  { type, name, value }: Command & { command: 'putObject' },
+): boolean {
+  const held = type === accessRuleType.type ? loadObject(state, accessRuleType, name) : undefined;
+  const given = held && readIfValid(accessRuleType.shape, value, type);
+  if (!held || !given) return false;
+  const remaining = held.users.filter((user) => given.users.some((one) => one.name === user.name));
+  return sameValue(given, { ...held, users: remaining });
 }
 
 export function refuseDuringUpgrade(state: State, command: Command): Failure | null {

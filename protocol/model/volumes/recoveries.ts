@@ -11,6 +11,7 @@ import type { State } from '../../base/state.ts';
 import { shellQuote } from '../../base/text/shell-word.ts';
 import type { Millis } from '../../base/time.ts';
 import { isRecoveryOffered } from '../../base/words/volume-info.ts';
+import { hostsToUpgrade } from '../../membership/verdict/level.ts';
 import {
   hostArgument,
   hostName,
@@ -201,9 +202,11 @@ function targetsFor(state: State, volume: string, { isOfMesh }: LatestVolumeBack
 
 /**
  * True if a restore of the whole stack is the right advice. That restore fills all lost volumes of the stack,
- * gives way to a standby, and replaces no older copy.
+ * gives way to a standby, and replaces no older copy. It may also bring services back, which an upgrade
+ * does not allow (rule K6).
  */
 function suitsStackRestore(state: State, volume: string, stack: string): boolean {
+  if (hostsToUpgrade(state).length > 0) return false;
   if (!isBindPath(volume) && !volume.startsWith(`${stack}_`)) return false;
   const lost = knownVolumeNames(state)
     .filter((one) => one === volume || hasLostHome(state, one))

@@ -116,7 +116,7 @@ it('neither creates nor copies a missing volume (rule M7)', async () => {
 
 it('tells a host that cannot copy by blocks from other failures', async () => {
   const caller = hostAround(engineOf('h1'), dir, H1, (_, stream) =>
-    refuseCall(stream, 'BAD_REQUEST', `h2 ${CANNOT_MIRROR_MESSAGE}`),
+    refuseCall(stream, 'BAD_REQUEST', `h2 ${CANNOT_MIRROR_MESSAGE}`, 'no-mirror'),
   );
   await write(['db'], 'rows');
   await expect(openMirror(caller, { volumes: ['db'], host: H2, purpose: 'move' })).rejects.toThrow(
