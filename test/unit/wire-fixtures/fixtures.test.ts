@@ -1,6 +1,6 @@
 /**
- * Neighbouring versions understand each other: today's code reads what earlier ones wrote, and what today's
- * code writes passes the checks of the earlier ones, kept apart from it.
+ * Today's code reads what earlier versions wrote, and keeps what later ones add. `previous-release.test.ts`
+ * checks the other direction.
  */
 
 import { createHash } from 'node:crypto';
@@ -8,7 +8,6 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { createVerifier, sha256 } from '../../../agent/base/keys/node-crypto.ts';
-import { parseAddressRange } from '../../../protocol/base/addresses/range.ts';
 import { defaultCoreConfig } from '../../../protocol/base/config.ts';
 import { decode, encode } from '../../../protocol/base/wire/codec.ts';
 import { decodeMessage, decodeRow, encodeMessage, encodeRow } from '../../../protocol/gossip/validate.ts';
@@ -19,10 +18,8 @@ import { signRow, verifyRow } from '../../../protocol/rows/records/sign.ts';
 import { decodeChain, encodeChain, verifyChain } from '../../../protocol/rows/trust/certificate.ts';
 import { decodeAndVerifyInvite } from '../../../protocol/rows/trust/invite.ts';
 import { createCrypto, MESH as SIM_MESH } from '../../../sim/machine/crypto.ts';
-import { commandOk, deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
-import { withStandbys } from '../../../sim/workload/standbys.ts';
+import { runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { readyMesh } from '../mesh/scenario.ts';
-import * as frozen from './frozen-0.1.0.ts';
 import * as specimens from './specimens.ts';
 
 interface Fixtures {
@@ -108,60 +105,13 @@ describe.each(versions)("today's code reads what $version wrote", ({ fixtures })
   });
 });
 
-describe("0.1.0 understands what today's code writes", () => {
-  /** The message of the error names the row. */
-  const readsBody = (row: Row): void => {
-    const shape = frozen.bodies[row.kind];
-    const result = shape?.safeParse(frozen.unpack(row.body));
-    if (result && !result.success) throw new Error(`${row.kind}/${row.group}: ${result.error.message}`);
-  };
-
-  it('messages', () => {
-    for (const message of specimens.messages()) frozen.message.parse(frozen.unpack(encodeMessage(message)));
-  });
-
-  it('rows of every kind that it knows, as a working mesh writes them', () => {
-    const tunables = { collectEveryMs: 4_000, maxClockSkewMs: 5_000 };
-    const mesh = readyMesh(3, { tunables, range: parseAddressRange('10.208.0.0/12')! });
-    deploy(mesh, mesh.hosts[0]!, serviceSpec('web', 3));
-    deploy(mesh, mesh.hosts[0]!, serviceSpec('old', 1));
-    deploy(mesh, mesh.hosts[0]!, withStandbys('db', ['data'], { copies: 1 }));
-    commandOk(mesh, mesh.hosts[0]!, { command: 'removeServices', services: ['old'] });
-    // A call to a watcher that fails leaves the row of a duty.
-    const value = { kind: 'watcher', url: 'https://watcher.test' };
-    mesh.world.outside.downUntil.set(value.url, Number.POSITIVE_INFINITY);
-    commandOk(mesh, mesh.hosts[0]!, { command: 'putObject', type: 'target', name: 'watcher', value });
-    // Until the service's tombstone is collected.
-    runFor(mesh, 25_000);
-    commandOk(mesh, mesh.hosts[1]!, { command: 'removeHost', host: mesh.hosts[2]!.id, force: true });
-    const rows = [...stateOf(mesh.hosts[1]!).table.rows.values(), ...specimens.rows()];
-    for (const row of rows) {
-      frozen.row.parse(frozen.unpack(encodeRow(row)));
-      readsBody(row);
-    }
-    expect(new Set(rows.map(({ kind }) => kind))).toEqual(
-      new Set([...Object.keys(frozen.bodies), ...Object.keys(RECORD_KINDS)]),
-    );
-  });
-
-  it('chains, invites, heartbeats and the counters of a store', () => {
-    frozen.chain.parse(frozen.unpack(specimens.encodedChain()));
-    const text = specimens.invite();
-    expect(text).toMatch(/^shoal1:/);
-    frozen.invite.parse(frozen.unpack(Buffer.from(text.slice(7), 'base64url').subarray(0, -4)));
-    expect(frozen.isHeartbeat(specimens.heartbeat())).toBe(true);
-    frozen.meta.parse(frozen.unpack(specimens.meta()));
-  });
-
-  it('signatures, which cover the same bytes', () => {
-    const [{ fixtures } = { fixtures: undefined }] = versions.filter(({ version }) => version === '0.1.0');
-    expect(specimens.rows().map((row) => hex(encodeRow(row)))).toEqual(
-      fixtures?.rows.map(({ bytes }) => bytes),
-    );
-    expect(hex(specimens.encodedChain())).toBe(fixtures?.chain);
-    expect(specimens.invite()).toBe(fixtures?.invite);
-    expect(hex(specimens.heartbeat())).toBe(fixtures?.heartbeat);
-  });
+it("today's code writes the same bytes as 0.1.0 for the same rows, chain, invite and heartbeat", () => {
+  const { fixtures } = versions.find(({ version }) => version === '0.1.0')!;
+  expect(specimens.rows().map((row) => hex(encodeRow(row)))).toEqual(fixtures.rows.map(({ bytes }) => bytes));
+  expect(hex(specimens.encodedChain())).toBe(fixtures.chain);
+  expect(specimens.invite()).toBe(fixtures.invite);
+  expect(hex(specimens.heartbeat())).toBe(fixtures.heartbeat);
+  expect(hex(specimens.meta())).toBe(fixtures.meta);
 });
 
 describe('what a newer version adds', () => {

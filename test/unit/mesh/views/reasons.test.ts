@@ -22,7 +22,6 @@ import {
   serviceSpec,
   stateOf,
 } from '../../../../sim/mesh/mesh.ts';
-import * as frozen from '../../wire-fixtures/frozen-0.1.0.ts';
 import { atRest, hostOf, readyMesh } from '../scenario.ts';
 
 const shown = (mesh: Mesh, all = false): string[] => {
@@ -70,16 +69,15 @@ describe('a host of 0.1.0', () => {
     expect(body.reason).toEqual({ kind: 'told', text: note, isFailure: true });
     expect(body.lastFailure?.reason).toEqual({ kind: 'told', text: 'h2: exited with code 1' });
   });
+});
 
-  it('can read new claims, even with very long errors of an engine', () => {
-    const refusal = `no such file: ${'x'.repeat(5_000)}: permission denied`;
-    const mesh = readyMesh(2, { image: () => ({ refusal }) });
-    deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 1));
-    runUntilTrue(mesh, 60_000, () => claims(mesh).some(({ crashLoop }) => crashLoop !== undefined));
-    for (const body of claims(mesh)) frozen.bodies.claim!.parse(frozen.unpack(encode(body)));
-    const [failed] = claims(mesh).filter(({ crashLoop }) => crashLoop !== undefined);
-    expect(JSON.stringify(failed?.crashLoop)).toMatch(/no such file.*: permission denied/);
-  });
+it('a very long error of an engine keeps its beginning and its end', () => {
+  const refusal = `no such file: ${'x'.repeat(5_000)}: permission denied`;
+  const mesh = readyMesh(2, { image: () => ({ refusal }) });
+  deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 1));
+  runUntilTrue(mesh, 60_000, () => claims(mesh).some(({ crashLoop }) => crashLoop !== undefined));
+  const [failed] = claims(mesh).filter(({ crashLoop }) => crashLoop !== undefined);
+  expect(JSON.stringify(failed?.crashLoop)).toMatch(/no such file.*: permission denied/);
 });
 
 it('a reason of a later version is shown by its sentence, and a wrong one is refused', () => {
