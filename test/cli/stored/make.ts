@@ -16,7 +16,15 @@ import { aboutLossOf, startReceiver } from '../../receivers.ts';
 import { madeUpKey } from '../../unit/made-up-key.ts';
 import { createHost, endAgent, endAll, type Host, startAgent, until, volumeFolder } from '../hosts.ts';
 import { usersFlags } from '../user-socket.ts';
-import { LEDGER, RECEIVER_PORT, RELEASES, repositoryAt, SEEDED_FILE, ZONE_API_PORT } from './releases.ts';
+import {
+  AGED_FILE,
+  LEDGER,
+  RECEIVER_PORT,
+  RELEASES,
+  repositoryAt,
+  SEEDED_FILE,
+  ZONE_API_PORT,
+} from './releases.ts';
 
 const release = RELEASES.find(({ name }) => name === process.argv[2]);
 if (!release) throw new Error(`name a release: ${RELEASES.map(({ name }) => name).join(' or ')}`);
@@ -157,6 +165,35 @@ function storeSeeded(ant: Host): string[] {
 }
 
 /**
+ * Stores a deploy that has failed halfway: a paused update, with the network whose removal it defers, and a
+ * renamed service with its predecessor. Returns the commands that show them.
+ */
+function storeUnfinished(ant: Host): string[] {
+  const args = ['--socket', ant.socket, 'deploy', '--prune', 'shelf', '-f'];
+  const deploy = (file: string) => spawnSync(launcher, [...args, join(import.meta.dirname, file)]);
+  const codes = ['compose-0.8.0.yml', 'compose-0.8.0-failing.yml'].map((file) => deploy(file).status);
+  if (codes.join() !== '0,1') throw new Error(`only the second deploy should fail, but they gave ${codes}`);
+  return ['inspect shelf_worker', 'history shelf_web'];
+}
+
+/**
+ * Stores jobs that follow the defaults of 0.5, as in a mesh that was upgraded since then. Only a restore can
+ * say so to the agent, so this sends its request. Returns the commands that show them.
+ */
+async function storeAged(ant: Host): Promise<string[]> {
+  const deploy = (...flags: string[]): string => shoal(ant, 'deploy', ...flags, '-f', AGED_FILE, 'aged');
+  deploy();
+  const names = ['aged_prepare', 'aged_unpack'];
+  const services = names.map((name) => JSON.parse(shoal(ant, 'inspect', '--json', name)).data.object.spec);
+  const keptDefaults = Object.fromEntries(names.map((name) => [name, { runs: 'once' as const }]));
+  const body = { services, exact: true, keptDefaults };
+  await createClient(ant.socket).call('POST /deploy', { body });
+  const plan = deploy('--dry-run');
+  if (plan.includes('runs again')) throw new Error(`no job should run again, but the plan is:\n${plan}`);
+  return names.map((name) => `inspect ${name}`);
+}
+
+/**
  * Stores grants, an access rule on a domain, and a header that proxies keep. Returns the commands that show
  * them.
  */
@@ -259,6 +296,7 @@ try {
     more.push(...storeGrants(ant), ...(await storeMeshBackup(ant, repositoryAt(release.subnet))));
   if (isAtLeast('0.6.0')) more.push(...(await storeFinished(ant)));
   if (isAtLeast('0.7.0')) more.push(...storeSeeded(ant));
+  if (isAtLeast('0.8.0')) more.push(...storeUnfinished(ant), ...(await storeAged(ant)));
   if (eel) await storeStandby(ant, bee, 'compose-0.3.0.yml', 'vault');
   const revokedInvites = eel ? await storeRevocation(ant, eel, agents.pop()!) : undefined;
   if (eel) more.push('notify ls', 'inspect vault_db');
