@@ -265,10 +265,13 @@ export const bootFileOf = (host: Host): string => `${host.dir}/boot.sh`;
 
 export const isServer = (host: Host): boolean => existsSync(bootFileOf(host));
 
-/** Returns the variables that make `docker` and `shoal` inside a host use its engine and its agent. */
+/**
+ * Returns the variables that make `docker` and `shoal` inside a host use its engine and its agent. As on a
+ * server, `shoal` is of the agent's release.
+ */
 export function environmentOf(host: Host): Record<string, string> {
   if (isServer(host)) return {};
-  const PATH = `${REPO}/cli:${REPO}/node_modules/.bin:${PLAIN_ENV.PATH}`;
+  const PATH = `${states.otherTreeOf(host) ?? REPO}/cli:${REPO}/node_modules/.bin:${PLAIN_ENV.PATH}`;
   return { PATH, DOCKER_HOST: `unix://${host.dockerSocket}`, SHOAL_SOCKET: host.shoalSocket };
 }
 

@@ -1,8 +1,10 @@
 // Makes one mesh of the agents of a bed.
-import { shoal } from '../cli/run.ts';
+import { join } from 'node:path';
+import { type Ran, shoal } from '../cli/run.ts';
 import { type Bed, type Host, type Hosts, ok } from './bed.ts';
+import { run } from './run.ts';
 import { isAtHome } from './sites/layout.ts';
-import { load } from './state.ts';
+import { load, otherTreeOf } from './state.ts';
 
 /** Returns the flags with which a host of this bed enters a mesh. */
 export const siteFlags = (bedName: string, { index }: Host): string[] =>
@@ -29,11 +31,22 @@ export async function formMesh(bed: Bed): Promise<void> {
   );
 }
 
+const MAX_COMMAND_MS = 400_000;
+
 /**
- * Runs a command that must succeed, and returns its output. It runs in this process, since starting Node
- * takes longer than most commands.
+ * Runs the command of a host's own release with its agent, and returns the output that a user sees. Today's
+ * runs in this process, since starting Node takes longer than most commands.
  */
-export async function tell({ name, shoalSocket }: Host, ...args: string[]): Promise<string> {
-  const { code, out, err } = await shoal(args, { socket: shoalSocket });
-  return ok({ code, stdout: out, stderr: err }, `${name}: shoal ${args[0]}`);
+export async function cli(host: Host, ...args: string[]): Promise<Ran> {
+  const tree = otherTreeOf(host);
+  if (tree === undefined) return shoal(args, { socket: host.shoalSocket });
+  const options = { env: { SHOAL_SOCKET: host.shoalSocket }, timeoutMs: MAX_COMMAND_MS };
+  const { code, stdout, stderr } = await run([join(tree, 'cli/shoal'), ...args], options);
+  return { code, out: stdout, err: stderr };
+}
+
+/** Runs a command that must succeed, and returns its output. */
+export async function tell(host: Host, ...args: string[]): Promise<string> {
+  const { code, out, err } = await cli(host, ...args);
+  return ok({ code, stdout: out, stderr: err }, `${host.name}: shoal ${args[0]}`);
 }

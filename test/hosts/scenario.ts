@@ -4,13 +4,13 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Client, createClient } from '../../cli/connection/client/client.ts';
 import type { HostInfo, ServiceInfo, TaskInfo } from '../../protocol/base/contract/api.ts';
-import { type Ran, shoal } from '../cli/run.ts';
 import { type Bed, type BedOptions, type Host, type Hosts, prepareImages, raiseBed, until } from './bed.ts';
 import { type Container, running } from './containers.ts';
 import { formMesh, tell } from './mesh.ts';
 import { answering, endpointsAt } from './names.ts';
 import { HEAL_MS } from './run.ts';
 
+export { cli } from './mesh.ts';
 export { HEAL_MS } from './run.ts';
 
 /** Raises a bed whose agents form one mesh in which all hosts hear each other. */
@@ -24,12 +24,6 @@ export async function mesh(name: string, hosts: number, more: Partial<BedOptions
 
 /** Makes a bed's name that no other process uses, so that two runs on one machine never collide. */
 export const freeName = (name: string): string => `${name}-${process.pid}`;
-
-/**
- * Runs the shoal CLI in this process with the agent of a host: the output that a user sees, without starting
- * Node.
- */
-export const cli = (host: Host, ...args: string[]): Promise<Ran> => shoal(args, { socket: host.shoalSocket });
 
 export const api = (host: Host): Client => createClient(host.shoalSocket);
 

@@ -9,7 +9,7 @@ import {
   unlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { z } from 'zod';
 import { SITES_STATE } from './sites/layout.ts';
 
@@ -128,6 +128,10 @@ export function load(name: string): BedState {
   }
   return bedState.parse(JSON.parse(text));
 }
+
+/** Returns the program of a host's last agent, unless that is this checkout. */
+export const otherTreeOf = ({ dir, index }: Host): string | undefined =>
+  hostStateOf(load(basename(dirname(dir))), index).agent?.tree;
 
 export function save(state: BedState): void {
   const file = join(bedDir(state.name), 'bed.json');

@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, BUSYBOX_IMAGE, ok, prepareImages, raiseBed } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
-import { formMesh, tell } from '../../hosts/mesh.ts';
+import { tell } from '../../hosts/mesh.ts';
 import { prepareResticImage } from '../../hosts/restic.ts';
 import * as scene from '../../hosts/scenario.ts';
-import { prepareRelease, startReleasedAgent } from '../upgrade/released.ts';
+import { formReleasedMesh, prepareRelease, upgradeHost } from '../upgrade/released.ts';
 import { folderOf, volumesAt } from './answers.ts';
 import { failOver, untilCopied, untilSetAside, VOLUME } from './standby.ts';
 
@@ -44,29 +44,24 @@ describe.skipIf(!ready.ok)('beside a host of the previous release', () => {
     await expect.poll(tasks, POLL).toMatchObject([{ host: `h${index}`, state: 'running' }]);
   }
 
-  function deploy(settings: object = {}): Promise<string> {
+  /** Only the older host takes a deploy while the releases differ. */
+  function deploy(settings: object, index = 2): Promise<string> {
     const backup = { to: join(bed.host(1).dir, 'share'), schedule: '0 0 29 2 *', password: 'pass' };
     const file = {
       services: { db: { ...IDLE, image: BUSYBOX_IMAGE, volumes: ['data:/data'] } },
       volumes: { data: { 'x-shoal': { backup, ...settings } } },
       secrets: { pass: { content: 'only for tests' } },
     };
-    return scene.deploy(bed, 1, 'pg', JSON.stringify(file));
+    return scene.deploy(bed, index, 'pg', JSON.stringify(file));
   }
 
   beforeAll(async () => {
     bed = await raiseBed({ name: scene.freeName('data-previous'), hosts: 2 });
-    await Promise.all([
-      bed.startAgent(1),
-      startReleasedAgent(bed, 2),
-      prepareImages(bed),
-      prepareResticImage(bed),
-    ]);
-    await formMesh(bed);
-    await scene.untilAllAlive(bed);
+    await Promise.all([formReleasedMesh(bed), prepareImages(bed), prepareResticImage(bed)]);
     mkdirSync(join(bed.host(1).dir, 'share'));
     ok(await bed.docker(1, 'volume', 'create', VOLUME));
-    await deploy();
+    await deploy({}, 1);
+    await upgradeHost(bed, 1);
   });
 
   afterAll(() => bed?.down());
@@ -96,7 +91,8 @@ describe.skipIf(!ready.ok)('beside a host of the previous release', () => {
     },
   );
 
-  it.each(WAYS)('an image that h$from has built runs on h$to', async ({ from, to }) => {
+  it('an image that h2 has built runs on h1', async () => {
+    const [from, to] = [2, 1];
     const dir = join(bed.host(from).dir, 'built');
     mkdirSync(dir);
     writeFileSync(join(dir, 'Dockerfile'), `FROM ${BUSYBOX_IMAGE}\nCOPY mark /mark\n`);

@@ -1,4 +1,4 @@
-// The proxy of a host of release 0.7 through an upgrade (rule E9). The tested Caddy stands for both images.
+// The proxy of a host of release 0.8 through an upgrade (rule E9). The tested Caddy stands for both images.
 import { expect, it, onTestFinished } from 'vitest';
 import { DEFAULT_PROXY_IMAGE } from '../../../protocol/base/formats/domains.ts';
 import { ok, prepareImages, raiseBed, until } from '../../hosts/bed.ts';

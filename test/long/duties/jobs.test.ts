@@ -1,11 +1,11 @@
-// Scheduled jobs on real hosts, one of which runs release 0.7. Each run reports to a server of the test, so
-// shoal's own records prove nothing here.
+// Scheduled jobs on real hosts. Each run reports to a server of the test, so shoal's own records prove
+// nothing here.
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { JobInfo } from '../../../protocol/base/contract/jobs.ts';
 import { loadApps } from '../../hosts/apps/images.ts';
 import { APPS } from '../../hosts/apps/recipes.ts';
@@ -13,7 +13,7 @@ import { type Bed, BUSYBOX_IMAGE, ok, prepareImages, raiseBed } from '../../host
 import { dockerAt } from '../../hosts/docker-cli.ts';
 import { formMesh, tell } from '../../hosts/mesh.ts';
 import * as scene from '../../hosts/scenario.ts';
-import { prepareRelease, startReleasedAgent } from '../upgrade/released.ts';
+import { downgradeHost, prepareRelease, upgradeHost } from '../upgrade/released.ts';
 
 const ready = await prepareRelease();
 if (!ready.ok) console.warn(`left out: scheduled jobs, because ${ready.why}`);
@@ -77,7 +77,7 @@ describe.skipIf(!ready.ok)('scheduled jobs', () => {
     bed = await raiseBed({ name: `jobs-${process.pid}`, hosts: 3 });
     await loadApps(['postgres'], [bed.host(1).dockerSocket]);
     await once(receiver.listen(0, gateway()), 'listening');
-    await Promise.all([prepareImages(bed), bed.startAgent(1), bed.startAgent(2), startReleasedAgent(bed, 3)]);
+    await Promise.all([prepareImages(bed), ...[1, 2, 3].map((index) => bed.startAgent(index))]);
     await formMesh(bed);
     await scene.untilAllAlive(bed);
   });
@@ -91,12 +91,14 @@ describe.skipIf(!ready.ok)('scheduled jobs', () => {
 });
 
 function withOlderHost(): void {
-  it("a host of 0.7 takes part in a job of today's hosts, and they in one that it has deployed", async () => {
-    for (const deployer of [1, 3]) {
-      const name = `by${deployer}`;
+  it("a host of 0.8 and today's hosts take part in the runs that the other begins", async () => {
+    await downgradeHost(bed, 3);
+    onTestFinished(() => upgradeHost(bed, 3));
+    for (const starter of [1, 3]) {
+      const name = `by${starter}`;
       const all = jobOf(report(name), { schedule: YEARLY }, { deploy: { mode: 'global' } });
-      expect(await deploy(deployer, name, { all })).toMatchObject({ code: 0 });
-      expect(await cli(deployer, 'job', 'run', `${name}_all`)).toMatchObject({ code: 0 });
+      expect(await deploy(3, name, { all })).toMatchObject({ code: 0 });
+      expect(await cli(starter, 'job', 'run', `${name}_all`)).toMatchObject({ code: 0 });
       const hosts = reportsOf(name).map(({ host }) => host);
       expect(hosts.toSorted()).toEqual(['h1', 'h2', 'h3']);
       await shoal(1, 'rm', '--stack', name);

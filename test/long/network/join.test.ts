@@ -28,14 +28,17 @@ type Bare = Host & Machine & { agent?: ChildProcess };
 let internet: Internet;
 let count = 0;
 
-async function bare(program = LAUNCHER): Promise<Bare> {
-  const index = ++count;
-  const [host, namespace] = await Promise.all([createHost(`h${index}`), openNamespace('host')]);
-  const launcher = join(host.dir, 'launch');
-  writeFileSync(launcher, `#!/bin/sh\nexec nsenter -n -t ${namespace.pid} ${program} "$@"\n`, {
+function useProgram({ dir, pid }: Bare, program: string): void {
+  writeFileSync(join(dir, 'launch'), `#!/bin/sh\nexec nsenter -n -t ${pid} ${program} "$@"\n`, {
     mode: 0o755,
   });
-  const made: Bare = { ...host, launcher, index, pid: namespace.pid };
+}
+
+async function bare(): Promise<Bare> {
+  const index = ++count;
+  const [host, namespace] = await Promise.all([createHost(`h${index}`), openNamespace('host')]);
+  const made: Bare = { ...host, launcher: join(host.dir, 'launch'), index, pid: namespace.pid };
+  useProgram(made, LAUNCHER);
   onTestFinished(async () => {
     await stop(made);
     namespace.end();
@@ -102,16 +105,20 @@ describe.skipIf(!available().ok)('join', () => {
     internet.end();
   });
 
-  it('works behind 1:1 NAT with --advertise, also for a host of release 0.7', {
+  it('works behind 1:1 NAT with --advertise, also for a host of release 0.8', {
     timeout: PACK_MS,
   }, async (test) => {
     const release = await prepareRelease();
     if (!release.ok) test.skip(release.why);
-    const hosts = [await bare(), await bare(shoalOf())] as const;
+    const hosts = [await bare(), await bare()] as const;
     const addresses = await Promise.all(hosts.map((host) => internet.putBehindNat(host, true)));
     await Promise.all(hosts.map((host, at) => start(host, '--advertise', addresses[at] ?? '')));
     await form(...hosts);
     expect((await invited(hosts[0]))[0]).toBe(`${addresses[0]}:7946`);
+    await untilAt([...hosts], addresses);
+    await stop(hosts[1]);
+    useProgram(hosts[1], shoalOf());
+    await start(hosts[1], '--advertise', addresses[1] ?? '');
     await untilAt([...hosts], addresses);
   });
 

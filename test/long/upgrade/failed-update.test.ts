@@ -1,4 +1,4 @@
-// A mesh of release 0.7 is upgraded host by host while the last release of its shop has failed, and customers
+// A mesh of release 0.8 is upgraded host by host while the last release of its shop has failed, and customers
 // order all the time. Each test goes on where the last has ended.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { RELEASE_LEVEL } from '../../../protocol/membership/verdict/level.ts';
@@ -8,16 +8,15 @@ import { lostOrders, release, SHOP_APPS, untilAllReached, writeVersion } from '.
 import { breakImport } from '../../hosts/apps/shop-faults.ts';
 import { type Bed, ok, raiseBed, until } from '../../hosts/bed.ts';
 import { type Container, containersOf, running } from '../../hosts/containers.ts';
-import { formMesh } from '../../hosts/mesh.ts';
-import { api, freeName, HEAL_MS, untilAllAlive } from '../../hosts/scenario.ts';
-import { prepareRelease, shoalOf, startReleasedAgent } from './released.ts';
+import { api, freeName, HEAL_MS } from '../../hosts/scenario.ts';
+import { formReleasedMesh, prepareRelease, shoalOf, upgradeHost } from './released.ts';
 
 const ready = await prepareRelease();
 if (!ready.ok) console.warn(`left out: the upgrade after a failed update, because ${ready.why}`);
 
 const REPLICAS = 3;
 
-describe.skipIf(!ready.ok)('a shop whose update has failed under 0.7', () => {
+describe.skipIf(!ready.ok)('a shop whose update has failed under 0.8', () => {
   let bed: Bed;
   let shop: Example;
   let customers: Customers;
@@ -38,8 +37,7 @@ describe.skipIf(!ready.ok)('a shop whose update has failed under 0.7', () => {
 
   beforeAll(async () => {
     bed = await raiseBed({ name: freeName('e2e-failed'), hosts: 2, apps: SHOP_APPS });
-    await Promise.all(bed.hosts().map(({ index }) => startReleasedAgent(bed, index)));
-    await formMesh(bed);
+    await formReleasedMesh(bed);
     shop = copyExample(bed, 'shop');
     ok(await shop.run(shoalOf(), 'deploy', '--timeout', '5m'));
     customers = startCustomers(bed.hosts(), { everyMs: 200 });
@@ -59,9 +57,7 @@ describe.skipIf(!ready.ok)('a shop whose update has failed under 0.7', () => {
 
   it.each([1, 2])('keeps its containers and fails no order when h%i is upgraded', (index) =>
     expectUndisturbed(async () => {
-      await bed.stopAgent(index);
-      await bed.startAgent(index);
-      await untilAllAlive(bed);
+      await upgradeHost(bed, index);
       await untilAllReached(bed, customers, REPLICAS);
     }),
   );

@@ -3,6 +3,7 @@
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import type { HostInfo } from '../../../protocol/base/contract/api.ts';
 import { type Bed, ok, prepareImages, type Result, raiseBed, WEB_IMAGE } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { createLaptop, type Laptop } from '../../hosts/laptop.ts';
@@ -38,6 +39,11 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('a release, a laptop, a 
     const result = await run(['env', '-C', laptop.dir, 'bash', '-ec', line], { env, timeoutMs: PACK_MS });
     console.info(`$ ${line}\n${result.stderr}${result.stdout}`);
     return result;
+  }
+
+  async function versions(): Promise<string[]> {
+    const hosts: HostInfo[] = JSON.parse(ok(await typed('shoal host ls --json'))).data;
+    return hosts.map(({ version }) => version);
   }
 
   /**
@@ -123,16 +129,28 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('a release, a laptop, a 
     expect(ok(await bed.exec(1, ['ls', '/opt']))).toBe('');
   });
 
-  it("`host upgrade` and `host add` download the host's package", async () => {
+  it('the command refuses an agent of 0.8 and names the fix, but lists its hosts and backs it up', async () => {
     ok(await typed(`${add(1)} --package ${packageOf()}`));
+    expect(await typed('shoal status')).toMatchObject(failure(/shoal host upgrade h1.*ssh h1 shoal/));
+    expect(await versions()).toEqual(['0.8.0']);
+    ok(await typed('shoal backup before.json'));
+    expect(JSON.parse(textOf('before.json')).backup.rows).not.toHaveLength(0);
+  });
+
+  it("`host upgrade` and `host add` download the host's package", async () => {
     for (const line of ['shoal host upgrade --all', add(2)]) {
       releases.sent.length = 0;
       ok(await typed(line));
       expect(releases.sent).toEqual([`${PACKAGE}.sha256`, PACKAGE]);
     }
-    expect(JSON.parse(ok(await typed('shoal host ls --json'))).data).toMatchObject(
-      Array(2).fill({ version: VERSION }),
-    );
+    expect(await versions()).toEqual([VERSION, VERSION]);
+  });
+
+  it('`host upgrade` takes all hosts back to 0.8 before the first deploy, and up again', async () => {
+    ok(await typed(`shoal host upgrade --all --package ${packageOf()}`));
+    expect(await versions()).toEqual(['0.8.0', '0.8.0']);
+    ok(await typed('shoal host upgrade --all'));
+    expect(await versions()).toEqual([VERSION, VERSION]);
   });
 
   it('get.sh refuses on a host', async () => {

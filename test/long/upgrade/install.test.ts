@@ -20,7 +20,7 @@ import { npmEnv, PACK_MS, packageOf, prepareRelease } from './released.ts';
 
 const ready = available();
 const release = await prepareRelease();
-if (!release.ok) console.warn(`left out: the upgrade from 0.7 by the installer, because ${release.why}`);
+if (!release.ok) console.warn(`left out: the upgrade from 0.8 by the installer, because ${release.why}`);
 
 const VERSION: string = JSON.parse(readFileSync(join(REPO, 'package.json'), 'utf8')).version;
 const BUILD = buildOf(REPO);
@@ -240,7 +240,7 @@ describe.skipIf(!ready.ok)('a package', () => {
     );
   }
 
-  it.skipIf(!release.ok)('upgrades 0.7 and goes back to it, and touches no container', async () => {
+  it.skipIf(!release.ok)('upgrades 0.8 and goes back to it, and touches no container', async () => {
     ok(await install(packageOf(), '--init', '--start', '--', '--label', 'disk=ssd'));
     ok(await inside(first, 'shoal deploy -f - shop', [], WEB));
     const [old, before, since] = [await agentAt(first), await containersOf(bed), Date.now()];
@@ -252,7 +252,7 @@ describe.skipIf(!ready.ok)('a package', () => {
       await expect.poll(tasks).toMatchObject([{ service: 'shop_web', state: 'running' }]);
       await expectMeshSocket(first);
     };
-    expect(old).toMatchObject({ version: '0.7.0' });
+    expect(old).toMatchObject({ version: '0.8.0' });
 
     const broken = await variant(pack, spare, NEWER, true);
     expect(await install(broken, '--start', '--', '--flag-of-a-later-version')).toMatchObject({ code: 1 });

@@ -1,23 +1,30 @@
-// Invites, secrets, networks, certificates, events and objects of a new type between today's agent and one of
-// release 0.7 (rules O1, T10). The agents run on loopback, and their tasks are processes. Each test goes on
-// where the last has ended.
+// Invites, secrets, networks, certificates and events between today's agent and one of release 0.8, and
+// objects of a type that only a later release has (rules O1, T10). The agents run on loopback, and their
+// tasks are processes. Each test goes on where the last has ended.
 import type { ChildProcess } from 'node:child_process';
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createClient } from '../../../cli/connection/client/client.ts';
 import type { EventInfo } from '../../../protocol/base/contract/api.ts';
 import type { StateRestoreItem } from '../../../protocol/base/contract/restore.ts';
 import { decode, encode } from '../../../protocol/base/wire/codec.ts';
-import { createHost, endAgent, endAll, type Host, inviteOf, on, startAgent } from '../../cli/hosts.ts';
-import { shoal as runCommand } from '../../cli/run.ts';
+import {
+  createHost,
+  endAgent,
+  endAll,
+  type Host,
+  inviteOf,
+  LAUNCHER,
+  on,
+  startAgent,
+} from '../../cli/hosts.ts';
 import { REPO } from '../../hosts/agent.ts';
 import { must, ok } from '../../hosts/run.ts';
 import { prepareRelease, shoalOf } from './released.ts';
 
 const ready = await prepareRelease();
-if (!ready.ok) console.warn(`left out: objects in a mesh with a host of release 0.7, because ${ready.why}`);
+if (!ready.ok) console.warn(`left out: objects in a mesh with a host of release 0.8, because ${ready.why}`);
 
 const STACK = `
 services:
@@ -29,6 +36,8 @@ services:
 secrets: { key: { external: true } }
 `;
 
+const FIX = 'shoal host upgrade released';
+
 const WEBHOOK = `import { object, text } from '../../../base/wire/shape.ts';
 import { type ObjectType, PLAIN_NAME_RULE, SEALED_FOR_OPERATORS } from '../type.ts';
 
@@ -39,6 +48,7 @@ export const webhookType: ObjectType<{ url: string }> = {
   equalNames: 'newer',
   sealedFor: SEALED_FOR_OPERATORS,
   wakes: 'nothing',
+  isSetting: true,
   isInBackups: true,
   most: 100,
 };
@@ -61,17 +71,20 @@ function shoalWithWebhooks(tree: string): string {
 const decoded = (content: string | null | undefined) =>
   content && Object(decode(Buffer.from(content, 'base64')));
 
-describe.skipIf(!ready.ok)('a mesh with a host of release 0.7', () => {
+describe.skipIf(!ready.ok)('a mesh with a host of release 0.8', () => {
   const hosts = {} as Record<'today' | 'released' | 'third', Host>;
   let agentOfToday: ChildProcess;
+  let agentOfReleased: ChildProcess;
 
+  /** Runs the command line of 0.8. */
+  const older = ({ socket }: Host, ...args: string[]) => must([shoalOf(), '--socket', socket, ...args]);
+  /** Runs the command line of a host's own release. */
   async function shoal(host: Host, ...args: string[]): Promise<string> {
+    if (host.launcher === shoalOf()) return older(host, ...args);
     const { code, out, err } = await on(host, ...args);
     return ok({ code, stdout: out, stderr: err });
   }
   const json = async (host: Host, ...args: string[]) => JSON.parse(await shoal(host, ...args, '--json')).data;
-  /** Runs the command line of 0.7. */
-  const older = ({ socket }: Host, ...args: string[]) => must([shoalOf(), '--socket', socket, ...args]);
   const docker = ({ socket }: Host, ...args: string[]) => must(['docker', '-H', `unix://${socket}`, ...args]);
   const backupOf = async ({ socket }: Host) =>
     (await createClient(socket).call('GET /backup', { query: { keys: true } })).data;
@@ -91,14 +104,17 @@ describe.skipIf(!ready.ok)('a mesh with a host of release 0.7', () => {
     hosts.today.launcher = launcher;
     hosts.third.launcher = launcher;
     hosts.released.launcher = shoalOf();
-    [agentOfToday] = await Promise.all([startAgent(hosts.today), startAgent(hosts.released)]);
+    [agentOfToday, agentOfReleased] = await Promise.all([
+      startAgent(hosts.today),
+      startAgent(hosts.released),
+    ]);
     await older(hosts.released, 'init');
     await shoal(hosts.today, 'join', await older(hosts.released, 'invite', '--uses', '1'));
   });
 
   afterAll(endAll);
 
-  it("counts the use of its invite by today's host, and admits a host of 0.7 by today's invite", async () => {
+  it("counts the use of its invite by today's host, and admits a host of 0.8 by today's invite", async () => {
     const late = { ...(await createHost('late')), launcher: shoalOf() };
     const agent = await startAgent(late);
     await older(late, 'join', await shoal(hosts.today, 'invite', '--uses', '1'));
@@ -113,123 +129,94 @@ describe.skipIf(!ready.ok)('a mesh with a host of release 0.7', () => {
     await endAgent(agent, 'SIGTERM');
   });
 
-  describe.each([
-    ['today', 'released'],
-    ['released', 'today'],
-  ] as const)('of what the host %s sets, the host %s changes and removes', (first, second) => {
-    it('a secret, which both can read', async () => {
-      const [one, other] = [hosts[first], hosts[second]];
-      const valueOn = async (host: Host) => {
-        const { files = [] } = await backupOf(host);
-        return atob(files.find(({ kind }) => kind === 'secret')?.content?.content ?? '');
-      };
-      await shoal(one, 'secret', 'set', 'key', file('key', 'first'));
-      await shoal(one, 'deploy', '-f', file('shop.yml', STACK), 'shop');
-      await onBoth(valueOn, 'first');
-      await shoal(other, 'secret', 'set', 'key', file('key', 'second'));
-      await onBoth(valueOn, 'second');
-      await shoal(other, 'rm', 'shop_web');
-      await shoal(other, 'secret', 'rm', 'key');
-      await onBoth((host) => json(host, 'secret', 'ls'), []);
-    });
-
-    it('a network, and a setting of the mesh', async () => {
-      const [one, other] = [hosts[first], hosts[second]];
-      const maker = (host: Host) =>
-        docker(host, 'network', 'inspect', '-f', '{{.Labels.by}}', 'front').catch(() => null);
-      await docker(one, 'network', 'create', '-d', 'overlay', '--label', `by=${first}`, 'front');
-      await onBoth(maker, first);
-      await docker(other, 'network', 'rm', 'front');
-      await onBoth(maker, null);
-      const limit = (host: Host) =>
-        docker(host, 'info', '-f', '{{.Swarm.Cluster.Spec.Orchestration.TaskHistoryRetentionLimit}}');
-      for (const [host, value] of [
-        [one, '7'],
-        [other, '5'],
-      ] as const) {
-        await docker(host, 'swarm', 'update', '--task-history-limit', value);
-        await onBoth(limit, value);
-      }
-    });
-
-    it('the settings of domains, and a certificate', async () => {
-      const [one, other] = [hosts[first], hosts[second]];
-      const emailOn = async ({ socket }: Host) =>
-        (await createClient(socket).call('GET /domain-settings', {})).data.email;
-      await shoal(one, 'domains', 'set', '--email', 'one@a.test');
-      await onBoth(emailOn, 'one@a.test');
-      await shoal(other, 'domains', 'set', '--email', '');
-      await onBoth(emailOn, null);
-
-      const keyOn = async (host: Host) => {
-        const { files = [] } = await backupOf(host);
-        return decoded(files.find(({ kind }) => kind === 'certificate')?.content?.content)?.key.trim();
-      };
-      const [key, chain] = [join(one.dir, 'key.pem'), join(one.dir, 'chain.pem')];
-      const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=c.test';
-      const names = ['-addext', 'subjectAltName=DNS:c.test'];
-      for (const host of [one, other]) {
-        await must(['openssl', ...request.split(' '), ...names, '-keyout', key, '-out', chain]);
-        await shoal(host, 'domains', 'cert', 'c.test', chain, key);
-        await onBoth(keyOn, readFileSync(key, 'utf8').trim());
-      }
-      await shoal(other, 'domains', 'cert', 'c.test', '--rm');
-      await onBoth(keyOn, undefined);
-    });
-
-    it("a label, and both have the event with the command's user", async () => {
-      const [one, other] = [hosts[first], hosts[second]];
-      const lastEvent = async (host: Host) => {
-        const lines = (await shoal(host, 'events', '--json')).split('\n');
-        return lines
-          .map((line): EventInfo => JSON.parse(line))
-          .findLast(({ kind }) => kind === 'host.labelled');
-      };
-      for (const { name, socket } of [one, other]) {
-        await runCommand(['host', 'label', first, `by=${name}`], { socket, env: { USER: 'alice' } });
-        await onBoth(lastEvent, expect.objectContaining({ host: first, by: name, caller: 'alice' }));
-      }
-    });
-  });
-
-  it('keeps a setting of domains when the agent of 0.7 changes another', async () => {
-    const settingsOn = (host: Host) => json(host, 'domain', 'set');
-    const keptHeaders = ['api_key'];
-    await shoal(hosts.today, 'domain', 'set', '--keep-headers', 'api_key');
-    await onBoth(settingsOn, expect.objectContaining({ keptHeaders }));
-    await older(hosts.released, 'domain', 'set', '--email', 'two@a.test');
-    await onBoth(settingsOn, expect.objectContaining({ keptHeaders, email: 'two@a.test' }));
-  });
-
-  it('passes the input and output of `shoal run` between the two hosts', async () => {
+  it("today's host reads and removes a secret of 0.8, but does not change it", async () => {
     const { today, released } = hosts;
-    await shoal(
-      today,
-      'deploy',
-      '-f',
-      file('one.yml', 'services: {job: {image: none, command: sleep 1000}}'),
-      'one',
-    );
-    for (const [caller, runner] of [
-      [today, released],
-      [released, today],
-    ] as const) {
-      await poll(() => shoal(caller, 'services')).toContain('one_job');
-      const stdin = Readable.from([Buffer.from('one\ntwo')]);
-      const args = ['run', '-i', '--host', runner.name, 'one_job', 'cat'];
-      const ran = await runCommand(args, { socket: caller.socket, stdin });
-      expect(ran, ran.err).toMatchObject({ code: 0, out: 'one\ntwo' });
+    const valueOn = async (host: Host) => {
+      const { files = [] } = await backupOf(host);
+      return atob(files.find(({ kind }) => kind === 'secret')?.content?.content ?? '');
+    };
+    await shoal(released, 'secret', 'set', 'key', file('key', 'first'));
+    await shoal(released, 'deploy', '-f', file('shop.yml', STACK), 'shop');
+    await onBoth(valueOn, 'first');
+    await expect(shoal(today, 'secret', 'set', 'key', file('key', 'second'))).rejects.toThrow(FIX);
+    await shoal(today, 'rm', 'shop_web');
+    await shoal(today, 'secret', 'rm', 'key');
+    await onBoth((host) => json(host, 'secret', 'ls'), []);
+  });
+
+  it("today's host reads and removes a network of 0.8, but creates none", async () => {
+    const create = (host: Host) =>
+      docker(host, 'network', 'create', '-d', 'overlay', '--label', `by=${host.name}`, 'front');
+    const maker = (host: Host) =>
+      docker(host, 'network', 'inspect', '-f', '{{.Labels.by}}', 'front').catch(() => null);
+    await expect(create(hosts.today)).rejects.toThrow(FIX);
+    await create(hosts.released);
+    await onBoth(maker, 'released');
+    await docker(hosts.today, 'network', 'rm', 'front');
+    await onBoth(maker, null);
+  });
+
+  it("today's host reads the settings of domains, and each host replaces the other's certificate", async () => {
+    const { today, released } = hosts;
+    await expect(shoal(today, 'domain', 'set', '--email', 'one@a.test')).rejects.toThrow(FIX);
+    await shoal(released, 'domain', 'set', '--email', 'two@a.test');
+    await onBoth((host) => json(host, 'domain', 'set'), expect.objectContaining({ email: 'two@a.test' }));
+
+    const keyOn = async (host: Host) => {
+      const { files = [] } = await backupOf(host);
+      return decoded(files.find(({ kind }) => kind === 'certificate')?.content?.content)?.key.trim();
+    };
+    const [key, chain] = [join(today.dir, 'key.pem'), join(today.dir, 'chain.pem')];
+    const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=c.test';
+    const names = ['-addext', 'subjectAltName=DNS:c.test'];
+    for (const host of [released, today, released]) {
+      await must(['openssl', ...request.split(' '), ...names, '-keyout', key, '-out', chain]);
+      await shoal(host, 'domain', 'cert', 'c.test', chain, key);
+      await onBoth(keyOn, readFileSync(key, 'utf8').trim());
     }
+    await shoal(today, 'domain', 'cert', 'c.test', '--rm');
+    await onBoth(keyOn, undefined);
+  });
+
+  it("either host sets a label, and both have the event with the command's user", async () => {
+    const lastEvent = async (host: Host) => {
+      const lines = (await shoal(host, 'events', '--json')).split('\n');
+      return lines
+        .map((line): EventInfo => JSON.parse(line))
+        .findLast(({ kind }) => kind === 'host.labelled');
+    };
+    for (const { name, socket, launcher = '' } of [hosts.today, hosts.released]) {
+      const label = [launcher, '--socket', socket, 'host', 'label', 'today', `by=${name}`];
+      await must(label, { env: { USER: 'alice' } });
+      await onBoth(lastEvent, expect.objectContaining({ host: 'today', by: name, caller: 'alice' }));
+    }
+  });
+
+  it("passes the input and output of `shoal run` to today's host, which begins none itself", async () => {
+    const { today, released } = hosts;
+    const compose = file('one.yml', 'services: {job: {image: none, command: sleep 1000}}');
+    await shoal(released, 'deploy', '-f', compose, 'one');
+    const run = ['run', '-i', '--host', today.name, 'one_job', 'cat'];
+    expect(await must([shoalOf(), '--socket', released.socket, ...run], { input: 'one\ntwo' })).toBe(
+      'one\ntwo',
+    );
+    // Its container is a new service.
+    await expect(shoal(today, 'run', 'one_job', 'true')).rejects.toThrow(FIX);
     await shoal(today, 'rm', '--stack', 'one');
   });
 
-  it("takes the command line of 0.7 on today's agent, and restores the backup of an agent of 0.7", async () => {
+  it("after the last upgrade, takes the command line of 0.8 and restores a backup of 0.8's agent", async () => {
     const { today, released } = hosts;
     const backup = join(released.dir, 'backup.json');
-    await older(today, 'secret', 'set', 'key', file('key', 'third'));
+    await older(released, 'secret', 'set', 'key', file('key', 'third'));
+    await older(released, 'deploy', '-f', file('shop.yml', STACK), 'shop');
+    await shoal({ ...released, launcher: LAUNCHER }, 'backup', backup);
+    await endAgent(agentOfReleased, 'SIGTERM');
+    released.launcher = LAUNCHER;
+    await startAgent(released);
+    await poll(() => older(today, 'secret', 'set', 'key', file('key', 'fourth'))).toBeDefined();
     await older(today, 'deploy', '-f', file('shop.yml', STACK), 'shop');
     expect(await older(today, 'run', 'shop_web', '--', 'echo', 'hello')).toBe('hello');
-    await older(released, 'backup', backup);
     await older(today, 'rm', 'shop_web');
     expect(await json(today, 'restore', backup)).toContainEqual(
       expect.objectContaining({ name: 'shop_web', action: 'create', error: null }),
@@ -237,7 +224,13 @@ describe.skipIf(!ready.ok)('a mesh with a host of release 0.7', () => {
     await older(today, 'rm', 'shop_web');
   });
 
-  it('has an object of a new type passed on and ended by the host of 0.7, and restores it from a backup', async () => {
+  it("refuses a host of 0.8 by today's invite from now on", async () => {
+    const stranger = { ...(await createHost('stranger')), launcher: shoalOf() };
+    await startAgent(stranger);
+    await expect(older(stranger, 'join', await inviteOf(hosts.today))).rejects.toThrow('newer release');
+  });
+
+  it('has an object of a new type passed on and ended by a host without that type, and restores it from a backup', async () => {
     const { today, released, third } = hosts;
     const put = (url: string) =>
       createClient(today.socket).call('POST /objects', {

@@ -3,22 +3,16 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { REPO } from '../../hosts/agent.ts';
-import type { Bed } from '../../hosts/bed.ts';
+import type { Bed, Host } from '../../hosts/bed.ts';
+import { formMesh } from '../../hosts/mesh.ts';
 import { must, run } from '../../hosts/run.ts';
+import { api, HEAL_MS, hostsAt, untilAllAlive, untilSame } from '../../hosts/scenario.ts';
 import { type Availability, available } from '../../hosts/setup.ts';
 import { type AgentLaunch, BEDS_DIR } from '../../hosts/state.ts';
 
-/**
- * The commits of earlier releases. Only the previous one mixes with today's. 0.3.0 makes the stored restic
- * repository.
- */
-export const RELEASES = {
-  '0.3.0': '8504f90f',
-  '0.5.0': 'ce0cc843',
-  '0.6.0': '5929ad56',
-  '0.7.0': 'db129d0d',
-};
-const PREVIOUS = '0.7.0';
+/** The commits of the previous release, and of the one that makes the stored restic repository. */
+export const RELEASES = { '0.3.0': '8504f90f', '0.8.0': 'b73fe993' };
+const PREVIOUS = '0.8.0';
 export type Release = keyof typeof RELEASES;
 
 const CACHE = join(BEDS_DIR, '.releases');
@@ -86,3 +80,32 @@ export const startReleasedAgent = (
   index: number,
   launch: Partial<AgentLaunch> = {},
 ): Promise<void> => bed.startAgent(index, { ...launch, tree: treeOf() });
+
+/** Makes a mesh of the previous release. A mesh of today's would refuse its agents as new members. */
+export async function formReleasedMesh(bed: Bed, launch: Partial<AgentLaunch> = {}): Promise<void> {
+  await Promise.all(bed.hosts().map(({ index }) => startReleasedAgent(bed, index, launch)));
+  await formMesh(bed);
+  await untilAllAlive(bed);
+}
+
+/** Gives a host today's agent, and waits until the mesh has it back. */
+export async function upgradeHost(bed: Bed, index: number, launch: Partial<AgentLaunch> = {}): Promise<void> {
+  await bed.stopAgent(index);
+  await bed.startAgent(index, launch);
+  await untilAllHaveRelease(bed, index);
+}
+
+/** Gives a host the agent of the previous release again. */
+export async function downgradeHost(bed: Bed, index: number): Promise<void> {
+  await bed.stopAgent(index);
+  await startReleasedAgent(bed, index);
+  await untilAllHaveRelease(bed, index);
+}
+
+async function untilAllHaveRelease(bed: Bed, index: number): Promise<void> {
+  await untilAllAlive(bed);
+  const { id, version } = (await api(bed.host(index)).call('GET /ping', {})).data;
+  const versionAt = async (host: Host) =>
+    (await hostsAt(host)).filter((one) => one.id === id).map((one) => one.version);
+  await untilSame(`h${index} runs ${version}`, bed, HEAL_MS, versionAt, [version]);
+}

@@ -3,12 +3,9 @@
  * The core of the previous release stores the services on simulated hosts, and today's core starts from their
  * disks.
  */
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { beforeAll, expect, it } from 'vitest';
 import type { ServiceInBackup } from '../../../protocol/base/contract/backup.ts';
 import type { ServiceMode, ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { DEPENDS_ON_LABEL, RUN_POLICY_LABEL, SCHEDULE_LABEL } from '../../../protocol/base/formats/labels.ts';
@@ -16,24 +13,17 @@ import type { Command } from '../../../protocol/base/input.ts';
 import * as todaysHost from '../../../sim/machine/host.ts';
 import * as todaysMesh from '../../../sim/mesh/mesh.ts';
 import { REPO } from '../../hosts/agent.ts';
-import { RELEASES } from './released.ts';
+import { loadPrevious } from '../../previous.ts';
 
 type Core = typeof todaysHost & typeof todaysMesh;
 type Mesh = todaysMesh.Mesh;
 
 const today: Core = { ...todaysHost, ...todaysMesh };
 let previous: Core;
-const folder = mkdtempSync(join(tmpdir(), 'shoal-previous-'));
 
 beforeAll(() => {
-  const unpack = `git archive ${RELEASES['0.7.0']} package.json agent protocol sim | tar -x -C "$0"`;
-  execFileSync('sh', ['-c', unpack, folder], { cwd: REPO });
-  symlinkSync(join(REPO, 'node_modules'), join(folder, 'node_modules'));
-  const load = createRequire(join(folder, 'package.json'));
-  previous = { ...load('./sim/machine/host.ts'), ...load('./sim/mesh/mesh.ts') };
+  previous = loadPrevious('sim/machine/host.ts', 'sim/mesh/mesh.ts');
 });
-
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 const MODES: Record<string, ServiceMode> = {
   replicated: { Replicated: { Replicas: 1 } },

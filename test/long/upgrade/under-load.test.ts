@@ -1,22 +1,23 @@
-// The shop of a mesh of release 0.7 takes orders while one host after the other gets today's agent. Each test
-// goes on where the last has ended.
+// The shop of a mesh of release 0.8 takes orders while one host after the other gets today's agent, and goes
+// back. Each test goes on where the last has ended.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { RELEASE_LEVEL } from '../../../protocol/membership/verdict/level.ts';
+import { REPO } from '../../hosts/agent.ts';
 import { type Customers, failuresOf, startCustomers } from '../../hosts/apps/customers.ts';
 import { copyExample, type Example } from '../../hosts/apps/examples.ts';
-import { lostOrders, SHOP_APPS, untilAllReached } from '../../hosts/apps/shop.ts';
+import { lostOrders, SHOP_APPS, untilAllReached, untilRunning } from '../../hosts/apps/shop.ts';
 import { type BackupServer, startS3 } from '../../hosts/backup-servers.ts';
-import { type Bed, ok, prepareImages, raiseBed, until, WEB_IMAGE } from '../../hosts/bed.ts';
+import { type Bed, ok, prepareImages, type Result, raiseBed, until, WEB_IMAGE } from '../../hosts/bed.ts';
 import { containersOf } from '../../hosts/containers.ts';
-import { formMesh, tell } from '../../hosts/mesh.ts';
+import { tell } from '../../hosts/mesh.ts';
 import { prepareResticImage } from '../../hosts/restic.ts';
-import { api, freeName, HEAL_MS, hostsAt, live, untilAllAlive } from '../../hosts/scenario.ts';
-import { prepareRelease, shoalOf, startReleasedAgent } from './released.ts';
+import { api, deploy, freeName, HEAL_MS, hostsAt, live } from '../../hosts/scenario.ts';
+import { downgradeHost, formReleasedMesh, prepareRelease, shoalOf, upgradeHost } from './released.ts';
 
 const ready = await prepareRelease();
-if (!ready.ok) console.warn(`left out: the upgrade from release 0.7, because ${ready.why}`);
+if (!ready.ok) console.warn(`left out: the upgrade from release 0.8, because ${ready.why}`);
 
 /** Each backup reads the shop's images too, and a try that meets the restart of an agent is made again. */
 const BACKUP_MS = 4 * HEAL_MS;
@@ -31,9 +32,15 @@ x-shoal:
   backup: {to: "${to}", schedule: "* * * * *", password: backup_password, credentials: backup_keys}
 `;
 
-const PROBE = `services: { web: { image: ${WEB_IMAGE}, deploy: { mode: global } } }`;
+const PROBE = `
+services:
+  web: {image: ${WEB_IMAGE}, deploy: {mode: global}}
+  worker: {image: ${WEB_IMAGE}}
+`;
 
-describe.skipIf(!ready.ok)('the shop on two hosts of 0.7', () => {
+const TODAY = join(REPO, 'cli/shoal');
+
+describe.skipIf(!ready.ok)('the shop on two hosts of 0.8', () => {
   let bed: Bed;
   let store: BackupServer;
   let shop: Example;
@@ -73,22 +80,24 @@ describe.skipIf(!ready.ok)('the shop on two hosts of 0.7', () => {
     });
   }
 
-  /**
-   * Gives a host another agent. No order may fail, and the file must be unchanged for that agent and its
-   * command line.
-   */
-  async function replaceAgent(index: number, by: 'today' | 'release'): Promise<void> {
+  /** Gives a host another agent. No order may fail, and no container may be replaced. */
+  async function replaceAgent(index: number, replace: typeof downgradeHost): Promise<void> {
     const orders = await customers.during(async () => {
-      await bed.stopAgent(index);
-      await (by === 'today' ? bed.startAgent(index) : startReleasedAgent(bed, index));
-      await untilAllAlive(bed);
+      await replace(bed, index);
       await untilSynced();
     });
     expect(failuresOf(orders)).toEqual([]);
-    const argv = [by === 'today' ? 'shoal' : shoalOf(), 'deploy', '--json'];
+    expect(await lasting()).toEqual(before);
+  }
+
+  function deployShop(index: number, program: string): Promise<Result> {
     // Another engine would build the app anew.
     const env = { DOCKER_HOST: `unix://${bed.host(1).dockerSocket}` };
-    const { data } = JSON.parse(ok(await bed.exec(index, argv, { cwd: shop.folder, env })));
+    return bed.exec(index, [program, 'deploy', '--json'], { cwd: shop.folder, env });
+  }
+
+  async function expectUnchanged(index: number, program: string): Promise<void> {
+    const { data } = JSON.parse(ok(await deployShop(index, program)));
     expect(data).toMatchObject(Array(5).fill({ result: 'unchanged' }));
     expect(await lasting()).toEqual(before);
   }
@@ -97,8 +106,7 @@ describe.skipIf(!ready.ok)('the shop on two hosts of 0.7', () => {
     bed = await raiseBed({ name: freeName('e2e-load'), hosts: 2, apps: SHOP_APPS });
     store = await startS3(bed);
     await Promise.all([prepareImages(bed), prepareResticImage(bed)]);
-    await Promise.all(bed.hosts().map(({ index }) => startReleasedAgent(bed, index)));
-    await formMesh(bed);
+    await formReleasedMesh(bed);
     shop = copyExample(bed, 'shop');
     writeFileSync(join(shop.folder, 'backup-keys'), store.credentials);
     writeFileSync(join(shop.folder, 'compose.override.yml'), protection(store.to));
@@ -108,7 +116,7 @@ describe.skipIf(!ready.ok)('the shop on two hosts of 0.7', () => {
     await untilSynced();
     primary = Number((await volume()).host?.slice(1));
     standbyHost = 3 - primary;
-    await until('0.7 has made a backup', BACKUP_MS, async () => (await backups()).length > 0);
+    await until('0.8 has made a backup', BACKUP_MS, async () => (await backups()).length > 0);
     before = await lasting();
     expect([before.ids.length, before.file]).toEqual([7, expect.stringMatching(/^\d+ /)]);
   });
@@ -120,31 +128,58 @@ describe.skipIf(!ready.ok)('the shop on two hosts of 0.7', () => {
   });
 
   it("keeps its containers and its standby, and fails no order, when the database's host is upgraded", () =>
-    replaceAgent(primary, 'today'));
+    replaceAgent(primary, upgradeHost));
 
-  it("obeys the changes of either release, and runs commands in the other's tasks", async () => {
-    ok(await bed.exec(primary, ['shoal', 'deploy', '-f', '-', 'probe'], { input: PROBE }));
-    for (const [index, program] of [
-      [standbyHost, shoalOf()],
-      [primary, 'shoal'],
-    ] as const) {
-      const shoal = async (...args: string[]) => ok(await bed.exec(index, [program, ...args]));
-      await shoal('update', '--timeout', '170s', 'probe_web', '--env', `BY=h${index}`);
-      expect(await shoal('exec', `probe_web.h${3 - index}`, 'sh', '-c', 'echo $BY')).toBe(`h${index}`);
+  it('takes deploys only on the older host, whichever command sends them', async () => {
+    const error = { code: 'NOT_ALLOWED', message: expect.stringContaining(`host upgrade h${standbyHost}`) };
+    for (const program of [TODAY, shoalOf()]) {
+      const { code, stdout } = await deployShop(primary, program);
+      expect([code, JSON.parse(stdout)]).toMatchObject([1, { error }]);
     }
-    await tell(bed.host(primary), 'rm', 'probe_web');
+    await expectUnchanged(standbyHost, shoalOf());
   });
 
-  it('does the same when that host goes back to 0.7, and the other is upgraded', async () => {
-    await replaceAgent(primary, 'release');
-    await replaceAgent(standbyHost, 'today');
+  it("obeys the older host's changes, scales on either, and runs commands in the other's tasks", async () => {
+    const [upgraded, older] = [bed.host(primary), bed.host(standbyHost)];
+    await deploy(bed, standbyHost, 'probe', PROBE);
+    await tell(older, 'update', '--timeout', '170s', 'probe_web', '--env', 'LEVEL=debug');
+    for (const [host, replicas] of [
+      [upgraded, 2],
+      [older, 1],
+    ] as const) {
+      const task = `probe_web.h${3 - host.index}`;
+      expect(await tell(host, 'exec', task, 'sh', '-c', 'echo $LEVEL')).toBe('debug');
+      await tell(host, 'scale', `probe_worker=${replicas}`);
+      await untilRunning(bed, 'probe_worker', replicas);
+    }
+    await tell(upgraded, 'stack', 'rm', 'probe');
   });
 
-  it('does the same when both are upgraded, and goes on with its backups', async () => {
+  it('keeps its containers and fails no order when the other is upgraded, and both go back to 0.8', async () => {
+    await replaceAgent(standbyHost, upgradeHost);
+    expect((await asked().call('GET /ping', {})).data.meshLevel).toBe(RELEASE_LEVEL);
+    await replaceAgent(primary, downgradeHost);
+    await replaceAgent(standbyHost, downgradeHost);
+    await expectUnchanged(primary, shoalOf());
+  });
+
+  it('does the same when both are upgraded again, and is unchanged for the command of either release', async () => {
+    await replaceAgent(standbyHost, upgradeHost);
+    await replaceAgent(primary, upgradeHost);
+    await expectUnchanged(primary, TODAY);
+    await expectUnchanged(standbyHost, shoalOf());
+    expect(failuresOf(customers.orders)).toEqual([]);
+  });
+
+  it('takes a new stack from the command of 0.8', async () => {
+    ok(await bed.exec(primary, [shoalOf(), 'deploy', '-f', '-', 'probe'], { input: PROBE }));
+    await untilRunning(bed, 'probe_web', 2);
+    ok(await bed.exec(primary, [shoalOf(), 'stack', 'rm', 'probe']));
+  });
+
+  it('goes on with its backups', async () => {
     const earlier = await backups();
     const since = Date.now();
-    await replaceAgent(primary, 'today');
-    expect((await asked().call('GET /ping', {})).data.meshLevel).toBe(RELEASE_LEVEL);
     await until('a new backup', BACKUP_MS, async () =>
       (await backups()).some(({ at }) => Date.parse(at) > since),
     );

@@ -349,9 +349,10 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
     await untilServed([bed.host(1)]);
   });
 
-  it('take a host of 0.7, and upgrade it without replacing a container, just before a power cut', async () => {
-    const added = await dataOf(`shoal host add ${login(2)} --package ${packageOf()}`);
-    expect(added).toMatchObject({ version: '0.7.0' });
+  it('take a host back to 0.8, and upgrade it without replacing a container, just before a power cut', async () => {
+    await done(`shoal host add ${login(2)}`);
+    const older = await dataOf(`shoal host upgrade h2 --timeout 20m --package ${packageOf()}`);
+    expect(older).toMatchObject([{ host: 'h2', version: '0.8.0' }]);
     await untilServed();
     await untilHttps();
     const containers = () =>

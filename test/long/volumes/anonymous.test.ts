@@ -8,10 +8,10 @@ import { shoal as atTerminal } from '../../cli/run.ts';
 import { type Bed, BUSYBOX_IMAGE, ok, prepareImages, raiseBed, until } from '../../hosts/bed.ts';
 import { type Container, happeningsOf, running } from '../../hosts/containers.ts';
 import { dockerAt } from '../../hosts/docker-cli.ts';
-import { formMesh, tell } from '../../hosts/mesh.ts';
+import { tell } from '../../hosts/mesh.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { eventsAt, failureOf, problemsAt, volumeAt, volumesAt } from '../data/answers.ts';
-import { prepareRelease, startReleasedAgent } from '../upgrade/released.ts';
+import { formReleasedMesh, prepareRelease, upgradeHost } from '../upgrade/released.ts';
 
 const ready = await prepareRelease();
 if (!ready.ok) console.warn(`left out: volumes without a name, because ${ready.why}`);
@@ -122,9 +122,7 @@ describe.skipIf(!ready.ok)('anonymous volumes', () => {
       writeFileSync(join(folder, 'version'), String(version));
       await Promise.all([1, 2].map((host) => docker(host, 'build', '-t', `app:${version}`, folder)));
     }
-    await Promise.all([1, 2].map((index) => startReleasedAgent(bed, index)));
-    await formMesh(bed);
-    await scene.untilAllAlive(bed);
+    await formReleasedMesh(bed);
   });
   afterAll(() => bed?.down());
 
@@ -133,18 +131,14 @@ describe.skipIf(!ready.ok)('anonymous volumes', () => {
     for (const stack of ['shop', 'blog']) await deploy(stack, redis(1, here));
     const [shop, blog] = [await next('shop_db'), await next('blog_db')];
     for (const db of [shop, blog]) await set(db, 'old');
-    await bed.stopAgent(1);
-    await bed.startAgent(1);
-    await scene.untilAllAlive(bed);
+    await upgradeHost(bed, 1);
     const volume = await volumeOf(shop);
     await until('h2 has the row', STEP_MS, () => volumeAt(bed.host(2), volume));
     expect([await next('shop_db'), await next('blog_db')]).toEqual([shop, blog]);
     expect(await value(await crashed('shop_db'))).toBe('old');
+    await upgradeHost(bed, 2);
     const { after, order } = await replaced('blog_db', () => deploy('blog', redis(2, here)));
     expect([await value(after), order]).toEqual(['old', ['die', 'start']]);
-    await bed.stopAgent(2);
-    await bed.startAgent(2);
-    await scene.untilAllAlive(bed);
   });
 
   it('outlive a restart, an update, a second crash and a reboot', async () => {
