@@ -68,7 +68,8 @@ describe.skipIf(!ready.ok)('the shop on two hosts of 0.8', () => {
     const file = ok(
       await bed.exec(standbyHost, ['find', folder, '-name', 'pg_hba.conf', '-printf', '%i %C@']),
     );
-    return { ids: tasks.map(({ id }) => id).toSorted(), file };
+    const ids = tasks.map(({ task, host, id, running }) => `${task} h${host} ${id} running: ${running}`);
+    return { ids: ids.toSorted(), file };
   }
 
   /** Waits for a sync from now on. */
@@ -107,6 +108,8 @@ describe.skipIf(!ready.ok)('the shop on two hosts of 0.8', () => {
     store = await startS3(bed);
     await Promise.all([prepareImages(bed), prepareResticImage(bed)]);
     await formReleasedMesh(bed);
+    // A checkout bundles its sources at its first start, which must not prolong the upgrade.
+    ok(await bed.exec(1, [TODAY, 'version']));
     shop = copyExample(bed, 'shop');
     writeFileSync(join(shop.folder, 'backup-keys'), store.credentials);
     writeFileSync(join(shop.folder, 'compose.override.yml'), protection(store.to));
