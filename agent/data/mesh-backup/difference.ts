@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { HostInBackup, StateBackup } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { digestOf, familiarImageName, withoutDigest } from '../../../protocol/base/formats/image-name.ts';
+import { portsOf } from '../../../protocol/model/services/parts.ts';
 import {
   type CurrentHost,
   findCurrentHost,
@@ -64,7 +65,7 @@ const serviceChange = (
       : null;
     return { ...change, action: 'create', differs: [], detail };
   }
-  const differs = differingKeys(withoutFileIds(spec), withoutFileIds(asSaved(now.spec, spec)));
+  const differs = differingKeys(comparable(spec), comparable(asSaved(now.spec, spec)));
   const action = restoreAction(differs, stamp, now.stamp, policy);
   return {
     ...change,
@@ -73,6 +74,10 @@ const serviceChange = (
     detail: action === 'update' ? droppedVolumesNote(now.spec, spec) : null,
   };
 };
+
+/** A backup of an unfinished deploy may have an empty list of ports, which the mesh stores as none. */
+const comparable = (spec: ServiceSpec) =>
+  withoutFileIds({ ...spec, EndpointSpec: { ...spec.EndpointSpec, Ports: portsOf(spec) } });
 
 /** Takes away the digest that a restore has added to a tag, since that is no change by an operator. */
 const asSaved = (held: ServiceSpec, saved: ServiceSpec): ServiceSpec => {

@@ -93,6 +93,13 @@ it('a restore updates what is older in the mesh, and keeps what is newer', () =>
   expect(actions(web(6, 'nginx'))).toEqual(['web same', host]);
 });
 
+it('a restore takes an empty list of ports for none', () => {
+  const services = [{ name: 'web', spec: { ...spec('nginx'), EndpointSpec: { Ports: [] } }, stamp: 5 }];
+  const policy = { isSameMesh: true, overwrite: false };
+  const [change] = planRestoreChanges({ ...BACKUP, services }, web(6, 'nginx'), [], policy);
+  expect(change).toMatchObject({ name: 'web', action: 'same' });
+});
+
 it('a restore does not compare stamps of another mesh', () => {
   expect(actions(web(4), { isSameMesh: false })[0]).toBe('web newer TaskTemplate');
   expect(actions(web(4), { isSameMesh: false, overwrite: true })[0]).toBe('web update TaskTemplate');
