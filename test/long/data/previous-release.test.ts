@@ -7,9 +7,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, BUSYBOX_IMAGE, ok, prepareImages, raiseBed } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';
-import { prepareResticImage } from '../../hosts/restic.ts';
 import * as scene from '../../hosts/scenario.ts';
-import { formReleasedMesh, prepareRelease, upgradeHost } from '../upgrade/released.ts';
+import { formReleasedMesh, prepareRelease, prepareResticImages, upgradeHost } from '../upgrade/released.ts';
 import { folderOf, volumesAt } from './answers.ts';
 import { failOver, untilCopied, untilSetAside, VOLUME } from './standby.ts';
 
@@ -57,7 +56,7 @@ describe.skipIf(!ready.ok)('beside a host of the previous release', () => {
 
   beforeAll(async () => {
     bed = await raiseBed({ name: scene.freeName('data-previous'), hosts: 2 });
-    await Promise.all([formReleasedMesh(bed), prepareImages(bed), prepareResticImage(bed)]);
+    await Promise.all([formReleasedMesh(bed), prepareImages(bed), prepareResticImages(bed)]);
     mkdirSync(join(bed.host(1).dir, 'share'));
     ok(await bed.docker(1, 'volume', 'create', VOLUME));
     await deploy({}, 1);

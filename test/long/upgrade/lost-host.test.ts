@@ -5,12 +5,11 @@ import { type BackupServer, startS3 } from '../../hosts/backup-servers.ts';
 import { type Bed, BUSYBOX_IMAGE, prepareImages, raiseBed, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';
-import { prepareResticImage } from '../../hosts/restic.ts';
 import { api, deploy, freeName, HEAL_MS } from '../../hosts/scenario.ts';
 import { failureOf, problemsAt } from '../data/answers.ts';
 import { postgresOn } from '../data/postgres.ts';
 import { standbyFile, untilCopied } from '../data/standby.ts';
-import { formReleasedMesh, prepareRelease, upgradeHost } from './released.ts';
+import { formReleasedMesh, prepareRelease, prepareResticImages, upgradeHost } from './released.ts';
 
 const ready = await prepareRelease();
 if (!ready.ok) console.warn(`left out: lost hosts during an upgrade, because ${ready.why}`);
@@ -60,7 +59,7 @@ describe.skipIf(!ready.ok)('three hosts of 0.8 in the middle of an upgrade', () 
   beforeAll(async () => {
     bed = await raiseBed({ name: freeName('upgrade-lost'), hosts: 3, apps: ['postgres'] });
     store = await startS3(bed);
-    await Promise.all([formReleasedMesh(bed), prepareImages(bed), prepareResticImage(bed)]);
+    await Promise.all([formReleasedMesh(bed), prepareImages(bed), prepareResticImages(bed)]);
     lost = await pg().deploy(standbyFile({ failover: 'fenced', after: '10s', every: '2s' }));
     heir = (await untilCopied(bed, lost, Date.now())).standbyHost;
     await tell(bed.host(heir), 'host', 'label', `h${lost}`, 'notes=yes');

@@ -5,8 +5,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ok, raiseBed } from '../../hosts/bed.ts';
-import { prepareResticImage } from '../../hosts/restic.ts';
-import { prepareRelease, shoalOf, treeOf } from './released.ts';
+import { prepareRelease, prepareResticImages, shoalOf, treeOf } from './released.ts';
 import { ARCHIVE, inTask, PASSWORD, REPOSITORY } from './repository.ts';
 
 const BACKUP = `{ to: ${REPOSITORY}, schedule: "@yearly", password: key }`;
@@ -35,7 +34,7 @@ try {
   const { dir } = bed.host(1);
   const inHost = async (...argv: string[]): Promise<string> => ok(await bed.exec(1, argv, { cwd: dir }));
   const shoal = (...args: string[]): Promise<string> => inHost(shoalOf('0.3.0'), ...args);
-  await Promise.all([prepareResticImage(bed), bed.startAgent(1, { tree: treeOf('0.3.0') })]);
+  await Promise.all([prepareResticImages(bed), bed.startAgent(1, { tree: treeOf('0.3.0') })]);
   const files = { 'compose.yml': STACK, key: PASSWORD, token: 'a token\n', motto: 'from the image\n' };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(dir, name), text);
   await inHost('sh', '-c', `mkdir ${REPOSITORY}; tar -c motto | docker import - shoal/notes:test`);

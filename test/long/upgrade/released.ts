@@ -2,10 +2,12 @@
 // hosts.
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { RESTIC_IMAGE } from '../../../protocol/base/formats/backups.ts';
 import { REPO } from '../../hosts/agent.ts';
 import type { Bed, Host } from '../../hosts/bed.ts';
 import { formMesh } from '../../hosts/mesh.ts';
-import { must, run } from '../../hosts/run.ts';
+import { prepareResticImage } from '../../hosts/restic.ts';
+import { must, ok, run } from '../../hosts/run.ts';
 import { api, HEAL_MS, hostsAt, untilAllAlive, untilSame } from '../../hosts/scenario.ts';
 import { type Availability, available } from '../../hosts/setup.ts';
 import { type AgentLaunch, BEDS_DIR } from '../../hosts/state.ts';
@@ -108,4 +110,11 @@ async function untilAllHaveRelease(bed: Bed, index: number): Promise<void> {
   const versionAt = async (host: Host) =>
     (await hostsAt(host)).filter((one) => one.id === id).map((one) => one.version);
   await untilSame(`h${index} runs ${version}`, bed, HEAL_MS, versionAt, [version]);
+}
+
+/** Gives all hosts restic's image, also under the name that the previous release would pull. */
+export async function prepareResticImages(bed: Bed): Promise<void> {
+  await prepareResticImage(bed);
+  for (const { index } of bed.hosts())
+    ok(await bed.docker(index, 'tag', RESTIC_IMAGE, 'restic/restic:0.18.1'));
 }

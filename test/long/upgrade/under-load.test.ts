@@ -12,9 +12,15 @@ import { type BackupServer, startS3 } from '../../hosts/backup-servers.ts';
 import { type Bed, ok, prepareImages, type Result, raiseBed, until, WEB_IMAGE } from '../../hosts/bed.ts';
 import { containersOf } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';
-import { prepareResticImage } from '../../hosts/restic.ts';
 import { api, deploy, freeName, HEAL_MS, hostsAt, live } from '../../hosts/scenario.ts';
-import { downgradeHost, formReleasedMesh, prepareRelease, shoalOf, upgradeHost } from './released.ts';
+import {
+  downgradeHost,
+  formReleasedMesh,
+  prepareRelease,
+  prepareResticImages,
+  shoalOf,
+  upgradeHost,
+} from './released.ts';
 
 const ready = await prepareRelease();
 if (!ready.ok) console.warn(`left out: the upgrade from release 0.8, because ${ready.why}`);
@@ -106,7 +112,7 @@ describe.skipIf(!ready.ok)('the shop on two hosts of 0.8', () => {
   beforeAll(async () => {
     bed = await raiseBed({ name: freeName('e2e-load'), hosts: 2, apps: SHOP_APPS });
     store = await startS3(bed);
-    await Promise.all([prepareImages(bed), prepareResticImage(bed)]);
+    await Promise.all([prepareImages(bed), prepareResticImages(bed)]);
     await formReleasedMesh(bed);
     // A checkout bundles its sources at its first start, which must not prolong the upgrade.
     ok(await bed.exec(1, [TODAY, 'version']));
