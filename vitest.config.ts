@@ -53,6 +53,7 @@ const busy = { maxWorkers: CORES, sequence: { groupOrder: 0 } };
 const native = { isolate: false, experimental: { viteModuleRunner: false, nodeLoader: false } };
 const MOCKING = [
   'test/laws/readiness.test.ts',
+  'test/laws/early-pass.test.ts',
   'test/unit/builds/deploys.test.ts',
   'test/unit/builds/package-cache.test.ts',
   'test/unit/network/hosts.test.ts',

@@ -272,6 +272,8 @@ export interface ObservedContainer {
   shell?: string[];
   /** the container has ended or closed a port right after an early health check (rule C89) */
   isHarmedByCheck?: true;
+  /** while it is `starting`: when the engine began its last check, if that has failed; Unix ms */
+  checkFailedAt?: Millis;
   /** content of its label `shoal.check` (rule C31) */
   check?: string;
   /** content of its label `shoal.check-origins` */

@@ -118,7 +118,18 @@ test('events of the engine are read, and other lines ignored', () => {
   const actor = { ID: 'abc', Attributes: { name: 'web.1' } };
   const health = JSON.stringify({ Action: 'health_status: healthy', Actor: actor });
   expect(parseDockerEvent(health)).toEqual({ action: 'health_status', id: 'abc', name: 'web.1' });
-  for (const line of ['', 'null', '{}', '{"Action":"die"}', '{"Action":"die","Actor":{"ID":1}}', 'x']) {
+  const ended = (exitCode: string) =>
+    JSON.stringify({ Action: 'exec_die', Actor: { ID: 'abc', Attributes: { name: 'web.1', exitCode } } });
+  expect(parseDockerEvent(ended('1'))).toMatchObject({ action: 'exec_die' });
+  for (const line of [
+    ended('0'),
+    '',
+    'null',
+    '{}',
+    '{"Action":"die"}',
+    '{"Action":"die","Actor":{"ID":1}}',
+    'x',
+  ]) {
     expect(parseDockerEvent(line)).toBeNull();
   }
 });

@@ -43,6 +43,8 @@ import { createEngineEventReporter } from './reporter.ts';
 
 /** A container whose first process was killed has ended after this time. */
 const DYING_MS = 3_000;
+/** Docker stores the result of a health check a moment after it has reported the end of its command. */
+const CHECK_RESULT_MS = 500;
 
 function connect(target: DockerTarget, { owner, timing }: EngineSetup) {
   const connection = connectDocker(target);
@@ -119,6 +121,8 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     expectStaying: staying,
     event({ action, id, name, signal }: DockerEvent) {
       if (signal !== undefined) return observer.sawSignal(id, signal);
+      if (action === 'exec_die')
+        return void setTimeout(() => events.isStarting(name) && observe(name), CHECK_RESULT_MS).unref();
       if (action === 'oom') {
         observer.sawOom(id);
         setTimeout(() => events.runs(name, id) && events.tell({ event: 'oom', name }), DYING_MS).unref();

@@ -15,6 +15,8 @@ export interface EngineEventReporter {
   gone(name: string, claim: ClaimId): void;
   /** whether the last report of that name says that this very container runs */
   runs(name: string, id: string): boolean;
+  /** whether the last report of that name says that its health check has no verdict yet */
+  isStarting(name: string): boolean;
   /** reports that no container has this name, unless that is known */
   vanished(name: string): void;
   /** reports an event that is not about an existing container */
@@ -98,6 +100,7 @@ export function createEngineEventReporter(report: (event: EngineEvent) => void):
       const last = told.get(name)?.container;
       return last?.id === id && last.state === 'running';
     },
+    isStarting: (name) => told.get(name)?.container.health === 'starting',
     vanished: (name) =>
       inOrder(() => {
         const last = told.get(name);

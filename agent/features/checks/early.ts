@@ -35,6 +35,8 @@ const ORDERLY_ENDS = [0, 130, 143];
 /** What the early checks of one container have found. */
 export interface EarlyHealthResult {
   hasPassed?: true;
+  /** when the check began whose pass still stands; Unix ms, as Docker dates its own checks */
+  passedAt?: number | undefined;
   hasClosedPort?: true;
   lastCheckAt?: number;
 }
@@ -55,17 +57,19 @@ export async function runEarlyHealthCheck(
   const timeoutMs = nanosToMs(container.healthcheck?.Timeout) || DOCKER_TIMEOUT_MS;
   const ports = await waitForPorts(subject, plan);
   const begunAt = performance.now();
+  let checkedAt = 0;
   for (let hasPassed = false; isStarting(); ) {
     const open = await readPorts();
     if (!isStarting()) return;
     if (open && ports.some((port) => !open.includes(port))) result.hasClosedPort = true;
-    else if (hasPassed && open !== null) result.hasPassed = true;
-    if (result.hasClosedPort || result.hasPassed) return;
+    else if (hasPassed && open !== null) Object.assign(result, { hasPassed, passedAt: checkedAt });
+    if (result.hasClosedPort || result.passedAt !== undefined) return;
     hasPassed = false;
     if (open !== null && !isPaused()) {
       // The command may end the container at any moment while it runs.
       const dueAt = performance.now() + timeoutMs;
       result.lastCheckAt = dueAt;
+      checkedAt = Date.now();
       hasPassed = (await succeeds(engine, subject, plan.command)) && performance.now() <= dueAt;
       result.lastCheckAt = performance.now();
     }

@@ -35,6 +35,8 @@ interface Watched {
   seen: ObservedContainer;
   found: HealthFinding;
   early: EarlyHealthResult;
+  /** runs early checks until one passes; absent: only Docker checks this container */
+  checkEarly?: () => void;
   listening?: ListeningPorts;
   readPorts: ReadListeningPorts;
   /** present until the container of a new version has passed its first visit */
@@ -52,7 +54,7 @@ const RANKS = ['none', 'healthy', 'starting', 'unhealthy'];
 const SLOW_VISIT_MS = 3_000;
 
 function withFindings({ seen, found, early, listening, pages }: Watched): ObservedContainer {
-  const health = early.hasPassed && seen.health === 'starting' ? 'healthy' : seen.health;
+  const health = early.passedAt !== undefined && seen.health === 'starting' ? 'healthy' : seen.health;
   const isOutranked = found.health && RANKS.indexOf(found.health) < RANKS.indexOf(health);
   return {
     ...seen,
@@ -177,17 +179,21 @@ function beginEarlyCheck(
   changed: () => void,
 ): void {
   // The agent has restarted, and the claim remembers the pass.
-  if (subject.checked()?.wasHealthy) one.early.hasPassed = true;
-  const plan = !one.early.hasPassed && core.read?.((state) => planEarlyHealthCheck(state, one.seen));
+  if (subject.checked()?.wasHealthy) one.early = { hasPassed: true, passedAt: Date.now() };
+  const plan = core.read?.((state) => planEarlyHealthCheck(state, one.seen));
   if (!plan) return;
   const isStarting = (): boolean =>
     !subject.signal.aborted && one.seen.health === 'starting' && !isBeingStopped(core, one.seen.name);
-  void runEarlyHealthCheck(
-    engine,
-    { ...subject, isStarting, readPorts: one.readPorts },
-    plan,
-    one.early,
-  ).then(changed);
+  const starting = { ...subject, isStarting, readPorts: one.readPorts };
+  one.checkEarly = () => void runEarlyHealthCheck(engine, starting, plan, one.early).then(changed);
+  if (!one.early.hasPassed) one.checkEarly();
+}
+
+/** The early checks begin again, so that one slow answer does not cost a whole interval. */
+function endRefutedPass({ seen, early, checkEarly }: Watched): void {
+  if (early.passedAt === undefined || (seen.checkFailedAt ?? 0) < early.passedAt) return;
+  early.passedAt = undefined;
+  checkEarly?.();
 }
 
 export function withHealthChecks(engine: Engine, core: Core): Engine {
@@ -219,6 +225,7 @@ export function withHealthChecks(engine: Engine, core: Core): Engine {
     // The list of ports may be half a minute old.
     if (seen.health === 'healthy' && one.seen.health === 'starting') void one.readPorts();
     one.seen = seen;
+    endRefutedPass(one);
     return shown(one);
   }
 

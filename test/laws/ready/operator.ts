@@ -8,8 +8,8 @@ import { cutPower } from '../../../sim/machine/host.ts';
 import { alive, command, stateOf } from '../../../sim/mesh/mesh.ts';
 import { openAddresses } from '../whole/clients.ts';
 import {
-  ageOf,
   isRunning,
+  isWorking,
   openPorts,
   openWorld,
   type Program,
@@ -78,7 +78,7 @@ export function answering(address: string): (Run | undefined)[] {
 
 export const works = (run: Run | undefined): boolean =>
   run !== undefined &&
-  ageOf(world, run) >= run.program.worksMs &&
+  isWorking(world, run) &&
   run.killedAtMs === undefined &&
   (run.program.pageMs ?? 0) < 60_000;
 

@@ -10,6 +10,7 @@ import { withHealthChecks } from '../../../agent/features/checks/with-checks.ts'
 import { parseAddressRange } from '../../../protocol/base/addresses/range.ts';
 import type { Healthcheck } from '../../../protocol/base/contract/spec.ts';
 import type { EngineEvent, ObservedContainer } from '../../../protocol/base/engine.ts';
+import { observe } from '../../../sim/engine/driver.ts';
 import { die } from '../../../sim/engine/hands.ts';
 import { setHealth } from '../../../sim/engine/life.ts';
 import type { Container, Driver } from '../../../sim/engine/model.ts';
@@ -26,6 +27,8 @@ export const UNNOTICED_MS = 800;
 export interface Program {
   opensMs: Record<number, number>;
   worksMs: number;
+  /** the time in which it fails its check again */
+  broken?: { fromMs: number; untilMs?: number };
   /** how long it takes to end after a signal, and whether it listens meanwhile */
   stopMs?: number;
   listensWhileStopping?: boolean;
@@ -91,6 +94,12 @@ export function healthyUnderDockerMs({ worksMs }: Program, check: Healthcheck): 
 
 export const ageOf = ({ mesh }: World, run: Run): number => mesh.world.now - run.startedAt;
 
+export function isWorking(world: World, run: Run): boolean {
+  const { fromMs = NEVER_MS, untilMs = NEVER_MS } = run.program.broken ?? {};
+  const ageMs = ageOf(world, run);
+  return ageMs >= run.program.worksMs && (ageMs < fromMs || ageMs >= untilMs);
+}
+
 export const isRunning = (world: World, run: Run): boolean =>
   run.host.hasPower &&
   run.container.seen.state === 'running' &&
@@ -110,7 +119,7 @@ export const runAt = (world: World, address: string | undefined): Run | undefine
 
 /** `kill` ends with 0, so a check that kills always passes. */
 function passes(world: World, run: Run, kind?: CheckKind): boolean {
-  const works = ageOf(world, run) >= run.program.worksMs;
+  const works = isWorking(world, run);
   if (!works && kills(kind)) run.killedAtMs ??= ageOf(world, run);
   return works || kind === 'weak' || kills(kind);
 }
@@ -126,7 +135,9 @@ function runDocker(world: World, run: Run): void {
     return;
   run.dockerChecks += 1;
   if (passes(world, run, kindOf(healthcheck.Test))) return setHealth(host.engine, container, false);
-  if (counts(healthcheck, ageMs) && ++run.failures >= 3) setHealth(host.engine, container, true);
+  if (counts(healthcheck, ageMs) && ++run.failures >= 3) return setHealth(host.engine, container, true);
+  container.seen.checkFailedAt = Date.now();
+  observe(host.engine, name);
 }
 
 function noteStarts(world: World, host: Host): void {

@@ -107,6 +107,27 @@ describe.skipIf(!available().ok)('the early check', () => {
     expect(ok(await bed.docker(1, 'inspect', '-f', '{{.State.Health.Status}}', next!.id))).toBe('starting');
   });
 
+  it('does not let a release pass that fails the first check by Docker', async () => {
+    const file = (hostname: string, start: string) => {
+      const app = {
+        image: BUSYBOX_IMAGE,
+        hostname,
+        init: true,
+        command: ['sh', '-c', `mkdir /www; hostname >/www/index.html; ${start} httpd -f -p 80 -h /www`],
+        ports: ['8084:80'],
+        healthcheck: { test: '[ ! -e /broken ]', interval: '8s', start_period: '20s', retries: 1 },
+        deploy: { replicas: 2, update_config: { failure_action: 'rollback', monitor: '12s' } },
+      };
+      return JSON.stringify({ services: { app } });
+    };
+    await scene.deploy(bed, 1, 'early', file('good', ''));
+    const old = await running(bed, 'early_app');
+    const bad = file('bad', '(sleep 3; touch /broken) &');
+    await expect(scene.deploy(bed, 1, 'early', bad)).rejects.toThrow();
+    expect(await running(bed, 'early_app')).toEqual(expect.arrayContaining(old));
+    expect((await visit(bed.host(1).address, 'http://early.test:8084/')).text.trim()).toBe('good');
+  });
+
   it.for(PROXIES)(
     "loses no request of Traefik's $provider provider on $socket socket",
     async (proxy, { skip }) => {

@@ -13,9 +13,20 @@ export interface DockerEvent {
 
 /**
  * A pause is listed because it makes a container with a health check unhealthy, and Docker reports that in no
- * other way.
+ * other way. Nor does it report a failed check of a starting container, except as the end of a command.
  */
-const ACTIONS = ['start', 'kill', 'die', 'destroy', 'health_status', 'oom', 'pause', 'unpause', 'rename'];
+const ACTIONS = [
+  'start',
+  'kill',
+  'die',
+  'destroy',
+  'health_status',
+  'oom',
+  'pause',
+  'unpause',
+  'rename',
+  'exec_die',
+];
 
 /**
  * Opens the engine's event stream. After the stream ends, events may be missing. Events that arrived since
@@ -55,17 +66,18 @@ async function* untilItBreaks(stream: AsyncIterable<unknown>): AsyncIterable<unk
 
 /**
  * Parses a line: the action is "die" or "health_status: healthy", and the name is one of the actor's
- * attributes.
+ * attributes. Leaves out commands that have succeeded, since each health check is one.
  */
 export function parseDockerEvent(line: string): DockerEvent | null {
   try {
     const event: {
       Action?: unknown;
-      Actor?: { ID?: unknown; Attributes?: { name?: unknown; signal?: unknown } };
+      Actor?: { ID?: unknown; Attributes?: { name?: unknown; signal?: unknown; exitCode?: unknown } };
     } = JSON.parse(line);
     const { Action, Actor } = event;
     const name = Actor?.Attributes?.name;
     if (typeof Action !== 'string' || typeof Actor?.ID !== 'string' || typeof name !== 'string') return null;
+    if (Action === 'exec_die' && Actor.Attributes?.exitCode === '0') return null;
     if (Action === 'kill')
       return { action: Action, id: Actor.ID, name, signal: Number(Actor.Attributes?.signal) };
     return { action: Action.split(':')[0] ?? Action, id: Actor.ID, name };

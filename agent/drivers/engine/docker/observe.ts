@@ -114,8 +114,10 @@ export function dockerObserver(
         return { kind: 'foreign' };
       mains.set(found.Id, mainProcessOf(found));
       const container = await lastLines.add(toObservedContainer(found, oomKilled.has(found.Id)));
-      const checkedAt = Date.parse(found.State.Health?.Log?.at(-1)?.Start ?? '') || 0;
+      const lastCheck = found.State.Health?.Log?.at(-1);
+      const checkedAt = Date.parse(lastCheck?.Start ?? '') || 0;
       container.health = pauses.healthOf(found.Id, container.health, checkedAt);
+      if (container.health === 'starting' && lastCheck?.ExitCode) container.checkFailedAt = checkedAt;
       if (found.State.Status === 'paused' && !pauses.isOurs(found.Id)) container.isPaused = true;
       if (container.state === 'exited' && hasStopSignal(found, signals.get(found.Id)))
         container.isInterrupted = true;

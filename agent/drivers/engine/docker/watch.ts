@@ -111,7 +111,8 @@ async function follow(
  */
 async function readEvents(events: AsyncIterable<DockerEvent[]>, hooks: DockerWatchHooks): Promise<void> {
   for await (const together of events) {
-    if (together.some(({ action }) => action !== 'start' && action !== 'kill')) await hooks.expectStaying();
+    if (together.some(({ action }) => !['start', 'kill', 'exec_die'].includes(action)))
+      await hooks.expectStaying();
     for (const event of together) hooks.event(event);
   }
 }
