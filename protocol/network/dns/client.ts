@@ -88,7 +88,10 @@ export function dnsClientAt(zone: MeshZone, address: string): DnsClient {
   const known = zone.localTasks.get(plain) ?? [];
   const { stack, resolvers } = known.at(-1)?.entry.service ?? {};
   const networks = known.some(({ entry }) => entry.service.networks)
-    ? known.flatMap(({ entry }) => entry.service.networks ?? [])
+    ? known.flatMap(({ entry: { service } }) => [
+        ...(service.networks ?? []),
+        ...(service.formerNetworks?.[plain] ?? []),
+      ])
     : undefined;
   const tasks = from === DNS_CLIENT_LOCATION.flat || from === DNS_CLIENT_LOCATION.bridge ? known : [];
   // A task gets its own address first, so tasks share no replies.

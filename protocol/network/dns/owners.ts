@@ -100,6 +100,7 @@ export const portDnsLabels = (port: ZonePort): string[] =>
 /** Lists every name that the service owns, relative to the domain, with its meaning. */
 export function serviceDnsNames(entry: ZoneServiceEntry): Map<string, ServiceNameSubject> {
   const owned = new Map<string, ServiceNameSubject>();
+  if (entry.service.isRemoved) return owned;
   const { tasks, starting = [], clients = [] } = entry.service;
   for (const [base, scope] of baseNames(entry.service)) {
     owned.set(base, { kind: 'service', entry, scope, isOfTasks: false });

@@ -55,6 +55,10 @@ export interface ZoneService {
   stack?: string;
   /** on the overlay network, only services that share one of these reach each other; absent: all do */
   networks?: string[];
+  /** further networks of this host's containers of earlier releases, by their addresses (rule L15) */
+  formerNetworks?: Record<string, string[]>;
+  /** it has no names any more, and is only listed for its `clients` */
+  isRemoved?: true;
   /** part of a clone: only the clone's own tasks find it by a name without its stack */
   isClone?: true;
   /** its tasks belong to their hosts, since it is global or each replica has volumes of its own (rule N27) */

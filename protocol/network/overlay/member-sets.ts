@@ -5,6 +5,7 @@
 
 import { hasTurnedUnhealthy } from '../../auction/claims/unhealthy.ts';
 import { canonicalIpv4 } from '../../base/addresses/subnet.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { READS_METRICS_LABEL } from '../../base/formats/labels.ts';
 import { splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
@@ -18,6 +19,7 @@ import { hasWon } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
 import { startingContainerIps } from './address.ts';
+import { type FormerNetworks, formerNetworksOf, runningContainersOf } from './ending.ts';
 
 /** The addresses of all containers on one network, in the whole mesh. */
 export interface NetworkMembers {
@@ -42,6 +44,7 @@ export interface LocalNetworkMember {
 /** The containers of one service on the overlay network: what it adds to the member sets. */
 export interface OverlayEndpoints {
   networks: string[];
+  formerNetworks?: FormerNetworks;
   addresses: string[];
   /** those of the addresses whose containers have turned unhealthy */
   unhealthy?: string[];
@@ -56,9 +59,10 @@ export interface OverlayEndpoints {
   readsMetrics?: true;
 }
 
-/** A container that has just left DNS. Until `until` it may still get requests, and may finish its work. */
+/** A container that has just left DNS. It may still get requests, and may finish its work. */
 export interface LeavingEndpoints extends OverlayEndpoints {
-  until: Millis;
+  /** a time for a container of another host; for one of this host its name, since its end is seen */
+  until: Millis | { container: string };
 }
 
 const readsMetrics = ({ spec }: Pick<Service, 'spec'>): boolean =>
@@ -80,13 +84,11 @@ export function serviceOverlayEndpoints(state: State, service: Service): Overlay
     generation: row.group,
     isUnhealthy: hasTurnedUnhealthy(body),
   }));
-  const here = [...state.local.containers.values()]
-    .filter((seen) => seen.state === 'running' && seen.claim.startsWith(`${service.id}.`))
-    .map(({ address = null, claim }) => ({
-      host: state.self,
-      address,
-      generation: splitClaimId(claim).generation,
-    }));
+  const here = runningContainersOf(state, service.id).map(({ address = null, claim }) => ({
+    host: state.self,
+    address,
+    generation: splitClaimId(claim).generation,
+  }));
   const starting = startingContainerIps(state, service.id).map(([address]) => ({
     host: state.self,
     address,
@@ -106,18 +108,35 @@ export function serviceOverlayEndpoints(state: State, service: Service): Overlay
   const generations = new Set(won.map(({ row }) => row.group));
   const specs = [...generations].sort().map((generation) => specOfTask(state.table, service, generation));
   const ports = [service.spec, ...specs, specWithDeferredAddresses(service)].flatMap(portsOf);
-  const { StopGracePeriod } = service.spec.TaskTemplate.ContainerSpec;
+  const formerNetworks = formerNetworksOf(state, service, generationAt);
   return {
     networks: activeNetworksOf(service),
+    ...(formerNetworks && { formerNetworks }),
     addresses,
     ...(unhealthy.length > 0 && { unhealthy: unhealthy.sort() }),
     targets: [...new Set(ports.map(({ TargetPort }) => TargetPort))],
-    graceMs: StopGracePeriod === undefined ? state.config.tunables.stopGraceMs : nanosToMs(StopGracePeriod),
+    graceMs: Math.max(...[service.spec, ...specs].map((spec) => graceMsOf(state, spec))),
     ...(enclosed.length > 0 && { enclosed }),
     ...(service.block !== null && { isAddressed: true }),
     ...(readsMetrics(service) && { readsMetrics: true }),
   };
 }
+
+function graceMsOf({ config }: State, spec: ServiceSpec): Millis {
+  const { StopGracePeriod } = spec.TaskTemplate.ContainerSpec;
+  return StopGracePeriod === undefined ? config.tunables.stopGraceMs : nanosToMs(StopGracePeriod);
+}
+
+/** Returns the part of a service's endpoints that one container has, with all its networks. */
+export const endpointsAt = (
+  { formerNetworks, ...all }: OverlayEndpoints,
+  address: string,
+): OverlayEndpoints => ({
+  ...all,
+  networks: [...all.networks, ...(formerNetworks?.[address] ?? [])],
+  addresses: [address],
+  enclosed: all.enclosed?.filter((one) => one === address) ?? [],
+});
 
 /** True if the task may not reach out of the mesh. The task's own release decides. */
 function isTaskEnclosed({ spec, earlier }: Service, generation: Generation): boolean {
@@ -125,10 +144,16 @@ function isTaskEnclosed({ spec, earlier }: Service, generation: Generation): boo
   return hasOnlyInternalNetworks(release?.spec ?? spec);
 }
 
+/** Adds an entry for each container that has more networks than its service. */
+export const withFormerNetworks = (all: OverlayEndpoints): OverlayEndpoints[] => [
+  all,
+  ...Object.keys(all.formerNetworks ?? {}).map((address) => endpointsAt(all, address)),
+];
+
 /** Collects the networks that this host's containers are on. Its kernel does not need the others. */
 export function buildMemberSets(placed: readonly OverlayEndpoints[], isOwn: (address: string) => boolean) {
   const networks = new Map<string, { members: Set<string>; targets: Set<number> }>();
-  for (const one of placed) {
+  for (const one of placed.flatMap(withFormerNetworks)) {
     for (const name of one.networks) {
       const network = networks.get(name) ?? { members: new Set(), targets: new Set() };
       networks.set(name, network);

@@ -20,10 +20,12 @@ import type { LeaseBody } from '../../rows/records/lease.ts';
 import { refreshAddressOwners } from './address-owners.ts';
 import { type LoopbackBackend, loopbackBackends } from './backends.ts';
 import { encryptionBetweenSites, encryptionWith, type PeerEncryption } from './encryption.ts';
+import { runningContainersOf } from './ending.ts';
 import { guestOverlayEndpoints } from './guests.ts';
 import { type IngressPort, ingressPortsToOpen } from './ingress-ports.ts';
 import {
   buildMemberSets,
+  endpointsAt,
   type LocalNetworkMember,
   type NetworkMembers,
   type OverlayEndpoints,
@@ -95,13 +97,15 @@ export interface OverlayPeer {
 export const WIREGUARD_OVERHEAD_BYTES = 60;
 /** The internet carries no larger packets, whatever the networks of two sites do. */
 const MAX_MTU_BETWEEN_SITES = 1_500;
+/** After its grace period, a container takes this long to be killed and to close its connections. */
+const KILL_MS = 2_000;
 
 /** Sends a new plan if anything has changed. `touched`: services whose tasks may have moved. */
 export function publishOverlayPlan(state: State, touched: Iterable<string>): void {
   const { network, table } = state;
   if (!state.config.network) return;
   const view = membershipView(state);
-  const isMoved = placeServices(state, touched) || hasLeft(state);
+  const isMoved = [placeServices(state, touched), hasLeft(state)].includes(true);
   if (!isMoved && network.planned?.view === view && network.planned.changes === table.leaseChanges) return;
   network.planned = { view, changes: table.leaseChanges };
   const plan = networkPlan(state);
@@ -136,17 +140,23 @@ function noteLeaving(state: State, id: string, next: OverlayEndpoints | undefine
   for (const address of next?.addresses ?? []) leaving.delete(address);
   if (!before) return;
   // A task behind a domain has its grace twice: before its stop signal, and after it (rule E5).
-  const until = state.now + state.config.tunables.drainMs + before.graceMs * (backends.has(id) ? 2 : 1);
-  // Containers of this host stay in the list for as long as they run.
-  const gone = before.addresses.filter((address) => !isAddressInHostBlock(state, state.self, address));
-  for (const address of gone)
-    if (!next?.addresses.includes(address))
-      leaving.set(address, { ...before, addresses: [address], enclosed: [], until });
+  const stopMs = state.config.tunables.drainMs + before.graceMs * (backends.has(id) ? 2 : 1) + KILL_MS;
+  for (const address of before.addresses.filter((one) => !next?.addresses.includes(one))) {
+    const endpoints = endpointsAt(before, address);
+    if (!isAddressInHostBlock(state, state.self, address)) {
+      leaving.set(address, { ...endpoints, until: state.now + stopMs });
+      continue;
+    }
+    const running = runningContainersOf(state, id).find((one) => one.address === address);
+    if (running) leaving.set(address, { ...endpoints, until: { container: running.name } });
+  }
 }
 
-/** Forgets containers whose time is over. True: there was one. */
-function hasLeft({ network: { leaving }, now }: State): boolean {
-  const over = [...leaving].filter(([, { until }]) => now >= until);
+/** Forgets containers that have ended, or must have. True: there was one. */
+function hasLeft({ network: { leaving }, local, now }: State): boolean {
+  const over = [...leaving].filter(([, { until }]) =>
+    typeof until === 'number' ? now >= until : local.containers.get(until.container)?.state !== 'running',
+  );
   for (const [address] of over) leaving.delete(address);
   return over.length > 0;
 }

@@ -5,7 +5,7 @@
 import { type IpBlock, ipBlockOf } from '../../base/addresses/range.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import type { OverlayEndpoints } from './member-sets.ts';
+import { type OverlayEndpoints, withFormerNetworks } from './member-sets.ts';
 
 /** The addresses of one service, with the containers that take their connections. */
 export interface VipTranslation {
@@ -45,7 +45,9 @@ export function noteVipTranslation({ network }: State, id: string, translation: 
 export function vipTranslationsFor({ network }: State, own: IpBlock): VipTranslation[] {
   const isHere = ({ addresses }: OverlayEndpoints): boolean =>
     addresses.some((address) => ipBlockOf(address) === own);
-  const here = [...network.placed.values(), ...network.leaving.values()].filter(isHere);
+  const here = [...network.placed.values(), ...network.leaving.values()]
+    .flatMap(withFormerNetworks)
+    .filter(isHere);
   const networks = new Set(here.flatMap((placed) => placed.networks));
   const reached = [...network.translations]
     .filter(([id]) => network.placed.get(id)?.networks.some((name) => networks.has(name)))

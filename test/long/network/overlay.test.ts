@@ -45,6 +45,20 @@ services:
     deploy: { placement: { constraints: ["node.hostname == h1"] } }
 `;
 
+/** At its stop signal, each app saves its last work. */
+const SAVING = `
+services:
+  db:
+    image: shoal/busybox:test
+    command: nc -ll -p 7000 -e sh -c 'head -n 1 >>/rows'
+    init: true
+    deploy: { placement: { constraints: ["node.hostname == h1"] } }
+  app:
+    image: shoal/busybox:test
+    command: sh -c 'save() { echo $$1 | nc -w 5 db 7000; }; trap "sleep 2; save last; exit" TERM; until save first; do sleep 1; done; sleep 99999 & wait'
+    deploy: { mode: global }
+`;
+
 /** A strict nftables firewall, which lets in only the hosts themselves. */
 const STRICT_NFT = `
 table inet guard {
@@ -124,6 +138,16 @@ describe.skipIf(!ready.ok)('the overlay network of two hosts', () => {
     const asked = web.flatMap((from) => web.map((to) => fetchFrom(bed, from, to.address)));
     expect(web).toHaveLength(2);
     expect(await Promise.all(asked)).toEqual(web.flatMap((from) => web.map(() => from.address)));
+  });
+
+  it('lets the containers of a removed service save their work, on the same host and on another', async () => {
+    await scene.deploy(bed, 1, 'saving', SAVING);
+    const [db] = await running(bed, 'saving_db');
+    const rows = async () => (await bed.docker(1, 'exec', db!.id, 'cat', '/rows')).stdout.split('\n');
+    await poll(rows).toEqual(['first', 'first', '']);
+    await tell(bed.host(1), 'service', 'rm', 'saving_app');
+    await poll(() => running(bed, 'saving_app')).toEqual([]);
+    expect(await rows()).toEqual(['first', 'first', 'last', 'last', '']);
   });
 
   it('leads from a host to containers of others, and from containers out unless their network is internal', async () => {
