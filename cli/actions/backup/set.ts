@@ -64,7 +64,7 @@ export const withSetOptions = (command: Command): Command =>
       'leave out a volume or bind mount; can be repeated, and "" empties the list',
       (name: string, names: string[] = []) => [...names, name].filter(Boolean),
     )
-    .option('--before-release', 'also back up a stack before it gets a new image or runs a job again')
+    .option('--before-release', 'also back up a stack before its containers change or a job runs again')
     .option('--no-before-release', 'stop backing up before releases')
     .option('--restic-image <image>', 'restic image to use')
     .option('--init', 'create the backup repository again if it no longer exists');

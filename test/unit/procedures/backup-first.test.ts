@@ -31,7 +31,7 @@ async function deployed(own: object | undefined, first = deployOf('v1', own)) {
   return { ...mesh, history };
 }
 
-it('takes a backup for a new image or a job that runs again, and for nothing else', async () => {
+it('takes a backup for other containers or a job that runs again, and for nothing else', async () => {
   const afterDb = { [DEPENDS_ON_LABEL]: 'crm_db:service_started:restart' };
   const seed = service('crm_seed', 'v1', [], {}, afterDb);
   seed.Mode = { ReplicatedJob: { TotalCompletions: 1 } };
@@ -39,7 +39,9 @@ it('takes a backup for a new image or a job that runs again, and for nothing els
   const params = { service: 'crm_app' };
   const changes: [string, Order, number][] = [
     ['the same file', deployOf('v1', ON), 0],
-    ['a variable', updateOf('crm_app', { envAdd: ['A=1'] }), 0],
+    ['a variable', updateOf('crm_app', { envAdd: ['A=1'] }), 1],
+    ['a variable, with a restart', updateOf('crm_app', { envAdd: ['A=2'], force: true }), 1],
+    ['the same variable', updateOf('crm_app', { envAdd: ['A=2'] }), 0],
     ['a restart', updateOf('crm_app', { force: true }), 0],
     ['an image', updateOf('crm_app', { image: 'app:2' }), 1],
     ['a rollback', { route: 'POST /services/:service/rollback', params }, 0],

@@ -112,9 +112,17 @@ describe("a release by Docker's client with `before_release`", () => {
     });
     mesh.bed.repository.isReadOnly = true;
     const said = expect.stringMatching(/backup of crm failed.*shoal deploy --no-backup/);
-    await mesh.order('POST /services/:service/update', { envAdd: ['A=1'] }, { service: 'crm_app' });
+    await mesh.order('POST /services/:service/update', { force: true }, { service: 'crm_app' });
     expect(await sendByDocker(mesh.bed, spec)).toEqual({ end: 'failed', said });
     expect(migrations(mesh)).not.toContain('migrated-v2');
+  });
+
+  it('needs no backup to restart a service', async () => {
+    const mesh = await deployed();
+    mesh.bed.repository.isReadOnly = true;
+    const spec = shown(mesh, 'crm_app');
+    const restarted = { ...spec, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate: 1 } };
+    expect(await sendByDocker(mesh.bed, restarted)).toMatchObject({ end: 'done' });
   });
 
   it('needs no backup to scale or to roll back', async () => {
