@@ -126,6 +126,8 @@ function replacedByNew(state: State, service: Service, view: SlotView, own: Clai
   const next = view.holder;
   if (own.body.isJob && isDeployJob(state, service))
     return isForcedUpdate(state, service) ? { kind: 'gives-way', to: next?.row.origin ?? state.self } : null;
+  const newer = servingSuccessorIfSpare(state, view, own);
+  if (newer) return { kind: 'replaced', by: newer.row.origin };
   if (next?.body.reason?.kind === 'awaits-end') return { kind: 'gives-way', to: next.row.origin };
   // A claim may still say "healthy" although its host, or its container, has ended.
   if (!isHealthy(next?.body) || !claimStatus(state, next).serves)
@@ -133,6 +135,18 @@ function replacedByNew(state: State, service: Service, view: SlotView, own: Clai
   if (view.older.includes(own) && (isOnlyListener(state, own, next) || keepsOldTasks(state, service)))
     return outrankedByOld(state, service, view, own);
   return { kind: 'replaced', by: next.row.origin };
+}
+
+/**
+ * Returns a newer task of the slot that serves, if an older one serves too. The oldest is the way back, since
+ * it would have ended if a later version had been trusted (rule C96).
+ */
+function servingSuccessorIfSpare(state: State, view: SlotView, own: ClaimEntry): ClaimEntry | undefined {
+  const serving = [...view.current, ...view.older].filter(
+    (one) => isHealthy(one.body) && !one.body.isNotListening && claimStatus(state, one).serves,
+  );
+  const hasWayBack = serving.some(({ row }) => row.group < own.row.group);
+  return hasWayBack ? serving.find(({ row }) => row.group > own.row.group) : undefined;
 }
 
 /**
