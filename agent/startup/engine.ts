@@ -13,6 +13,7 @@ import { withConfigsAndSecrets } from '../drivers/files/with-files.ts';
 import type { OverlayDriver } from '../drivers/network/network.ts';
 import { withHealthChecks } from '../features/checks/with-checks.ts';
 import { withConnectionDrain } from '../features/domains/drain.ts';
+import { withMaskedLastLines } from '../features/gather/with-masking.ts';
 import { type ImageManager, openImageManager } from '../features/images/open.ts';
 import { withTransferProgress } from '../features/images/transfers.ts';
 import { withMeshImages } from '../features/images/with-mesh.ts';
@@ -37,7 +38,8 @@ export function openEngineAndImages(
   const { settings, identity, inbox, log, closers } = parts;
   const images = withTransferProgress(openImageManager(settings, inbox, log));
   closers.push(async () => images.close());
-  const draining = withConnectionDrain(withHealthChecks(openOwnEngine(parts, images), inbox), docker, inbox);
+  const masked = withMaskedLastLines(openOwnEngine(parts, images), inbox);
+  const draining = withConnectionDrain(withHealthChecks(masked, inbox), docker, inbox);
   const withImages = withMeshImages(
     withTrafficWithdrawal(draining, () => parts.member),
     images,

@@ -27,6 +27,7 @@ it.each([
   commandOk(mesh, host, { command: 'expose', service: 'app', routes });
   await run(200);
   call.mockImplementation(async (route: string) => {
+    if (route.endsWith('failed-output')) return { data: null };
     const { services, tasks } = lookAt(state());
     return { data: route === 'GET /tasks' ? tasks : { ...services[0], spec: held('app')!.spec } };
   });

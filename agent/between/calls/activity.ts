@@ -5,6 +5,7 @@ import { flag, integer, list, object, optional, text } from '../../../protocol/b
 import { ownTaskActivities, type TaskActivity } from '../../../protocol/views/queries/task-activity.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { LAST_LINE_LOOKBACK, lastLogLineOf } from '../../drivers/engine/last-words.ts';
+import { maskOfClaim } from '../../drivers/engine/masking.ts';
 import type { Loop } from '../../loop/loop.ts';
 import { emptyRequestShape, queryCall } from './question.ts';
 
@@ -46,8 +47,10 @@ function ownActivity({ loop, engine, images }: StartProgressContext): Promise<Sl
       return { ...about, isPulling: true, detail: transfer?.text, moves: transfer?.moves };
     }
     if (container === undefined || ++logs > MAX_LOGS) return about;
+    const mask = loop.read((state) => maskOfClaim(state, state.local.containers.get(container)?.claim ?? ''));
+    if (!mask) return about;
     const options = { follow: false, tail: LAST_LINE_LOOKBACK, signal: AbortSignal.timeout(LOG_MS) };
-    const last = await lastLogLineOf(engine.logs(container, options)).catch(() => undefined);
+    const last = await lastLogLineOf(engine.logs(container, options), mask).catch(() => undefined);
     return { ...about, detail: last && `last line: ${elideMiddle(last, MAX_CHARACTERS)}` };
   };
   return Promise.all(loop.read(ownTaskActivities).slice(0, MAX_TASKS).map(activityOf));

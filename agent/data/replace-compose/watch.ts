@@ -4,6 +4,11 @@ import type { LogLine } from '../../../protocol/base/contract/api.ts';
 import type { DeployedService } from '../../../protocol/base/contract/results.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { elideMiddle } from '../../../protocol/base/text/shorten.ts';
+import {
+  distinctFailedOutputs,
+  failedOutputLines,
+  failedOutputRequests,
+} from '../../../protocol/base/wait/failed-output.ts';
 import { createJobLogTracker } from '../../../protocol/base/wait/job-output.ts';
 import type { ServiceProgress } from '../../../protocol/base/wait/standing.ts';
 import { progressRowsOf, taskMessage } from '../../../protocol/base/wait/wait-rows.ts';
@@ -14,6 +19,7 @@ import { withReleaseOutcome } from '../../../protocol/views/release/outcome.ts';
 import { delay } from '../../base/waiting.ts';
 import type { OnProgress } from '../../between/operations/operation.ts';
 import { type ProgressGatherContext, withStartProgress } from '../../features/gather/activity.ts';
+import { askFailedOutput } from '../../features/gather/failed-output.ts';
 import { followServiceLog } from '../../features/gather/follow-logs.ts';
 import type { LogsContext } from '../../features/gather/log-reader.ts';
 
@@ -70,8 +76,11 @@ export async function untilRunning(
       () => jobs.close(id, 'whole'),
       () => jobs.close(id, 'broken'),
     );
+  const start = performance.now();
+  let last: ServiceProgress[] = [];
   try {
     await watch(member, wanted, limits, stop, (standings) => {
+      last = standings;
       for (const id of jobs.begun(standings)) void follow(id);
       report({ progress: problems(standings), rows: standings.flatMap(progressRowsOf) });
     });
@@ -81,6 +90,12 @@ export async function untilRunning(
     while (jobs.isAwaited(performance.now() - overAt) && !stop.aborted) await delay(LOOK_MS);
     for (const note of jobs.notes()) report({ note });
     over.abort();
+    const causes = stop.aborted ? [] : last.filter(({ isDone, hasOutput }) => !isDone && !hasOutput);
+    const asked = failedOutputRequests(causes, performance.now() - start).map(({ params, query }) =>
+      askFailedOutput(member, { ...params, ...query }),
+    );
+    const outputs = distinctFailedOutputs(await Promise.all(asked));
+    for (const output of outputs.flatMap(failedOutputLines)) report({ output });
   }
 }
 

@@ -6,17 +6,21 @@ import type { EngineLogLine } from './contract.ts';
 /** Number of lines to look at, because the last lines may be blank. */
 export const LAST_LINE_LOOKBACK = 10;
 
-export async function lastLogLineOf(lines: AsyncIterable<EngineLogLine>): Promise<string | undefined> {
+export async function lastLogLineOf(
+  lines: AsyncIterable<EngineLogLine>,
+  mask = (line: string) => line,
+): Promise<string | undefined> {
   let last: string | undefined;
-  for await (const { line } of lines) last = plainLine(line) || last;
+  for await (const { line } of lines) last = oneLine(mask(plainText(line))) || last;
   return last;
 }
 
-/** The line without colours and other control characters. */
-const plainLine = (text: string): string =>
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: these characters are removed
-  oneLine(stripVTControlCharacters(text).replace(/[\x00-\x1f\x7f-\x9f]+/g, ' '));
+/** The line without colours, other control characters and changes of direction. Its indentation stays. */
+export const plainText = (line: string): string =>
+  stripVTControlCharacters(line)
+    .replace(/(?:[^\P{Cc}\t]|[\u202a-\u202e\u2066-\u2069])+/gu, ' ')
+    .trimEnd();
 
 /** Output of a failed health check, or its exit code if there is no output. */
 export const failedHealthcheckText = (output: string, exitCode: number): string =>
-  plainLine(output) || `exit code ${exitCode}`;
+  oneLine(plainText(output)) || `exit code ${exitCode}`;

@@ -57,6 +57,7 @@ import type { DomainsRuntime } from '../../features/domains/open.ts';
 import { requestTotalsCall } from '../../features/domains/requests.ts';
 import { probePublicIpsCall } from '../../features/domains/zones/reach.ts';
 import { servePortForward } from '../../features/forward/call.ts';
+import { failedOutputCall } from '../../features/gather/failed-output.ts';
 import { type ProxyLogContext, serveHostLogs } from '../../features/gather/host-logs.ts';
 import { unmetRequirementsCall } from '../../features/gather/lacks.ts';
 import { serveUsageHistory } from '../../features/history/call.ts';
@@ -179,6 +180,7 @@ export const HOST_CALLS: Record<string, Call> = {
     serveIngressCheck(domains().check, stream),
   ),
   reach: forAdmins('check other hosts', onceStarted(probePublicIpsCall.serve)),
+  failedOutput: forAdmins('ask other hosts why a task has failed', onceStarted(failedOutputCall.serve)),
   hostLogs: forAdmins('read the logs of other agents and proxies', onceStarted(serveHostLogs)),
   users: forAdmins('ask other hosts for their users', onceStarted(admittedUsersCall.serve)),
   load: forAdmins('ask other hosts for their load', onceStarted(cpuLoadCall.serve)),

@@ -9,12 +9,18 @@ import type {
   RolloutOptions,
 } from '../../../protocol/base/contract/results.ts';
 import { durationText } from '../../../protocol/base/text/duration-text.ts';
+import {
+  distinctFailedOutputs,
+  failedOutputLines,
+  failedOutputRequests,
+} from '../../../protocol/base/wait/failed-output.ts';
 import type { WaitScope } from '../../../protocol/base/wait/scope.ts';
 import { type ServiceProgress, unchangedService } from '../../../protocol/base/wait/standing.ts';
 import { shownTaskState, taskMessage } from '../../../protocol/base/wait/wait-rows.ts';
 import { DEFAULT_WAIT_TIMEOUT_MS, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
 import { mergeFixLists } from '../../../protocol/base/words/fixes.ts';
 import { EXIT } from '../../base/failure.ts';
+import { sanitizeLine } from '../../base/output/harmless.ts';
 import { oneLine } from '../../base/output/output.ts';
 import { parseMillis } from '../../base/text/duration.ts';
 import { endNotes } from '../../base/words/end-notes.ts';
@@ -101,6 +107,25 @@ export const releaseQuery = ({ monitor, allowDowntime }: ReleaseOptions): Rollou
   monitorMs: monitor === undefined ? undefined : Math.round(monitor),
 });
 
+/** The agent itself gives up on other hosts sooner. */
+const OUTPUT_MS = 5_000;
+
+/** Leaves out jobs whose output the wait has printed. An error only costs the lines. */
+async function tellFailedOutput(
+  context: Context,
+  standings: ServiceProgress[],
+  waitedMs: number,
+): Promise<void> {
+  const causes = causesOf(standings).filter(({ hasOutput }) => !hasOutput);
+  const asked = failedOutputRequests(causes, waitedMs).map((request) =>
+    context
+      .call('GET /services/:service/failed-output', { ...request, deadlineMs: OUTPUT_MS })
+      .catch(() => null),
+  );
+  const outputs = distinctFailedOutputs((await Promise.all(asked)).map((answer) => answer?.data));
+  for (const line of outputs.flatMap(failedOutputLines)) context.tell(sanitizeLine(line));
+}
+
 async function wait(
   context: Context,
   wanted: DeployedService[],
@@ -111,9 +136,11 @@ async function wait(
   const standings = await detachable(context, (progress) =>
     waitForServices(context, wanted, limits, createWaitDisplay(context, progress, isQuiet)),
   );
+  const waitedMs = performance.now() - start;
+  await tellFailedOutput(context, standings, waitedMs);
   for (const note of endNotes(wanted, standings, limits.tasks !== undefined)) context.tell(`note: ${note}`);
   for (const warning of warningsOf(standings)) context.tell(`warning: ${oneLine(warning)}`);
-  return { standings, isDone: standings.every(({ isDone }) => isDone), waitedMs: performance.now() - start };
+  return { standings, isDone: standings.every(({ isDone }) => isDone), waitedMs };
 }
 
 /**

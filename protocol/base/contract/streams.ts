@@ -78,3 +78,18 @@ export interface LogLine {
   /** only for readers in the agent that ask for it; remarks about a whole host have no task */
   ids?: { host: HostId; task: string | undefined };
 }
+
+export type FailedOutputQuery = {
+  /** the service's last update has failed, so only its containers count, even if they have not crashed */
+  ofUpdate?: boolean | undefined;
+  /** a crash of this age still counts, although its task runs again */
+  withinMs?: number | undefined;
+};
+
+/** The end of a failed container's output, without escape sequences. */
+export interface FailedOutput {
+  task: string;
+  host: string;
+  /** at most twenty, with the names of the container's variables and secrets in place of their values */
+  lines: string[];
+}

@@ -2,7 +2,10 @@
  * The screens of stacks and services, and the changes that they offer. test/long/console/changes.test.ts has
  * the failures.
  */
-import { beforeAll, expect, test } from 'vitest';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { confirm, endOf, openDialog } from '../changes.ts';
 import { type Bed, seriousFindings } from '../harness.ts';
 
@@ -80,6 +83,30 @@ function changes(bed: () => Bed): void {
     await confirm(page, 'Roll back');
     expect(await endOf(page)).toMatch(/back to version 1: done/);
     expect((await inspect()).tasks).toMatchObject([{ image: 'web:1', state: 'running' }]);
+  });
+
+  test('a failed change shows the last lines of its container as text', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'shoal-once-'));
+    const script = `mkdir ${folder}/ran && exec sleep 600; echo '${MARKUP}' $$TOKEN; echo Node.js; exit 1`;
+    const web = {
+      image: 'web:1',
+      pull_policy: 'never',
+      command: ['sh', '-c', script],
+      environment: { TOKEN: 'a private token' },
+      deploy: { update_config: { monitor: '1m' } },
+    };
+    await bed().deploy('once', JSON.stringify({ services: { web } }));
+    onTestFinished(async () => {
+      await bed().shoal('stack', 'rm', 'once');
+      rmSync(folder, { recursive: true });
+    });
+    const page = await bed().open('#/services/once_web/versions');
+    await openDialog(page, 'Change image', 'Downtime');
+    await page.getByLabel('Image', { exact: false }).and(page.locator('input')).fill('web:2');
+    await confirm(page, 'Update');
+    expect(await endOf(page)).toMatch(/: failed/);
+    expect(await page.locator('.outcome pre').textContent()).toContain(`${MARKUP} $TOKEN\nNode.js`);
+    expect(await seriousFindings(page)).toEqual([]);
   });
 
   test('scaling is refused after a change by another client, and works once the service is read again', async () => {

@@ -22,6 +22,19 @@ if (!ready.ok) console.warn(`left out: the progress of a wait, because ${ready.w
 const MORE_DOWNLOADS = `mkdir -p /etc/docker && mount -t tmpfs tmpfs /etc/docker &&
   echo '{"max-concurrent-downloads": 10}' >/etc/docker/daemon.json`;
 
+function crashFile(script: string, DB: string): string {
+  const placement = { constraints: ['node.hostname==h2'] };
+  const deploy = { placement, update_config: { failure_action: 'rollback', monitor: '10s' } };
+  const web = {
+    image: WEB_IMAGE,
+    command: ['sh', '-c', script],
+    environment: { DB },
+    secrets: ['key'],
+    deploy,
+  };
+  return JSON.stringify({ services: { web }, secrets: { key: { file: './key' } } });
+}
+
 describe.skipIf(!ready.ok).concurrent('a wait', () => {
   let bed: Bed;
   let registry: Registry;
@@ -100,16 +113,31 @@ describe.skipIf(!ready.ok).concurrent('a wait', () => {
   });
 
   it('shows the last line of a task that does not become healthy', async () => {
-    const command = ['sh', '-c', 'echo no database yet; exec sleep 1000'];
+    const command = ['sh', '-c', 'echo no database yet at $$DB; exec sleep 1000'];
     const healthcheck = { test: 'false', interval: '5s', start_period: '5m' };
-    const cwd = write('sick', { web: { image: WEB_IMAGE, command, healthcheck } });
+    const environment = { DB: 'postgres://app:hunter2@db' };
+    const cwd = write('sick', { web: { image: WEB_IMAGE, command, environment, healthcheck } });
     await deploy(cwd, '--detach');
     await until('the task has written its line', scene.HEAL_MS, async () => {
       const { out } = await scene.cli(bed.host(1), 'logs', 'sick_web');
       return out.includes('no database yet');
     });
     const { code, err } = await deploy(cwd, '--timeout', '10s');
-    expect([code, err]).toEqual([1, expect.stringContaining('no database yet')]);
+    expect([code, err]).toEqual([1, expect.stringContaining('no database yet at $DB')]);
+  });
+
+  it('shows the last lines of a crash, without the values of its variables and secrets', async () => {
+    const crash = 'seq 30; echo no access with $$(cat /run/secrets/key); echo to $$DB; exit 1';
+    const cwd = write('crash', {});
+    writeFileSync(join(cwd, 'key'), 'the key itself');
+    writeFileSync(join(cwd, 'compose.yaml'), crashFile('exec sleep 1000', 'none'));
+    expect(await deploy(cwd)).toMatchObject({ code: 0 });
+    writeFileSync(join(cwd, 'compose.yaml'), crashFile(crash, 'postgres://app:hunter2@db'));
+    const { code, out, err } = await deploy(cwd);
+    const lines = err.split('\n').flatMap((line) => /^crash_web\.1 \| (.*)/.exec(line)?.[1] ?? []);
+    const numbers = Array.from({ length: 18 }, (_, at) => `${13 + at}`);
+    expect([code, lines]).toEqual([1, [...numbers, 'no access with [secret crash_key]', 'to $DB']]);
+    expect(out + err).not.toMatch(/hunter2|the key itself/);
   });
 
   it.skipIf(!hasCompose.ok)('shows the pull and the failing job of a replacement', async () => {

@@ -1,6 +1,6 @@
 /**
  * Serves the real API of simulated hosts on sockets, for tests of the command line that need no process.
- * Tasks run no program, so they have no logs and end only with the label `exit`, at once and with that code.
+ * Tasks run no program. The label `output` is their log, and `exit` ends them at once with that code.
  * `exit-replica` limits that to one replica, and `exit-after` delays it by that many milliseconds. Their
  * addresses are made up, so give them no domain.
  */

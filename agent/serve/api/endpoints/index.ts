@@ -48,7 +48,7 @@ import { beginImageUpload, imageEndpoints } from './images.ts';
 import { inviteEndpoints } from './invites.ts';
 import { jobEndpoints } from './jobs.ts';
 import { bindSourceEndpoints } from './local-files.ts';
-import { streamLogs } from './logs.ts';
+import { readFailedOutput, streamLogs } from './logs.ts';
 import { membershipEndpoints } from './membership.ts';
 import {
   beginMoveOperation,
@@ -102,6 +102,7 @@ export const API_HANDLERS = {
   ...composeDownEndpoints,
   ...statusEndpoints,
   ...operationEndpoints,
+  'GET /services/:service/failed-output': readFailedOutput,
 } satisfies ApiHandlers<never>;
 
 type ValueOf<Table> = Table[keyof Table];

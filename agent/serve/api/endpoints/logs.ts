@@ -1,4 +1,4 @@
-/** Streams the logs of services, stacks and hosts as lines of JSON. */
+/** Streams the logs of services, stacks and hosts as lines of JSON, and finds the end of a failed one. */
 
 import type { ServerResponse } from 'node:http';
 import type { Failure } from '../../../../protocol/base/contract/errors.ts';
@@ -6,7 +6,8 @@ import type { User } from '../../../../protocol/base/contract/rights.ts';
 import { isStackOfUser, restrictedUser } from '../../../../protocol/base/formats/rights.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { refuseStackAccess } from '../../../../protocol/control/users/host-access.ts';
-import { findHost, isFailure } from '../../../../protocol/model/services/find.ts';
+import { findHost, findService, isFailure } from '../../../../protocol/model/services/find.ts';
+import { askFailedOutput, type FailedOutputContext } from '../../../features/gather/failed-output.ts';
 import { readSelectedLogs } from '../../../features/gather/follow-several.ts';
 import type { LogsContext } from '../../../features/gather/log-reader.ts';
 import { selectTasks, type TaskSelection } from '../../../features/gather/targets.ts';
@@ -40,6 +41,17 @@ export async function streamLogs(request: ApiRequest<LogsContext>, response: Ser
   };
   await readSelectedLogs(member, findAgain, options, lines.gone, lines.write);
   lines.end();
+}
+
+export async function readFailedOutput(request: ApiRequest<FailedOutputContext>) {
+  const member = memberOf(request);
+  const { query, params, caller } = request;
+  const { id, stack } = orFail(member.loop.read((state) => findService(state, params['service'] ?? '')));
+  const user = restrictedUser(caller.user);
+  if (user) orFail(refuseStackAccess(user, stack));
+  const ofUpdate = query.get('ofUpdate') === 'true';
+  const withinMs = wholeNumberParam(query, 'withinMs');
+  return { data: await askFailedOutput(member, { service: id, ofUpdate, withinMs }) };
 }
 
 /** Finds the tasks that the names mean; with `host`, only those on that host. */

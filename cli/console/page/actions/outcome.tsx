@@ -1,4 +1,5 @@
 /** Shows the progress or the result of a service's latest change. */
+import { failedOutputTitle } from '../../../../protocol/base/wait/failed-output.ts';
 import { Age, Button, Notice, Sentence, type Tone } from '../parts/index.ts';
 import './actions.css';
 import { dismiss, type Outcome, outcomes } from './outcomes.ts';
@@ -13,7 +14,7 @@ const STATES: Record<Outcome['state'], [Tone, string]> = {
 export function OutcomeOf({ id }: { id: string }) {
   const outcome = outcomes.value.get(id);
   if (!outcome) return null;
-  const { title, state, lines, notes, at } = outcome;
+  const { title, state, lines, notes, outputs, at } = outcome;
   const [tone, word] = STATES[state];
   return (
     <Notice tone={tone}>
@@ -24,6 +25,14 @@ export function OutcomeOf({ id }: { id: string }) {
             <p key={line}>
               <Sentence text={line} />
             </p>
+          ))}
+          {outputs.map((output) => (
+            <figure key={output.task}>
+              <figcaption>
+                <Sentence text={failedOutputTitle(output)} />
+              </figcaption>
+              <pre>{output.lines.join('\n')}</pre>
+            </figure>
           ))}
         </div>
         {state !== 'waiting' && (

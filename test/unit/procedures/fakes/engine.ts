@@ -188,6 +188,10 @@ export function fakeEngine(life: Life, dockerd: Dockerd, info: EngineInfo): Engi
       events.tell({ event: 'up', info });
       void events.inventory(driver.list);
     },
+    async *logs(name, { tail = 0 }) {
+      const lines = dockerd.containers.get(name)?.labels['output']?.split('\n') ?? [];
+      for (const line of lines.slice(-tail)) yield { stream: 'stderr', line, at: '' };
+    },
     readTag: async () => null,
     hasImage: async () => true,
     volumes: (names) =>

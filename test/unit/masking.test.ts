@@ -1,0 +1,27 @@
+/** Names stand in place of values, by where a value came from (rule C95). */
+import * as fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { createMask } from '../../agent/drivers/engine/masking.ts';
+
+const variable = (name: string, value: string) => ({ name: `$${name}`, value, isSecret: false });
+const secret = (value: string) => ({ name: '[secret key]', value, isSecret: true });
+
+it('leaves no value in a text, however the values overlap', async () => {
+  const word = fc.stringMatching(/^[ab.*]{8,12}$/);
+  const law = fc.property(fc.array(word, { minLength: 1 }), fc.array(word), (values, others) => {
+    const mask = createMask(values.map((value) => variable('X', value)));
+    const masked = mask([...others, ...values, ...others].join(''));
+    expect(values.filter((value) => masked.includes(value))).toEqual([]);
+  });
+  await fc.assert(law, { seed: 1 });
+});
+
+it.each([
+  ['a short variable', variable('PORT', '80'), 'port 80', 'port 80'],
+  ['an empty secret', secret('\n'), 'text', 'text'],
+  ['a short secret', secret('app\n'), 'application: app', 'application: [secret key]'],
+  ['the brackets of a secret', secret('{\n  "key": "abcdef"\n}'), '{ "key": "abcdef" }', '[secret key]'],
+  ['a decoded password', variable('DB', 'db://u:a%40b@host'), 'wrong: a@b', 'wrong: $DB'],
+  ['text that only looks private', variable('A', 'something'), 'password=hunter2', 'password=hunter2'],
+  ['a value that is a name', variable('LONG_NAME', '$LONG_NAME'), '$LONG_NAME', '$LONG_NAME'],
+])('masks %s as expected', (_, value, text, masked) => expect(createMask([value])(text)).toBe(masked));
