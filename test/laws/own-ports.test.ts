@@ -50,7 +50,7 @@ function expectPorts(mesh: Mesh, wanted = portOf): void {
   for (const { net } of alive(mesh)) {
     const { entries = [], backends = [], circles } = net.plan!;
     const rules = publishedPortRules({ ...net.plan!, backends: backends.slice(0, 1) }, entries);
-    expect(rules.match(/dnat ip addr/g)).toHaveLength(2);
+    expect(rules.match(/dnat ip addr/g)).toHaveLength(2 + (backends[0]?.shares?.length ?? 0));
     for (const [, address, port] of rules.matchAll(/\d : ([\d.]+) \. (\d+)/g)) {
       const container = containers.find(({ seen }) => seen.address === address);
       if (container) expect(Number(port)).toBe(wanted(container.plan.image));

@@ -65,7 +65,7 @@ table ip ${NFT_PORTS_TABLE} {
   }
   chain arriving { type nat hook prerouting priority -110; policy accept; ${LEAD} }
   chain backends {
-    ${(plan.backends ?? []).flatMap(backendRule).join('\n    ')}
+    ${(plan.backends ?? []).flatMap(backendRules).join('\n    ')}
   }
   chain departing {
     type nat hook output priority -110; policy accept;
@@ -157,9 +157,19 @@ function endUnhealthy({ backends = [] }: OverlayPlan): string {
   return `ip daddr { ${[...tasks].join(', ')} } ${isGrpc} reject with tcp reset; `;
 }
 
-/** Connections of the proxy go to all tasks in turn, since DNS may lead all visitors to one host. */
-const backendRule = ({ prefix, ...tasks }: LoopbackBackend): string[] =>
-  tasks.to.length === 0 ? [] : [`ip daddr ${prefix}0-${prefix}9 ${handOver('tcp', tasks, 'inc')}`];
+/**
+ * Connections of the proxy go to all tasks in turn, since DNS may lead all visitors to one host. A port that
+ * belongs to one release leads only to its tasks (rule E30).
+ */
+function backendRules({ prefix, shares = [], ...tasks }: LoopbackBackend): string[] {
+  if (tasks.to.length === 0) return [];
+  const isOfBackend = `ip daddr ${prefix}0-${prefix}9`;
+  const ofReleases = shares.map(
+    ({ ports, to }) =>
+      `${isOfBackend} tcp dport { ${ports.join(', ')} } ${handOver('tcp', { ...tasks, to }, 'inc')}`,
+  );
+  return [...ofReleases, `${isOfBackend} ${handOver('tcp', tasks, 'inc')}`];
+}
 
 function handOver(
   protocol: string,

@@ -8,6 +8,7 @@ import {
   deniesAccess,
   EMPTY_BODY_FORM,
   emptyStatusCounts,
+  type ProxiedAnswer,
   type ResponseClass,
   type StatusCountTable,
   WITH_BODY_FORM,
@@ -30,6 +31,7 @@ interface Line {
   size?: number | undefined;
   /** what the log keeps of the `Location` header */
   location?: string | undefined;
+  origin?: Pick<ProxiedAnswer, 'upstream' | 'ageMs'> | undefined;
 }
 
 /** A server gives these statuses for a method or HTTP version that it does not know, which is no failure. */
@@ -65,6 +67,7 @@ export function createStatusTally() {
   /** the rejections at each domain since its last good answer */
   const runs = new Map<string, { since: number; length: number }>();
   let table = new Map<string, StatusCountTable[string]>();
+  const answers: ProxiedAnswer[] = [];
 
   /** Notes that a path works. This also takes the lines that are not counted. */
   function learn(line: Line): void {
@@ -99,6 +102,7 @@ export function createStatusTally() {
     learn(line);
     const answerClass = classOf(line, now);
     if (answerClass === null) return;
+    if (line.origin) answers.push({ domain: line.domain, answerClass, ...line.origin });
     const paths = table.getOrInsertComputed(line.domain, () => ({}));
     const body = bodyOf(line);
     const target = answerClass === 'redirect' && targetOf(line);
@@ -119,5 +123,8 @@ export function createStatusTally() {
     return taken;
   }
 
-  return { learn, count, take };
+  /** Returns those counted answers since the last call whose upstream is known. */
+  const takeAnswers = (): ProxiedAnswer[] => answers.splice(0);
+
+  return { learn, count, take, takeAnswers };
 }

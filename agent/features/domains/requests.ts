@@ -7,7 +7,7 @@ import { emptyRequestShape, queryCall } from '../../between/calls/question.ts';
 import type { Loop } from '../../loop/loop.ts';
 import { createStatusTally } from './answers.ts';
 import { createLogTail } from './proxy/log-tail.ts';
-import { createLogLineWeigher, createOutageDetector } from './proxy/sampling.ts';
+import { createLogLineWeigher, createOutageDetector, requestAgeMs } from './proxy/sampling.ts';
 
 /** `ms`: the sum of the times until each answer began */
 export interface RequestTotals {
@@ -61,7 +61,17 @@ export function openRequestCounter(
 
   const tail = createLogTail(path, (line, isOld) => {
     const fields = Object(tryOr(null, () => JSON.parse(line)));
-    const { domain, method = 'GET', path: asked, status, waited, duration, size, location } = fields;
+    const {
+      domain,
+      method = 'GET',
+      path: asked,
+      status,
+      waited,
+      duration,
+      size,
+      location,
+      upstream,
+    } = fields;
     const { weight, isFair } = weigh(fields);
     if (typeof domain !== 'string' || typeof status !== 'number') return;
     const isOfTask = typeof waited === 'number';
@@ -75,6 +85,7 @@ export function openRequestCounter(
       hasHung,
       size: typeof size === 'number' ? size : undefined,
       location: typeof location === 'string' ? location : undefined,
+      origin: typeof upstream === 'string' ? { upstream, ageMs: requestAgeMs(fields) } : undefined,
     };
     const isOutage = findOutage(domain, status, weight);
     if ((isFair || isOutage) && !isOld) answers.count(answer, performance.now());
@@ -95,7 +106,7 @@ export function openRequestCounter(
     const news = [...estimates.values()];
     recent = [...lately(), ...news.map((one) => ({ ...one, at: performance.now() }))];
     for (const one of news) addRequestTotals(totals, one);
-    post({ kind: 'requests', counts: answers.take() });
+    post({ kind: 'requests', counts: answers.take(), answers: answers.takeAnswers() });
     estimates.clear();
   }
 

@@ -4,10 +4,13 @@
 
 import type { IpBlock } from '../../base/addresses/range.ts';
 import type { HostId } from '../../base/identity.ts';
+import type { Generation } from '../../rows/records/generation.ts';
 
 export interface ZoneTask {
   /** slot index of a replicated service, or the host's name for a global one */
   slot: string;
+  /** tells the releases behind a domain apart (rule E30); a guest has none */
+  generation?: Generation;
   host: HostId;
   hostName: string;
   /** empty for a host of another site that has no public address (rule N25) */

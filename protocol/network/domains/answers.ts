@@ -54,6 +54,16 @@ export type StatusCountTable = Record<string, Record<string, StatusCounts>>;
 /** The name under which all paths of a domain count. */
 export const ALL_PATHS_KEY = '';
 
+/** One of the counted responses, with what tells the release that gave it (rule E30). */
+export interface ProxiedAnswer {
+  domain: string;
+  answerClass: ResponseClass;
+  /** the `address:port` that the proxy has dialled */
+  upstream: string;
+  /** the time since the request began */
+  ageMs: number;
+}
+
 export const deniesAccess = (status: number): boolean => status === 401 || status === 403;
 
 export function countResponse(answers: StatusCounts, answerClass: ResponseClass, ms: number): void {

@@ -16,11 +16,7 @@ import {
 } from './answers.ts';
 
 /** Returns the fewest of the newest counts whose sizes add up to `enough`. */
-function newest(
-  counts: readonly StatusCounts[],
-  sizeOf: (count: StatusCounts) => number,
-  enough: number,
-): StatusCounts[] {
+export function newestCounts<T>(counts: readonly T[], sizeOf: (count: T) => number, enough: number): T[] {
   let first = counts.length;
   for (let size = 0; first > 0 && size < enough; first--) size += sizeOf(counts[first - 1]!);
   return counts.slice(first);
@@ -48,7 +44,7 @@ const areMostlyBad = (seconds: readonly StatusCounts[]): boolean =>
 
 /** Looks only at the latest requests, whatever is usual for the domain. */
 export function areLatestFailing(counts: readonly StatusCounts[], wasFailing: boolean): boolean {
-  const recent = sumStatusCounts(newest(counts, totalResponses, RECENT_REQUESTS));
+  const recent = sumStatusCounts(newestCounts(counts, totalResponses, RECENT_REQUESTS));
   const toleratedShare = wasFailing ? RECOVERED_SHARE : FAILING_SHARE;
   return (
     totalResponses(recent) >= MIN_REQUESTS &&
@@ -62,31 +58,31 @@ export function areLatestFailing(counts: readonly StatusCounts[], wasFailing: bo
  */
 export function isDomainFailing(counts: readonly StatusCounts[], own: number, wasFailing: boolean): boolean {
   if (own === 0 || !areLatestFailing(counts.slice(-own), wasFailing)) return false;
-  if (newest(counts, answersOfTasks, RECOVERED_RUN).every((count) => failedResponses(count) === 0))
+  if (newestCounts(counts, answersOfTasks, RECOVERED_RUN).every((count) => failedResponses(count) === 0))
     return false;
   if (wasFailing) return true;
   const seconds = counts.slice(-LASTING_SECONDS);
   if (areMostlyBad(seconds) && areMostlyBad(seconds.slice(-own))) return true;
-  const latest = newest(counts.slice(-own), totalResponses, RECENT_REQUESTS);
+  const latest = newestCounts(counts.slice(-own), totalResponses, RECENT_REQUESTS);
   const recent = sumStatusCounts(latest);
   const usual = sumStatusCounts(counts.slice(0, -latest.length));
   return gTestOfRise(failedProportion(usual), failedProportion(recent)) >= SIGNIFICANT_G_VALUE;
 }
 
 /** What tasks answered before an update. */
-interface Baseline {
+export interface Baseline {
   answers: number;
   errorShare: number;
 }
 
-const RECENT_ANSWERS = 30;
+export const RECENT_ANSWERS = 30;
 
 const errorShareOf = (count: StatusCounts): number =>
   errorsOfTasks(count) / Math.max(1, answersOfTasks(count));
 
 export function baselineOf(counts: readonly StatusCounts[]): Baseline {
   const total = sumStatusCounts(counts);
-  const recent = sumStatusCounts(newest(counts, answersOfTasks, RECENT_ANSWERS));
+  const recent = sumStatusCounts(newestCounts(counts, answersOfTasks, RECENT_ANSWERS));
   // If errors began shortly before the update, it may be meant to fix them and must not be blamed for them.
   const errorShare = Math.max(errorShareOf(total), errorShareOf(recent));
   return { answers: answersOfTasks(total), errorShare };
@@ -104,10 +100,10 @@ export interface TrialCounts {
 /** A short burst of errors does not fail an update. */
 const MIN_SECONDS_WITH_ERRORS = 3;
 /** The errors beyond the baseline must reach this number, and this share of the answers of new tasks. */
-const MIN_EXTRA_ERRORS = 5;
-const MIN_EXTRA_ERROR_SHARE = 0.2;
+export const MIN_EXTRA_ERRORS = 5;
+export const MIN_EXTRA_ERROR_SHARE = 0.2;
 
-/** True if the new tasks fail more requests than the baseline and chance can explain. */
+/** True if more requests fail than the baseline and chance can explain. */
 export function failsMoreThanBaseline(baseline: Baseline, trial: TrialCounts): boolean {
   if (trial.secondsWithErrors < MIN_SECONDS_WITH_ERRORS) return false;
   const expectedErrors = baseline.errorShare * trial.answers;
@@ -116,9 +112,4 @@ export function failsMoreThanBaseline(baseline: Baseline, trial: TrialCounts): b
   if (extraErrors < MIN_EXTRA_ERROR_SHARE * trial.answersOfNewTasks) return false;
   const before: Proportion = [baseline.errorShare * baseline.answers, baseline.answers];
   return gTestOfRise(before, [trial.errors, trial.answers]) >= SIGNIFICANT_G_VALUE;
-}
-
-export function failedTrialMessage(domain: string, baseline: Baseline, trial: TrialCounts): string {
-  const percentBefore = Math.round(baseline.errorShare * 100);
-  return `${trial.errors} of ${trial.answers} requests for ${domain} failed with the new release, and ${percentBefore} % before`;
 }

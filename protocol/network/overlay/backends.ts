@@ -5,7 +5,9 @@
  */
 import { hash32 } from '../../base/random.ts';
 import type { State } from '../../base/state.ts';
+import type { Millis } from '../../base/time.ts';
 import { sameValue } from '../../base/wire/same.ts';
+import type { Generation } from '../../rows/records/generation.ts';
 import { type IngressPort, setTargetPort } from './ingress-ports.ts';
 
 /** One port of a service that has domains. */
@@ -13,6 +15,8 @@ export interface Backend {
   port: number;
   /** `address:port` of each task that takes requests */
   to: string[];
+  /** the generation of each task, by its `address:port` */
+  generations: Record<string, Generation>;
   /**
    * the kernel leads to the tasks; false: the proxy needs the list itself, since some are not on the overlay
    * network
@@ -24,6 +28,17 @@ export interface Backend {
   isLocked?: true;
 }
 
+export interface FormerBackends {
+  until: Millis;
+  backends: Backend[];
+}
+
+/** Some of `BACKEND_PORTS`, and the only tasks that they lead to. */
+interface PortShare {
+  ports: number[];
+  to: string[];
+}
+
 /** A backend as the kernel has it. */
 export interface LoopbackBackend extends Pick<IngressPort, 'targets'> {
   /** the beginning of ten local addresses: `127.130.7.12` stands for 127.130.7.120 to 127.130.7.129 */
@@ -31,6 +46,8 @@ export interface LoopbackBackend extends Pick<IngressPort, 'targets'> {
   /** port of the containers, and their addresses */
   target: number;
   to: string[];
+  /** while several releases serve: the ports of the newest, and those of the others (rule E30) */
+  shares?: PortShare[];
   /**
    * true for the addresses that a service had before it got its access rule. Connections to them are ended
    * (rule E18).
@@ -57,11 +74,43 @@ export const BACKEND_PORTS = [4, 6, 8, 10, ...portsFrom(288, 20), ...portsFrom(3
  */
 export const GRPC_BACKEND_PORTS = portsFrom(955, 32);
 
-export function noteBackends({ network }: State, id: string, backends: Backend[]): void {
-  if (sameValue(network.backends.get(id) ?? [], backends)) return;
-  if (backends.length > 0) network.backends.set(id, backends);
-  else network.backends.delete(id);
+/** A request is logged when it ends, and by then its port may lead to other tasks. */
+const KEPT_CHANGES = 16;
+
+export function noteBackends({ network, now }: State, id: string, backends: Backend[]): void {
+  const before = network.backends.get(id) ?? [];
+  if (sameValue(before, backends)) return;
   network.planned = null;
+  if (backends.length === 0) {
+    network.backends.delete(id);
+    network.formerBackends.delete(id);
+    return;
+  }
+  const former = [...(network.formerBackends.get(id) ?? []), { until: now, backends: before }];
+  network.formerBackends.set(id, former.slice(-KEPT_CHANGES));
+  network.backends.set(id, backends);
+}
+
+/**
+ * Divides the ports between the newest release and the others, by their numbers of tasks. Each gets at least
+ * one. The proxy takes the ports in turn, so they are mixed evenly. Empty if only one release serves.
+ */
+export function portSharesOf(endpoints: string[], generations: Backend['generations']): PortShare[] {
+  const newest = endpoints
+    .map((end) => generations[end])
+    .sort()
+    .at(-1);
+  const newer = endpoints.filter((end) => generations[end] === newest);
+  const older = endpoints.filter((end) => generations[end] !== newest);
+  if (older.length === 0) return [];
+  const all = BACKEND_PORTS.length;
+  const fair = Math.round((all * newer.length) / endpoints.length);
+  const ofNewer = Math.min(all - 1, Math.max(1, fair));
+  const isOfNewer = (at: number): boolean => (at * ofNewer) % all < ofNewer;
+  return [
+    { ports: BACKEND_PORTS.filter((_, at) => isOfNewer(at)), to: newer },
+    { ports: BACKEND_PORTS.filter((_, at) => !isOfNewer(at)), to: older },
+  ];
 }
 
 export const backendOf = ({ network }: State, id: string, port: number): Backend | undefined =>
@@ -84,15 +133,20 @@ export function loopbackBackends({ network }: State): Map<string, LoopbackBacken
     local.set(key, { prefix: prefixOf(number), ...backend });
   };
   for (const [id, backends] of [...network.backends].sort(([a], [b]) => (a < b ? -1 : 1)))
-    for (const { port, to: all, slots, isLocked } of backends.filter(({ isFlat }) => isFlat)) {
+    for (const { port, to: all, generations, slots, isLocked } of backends.filter(({ isFlat }) => isFlat)) {
       const inService = [...all, ...Object.values(slots ?? {}).flat()];
       const turned = network.placed.get(id)?.unhealthy ?? [];
       const unhealthy = turned.filter((address) => !inService.some((one) => one.startsWith(`${address}:`)));
       for (const [slot, endpoints] of Object.entries({ '': all, ...slots })) {
         const key = backendKey(id, port, slot);
         if (isLocked) add(`${key} shut`, key, { target: port, to: [], isShut: true });
+        const shares = portSharesOf(endpoints, generations).map(({ ports, to }) => ({
+          ports,
+          to: tasksAt(to, port).to,
+        }));
         add(key, isLocked ? `${key} locked` : key, {
           ...tasksAt(endpoints, port),
+          ...(shares.length > 0 && { shares }),
           ...(unhealthy.length > 0 && { unhealthy }),
         });
       }

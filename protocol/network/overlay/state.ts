@@ -6,7 +6,7 @@ import type { HostId } from '../../base/identity.ts';
 import type { Millis } from '../../base/time.ts';
 import type { MembershipView } from '../../membership/verdict/state.ts';
 import type { LeaseBody, WireGuardEnd } from '../../rows/records/lease.ts';
-import type { Backend } from './backends.ts';
+import type { Backend, FormerBackends } from './backends.ts';
 import type { ServiceIngressPorts } from './ingress-ports.ts';
 import type { LeavingEndpoints, OverlayEndpoints } from './member-sets.ts';
 import type { VipTranslation } from './translations.ts';
@@ -81,6 +81,8 @@ export interface NetworkState {
   entries: Map<string, ServiceIngressPorts> | null;
   /** ports that domains lead to, by service */
   backends: Map<string, Backend[]>;
+  /** what they were before their latest changes, the oldest first */
+  formerBackends: Map<string, FormerBackends[]>;
   /** where the addresses of services lead, by service */
   translations: Map<string, VipTranslation>;
   /** the mesh's setting when names were last derived from it */
@@ -104,6 +106,7 @@ export const createNetworkState = (): NetworkState => ({
   leaving: new Map(),
   entries: null,
   backends: new Map(),
+  formerBackends: new Map(),
   translations: new Map(),
   wasEncrypted: false,
   planned: null,

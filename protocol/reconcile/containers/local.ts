@@ -22,8 +22,8 @@ import { createStrainWatch, type StrainWatch } from '../../membership/verdict/co
 import type { ObservedShutdown } from '../../membership/verdict/shutdown.ts';
 import type { SteadyLoadWatch } from '../../membership/verdict/steady-load.ts';
 import type { StatusCounts } from '../../network/domains/answers.ts';
+import type { DomainTrial } from '../../network/domains/blame.ts';
 import type { UrlPathCount } from '../../network/domains/paths.ts';
-import type { TrialCounts } from '../../network/domains/requests.ts';
 import type {
   FailingDomainAlarm,
   ImageStatusReport,
@@ -75,7 +75,9 @@ interface Rebalancing {
 /** The requests at this host's proxy during one update (rule C29). */
 export interface UpdateTrafficWatch {
   countsFrom: Millis;
-  domains: Map<string, { before: StatusCounts[]; trial: TrialCounts }>;
+  /** the counts of each domain when the first new task began to serve */
+  before: Map<string, StatusCounts[]>;
+  trials: Map<string, DomainTrial>;
 }
 
 /** The latest seconds with requests for a domain at this host's proxy (rule E11). */

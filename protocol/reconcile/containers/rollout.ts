@@ -57,7 +57,13 @@ import { hasWon, isHealthy, MAX_CLAIM_TEXT } from '../../rows/records/claim.ts';
 import { currentGeneration, type Generation } from '../../rows/records/generation.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import type { RollbackCause } from '../../rows/records/rollout.ts';
-import { isRolloutComplete, nextAutoRollbackCount, type RolloutBody } from '../../rows/records/rollout.ts';
+import {
+  generationFloor,
+  generationsFailingRequests,
+  isRolloutComplete,
+  nextAutoRollbackCount,
+  type RolloutBody,
+} from '../../rows/records/rollout.ts';
 import { bodyByOrigin, entriesOfService } from '../../rows/records/table.ts';
 import { writeRow } from '../../rows/records/write.ts';
 
@@ -312,10 +318,17 @@ const ownUpdate = ({ table, self }: State, { id }: Service): RolloutBody | undef
 export function writeRollout(state: State, service: Service, patch: Partial<RolloutBody>): void {
   const own = ownUpdate(state, service);
   const { generation } = service;
-  writeRow(state, 'rollout', service.id, 'update', {
-    ...(own?.generation === generation
-      ? own
-      : { generation, slots: [], floor: own?.floor ?? '', back: own?.back, runs: own?.runs }),
-    ...patch,
-  });
+  const body = own?.generation === generation ? own : nextUpdate(state, service, own);
+  writeRow(state, 'rollout', service.id, 'update', { ...body, ...patch });
+}
+
+/** Keeps what outlasts an update. */
+function nextUpdate(
+  { table }: State,
+  { id, generation }: Service,
+  own: RolloutBody | undefined,
+): RolloutBody {
+  const failed = own ? generationsFailingRequests(own).filter((one) => one > generationFloor(table, id)) : [];
+  const failedBefore = failed.length > 0 ? failed : undefined;
+  return { generation, slots: [], floor: own?.floor ?? '', back: own?.back, runs: own?.runs, failedBefore };
 }

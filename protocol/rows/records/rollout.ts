@@ -14,6 +14,7 @@ import { entriesOf, entriesOfService, type Table } from './table.ts';
  * Upper limit of the rollback count. `nextAutoRollbackCount` stays within it, whatever a member has written.
  */
 const MAX_TIMES = 2 ** 30;
+const MAX_FAILED_BEFORE = 20;
 
 /**
  * id = service, group = 'update'. Slots are only added within a generation, so rows of several stewards can
@@ -37,6 +38,8 @@ const parse = object({
   ),
   /** the proxy of this host has seen the release fail requests (rule C29) */
   requests: optional(object({ config: text(80), why: text(600) })),
+  /** the earlier generations of which it has seen that */
+  failedBefore: optional(list(text(80), MAX_FAILED_BEFORE)),
   /** Unix ms at which the update to `generation` was complete, and its trial began (rule C59) */
   completedAt: optional(integer(0, MAX_DATE_MS)),
   /** a path that worked before this release has mostly failed since; `at`: Unix ms of a recent failure */
@@ -118,6 +121,10 @@ export function autoRollbackFrom(
   }
   return best;
 }
+
+/** Lists the generations that the writer of this row has seen fail requests. */
+export const generationsFailingRequests = ({ generation, requests, failedBefore = [] }: RolloutBody) =>
+  (requests ? [...failedBefore, generation] : failedBefore).slice(-MAX_FAILED_BEFORE);
 
 export const nextAutoRollbackCount = (table: Table, service: string): number =>
   Math.min(MAX_TIMES, autoRollbackCount(table, service) + 1);

@@ -12,18 +12,18 @@ import { isRollback } from '../../model/services/history.ts';
 import { isJobModeOrOneOff, type Service } from '../../model/services/read.ts';
 import { routesOf } from '../../model/services/routes.ts';
 import { updatePolicyOf } from '../../model/services/update-policy.ts';
+import { ALL_PATHS_KEY, type ProxiedAnswer, type StatusCountTable } from '../../network/domains/answers.ts';
 import {
-  ALL_PATHS_KEY,
-  goodResponses,
-  type StatusCounts,
-  type StatusCountTable,
-} from '../../network/domains/answers.ts';
-import {
-  baselineOf,
+  addTrialSecond,
+  areOldTasksWorse,
+  beginDomainTrial,
+  type DomainTrial,
   failedTrialMessage,
-  failsMoreThanBaseline,
-  type TrialCounts,
-} from '../../network/domains/requests.ts';
+  failuresThroughOthers,
+  ownFailures,
+} from '../../network/domains/blame.ts';
+import { baselineOf } from '../../network/domains/requests.ts';
+import { countByRelease } from '../../network/domains/upstreams.ts';
 import type { UpdateTrafficWatch } from '../../reconcile/containers/local.ts';
 import { hasOlderClaims, writeRollout } from '../../reconcile/containers/rollout.ts';
 import { updateProgressInfo } from '../queries/update.ts';
@@ -38,8 +38,14 @@ const REVIEW_MS = 3_000;
 /** Requests do not count for this long after a disturbance. */
 const SETTLE_MS = 4_000;
 
-export function onRequestCounts(state: State, counts: StatusCountTable): void {
-  if (state.commands.readOnly === null) watchUpdates(state, counts);
+/** One second at this host's proxy. */
+interface Report {
+  counts: StatusCountTable;
+  byRelease: ReturnType<typeof countByRelease>;
+}
+
+export function onRequestCounts(state: State, counts: StatusCountTable, answers: ProxiedAnswer[]): void {
+  if (state.commands.readOnly === null) watchUpdates(state, counts, answers);
   countPathRequests(state, counts);
   countDomainRequests(state, counts);
 }
@@ -59,7 +65,7 @@ export function reviewProxyRequests(state: State): void {
   reviewFailingPaths(state, survey.ofPath);
 }
 
-function watchUpdates(state: State, counts: StatusCountTable): void {
+function watchUpdates(state: State, counts: StatusCountTable, answers: ProxiedAnswer[]): void {
   const { requests } = state.local;
   const updated = [...state.services.values()].filter((service) => isJudged(state, service));
   // A database that is updated with its application is seldom the cause, and cannot be rolled back.
@@ -70,11 +76,13 @@ function watchUpdates(state: State, counts: StatusCountTable): void {
   );
   const before = requests.watches;
   requests.watches = new Map();
+  if (suspects.length === 0) return;
+  const report = { counts, byRelease: countByRelease(state, answers) };
   for (const service of suspects) {
     const key = `${service.id} ${service.generation} ${updateConfigStamp(state.table, service)}`;
-    const watch = before.get(key) ?? { countsFrom: 0, domains: new Map() };
+    const watch = before.get(key) ?? { countsFrom: 0, before: new Map(), trials: new Map() };
     requests.watches.set(key, watch);
-    watchUpdate(state, service, watch, counts);
+    watchUpdate(state, service, watch, report);
   }
 }
 
@@ -87,52 +95,38 @@ const isJudged = (state: State, service: Service): boolean =>
   !updateFailures(state, service).isOfRequests &&
   updateProgressInfo(state, service, slotViewsOf(state, service)).update === 'updating';
 
-function watchUpdate(
-  state: State,
-  service: Service,
-  watch: UpdateTrafficWatch,
-  counts: StatusCountTable,
-): void {
+function watchUpdate(state: State, service: Service, watch: UpdateTrafficWatch, report: Report): void {
+  const { domains } = state.local.requests;
   const stack = stackMates(state, service);
   if (hasUnrelatedStackTrouble(state, service, stack)) watch.countsFrom = state.now + SETTLE_MS;
   const serving = slotViewsOf(state, service).flatMap(({ slot }) => servingClaim(state, slot) ?? []);
   const fresh = serving.filter(({ row }) => row.group === service.generation);
-  if (fresh.length === 0) return;
   const mayStart = fresh.some((claim) => mayBeStarting(state, claim));
+  const tasks = { fresh: fresh.length, serving: serving.length, mayStart };
   for (const name of new Set(stack.flatMap(({ spec }) => routesOf(spec).map((route) => route.name)))) {
-    const past = state.local.requests.domains.get(name);
-    const seen = watch.domains.get(name) ?? {
-      before: past?.counts ?? [],
-      trial: { answers: 0, errors: 0, answersOfNewTasks: 0, secondsWithErrors: 0 },
-    };
-    watch.domains.set(name, seen);
-    const count = counts[name]?.[ALL_PATHS_KEY];
-    if (!count || state.now < watch.countsFrom) continue;
-    const { trial } = seen;
-    addToTrial(trial, count, { fresh: fresh.length, serving: serving.length, mayStart });
-    const baseline = baselineOf(seen.before);
-    if (!failsMoreThanBaseline(baseline, trial)) continue;
-    const why = failedTrialMessage(name, baseline, trial);
+    if (fresh.length > 0 && !watch.before.has(name)) watch.before.set(name, domains.get(name)?.counts ?? []);
+    const all = report.counts[name]?.[ALL_PATHS_KEY];
+    if (!all || state.now < watch.countsFrom) continue;
+    const services = report.byRelease.get(name);
+    const others = [...(services ?? [])].filter(([id]) => id !== service.id);
+    const trial = watch.trials.get(name) ?? beginDomainTrial();
+    watch.trials.set(name, trial);
+    addTrialSecond(trial, { all, own: services?.get(service.id), others, ...tasks });
+    const why = fresh.length > 0 ? whyTrialFailed(watch, name, trial) : null;
+    if (why === null) continue;
     // These failures must not excuse the next release.
-    if (past && !isStateful(state, service)) past.counts = seen.before;
+    const past = domains.get(name);
+    if (past && !isStateful(state, service)) past.counts = watch.before.get(name) ?? [];
     writeRollout(state, service, { requests: { config: updateConfigStamp(state.table, service), why } });
     return;
   }
 }
 
-/**
- * Adds one second to a trial. Errors that cannot be blamed on the update count neither as errors nor as
- * answers.
- */
-function addToTrial(
-  trial: TrialCounts,
-  count: StatusCounts,
-  tasks: { fresh: number; serving: number; mayStart: boolean },
-): void {
-  const errors = count.error + (tasks.mayStart ? 0 : count.gateway);
-  const answers = goodResponses(count) + errors;
-  trial.answers += answers;
-  trial.errors += errors;
-  trial.answersOfNewTasks += (answers * tasks.fresh) / tasks.serving;
-  if (errors > 0) trial.secondsWithErrors += 1;
+function whyTrialFailed(watch: UpdateTrafficWatch, domain: string, trial: DomainTrial): string | null {
+  const baseline = baselineOf(watch.before.get(domain) ?? []);
+  // Other services also ask the old tasks, and pass their errors on.
+  const isOfOldTasks = [...watch.trials.values()].some(areOldTasksWorse);
+  const failed =
+    ownFailures(baseline, trial) ?? (isOfOldTasks ? null : failuresThroughOthers(baseline, trial));
+  return failed && failedTrialMessage(domain, baseline, failed);
 }

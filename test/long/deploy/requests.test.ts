@@ -1,6 +1,6 @@
 // Applications that run and do not answer: releases under load by a domain, the checks that the agent makes
-// itself, and ports that do not work (rules C29, C31, C32, C47). SHOAL_TEST_RELEASES sets the number of good
-// releases.
+// itself, and ports that do not work (rules C29, C31, C32, C47, E30). SHOAL_TEST_RELEASES sets the number of
+// good releases.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -46,9 +46,9 @@ exec httpd -f -h /tmp`;
   return busybox(script, { expose: ['80'], 'x-shoal': { check: '/healthz' }, ...more });
 }
 
-function writeStack(stack: string, services: object): string {
+function writeStack(stack: string, services: object, more: object = {}): string {
   const file = join(bed.host(1).dir, `${stack}.yml`);
-  writeFileSync(file, JSON.stringify({ services }));
+  writeFileSync(file, JSON.stringify({ services, ...more }));
   return file;
 }
 
@@ -61,10 +61,13 @@ describe.skipIf(!ready.ok)('two hosts', () => {
     vi.stubEnv('SHOAL_MONITOR', '');
     bed = await mesh('long-requests', 2);
     weighContainers(bed.name, 16);
+    await prepareCaddyImage(bed);
+    await shoal('domains', 'set', '--image', CADDY_IMAGE);
   });
   afterAll(() => bed?.down());
 
   describe('with a shop behind a domain', releases);
+  describe('with a database whose password changes', passwords);
   describe('with tasks that only seem to run', checks);
 });
 
@@ -89,8 +92,6 @@ function releases(): void {
   }
 
   beforeAll(async () => {
-    await prepareCaddyImage(bed);
-    await shoal('domains', 'set', '--image', CADDY_IMAGE);
     expect(await release('1', 1, ...SHORT_WATCH)).toMatchObject({ code: 0 });
     await shoal('expose', '-d', 'shop_web', 'http://shop.test');
     timer = setInterval(async () => {
@@ -130,6 +131,72 @@ function releases(): void {
       expect(code, err).toBe(0);
     }
     expect(await failuresOfNext(40)).toBeLessThan(5);
+  });
+}
+
+function passwords(): void {
+  const PASSWORD = '$(cat /run/secrets/pw)';
+
+  function setPassword(value: string) {
+    const file = join(bed.host(1).dir, 'pw');
+    writeFileSync(file, value);
+    return cli(bed.host(1), 'secret', 'set', 'pw', file);
+  }
+
+  /** `db` accepts only the password that it has read at its start. */
+  function release(condition: string, ...flags: string[]) {
+    const db = busybox(`mkdir /www; touch /www/${PASSWORD}; exec httpd -f -h /www`, {
+      secrets: ['pw'],
+      volumes: ['data:/data'],
+    });
+    const web = orderServer(condition, {
+      secrets: ['pw'],
+      depends_on: ['db'],
+      deploy: {
+        replicas: 3,
+        update_config: { monitor: '20s' },
+        labels: { 'shoal.host': 'http://till.test' },
+      },
+    });
+    const file = writeStack(
+      'till',
+      { db, web },
+      { volumes: { data: {} }, secrets: { pw: { external: true } } },
+    );
+    return cli(bed.host(1), 'deploy', '-f', file, ...flags, 'till');
+  }
+
+  it("blame a release for its own answers, and not for the old tasks'", async () => {
+    const statuses: number[] = [];
+    const timer = setInterval(async () => {
+      const answer = await visit(bed.host(1).address, 'http://till.test/cgi-bin/order').catch(() => null);
+      statuses.push(answer?.status ?? 0);
+    }, 100);
+    onTestFinished(async () => {
+      clearInterval(timer);
+      await shoal('rm', '--stack', 'till');
+    });
+    async function untilOrdersSucceed(count: number): Promise<void> {
+      const first = statuses.length;
+      const latest = () => statuses.slice(first).slice(-count);
+      await expect.poll(latest, WAIT).toEqual(Array(count).fill(201));
+    }
+    expect(await setPassword('one')).toMatchObject({ code: 0 });
+    const logsIn = `timeout 3 wget -qO /dev/null http://db/${PASSWORD}`;
+    expect(await release(logsIn, ...SHORT_WATCH)).toMatchObject({ code: 0 });
+    await untilOrdersSucceed(100);
+
+    const before = statuses.length;
+    const changed = await setPassword('two');
+    expect(changed.code, changed.err).toBe(0);
+    // The old tasks have failed their orders for as long as the first new one was monitored.
+    expect(statuses.slice(before).filter((status) => status === 500).length).toBeGreaterThan(40);
+    await untilOrdersSucceed(100);
+
+    // If the kernel mixed the releases, both would seem to fail alike, and this one would replace all tasks.
+    const { code, err } = await release('false');
+    expect([code, err], err).toEqual([1, expect.stringContaining('the old tasks are serving')]);
+    await untilOrdersSucceed(40);
   });
 }
 

@@ -10,6 +10,8 @@ import { REQUEST_LOG_FILE } from '../../../agent/features/domains/proxy/admin.ts
 import { openRequestCounter } from '../../../agent/features/domains/requests.ts';
 import type { IncomingEvent } from '../../../protocol/base/input.ts';
 import { sumStatusCounts } from '../../../protocol/network/domains/answers.ts';
+import type { ProxyUpstreams } from '../../../protocol/network/domains/proxy.ts';
+import { BACKEND_PORTS } from '../../../protocol/network/overlay/backends.ts';
 import { urlPathCountOf } from '../../../protocol/views/requests/path-counts.ts';
 import { CADDY } from '../../hosts/public/images.ts';
 import { ready } from '../../hosts/public/world.ts';
@@ -22,8 +24,8 @@ const PLAIN: RequestListener = ({ url, socket }, response) => {
   else response.writeHead(url === '/error' ? 500 : 200).end('page');
 };
 
-async function startCounting(listener = PLAIN) {
-  const { to } = await startTask(listener);
+async function startCounting(listener = PLAIN, upstreams?: ProxyUpstreams) {
+  const to = upstreams ?? (await startTask(listener)).to;
   const { ask, port, folder } = await startProxy(CADDY, '2.8', [
     { path: '/stopped', to: { isStopped: true } },
     { path: '', to },
@@ -111,6 +113,22 @@ describe.skipIf(!ready.ok)('the count of requests', () => {
     await expect.poll(() => countOf('GET /drop')).toEqual({ good: 0, failed: 1 });
     expect(requests.totals()).toMatchObject([{ all: 5, failed: 2 }]);
     expect(countOf('POST /api/shop/orders')).toEqual({ good: 1, failed: 0 });
+  });
+
+  it('names the local address of each answer, and when its request began', async () => {
+    const prefix = '127.131.7.12';
+    const reached: string[] = [];
+    const listener: RequestListener = ({ socket }, response) => {
+      reached.push(`${socket.localAddress}:${socket.localPort}`);
+      setTimeout(() => response.end(), 300);
+    };
+    for (const digit of '0123456789')
+      for (const port of BACKEND_PORTS) await startTask(listener, port, prefix + digit);
+    const { ask, posted } = await startCounting(listener, { prefix });
+    for (let sent = 0; sent < 3; sent++) await ask('/');
+    const answers = () => posted.flatMap((event) => (event.kind === 'requests' && event.answers) || []);
+    await expect.poll(() => answers().map(({ upstream }) => upstream)).toEqual(reached);
+    for (const { ageMs } of answers()) expect(ageMs).toBeGreaterThan(250);
   });
 
   it.each([

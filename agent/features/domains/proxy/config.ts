@@ -176,6 +176,7 @@ const logged = (domain: string): object[] =>
     method: '{http.request.method}',
     path: '{http.request.uri.path}',
     waited: '{http.reverse_proxy.upstream.latency_ms}',
+    upstream: '{http.reverse_proxy.upstream.hostport}',
     location: '{http.response.header.Location}',
   }).map(([key, value]) => ({ handler: 'log_append', key, value }));
 

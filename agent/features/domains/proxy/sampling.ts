@@ -18,6 +18,16 @@ export const REQUEST_LOG_SAMPLING = { interval: WINDOW_SECONDS * 1e9, first: EXA
 /** The key of a line's time stamp names the configuration that wrote it. */
 export const timestampFieldName = (id: string): string => `ts_${id.slice(0, 8)}`;
 
+const timestampKeyOf = (fields: Record<string, unknown>): string | undefined =>
+  Object.keys(fields).find((one) => one.startsWith(timestampFieldName('')));
+
+/** Returns how long ago the request of a line began. */
+export function requestAgeMs(fields: Record<string, unknown>): number {
+  const key = timestampKeyOf(fields);
+  const sinceEndMs = key === undefined ? 0 : Date.now() - Number(fields[key]) * 1_000;
+  return Math.max(0, sinceEndMs) + (Number(fields.duration) * 1_000 || 0);
+}
+
 interface Window {
   end: number;
   lines: number;
@@ -52,7 +62,7 @@ export function createLogLineWeigher(): (fields: Record<string, unknown>) => Wei
   }
 
   return (fields) => {
-    const key = Object.keys(fields).find((one) => one.startsWith(timestampFieldName('')));
+    const key = timestampKeyOf(fields);
     if (key === undefined) return { weight: 1, isFair: true };
     const at = Number(fields[key]);
     const isError = Number(fields.status) >= 500;

@@ -44,7 +44,7 @@ type Upstream = ProxyUpstreams | { isConsole: true };
  * Each port of a backend has its own connection pool, so even a single client's requests are spread over the
  * tasks.
  */
-function dialsOf(to: Upstream, isGrpc: boolean): string[] {
+export function dialsOf(to: Upstream, isGrpc: boolean): string[] {
   // A stream outlasts the change of addresses, so gRPC keeps one, and the kernel ends its connections instead
   // (rule E26).
   const digit = isGrpc ? '0' : '{second}';
