@@ -9,7 +9,7 @@ import { isStateful } from '../slots/rollout-rows.ts';
 import { desiredSlots, type SlotView, servingClaim, viewSlot } from '../slots/slots.ts';
 
 /** A database may refuse clients for this long after its container has started. */
-const WARM_UP_MS = 30_000;
+export const WARM_UP_MS = 30_000;
 /** A host that has been lost for longer no longer explains failures. */
 const LOSS_MS = 60_000;
 
@@ -51,12 +51,13 @@ const dependsOn = (service: Service, other: Service): boolean =>
  * Many files leave `depends_on` out, so a service without data also counts as needing those of its stack that
  * keep data. No two services need each other, or each would excuse the other's crashes.
  */
+export const mayNeed = (state: State, service: Service, other: Service): boolean =>
+  dependsOn(service, other) ||
+  (isStateful(state, other) && !isStateful(state, service) && !dependsOn(other, service));
+
 export function isDependencyDown(state: State, service: Service): boolean {
-  const isNeeded = (other: Service): boolean =>
-    dependsOn(service, other) ||
-    (isStateful(state, other) && !isStateful(state, service) && !dependsOn(other, service));
   const others = stackMates(state, service).filter(({ id, spec }) => id !== service.id && !hasJobMode(spec));
-  return others.filter(isNeeded).some((other) => isAway(state, other));
+  return others.some((other) => mayNeed(state, service, other) && isAway(state, other));
 }
 
 function isAway(state: State, service: Service): boolean {

@@ -118,6 +118,9 @@ function watchSlot(state: State, service: Service, watch: UpdateWatch, view: Slo
     task.recoveryMs = Math.max(leastMs, Math.min(MAX_RECOVERY_MS, 2 * ranMs));
     task.upAt = null;
   }
+  // An excused crash within the task's monitoring period starts that period anew.
+  const isMonitored = !watch.isProven || !hasRunFor(state, service, task.firstAt, watch.laterMs);
+  if (!isUp && body?.lastFailure?.isExcused && isMonitored) task.firstAt = null;
   task.attempts = attempts;
   task.upAt = !isUp ? null : body.finished ? Number.NEGATIVE_INFINITY : (task.upAt ?? state.now);
   task.firstAt ??= task.upAt;
@@ -251,7 +254,7 @@ function triesOf(
   return { hosts: tries.map(({ host }) => host), failed: tries[0]?.failed };
 }
 
-/** The failure that a claim shows, unless its task has become healthy since. */
+/** The failure that a claim shows, unless it is excused or its task has become healthy since. */
 function failedIn({ row, body }: ClaimEntry): FailureRecord | undefined {
   if (body.finished && body.exitCode !== 0) {
     const told =
@@ -264,7 +267,7 @@ function failedIn({ row, body }: ClaimEntry): FailureRecord | undefined {
       }
     );
   }
-  return isHealthy(body) ? undefined : body.lastFailure;
+  return isHealthy(body) || body.lastFailure?.isExcused ? undefined : body.lastFailure;
 }
 
 const isTriedEverywhere = (state: State, service: Service, slot: Slot, hosts: readonly HostId[]): boolean =>

@@ -140,12 +140,15 @@ export const failureRecordShape = object({
   times: integer(),
   /** failures of all tasks of the service; present only in a crash loop */
   loop: optional(integer()),
+  /** a service that the task may need was down, so no update fails for this (rule C60) */
+  isExcused: optional(flag),
   reason: taggedUnion(FAILURES),
 });
 export interface FailureRecord {
   host?: HostId | undefined;
   times: number;
   loop?: number | undefined;
+  isExcused?: boolean | undefined;
   reason: FailureReason;
 }
 

@@ -14,6 +14,7 @@ import { newContainerName } from '../../auction/placement/bid.ts';
 import { filterCandidates } from '../../auction/placement/nominate.ts';
 import { hasTriedOneOff } from '../../auction/slots/one-off.ts';
 import { taskEventFields } from '../../auction/slots/task-name.ts';
+import { isCrashExcused } from '../../auction/start-order/excused-crash.ts';
 import type { FailureReason, FailureRecord, TaskReason } from '../../base/reasons/reason.ts';
 import { claimId, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
@@ -55,8 +56,9 @@ export function handleTaskEnd(
   const ranMs = entry.body.container === null || work.startedAt === 0 ? 0 : state.now - work.startedAt;
   const before = countedRestarts(policy, entry.body.attempts ?? 0, ranMs);
   const isDone = kind === 'ended well' && !mayRestart(policy, 0, 0);
+  const isExcused = kind === 'crash' && mayRestart(policy, null, before) && isCrashExcused(state, service);
   if (isDone) endTaskRollbackWindow(state, work);
-  else if (rollBackTask(state, service, work, entry, reason)) return;
+  else if (!isExcused && rollBackTask(state, service, work, entry, reason)) return;
   // A scheduled task stays on the host that has begun it (rule J1).
   const isOfRun = ownOpenRun(state, service, work.slot) !== undefined;
   // A command of `shoal run` that could not start is over once no other host is left to try it (rule D13).
@@ -84,6 +86,7 @@ export function handleTaskEnd(
   const usualMs = backOffMs(state, failures, kind === 'crash' ? ranMs : 0);
   failures.retryAt = state.now + restartDelayMs(policy, usualMs, keepsFailing);
   const lastFailure: FailureRecord = { host: state.self, times: failures.at.length, loop, reason };
+  if (isExcused) lastFailure.isExcused = true;
   const end = { reason, kind, ranMs, retryAt: failures.retryAt };
   const news = {
     crashLoop: loop === undefined ? undefined : lastFailure,
@@ -102,11 +105,8 @@ export function handleTaskEnd(
   else {
     work.container = newContainerName(state, service, work.slot);
     const isJob = (kind === 'ended well' && policy === undefined) || undefined;
-    const pause: TaskReason = {
-      kind: 'starts-again',
-      pauseMs: Math.round(failures.retryAt - state.now),
-      isJob,
-    };
+    const pauseMs = Math.round(failures.retryAt - state.now);
+    const pause: TaskReason = { kind: 'starts-again', pauseMs, isJob };
     startLater(state, work, entry, failures.retryAt, { ...news, reason: pause });
   }
 }

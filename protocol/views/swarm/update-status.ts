@@ -121,7 +121,8 @@ function whyPaused(
     .filter(({ slot }) => isStopped || !awaitsUpdateTurn(state, service, slot))
     .flatMap(({ slot }) =>
       wantedVersionClaims(state, service, slot).flatMap(({ body }) => body.lastFailure ?? []),
-    );
+    )
+    .filter(({ isExcused }) => !isExcused);
   if (failed) return `a new task has failed: ${lastFailureText(state, failed)}`;
   return isStopped ? 'a new task has failed' : null;
 }
