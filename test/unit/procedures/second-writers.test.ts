@@ -42,7 +42,13 @@ describe('a one-off command', () => {
     await mesh.deploy('shop', SERVICES);
     // Only the host of the database has its image.
     const copies = [
-      { image: 'postgres:17', platform: 'linux/amd64', hasDigest: false, command: ['postgres'] },
+      {
+        image: 'postgres:17',
+        platform: 'linux/amd64',
+        hasDigest: false,
+        isDigestItsId: false,
+        command: ['postgres'],
+      },
     ];
     const { member } = mesh.bed.machines.get('h2')!;
     Object.assign(member, {
