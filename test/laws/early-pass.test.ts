@@ -60,14 +60,14 @@ describe("Docker's first failed check after an early pass", () => {
     expect(eventsOf('task.failed')).toEqual([]);
   });
 
-  it('costs a task that fails it only once no interval and no restart', async () => {
+  it('takes no service down that has no older release to go back to', async () => {
     begin(1, 1);
-    const program = breaking({ fromMs: 29_000, untilMs: 31_000 });
+    const program = breaking({ fromMs: 29_000, untilMs: 100_000 });
     await deploy(specOf({ ...web, check: { Test: CHECKS.honest }, program }));
     await wait(20_000);
-    expect(await runUntil(world, 15_000, () => !isHealthy())).toBe(true);
-    expect(await runUntil(world, 3_000, () => isServed('port 8080'))).toBe(true);
-    expect(world.runs).toHaveLength(1);
+    expect(await runUntil(world, 60_000, () => !isHealthy())).toBe(false);
+    await wait(60_000);
+    expect([isHealthy(), world.runs.length]).toEqual([true, 1]);
   });
 
   it('is not one that came before the pass', async () => {

@@ -6,7 +6,7 @@
 import type { EngineEvent, ObservedContainer } from '../../../protocol/base/engine.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { sameValue } from '../../../protocol/base/wire/same.ts';
-import { planEarlyHealthCheck } from '../../../protocol/reconcile/containers/early-check.ts';
+import { hasOtherRelease, planEarlyHealthCheck } from '../../../protocol/reconcile/containers/early-check.ts';
 import { containerCheckPlan } from '../../../protocol/views/queries/checks.ts';
 import {
   type PreTrafficCheck,
@@ -190,8 +190,9 @@ function beginEarlyCheck(
 }
 
 /** The early checks begin again, so that one slow answer does not cost a whole interval. */
-function endRefutedPass({ seen, early, checkEarly }: Watched): void {
+function endRefutedPass(core: Core, { seen, early, checkEarly }: Watched): void {
   if (early.passedAt === undefined || (seen.checkFailedAt ?? 0) < early.passedAt) return;
+  if (!core.read?.((state) => hasOtherRelease(state, seen))) return;
   early.passedAt = undefined;
   checkEarly?.();
 }
@@ -225,7 +226,7 @@ export function withHealthChecks(engine: Engine, core: Core): Engine {
     // The list of ports may be half a minute old.
     if (seen.health === 'healthy' && one.seen.health === 'starting') void one.readPorts();
     one.seen = seen;
-    endRefutedPass(one);
+    endRefutedPass(core, one);
     return shown(one);
   }
 

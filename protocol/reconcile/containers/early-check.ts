@@ -2,11 +2,12 @@
 
 import type { ClaimWork } from '../../auction/claims/work.ts';
 import { isAnyJob } from '../../auction/jobs/former-runs.ts';
+import { desiredSlots, viewSlot } from '../../auction/slots/slots.ts';
 import { taskEventFields } from '../../auction/slots/task-name.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
 import { MESH_DOCKER_SOCKET_LABEL } from '../../base/formats/labels.ts';
-import { slotService } from '../../base/slot.ts';
+import { slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { emitEvent } from '../../membership/verdict/mesh-event.ts';
 import { isDockerSocket, rawMountsOf } from '../../model/services/options/mesh-socket.ts';
@@ -86,6 +87,19 @@ function lastPorts(state: State, service: Service, work: ClaimWork, spec: Servic
     claims.find(({ body }) => body.listening) ?? claims.find(({ body }) => body.hasNoPorts || body.isChecked);
   if (!last || declaredPortsDiffer(specOfTask(state.table, service, last.row.group), spec)) return undefined;
   return last.body.listening ?? [];
+}
+
+/**
+ * True while a task of another release runs that could take this container's requests. Without one, the end
+ * of an early pass would take the service down for a single failed check.
+ */
+export function hasOtherRelease(state: State, { claim }: ObservedContainer): boolean {
+  const service = state.services.get(slotService(claim));
+  const { generation } = splitClaimId(claim);
+  if (!service) return false;
+  return desiredSlots(state, service).some((slot) =>
+    viewSlot(state, service, slot).older.some(({ row }) => row.group !== generation),
+  );
 }
 
 const isOlderServing = (state: State, service: Service, { generation }: ClaimWork): boolean =>
