@@ -1,7 +1,12 @@
 /** Names stand in place of values, by where a value came from (rule C95). */
+
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { createMask } from '../../agent/drivers/engine/masking.ts';
+import { withMaskedLastLines } from '../../agent/features/gather/with-masking.ts';
+import { running } from '../../sim/engine/engine.ts';
+import { deploy, runFor, serviceSpec, stateOf } from '../../sim/mesh/mesh.ts';
+import { hostOf, readyMesh } from './mesh/scenario.ts';
 
 const variable = (name: string, value: string) => ({ name: `$${name}`, value, isSecret: false });
 const secret = (value: string) => ({ name: '[secret key]', value, isSecret: true });
@@ -21,7 +26,26 @@ it.each([
   ['an empty secret', secret('\n'), 'text', 'text'],
   ['a short secret', secret('app\n'), 'application: app', 'application: [secret key]'],
   ['the brackets of a secret', secret('{\n  "key": "abcdef"\n}'), '{ "key": "abcdef" }', '[secret key]'],
+  ['a setting in a secret', secret('A=1\nKEY=long-value\n'), '1 long-value', '1 [secret key]'],
+  ['a value in JSON', secret('{"password": "long-value"}'), 'password long-value', 'password [secret key]'],
   ['a decoded password', variable('DB', 'db://u:a%40b@host'), 'wrong: a@b', 'wrong: $DB'],
   ['text that only looks private', variable('A', 'something'), 'password=hunter2', 'password=hunter2'],
   ['a value that is a name', variable('LONG_NAME', '$LONG_NAME'), '$LONG_NAME', '$LONG_NAME'],
 ])('masks %s as expected', (_, value, text, masked) => expect(createMask([value])(text)).toBe(masked));
+
+it.each(['lastLine', 'probe'] as const)('masks a %s before it shortens it', (key) => {
+  const token = 'x'.repeat(400);
+  const mesh = readyMesh(1);
+  const host = hostOf(mesh, 1);
+  const TaskTemplate = { ContainerSpec: { Image: 'web:1', Env: [`TOKEN=${token}`] } };
+  deploy(mesh, host, serviceSpec('web', 1, { TaskTemplate }));
+  runFor(mesh, 5_000);
+  const container = { ...running(host.engine)[0]!, [key]: `invalid key: ${token} ${'y'.repeat(400)}` };
+  const engine = { start: (report: (event: object) => void) => report({ event: 'changed', container }) };
+  const reported: unknown[] = [];
+  withMaskedLastLines(engine as never, { read: (query) => query(stateOf(host)) }).start((event) =>
+    reported.push(event),
+  );
+  const shown = expect.stringMatching(/^invalid key: \$TOKEN y{80}…y{199}$/);
+  expect(reported).toMatchObject([{ container: { [key]: shown } }]);
+});

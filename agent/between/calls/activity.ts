@@ -1,8 +1,10 @@
 /** The call `activity`: what the tasks of a host do before they serve. */
+
 import type { TaskStartProgress } from '../../../protocol/base/contract/services.ts';
 import { elideMiddle } from '../../../protocol/base/text/shorten.ts';
 import { flag, integer, list, object, optional, text } from '../../../protocol/base/wire/shape.ts';
 import { ownTaskActivities, type TaskActivity } from '../../../protocol/views/queries/task-activity.ts';
+import { oneLine } from '../../base/system/error-text.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { LAST_LINE_LOOKBACK, lastLogLineOf } from '../../drivers/engine/last-words.ts';
 import { maskOfClaim } from '../../drivers/engine/masking.ts';
@@ -50,8 +52,8 @@ function ownActivity({ loop, engine, images }: StartProgressContext): Promise<Sl
     const mask = loop.read((state) => maskOfClaim(state, state.local.containers.get(container)?.claim ?? ''));
     if (!mask) return about;
     const options = { follow: false, tail: LAST_LINE_LOOKBACK, signal: AbortSignal.timeout(LOG_MS) };
-    const last = await lastLogLineOf(engine.logs(container, options), mask).catch(() => undefined);
-    return { ...about, detail: last && `last line: ${elideMiddle(last, MAX_CHARACTERS)}` };
+    const last = await lastLogLineOf(engine.logs(container, options)).catch(() => undefined);
+    return { ...about, detail: last && `last line: ${elideMiddle(oneLine(mask(last)), MAX_CHARACTERS)}` };
   };
   return Promise.all(loop.read(ownTaskActivities).slice(0, MAX_TASKS).map(activityOf));
 }

@@ -20,16 +20,21 @@ export interface NamedValue {
 /** Shorter variables, such as `80` or `true`, occur in most lines by chance. */
 const MIN_CHARACTERS = 8;
 const URL_PASSWORD = /:\/\/[^\s:/]*:(\S+)@/g;
+/** A secret may be a file of settings, with `KEY=value`, `key: value` or JSON. */
+const SETTING_VALUE = /[=:] *(?:"([^"\n]*)"|'([^'\n]*)'|([^\n]*))/g;
 const WORD = /[\p{L}\p{N}]/u;
 
-/** Programs print a value line by line, and the password of a URL by itself. */
+/** Programs print a value line by line, and a setting or the password of a URL by itself. */
 function partsOf({ value, isSecret }: NamedValue): string[] {
   const lines = value.split(/[\r\n]+/).map((line) => line.trim());
   const long = lines.filter((line) => line.length >= MIN_CHARACTERS);
   const passwords = [...value.matchAll(URL_PASSWORD)].map(([, password = '']) => password);
+  const settings = [...value.matchAll(SETTING_VALUE)]
+    .map(([, double, single, bare = '']) => (double ?? single ?? bare).trim())
+    .filter((setting) => setting.length >= MIN_CHARACTERS);
   const parts = [
     ...long,
-    ...(isSecret ? [value.trim()] : []),
+    ...(isSecret ? [value.trim(), ...settings] : []),
     ...passwords,
     ...passwords.map((one) => unescapeUrl(one)),
   ];

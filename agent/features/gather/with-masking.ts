@@ -1,6 +1,10 @@
-/** Wraps an engine, and masks the last line of each ended container, since a failure quotes it (rule C95). */
+/**
+ * Wraps an engine, and masks and shortens what a failure quotes: the last line of an ended container, and the
+ * output of a failed health check (rule C95).
+ */
 
 import type { EngineEvent, ObservedContainer } from '../../../protocol/base/engine.ts';
+import { oneLine } from '../../base/system/error-text.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { maskOfClaim } from '../../drivers/engine/masking.ts';
 import type { Loop } from '../../loop/loop.ts';
@@ -8,10 +12,15 @@ import type { Loop } from '../../loop/loop.ts';
 /** `core.read` is null until the loop runs. */
 export function withMaskedLastLines(engine: Engine, core: { read: Loop['read'] | null }): Engine {
   function masked(seen: ObservedContainer): ObservedContainer {
-    const { lastLine, ...others } = seen;
-    if (lastLine === undefined) return seen;
+    const { lastLine, probe, ...others } = seen;
+    if (lastLine === undefined && probe === undefined) return seen;
     const mask = core.read?.((state) => maskOfClaim(state, seen.claim));
-    return mask ? { ...others, lastLine: mask(lastLine) } : others;
+    if (!mask) return others;
+    return {
+      ...others,
+      ...(lastLine !== undefined && { lastLine: oneLine(mask(lastLine)) }),
+      ...(probe !== undefined && { probe: oneLine(mask(probe)) }),
+    };
   }
 
   function maskedEvent(event: EngineEvent): EngineEvent {
