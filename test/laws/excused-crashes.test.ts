@@ -10,7 +10,7 @@ import { createRandom, randomBelow } from '../../protocol/base/random.ts';
 import { die, type ImageModel } from '../../sim/engine/engine.ts';
 import { type Mesh, runFor } from '../../sim/mesh/mesh.ts';
 import { imagesOf } from '../unit/mesh/releases.ts';
-import { deployFile, overlayMesh } from '../unit/mesh/whole/stack.ts';
+import { begin as beginDeploy, deployFile, overlayMesh } from '../unit/mesh/whole/stack.ts';
 
 interface Story {
   /** `db` has data, `api` is named by `depends_on`, and `cache` is merely of the same deploy */
@@ -122,4 +122,31 @@ it.each(['db', 'api', 'cache'] as const)('a bad release fails at its first crash
 it('a dependency that does not come back keeps no update open', () => {
   const story = { other: 'api', downSeconds: 1, replicas: 1, action: 'rollback', staysDown: true } as const;
   expect(play(story)).toMatchObject({ hasWorked: false, apps: ['app:1'] });
+});
+
+it.each<[string, Partial<ImageModel>]>([
+  ['cannot be pulled', { missing: true }],
+  ['cannot start', { refusal: 'no such user' }],
+  ['is a worker that has just started', { listens: { ports: [], afterMs: 0 } }],
+])('a bad release fails at its first crash beside a service with data that %s', (_, model) => {
+  const crashesAfterMs = 8_000;
+  const models: Record<string, Partial<ImageModel>> = { 'app:2': { exitMs: crashesAfterMs, exitCode: 1 } };
+  const mesh = overlayMesh({
+    hosts: 3,
+    image: (name) => (name.startsWith('db') ? model : (models[name] ?? {})),
+  });
+  function file(version: number): ServiceSpec[] {
+    const [app, db] = specsOf({ other: 'db', downSeconds: 0, replicas: 1, action: 'rollback' }, version);
+    const ContainerSpec = {
+      ...db!.TaskTemplate.ContainerSpec,
+      Image: `db:${version}`,
+      Healthcheck: undefined,
+    };
+    return [app!, { Name: db!.Name, TaskTemplate: { ContainerSpec } }];
+  }
+  beginDeploy(mesh, file(1));
+  runFor(mesh, 60_000);
+  beginDeploy(mesh, file(2));
+  runFor(mesh, 2.5 * crashesAfterMs);
+  expect(imagesOf(mesh, 'app')).toEqual(['app:1']);
 });

@@ -44,7 +44,7 @@ export function exitsOnPurpose({ holder }: SlotView): boolean {
   return holder?.body.finished === true || cleanEnds > 1 || (cleanEnds === 1 && pauseMs > WARM_UP_MS);
 }
 
-const dependsOn = (service: Service, other: Service): boolean =>
+export const dependsOn = (service: Service, other: Service): boolean =>
   service.dependsOn.some((named) => named.service === other.ownName);
 
 /**

@@ -11,7 +11,7 @@ import { entriesOf } from '../../rows/records/table.ts';
 import { replacementInSlot, takesNoRequests } from '../slots/no-requests.ts';
 import { isStateful } from '../slots/rollout-rows.ts';
 import { desiredSlots, type SlotView, servingClaim, viewSlot } from '../slots/slots.ts';
-import { exitsOnPurpose, mayNeed, stackMates, WARM_UP_MS } from './dependency-down.ts';
+import { dependsOn, exitsOnPurpose, mayNeed, stackMates, WARM_UP_MS } from './dependency-down.ts';
 
 /** A service that stays away for longer must not keep an update open. */
 const MAX_RESTART_MS = 300_000;
@@ -22,7 +22,10 @@ export function isCrashExcused(state: State, service: Service): boolean {
   return stackMates(state, service).some((other) => {
     if (other.id === service.id || hasJobMode(other.spec) || other.schedule || isStopped(other)) return false;
     const views = desiredSlots(state, other).map((slot) => viewSlot(state, other, slot));
-    const mayBeCause = mayNeed(state, service, other) || stopsForSameDeploy(state, service, other, views);
+    // A worker with a volume is no database, so only `depends_on` makes it a dependency.
+    const isWorker = views.every(({ slot }) => takesNoRequests(state, other, slot));
+    const isNeeded = isWorker ? dependsOn(service, other) : mayNeed(state, service, other);
+    const mayBeCause = isNeeded || stopsForSameDeploy(state, service, other, views);
     return mayBeCause && views.length > 0 && views.every((view) => isRestarting(state, other, view));
   });
 }
@@ -41,12 +44,18 @@ function stopsForSameDeploy(state: State, service: Service, other: Service, view
 }
 
 function isRestarting(state: State, service: Service, view: SlotView): boolean {
-  const { crashLoop, lastFailure } = view.holder?.body ?? {};
-  if (exitsOnPurpose(view) || crashLoop || lastFailure?.reason.kind === 'never-healthy') return false;
+  // A task that cannot start releases its claim between its tries, so the slot may have no holder.
+  const claims = entriesOf(state.table, 'claim', view.slot);
+  const isStuck = claims.some(({ row, body }) => row.group === service.generation && cannotRun(body));
+  if (exitsOnPurpose(view) || isStuck) return false;
   const serving = servingClaim(state, view.slot);
   if (serving) return isStateful(state, service) && isWarmingUp(state, serving.body);
-  return entriesOf(state.table, 'claim', view.slot).some(({ body }) => ageMs(state, body) < MAX_RESTART_MS);
+  return claims.some(({ body }) => ageMs(state, body) < MAX_RESTART_MS);
 }
+
+const cannotRun = ({ crashLoop, lastFailure }: ClaimBody): boolean =>
+  Boolean(crashLoop) ||
+  ['never-healthy', 'image-failed', 'start-failed'].includes(lastFailure?.reason.kind ?? '');
 
 const ageMs = ({ wall }: State, { since }: ClaimBody): number => Math.abs(wall - since);
 
