@@ -104,7 +104,7 @@ export function portSharesOf(endpoints: string[], generations: Backend['generati
   const older = endpoints.filter((end) => generations[end] !== newest);
   if (older.length === 0) return [];
   const all = BACKEND_PORTS.length;
-  const fair = Math.round((all * newer.length) / endpoints.length);
+  const fair = Math.floor((all * newer.length) / endpoints.length);
   const ofNewer = Math.min(all - 1, Math.max(1, fair));
   const isOfNewer = (at: number): boolean => (at * ofNewer) % all < ofNewer;
   return [
