@@ -134,7 +134,7 @@ describe('the command', () => {
     ['contains a login', [...WORKER, '--package', X64.replace('//', '//me:password@')]],
     ['not a package', [...WORKER, '--package', X64.replace('x64', 'package/dist/package.json')]],
     ['does not admit', [...WORKER, '--package', servePackage('old', '0.8.0')]],
-    ['can share a mesh only', [...WORKER, '--package', servePackage('new', '0.9.0')]],
+    ['can share a mesh only', [...WORKER, '--package', servePackage('new', '0.11.0')]],
     ['write NAME or NAME:PORT', [...WORKER, '--seed', 'two words.test']],
     ['write NAME or NAME:PORT', [...WORKER, '--seed', 'mesh.test:65536']],
   ])('makes no invite, and says: %s', async (words, flags) => {

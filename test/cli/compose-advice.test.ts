@@ -42,7 +42,9 @@ describe('an edited file', () => {
     agent.answers = {
       'GET /services': () => [service()],
       'GET /services/:service': deployed({}),
-      'POST /deploy/plan': () => [{ service: 'shop_web', changes: ['config shop_conf'] }],
+      'POST /deploy/plan': () => [
+        { service: 'shop_web', changeList: [{ kind: 'config', names: ['shop_conf'] }] },
+      ],
       'POST /exec': () => refuse('NOT_RUNNING', 'the command was asked for'),
     };
   });
@@ -89,7 +91,8 @@ describe('a failed deploy', () => {
     agent.answers = {
       'POST /deploy': () =>
         NAMES.map((id) => ({ id, service: id, result: resultOf(id), changed: [], release: '1' })),
-      'GET /services': () => NAMES.map((id) => service({ id, name: id, ...(failing.includes(id) && how) })),
+      'GET /services': () =>
+        NAMES.map((id) => service({ id, name: id, release: '1', ...(failing.includes(id) && how) })),
       'GET /tasks': () => failing.map((id) => task({ name: `${id}.1`, serviceId: id, ...state })),
       'GET /stacks/:stack/rollback': () => ({
         deploy: { services: lastDeploy.map((name) => ({ service: name })) },

@@ -65,7 +65,9 @@ it.each([1, 2_000_000])(
   'exec accepts a new file of %i bytes in a folder that the tasks mount directly',
   async (bytes) => {
     writeFileSync(join(cwd, 'backups/notes.txt'), Buffer.alloc(bytes));
-    agent.answers['POST /deploy/plan'] = () => [{ service: 'shop_web', changes: ['config shop_backups'] }];
+    agent.answers['POST /deploy/plan'] = () => [
+      { service: 'shop_web', changeList: [{ kind: 'config', names: ['shop_backups'] }] },
+    ];
     agent.answers['POST /deploy/live-folders'] = () => [
       { folder: { key: 'config shop_backups' }, isSeenByAll: true },
     ];
@@ -75,7 +77,9 @@ it.each([1, 2_000_000])(
 
 it('exec refuses only a command that names an outdated copy', async () => {
   expect((await run(RESTORE)).err).toContain(REACHED);
-  agent.answers['POST /deploy/plan'] = () => [{ service: 'shop_web', changes: ['config shop_backups'] }];
+  agent.answers['POST /deploy/plan'] = () => [
+    { service: 'shop_web', changeList: [{ kind: 'config', names: ['shop_backups'] }] },
+  ];
   expect((await run(RESTORE)).err).toContain('was not run');
   expect((await run('compose exec web ls /backups2')).err).toContain(REACHED);
 });

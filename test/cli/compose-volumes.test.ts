@@ -33,18 +33,14 @@ function run(line: string, profiles: string[] = []) {
 }
 
 it.each([
-  ['compose up -d a', [], '0.7.0', ['shop_u']],
-  ['compose up -d', ['tools'], '0.7.0', ['shop_u']],
-  ['compose up -d', [], '0.7.0', undefined],
-])(
-  '`%s` with a reader in the profiles %j tells an agent of %s to share %j',
-  async (line, profiles, version, shared) => {
-    agent.answers['GET /ping'] = () => ({ host: 'alpha', mesh: 'm', version });
-    expect(await run(line, profiles)).toMatchObject({ code: 0 });
-    const sent = agent.asked.find(({ path }) => path === '/deploy')?.body as PartialDeploy;
-    expect(sent.sharedVolumes).toEqual(shared);
-  },
-);
+  ['compose up -d a', [], ['shop_u']],
+  ['compose up -d', ['tools'], ['shop_u']],
+  ['compose up -d', [], undefined],
+])('`%s` with a reader in the profiles %j tells the agent to share %j', async (line, profiles, shared) => {
+  expect(await run(line, profiles)).toMatchObject({ code: 0 });
+  const sent = agent.asked.find(({ path }) => path === '/deploy')?.body as PartialDeploy;
+  expect(sent.sharedVolumes).toEqual(shared);
+});
 
 it.each([
   ['dump.rdb a:/u/dump.rdb', "'cat > PATH' < FILE"],
@@ -60,6 +56,6 @@ it.each([
   ['compose.yaml shop_a:/u/', "`shoal run -i --entrypoint sh shop_a -- -c 'cat > PATH' < FILE`"],
   ['shop_a.1:/u/dump.rdb .', "`shoal run --entrypoint sh shop_a -- -c 'cat PATH' > FILE`"],
 ])('`cp %s` advises a command that leaves a stopped service stopped', async (paths, advice) => {
-  agent.answers['POST /copy'] = () => refuse('NOT_RUNNING', stoppedMessage('shop_a'));
+  agent.answers['POST /copy'] = () => refuse('NOT_RUNNING', stoppedMessage('shop_a'), 'service-stopped');
   expect(await run(`cp ${paths}`)).toMatchObject({ code: 1, err: expect.stringContaining(advice) });
 });

@@ -141,8 +141,8 @@ it('a wait without an answer asks once a second at most, and ends with the reaso
     await settle(context, [{ result, spec }], { timeout: 900 }, { data: null, freshness: freshness() }),
   ).toBe(1);
   expect(String(err.read())).toMatch(/^shoal: .*h1 refuses the login$/m);
-  // Each look is two calls.
-  expect(call).toHaveBeenCalledTimes(4);
+  // Each look is two calls, and one more asks for the last lines.
+  expect(call).toHaveBeenCalledTimes(5);
 });
 
 it('repeats the progress of a long operation for a log, twice a minute', () => {

@@ -103,7 +103,8 @@ it('whatever is asked for is either refused in one line or in what Docker is ask
     }
     const asked = Object.entries(values).filter(
       ([key, value]) =>
-        !isEmptyOrDefault(value, key) && !/(Configs|Secrets|\.joins|\.built|\.mesh-socket)$/.test(key),
+        !isEmptyOrDefault(value, key) &&
+        !/(Configs|Secrets|\.joins|\.built|\.mesh-socket|\.clone)$/.test(key),
     );
     expect(Object.keys({ ...made, ...made.HostConfig }).length).toBeGreaterThanOrEqual(asked.length);
   };

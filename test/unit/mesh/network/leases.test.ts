@@ -126,7 +126,8 @@ describe('addresses of the overlay network', () => {
     const others = mesh.hosts.filter(({ net }) => net.block !== ipBlockOf(left));
     const letThrough = () => others.map((host) => stateOf(host).network.told.includes(`"${left}"`));
     const { drainMs, stopGraceMs } = DEFAULT_TUNABLES;
-    runFor(mesh, drainMs + stopGraceMs - 500);
+    // A container that is killed at the end of its grace period still has to close its connections.
+    runFor(mesh, drainMs + stopGraceMs + 1_500);
     expect(letThrough()).toEqual([true, true]);
     runFor(mesh, 2_000);
     expect(letThrough()).toEqual([false, false]);
