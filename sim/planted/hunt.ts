@@ -61,7 +61,7 @@ export async function huntUnder(
 ): Promise<Attempt> {
   const first = firstSeed(start);
   const last = first + limit - 1;
-  for (let from = first; from <= last; ) {
+  for (let from = first; from <= last;) {
     const [caught] = await badSeeds(buggy, from, last, SILENCE, 'first', plan);
     if (!caught) break;
     const { seed } = caught;

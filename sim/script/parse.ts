@@ -24,7 +24,7 @@ const RULE = '----';
 export function parseScript(text: string): Script {
   const lines = text.trimEnd().split('\n');
   const parts: Script['parts'] = [];
-  for (let at = 0; at < lines.length; ) {
+  for (let at = 0; at < lines.length;) {
     const isProse = lines[at] === '' || lines[at]?.startsWith('#');
     const end = isProse ? endOf(lines, at, isCommand) : blockEnd(lines, at);
     parts.push(isProse ? { kind: 'prose', lines: lines.slice(at, end) } : readBlock(lines, at, end));

@@ -52,7 +52,7 @@ export const placeOf = (fault: string): string =>
 export async function shrink(surface: Surface, inputs: Uint8Array[], fault: string): Promise<Uint8Array[]> {
   let kept = inputs;
   for (let size = inputs.length >> 1; size > 0; size >>= 1) {
-    for (let at = 0; at < kept.length; ) {
+    for (let at = 0; at < kept.length;) {
       const fewer = kept.toSpliced(at, size);
       if (placeOf((await play(surface, fewer)).fault ?? '') === placeOf(fault)) kept = fewer;
       else at += size;

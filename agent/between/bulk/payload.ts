@@ -39,7 +39,7 @@ export async function* receivePayload(link: Duplex): AsyncGenerator<Buffer> {
   let [headerBytes, left] = [0, 0];
   try {
     for await (const chunk of link.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>)
-      for (let at = 0; at < chunk.length; ) {
+      for (let at = 0; at < chunk.length;) {
         if (left > 0) {
           const bytes = chunk.subarray(at, at + left);
           at += bytes.length;

@@ -29,7 +29,7 @@ const slowNote = (host: string): string =>
 
 /** Copies until the syncs are short or stop getting shorter. Returns how long the last one took. */
 export async function syncUntilShort(sync: (isFirst: boolean) => Promise<number>): Promise<number> {
-  for (let before = Number.POSITIVE_INFINITY; ; ) {
+  for (let before = Number.POSITIVE_INFINITY; ;) {
     const ms = await sync(before === Number.POSITIVE_INFINITY);
     if (ms <= SHORT_SYNC_MS || ms > SHRINKING * before) return ms;
     before = ms;

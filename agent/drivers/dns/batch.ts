@@ -83,7 +83,7 @@ export async function createDatagramBatcher(): Promise<DatagramBatcher | undefin
       }
       // sendmmsg stops at a datagram that cannot be sent, as without a route. Skip that one and send the
       // rest.
-      for (let sent = 0; sent < ready; )
+      for (let sent = 0; sent < ready;)
         sent += Math.max(
           1,
           sendmmsg(descriptor, replies.at + sent * MMSGHDR.bytes, ready - sent, MSG_DONTWAIT),

@@ -126,7 +126,7 @@ function watchFirewall(docker: DockerTarget, options: Options): FirewallCheck {
   const look = (): Promise<void> => {
     isDue = true;
     looking ??= (async () => {
-      for (; isDue && !over.signal.aborted; ) {
+      for (; isDue && !over.signal.aborted;) {
         isDue = false;
         await lookOnce();
       }

@@ -36,7 +36,7 @@ export function encodeAttribute(type: number, value: Uint8Array): Buffer {
 
 export function parseAttributes(bytes: Buffer = Buffer.alloc(0)): NetlinkAttributes {
   const found: NetlinkAttributes = new Map();
-  for (let at = 0; at + BYTES.attribute <= bytes.length; ) {
+  for (let at = 0; at + BYTES.attribute <= bytes.length;) {
     const length = Math.max(bytes.readUInt16LE(at), BYTES.attribute);
     found.set(bytes.readUInt16LE(at + 2) & ~NLA_F_NESTED, bytes.subarray(at + BYTES.attribute, at + length));
     at += aligned(length);

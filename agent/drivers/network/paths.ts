@@ -67,7 +67,7 @@ export function watchOverlayPaths(
     const pause = (ms: number) => sleep(ms, undefined, { signal, ref: false });
     const { answerMs, reachedMs, lostMs } = peer.way ? BETWEEN_SITES : WITHIN_SITE;
     await pause(FIRST_MS);
-    for (let misses = 0, blamed = 0, largeMisses = 0; ; ) {
+    for (let misses = 0, blamed = 0, largeMisses = 0; ;) {
       const outcome = await probePathMtu({ ...peer, address: addressInBlock(peer.block, 1) }, answerMs);
       if (signal.aborted) return;
       misses = outcome === 'silent' ? misses + 1 : 0;

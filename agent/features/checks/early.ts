@@ -58,7 +58,7 @@ export async function runEarlyHealthCheck(
   const ports = await waitForPorts(subject, plan);
   const begunAt = performance.now();
   let checkedAt = 0;
-  for (let hasPassed = false; isStarting(); ) {
+  for (let hasPassed = false; isStarting();) {
     const open = await readPorts();
     if (!isStarting()) return;
     if (open && ports.some((port) => !open.includes(port))) result.hasClosedPort = true;

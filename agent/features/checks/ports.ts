@@ -58,7 +58,7 @@ export function watchListeningPorts(
   }
 
   async function keepReading(): Promise<void> {
-    for (const begunAt = performance.now(); !signal.aborted; ) {
+    for (const begunAt = performance.now(); !signal.aborted;) {
       await readNow();
       const maxMs = checked()?.mustListen ? MAX_AWAITED_PAUSE_MS : MAX_PAUSE_MS;
       await delay(growingPauseMs(begunAt, MIN_PAUSE_MS, maxMs), signal, false);

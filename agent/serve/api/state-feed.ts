@@ -79,7 +79,7 @@ export function createStateFeed(source: Source): StateFeed {
       if (clients.size === 0) [beatAt, timer] = [performance.now() + BEAT_MS, setTimeout(look, LOOK_MS)];
       clients.add(client);
       try {
-        for (let sent: Frame | undefined; frame && !gone.aborted; ) {
+        for (let sent: Frame | undefined; frame && !gone.aborted;) {
           if (frame instanceof Error) throw frame;
           const before: Frame | undefined = sent;
           sent = frame;

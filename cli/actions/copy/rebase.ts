@@ -44,7 +44,7 @@ async function* renamed(tar: Readable, name: string, packed?: string): AsyncGene
     const link = entry.isHardLink ? under(entry.link) : entry.link;
     const moved: Entry = { ...entry, name: isAttributes ? '' : under(entry.name), link, records };
     if (moved.name !== '') yield headersOf(moved);
-    for (let left = paddedTarSize(entry.size); left > 0; ) {
+    for (let left = paddedTarSize(entry.size); left > 0;) {
       const content = await take(left);
       left -= content.length;
       if (moved.name !== '') yield content;

@@ -43,7 +43,7 @@ function write(block: Buffer, field: TarField, text: string): void {
 
 async function exactly(take: ReadBytes, bytes: number): Promise<Buffer> {
   const whole = Buffer.alloc(bytes);
-  for (let at = 0; at < bytes; ) at += (await take(bytes - at)).copy(whole, at);
+  for (let at = 0; at < bytes;) at += (await take(bytes - at)).copy(whole, at);
   return whole;
 }
 
@@ -51,7 +51,7 @@ const damaged = (): Error => new Error('the tar has a damaged header');
 
 /** Reads records of the form `LENGTH KEY=VALUE\n`. */
 function* recordsIn(text: string): Generator<[string, string]> {
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const [head, length, key = ''] = /^(\d+) ([^=]+)=/.exec(text.slice(at)) ?? [];
     if (!head || Number(length) <= head.length) throw damaged();
     yield [key, text.slice(at + head.length, at + Number(length) - 1)];

@@ -47,7 +47,7 @@ export function filesBelow(root: string): Files {
   const target = (path: string): string => {
     const left = path.split('/');
     let at = '/';
-    for (let links = 0; left.length > 0; ) {
+    for (let links = 0; left.length > 0;) {
       const next = resolve(at, left.shift() ?? '');
       if (!isLink(join(root, next)) || ++links > MAX_LINKS) {
         at = next;

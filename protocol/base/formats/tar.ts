@@ -71,7 +71,7 @@ export function tarSplitter(): (bytes: Uint8Array) => Iterable<TarPiece> {
   let headers = new Uint8Array(TAR_BLOCK_BYTES);
   let filled = 0;
   return function* (more) {
-    for (let at = 0; at < more.length; ) {
+    for (let at = 0; at < more.length;) {
       const bytes = more.subarray(at, at + (left || headers.length - filled));
       at += bytes.length;
       if (left > 0) {

@@ -60,7 +60,7 @@ export function encodeName(text: string): Uint8Array | undefined {
  */
 export function readName(packet: Uint8Array, start: number): { name: string; end: number } | undefined {
   let name = '';
-  for (let at = start; at < packet.length && at - start < MAX_NAME_BYTES; ) {
+  for (let at = start; at < packet.length && at - start < MAX_NAME_BYTES;) {
     const length = packet[at++]!;
     if (length === 0) return { name, end: at };
     if (length > MAX_LABEL_BYTES || at + length > packet.length) return undefined;
@@ -75,7 +75,7 @@ export function readName(packet: Uint8Array, start: number): { name: string; end
  * followed.
  */
 export function skipName(packet: Uint8Array, start: number): number | undefined {
-  for (let at = start; at < packet.length && at - start < MAX_NAME_BYTES; ) {
+  for (let at = start; at < packet.length && at - start < MAX_NAME_BYTES;) {
     const length = packet[at]!;
     if (length === 0) return at + 1;
     if (length >= 0xc0) return at + 2 <= packet.length ? at + 2 : undefined;

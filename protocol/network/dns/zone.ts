@@ -256,7 +256,7 @@ function unlink(zone: MeshZone, name: string, owner: DnsNameNode): void {
   const node = zone.nodes.get(name);
   if (node === undefined) return;
   node.owners = node.owners.filter((other) => other !== owner);
-  for (let at = name, bare = node; bare.owners.length === 0 && bare.below === 0; ) {
+  for (let at = name, bare = node; bare.owners.length === 0 && bare.below === 0;) {
     zone.nodes.delete(at);
     at = parentDnsName(at);
     bare = zone.nodes.get(at)!;

@@ -164,7 +164,7 @@ export function seededTasks(hosts: readonly Size[], seed: number): Task[] {
   const tasks: Task[] = [];
   const staying: Task[] = [];
   let atS = 0;
-  for (let more = TURNOVER; more > 0 && tasks.length < MOST_SEEDED; ) {
+  for (let more = TURNOVER; more > 0 && tasks.length < MOST_SEEDED;) {
     // Tasks take up to a quarter of an average host, and a third of them come in bursts.
     const share = oneOf(random, [1, 2, 2, 4, 4, 8, 8, 16, 32]) / 128 / hosts.length;
     const memoryMib = Math.ceil(all.memoryMib * share * oneOf(random, [0.25, 0.5, 1, 1, 2]));

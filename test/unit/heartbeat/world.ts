@@ -138,7 +138,7 @@ export function feed(world: World, host: TestHost): void {
 }
 
 export function runFor(world: World, ms: number): void {
-  for (const end = world.now + ms; world.now < end; ) {
+  for (const end = world.now + ms; world.now < end;) {
     world.now++;
     const actions = world.due.get(world.now) ?? [];
     world.due.delete(world.now);

@@ -164,7 +164,7 @@ export async function play(
   limitMs: number,
   isSo: () => unknown = () => false,
 ) {
-  for (const end = world.now + limitMs; !isSo(); ) {
+  for (const end = world.now + limitMs; !isSo();) {
     if (world.now >= end) return false;
     const look = world.now + LOOK_MS;
     do {

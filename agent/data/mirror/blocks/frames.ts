@@ -88,7 +88,7 @@ function splitter(): (piece: Buffer) => Generator<MirrorFrame> {
   let target = head;
   let filled = 0;
   return function* (piece) {
-    for (let at = 0; at < piece.length; ) {
+    for (let at = 0; at < piece.length;) {
       const copied = piece.copy(target, filled, at);
       at += copied;
       filled += copied;
@@ -132,7 +132,7 @@ export function* framesFromFile(fd: number): Generator<MirrorFrame> {
 /** Each piece is valid until the next one is read. */
 export function* readChunks(fd: number): Generator<Buffer> {
   const piece = Buffer.allocUnsafe(STRIPE_BYTES);
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const length = readSync(fd, piece, 0, STRIPE_BYTES, at);
     if (length === 0) return;
     at += length;
@@ -142,13 +142,13 @@ export function* readChunks(fd: number): Generator<Buffer> {
 
 /** Without `at`, appends. */
 export function writeAll(fd: number, bytes: Buffer, at?: number): void {
-  for (let done = 0; done < bytes.length; )
+  for (let done = 0; done < bytes.length;)
     done += writeSync(fd, bytes, done, bytes.length - done, at === undefined ? null : at + done);
 }
 
 /** Fills the buffer, with zeros beyond the end of the file. Returns false if the file was too short. */
 export function readZeroPadded(fd: number, into: Buffer, at: number): boolean {
-  for (let done = 0; done < into.length; ) {
+  for (let done = 0; done < into.length;) {
     const length = readSync(fd, into, done, into.length - done, at + done);
     if (length === 0) {
       into.fill(0, done);

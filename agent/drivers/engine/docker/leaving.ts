@@ -25,7 +25,7 @@ export async function assertEngineAnswers(
     connection.call('answer a ping', pingDeadlineMs, { path: '/_ping', isFresh });
   const fresh = ping(true);
   // One answer proves nothing: a busy engine serves its old connections before it accepts a new connection.
-  for (let proofs = 0; !(await settledWithin(fresh, LATE_MS)); ) {
+  for (let proofs = 0; !(await settledWithin(fresh, LATE_MS));) {
     const old = ping(false);
     const isInTime = await settledWithin(old, LATE_MS);
     await Promise.race([fresh, old]);

@@ -49,7 +49,7 @@ export function parseListeningPorts(tables: string): number[] {
 async function readListeners(path: string): Promise<string> {
   const file = await open(path);
   try {
-    for (let table = ''; ; ) {
+    for (let table = ''; ;) {
       const { buffer, bytesRead } = await file.read();
       const piece = buffer.toString('latin1', 0, bytesRead);
       table += piece;

@@ -19,7 +19,7 @@ const touchedAt = (): number | undefined => statSync(file, { throwIfNoEntry: fal
 /** Returns the list's last change once the agent has stopped touching it; undefined if the list is gone. */
 async function untilSilent(): Promise<number | undefined> {
   let last = touchedAt();
-  for (let ticks = 0; last !== undefined && ticks < THAW_AFTER_SILENT_TICKS; ) {
+  for (let ticks = 0; last !== undefined && ticks < THAW_AFTER_SILENT_TICKS;) {
     await sleep(THAW_WATCHDOG_TICK_MS);
     const now = touchedAt();
     ticks = now === last ? ticks + 1 : 0;

@@ -80,7 +80,7 @@ export function collectOutput(folder: string, collectMs: number, ended: () => vo
   }
 
   async function frameAll(last: boolean): Promise<void> {
-    for (let more = true; more; ) {
+    for (let more = true; more;) {
       const rounds = [];
       for (const source of sources) rounds.push(await frame(source, files.log, last));
       if (rounds.some(({ any }) => any)) await noteProgress();
