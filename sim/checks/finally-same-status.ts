@@ -16,7 +16,10 @@ export const sameStatus: Check = {
 };
 
 function statusOf(host: Host): string {
-  const problems = listProblems(stateOf(host)).filter(({ mutedUntil }) => mutedUntil === undefined);
+  // Only upgraded hosts report an unfinished upgrade (rule K6).
+  const problems = listProblems(stateOf(host)).filter(
+    ({ kind, mutedUntil }) => kind !== 'host-too-old' && mutedUntil === undefined,
+  );
   if (problems.length === 0) return 'all is well';
   const ofHosts = problems.filter(({ subject }) => subject.type === 'host');
   return ofHosts.map(({ kind, subject }) => `${kind} ${subject.name}`).join(', ') || 'other problems';
