@@ -3,7 +3,7 @@
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import type { DeployCommand } from '../../../protocol/base/input.ts';
-import { createService } from '../../../protocol/control/change/spec-rows.ts';
+import { createService, writeChangedGroups } from '../../../protocol/control/change/spec-rows.ts';
 import { copyState } from '../../../protocol/control/commands/copy-state.ts';
 import { executeCommand } from '../../../protocol/control/commands/execute.ts';
 import { readService } from '../../../protocol/model/services/read.ts';
@@ -12,7 +12,7 @@ import { entriesOf } from '../../../protocol/rows/records/table.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { stateOf } from '../../../sim/mesh/mesh.ts';
 
-/** Stores the new services of a deploy, each changed by `asStored`, and none of the deploy's other rows. */
+/** Stores the services of a deploy, each changed by `asStored`, and none of the deploy's other rows. */
 export function storeServices(
   host: Host,
   command: DeployCommand,
@@ -24,7 +24,9 @@ export function storeServices(
   beginCommandWrites(state);
   for (const { id } of results) {
     const { spec, next } = readService(tried.table, id)!;
-    createService(state, asStored(next?.spec ?? spec));
+    const stored = asStored(next?.spec ?? spec);
+    if (state.services.has(id)) writeChangedGroups(state, id, stored);
+    else createService(state, stored);
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * Wherever a project lies and whichever system paths it mounts, an upgrade from 0.7 and a deploy of the same
- * files replace no container and change no home. Afterwards an update keeps the project's folder with its
+ * Wherever a project lies and whichever system paths it mounts, a deploy of the files that 0.7 has stored
+ * replaces no container and changes no home. Afterwards an update keeps the project's folder with its
  * single host (rule D6).
  */
 
@@ -9,7 +9,6 @@ import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { listVolumes } from '../../../../protocol/views/queries/volumes.ts';
 import { runningPlans } from '../../../../sim/engine/writers.ts';
-import { renew } from '../../../../sim/faults/upgrade.ts';
 import { cutPower } from '../../../../sim/machine/host.ts';
 import { alive, type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { idsOf } from '../scenario.ts';
@@ -33,7 +32,7 @@ const plans = fc.record({
   /** the system paths that have no files on any host */
   empty: fc.subarray(SYSTEM_PATHS),
   via: fc.integer({ min: 1, max: 3 }),
-  trouble: fc.constantFrom('none', 'host down', 'host stays old', 'failed release', 'stopped'),
+  trouble: fc.constantFrom('none', 'host down', 'failed release', 'stopped'),
 });
 type Plan = typeof plans extends fc.Arbitrary<infer T> ? T : never;
 
@@ -68,23 +67,18 @@ it.each(Array.from({ length: SEEDS }, (_, at) => at + 1))('seed %i moves nothing
   const plan = (await fc.sample(fc.noBias(plans), { seed, numRuns: 1 }))[0]!;
   const about = JSON.stringify(plan);
   const own = plan.services.map((_, at) => `${plan.project}/data${at}`);
-  const { mesh, tell, deploy, disks } = foldersMesh(4, { seed, older: [...HOSTS, 'h4'] }, plan.project);
+  const { mesh, tell, deploy, storeUnlisted, disks } = foldersMesh(4, { seed }, plan.project);
   // Each host has the checkout and the system paths.
   for (const path of [...SYSTEM_PATHS, ...own, `${plan.project}/common`])
     disks.put(path, [...HOSTS, 'h4'], plan.empty.includes(path) ? 'empty' : 'filled');
-  expect(deploy(stackOf(plan)).refusal, about).toBe('');
+  storeUnlisted(stackOf(plan));
   const files = stackOf(plan, plan.trouble === 'failed release' ? 'web:fail-0.1' : 'web:1');
-  if (plan.trouble === 'failed release') deploy(files);
+  if (plan.trouble === 'failed release') storeUnlisted(files);
   if (plan.trouble === 'host down') cutPower(mesh.hosts[3]!);
   runFor(mesh, 60_000);
   const places = files.map(({ Name }) => hostsOf(mesh, Name));
   const [containers, homes] = [idsOf(mesh), homesIn(mesh)];
 
-  for (const host of mesh.hosts.slice(0, plan.trouble === 'host stays old' ? 3 : 4)) {
-    renew(host);
-    runFor(mesh, 5_000);
-  }
-  expect(homesIn(mesh), about).toEqual(homes);
   if (plan.trouble === 'stopped') {
     expect(tell({ command: 'stop', names: ['wiki'] })).toBe('');
     runFor(mesh, 20_000);
@@ -102,11 +96,13 @@ it.each(Array.from({ length: SEEDS }, (_, at) => at + 1))('seed %i moves nothing
   // No service has lost its way to update, and a folder that had one host keeps it.
   const single = own.filter((path) => hostsWith(mesh, path).length === 1);
   const before = single.map((path) => hostsWith(mesh, path));
-  expect(deploy(stackOf(plan, 'web:2'), { via: plan.via }).refusal, about).toBe('');
+  // Otherwise the update waits for a replica whose data is on the lost host (rule C80).
+  const allowDowntime = plan.trouble === 'host down';
+  expect(deploy(stackOf(plan, 'web:2'), { via: plan.via, allowDowntime }).refusal, about).toBe('');
   runFor(mesh, 60_000);
   const images = mesh.hosts.flatMap(({ engine }) => runningPlans(engine).map(({ image }) => image));
   expect(images.filter((image) => image === 'web:2').length, about).toBeGreaterThanOrEqual(containers.length);
-  if (plan.trouble === 'host stays old' || plan.trouble === 'host down') return;
+  if (plan.trouble === 'host down') return;
   expect(
     single.map((path) => hostsWith(mesh, path)),
     about,

@@ -18,7 +18,7 @@ const snapshotOf = (state: State): MeshState => nextOverview(state, EMPTY_OVERVI
 
 it.each([1, 2, 3])('a snapshot with its changes equals a fresh snapshot in the random run %i', (seed) => {
   let [overview, shown, changes] = [EMPTY_OVERVIEW, EMPTY_OVERVIEW.mesh, 0];
-  play(seed, { hosts: 4, chaosMs: 40_000, commandEveryMs: 1_500 }, (mesh) => {
+  play(seed, { hosts: 4, chaosMs: 40_000, commandEveryMs: 1_500, older: [] }, (mesh) => {
     const look = (): void => {
       after(mesh.world, 330, look);
       if (!hostOf(mesh, 1).agent) return;
