@@ -129,9 +129,16 @@ export const deploy = (host: Host, name: string, mode: string, script: string): 
 };
 
 /** Ends all agents and their tasks, and deletes their folders. */
-export const endAll = async (): Promise<void> => {
+export const endHosts = async (): Promise<void> => {
   for (const child of running) await endAgent(child, 'SIGTERM');
-  for (const name of readdirSync(temporary))
+  for (const name of readdirSync(temporary)) {
     for (const pid of processContainers(join(temporary, name, 'data'))) killHard(-pid);
+    rmSync(join(temporary, name), { recursive: true, force: true });
+  }
+};
+
+/** Like `endHosts`, at the end of a file. */
+export const endAll = async (): Promise<void> => {
+  await endHosts();
   rmSync(temporary, { recursive: true, force: true });
 };
