@@ -16,6 +16,7 @@ import type { PingInfo } from '../../../protocol/base/contract/api.ts';
 import { slotIndex, splitClaimId } from '../../../protocol/base/slot.ts';
 import { meshLevel } from '../../../protocol/membership/verdict/level.ts';
 import { TRUE_WALL_MS } from '../../../sim/machine/clocks.ts';
+import type { Host } from '../../../sim/machine/host.ts';
 import { after } from '../../../sim/world/world.ts';
 import { usersFlags } from '../../cli/user-socket.ts';
 import { type Container, endContainer } from '../procedures/fakes/engine.ts';
@@ -45,7 +46,10 @@ export function failHealthCheck(containerId: string): void {
   machine.docker.report?.(container.seen.name);
 }
 
-async function serve({ host: simulated, member: parts }: Machine, root: string): Promise<VirtualHost> {
+type Served = { host: Host; member: Pick<Machine['member'], 'loop' | 'identity' | 'log'> };
+
+/** Serves the API of one host until `endMesh`. */
+export async function serve({ host: simulated, member: parts }: Served, root: string): Promise<VirtualHost> {
   const { name, agent } = simulated;
   const dir = join(root, name);
   const socket = join(dir, 's.sock');
@@ -65,7 +69,16 @@ async function serve({ host: simulated, member: parts }: Machine, root: string):
     meshLevel: member.loop.read(meshLevel),
     ready: true,
   });
-  const host = { name, member, ping, keyFiles: () => null, notice: null, settled: Promise.resolve() };
+  const host = {
+    name,
+    get member() {
+      return simulated.agent && member;
+    },
+    ping,
+    keyFiles: () => null,
+    notice: null,
+    settled: Promise.resolve(),
+  };
   const servers = await startApi(
     { socket, usersDir, engine: 'process:' } as never,
     host as never,

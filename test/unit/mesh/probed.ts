@@ -9,11 +9,12 @@ import type { Host } from '../../../sim/machine/host.ts';
 import { runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { usersMesh } from './users.ts';
 
-export function probedMesh(hosts: number, answerOf: (image: string) => Partial<FrontPageResponse>) {
-  const users = usersMesh(hosts, { range: parseAddressRange('10.208.0.0/21')! });
-  const watches = new Map<string, FrontPageWatch>();
+type AnswerOf = (image: string) => Partial<FrontPageResponse>;
 
-  async function probeAll(host: Host): Promise<void> {
+/** Returns a function that requests those front pages of a host's containers that are due. */
+export function createProber(answerOf: AnswerOf): (host: Host) => Promise<void> {
+  const watches = new Map<string, FrontPageWatch>();
+  return async (host) => {
     const state = stateOf(host);
     for (const { seen, plan } of host.engine.containers.values()) {
       if (seen.state !== 'running') continue;
@@ -28,7 +29,12 @@ export function probedMesh(hosts: number, answerOf: (image: string) => Partial<F
       seen.probed = watch.probed;
       observe(host.engine, seen.name);
     }
-  }
+  };
+}
+
+export function probedMesh(hosts: number, answerOf: AnswerOf) {
+  const users = usersMesh(hosts, { range: parseAddressRange('10.208.0.0/21')! });
+  const probeAll = createProber(answerOf);
 
   async function run(seconds: number): Promise<void> {
     for (let second = 0; second < seconds; second++) {
