@@ -20,8 +20,9 @@ import { hostBody } from './membership/verdict/view.ts';
 import { updateHostReadiness } from './reconcile/containers/adopt.ts';
 import { onReadOnlyEngineEvent } from './reconcile/containers/engine-events.ts';
 import { sweepWhileReadOnly } from './reconcile/containers/sweep.ts';
+import { updateOwnLoad } from './reconcile/own-load.ts';
 import { rowIds } from './rows/records/table.ts';
-import { settleReadOnly, updateOwnLoad } from './settle.ts';
+import { settleReadOnly } from './settle.ts';
 
 export function stepReadOnly(state: State, input: Input): void {
   switch (input.kind) {

@@ -3,6 +3,7 @@
  * run.
  */
 
+import { dirname, resolve } from 'node:path';
 import { Option } from 'commander';
 import { stackNameFault } from '../../protocol/base/formats/stack-name.ts';
 import { noBackupOption } from '../actions/backup/before-release.ts';
@@ -13,6 +14,7 @@ import { type DeployOptions, deployFiles } from '../actions/deploy/steps.ts';
 import { UsageError } from '../base/failure.ts';
 import type { ProjectNames } from '../compose/names.ts';
 import type { Context } from '../connection/context.ts';
+import { startGit } from '../follow/shipment.ts';
 import { withReleaseOptions } from '../follow/wait/settle.ts';
 import { parseExpiry } from './arguments/expiry.ts';
 import { pullOption } from './arguments/pull-option.ts';
@@ -71,6 +73,10 @@ async function deploy(context: Context, options: Options): Promise<number> {
     await checkMayShowValues(context);
   }
   const { stack, only, file: files, envFile: envFiles, profile: profiles } = options;
+  const isStored = !options.check && !options.dryRun && !options.replaceCompose;
+  const git = isStored
+    ? startGit(context.io, resolve(context.io.cwd, dirname(files?.[0] ?? '.')))
+    : undefined;
   if (stack !== undefined) {
     if (/\.ya?ml$/i.test(stack))
       throw new UsageError(`${stack} is a file, not the name of a stack: write -f ${stack}`);
@@ -81,7 +87,7 @@ async function deploy(context: Context, options: Options): Promise<number> {
   const { cwd, env } = context.io;
   const mountsFolders = options.mountsFolders || options.replaceCompose;
   const loaded = await loadFiles({ mountsFolders, stack, only, files, envFiles, profiles, cwd, env });
-  if (!options.check) return deployFiles(context, loaded, options);
+  if (!options.check) return deployFiles(context, loaded, { ...options, git });
   // The check loads the core, which would slow down every deploy.
   const { checkFiles } = await import('../actions/deploy/check.ts');
   return checkFiles(context, loaded, options, await serviceNameNotes(context, options));
@@ -135,9 +141,11 @@ export const define: CommandModule['define'] = (command, act) => {
     )
     .addOption(pullOption())
     .addOption(noBackupOption())
-    .option(
-      '--replace-compose',
-      'stop the Compose project of the same name, and restart it if the new tasks fail',
+    .addOption(
+      new Option(
+        '--replace-compose',
+        'stop the Compose project of the same name, and restart it if the new tasks fail',
+      ).conflicts('message'),
     )
     .addOption(
       new Option(

@@ -16,6 +16,7 @@ import { since } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { type Context, sayJson, show } from '../connection/context.ts';
 import { resultTable, tellResults } from '../follow/results.ts';
+import { authorQuery } from '../follow/shipment.ts';
 import { settleAll } from '../follow/wait/changes.ts';
 import { type ReleaseOptions, releaseQuery, withReleaseOptions } from '../follow/wait/settle.ts';
 import { withInspect } from './arguments/inspect.ts';
@@ -59,7 +60,8 @@ const set = async (
   const body = { kind, name, content: content.toString('base64') };
   const untilTried =
     kind === 'secret' && !waitOptions.detach ? await watchBackupTests(context) : () => EXIT.done;
-  const envelope = await context.call('POST /files', { body, query: releaseQuery(waitOptions) });
+  const query = { ...releaseQuery(waitOptions), ...(await authorQuery(context.io)) };
+  const envelope = await context.call('POST /files', { body, query });
   const isRaw = kind === 'secret' && !envelope.data.isBackupPassword;
   const extra = isRaw ? unseenBytes(content, (file ?? '-') === '-') : undefined;
   if (extra !== undefined) context.tell(`note: ${name} ${extra}`);

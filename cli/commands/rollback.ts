@@ -3,13 +3,13 @@
  */
 
 import { InvalidArgumentError } from 'commander';
-import { withFinish } from '../actions/deploy/finish.ts';
 import { withGoneImages } from '../actions/services/gone-images.ts';
 import { stackNamed } from '../actions/services/stack-named.ts';
 import { CommandError, EXIT, UsageError } from '../base/failure.ts';
 import { oneLine } from '../base/output/output.ts';
 import { ask } from '../connection/confirm.ts';
 import type { Context } from '../connection/context.ts';
+import { authorQuery } from '../follow/shipment.ts';
 import { follow, followAll, withEarlierProblems } from '../follow/wait/changes.ts';
 import { type ReleaseOptions, releaseQuery, withReleaseOptions } from '../follow/wait/settle.ts';
 import { type CommandModule, STACKS_HELP } from './command.ts';
@@ -34,11 +34,6 @@ export async function refuseGoneImage(context: Context, service: string, to: num
 
 type Options = ReleaseOptions & { to?: number; yes?: boolean };
 
-const rollbackQuery = (options: Options) => ({
-  ...releaseQuery(options),
-  waits: !options.detach || undefined,
-});
-
 async function rollbackStack(context: Context, stack: string, options: Options): Promise<number> {
   if (options.to !== undefined)
     throw new UsageError(
@@ -57,16 +52,13 @@ async function rollbackStack(context: Context, stack: string, options: Options):
   const answer = await context.call('POST /stacks/:stack/rollback', {
     params,
     body,
-    query: rollbackQuery(options),
+    query: { ...releaseQuery(options), ...(await authorQuery(context.io)) },
   });
-  const { services: given, ...done } = answer.data;
-  const unfinished = given[0]?.result.unfinished;
-  const services = given.map(({ spec, result: { unfinished: _, ...result } }) => ({ result, spec }));
+  const { services, ...done } = answer.data;
   const envelope = { ...answer, data: { ...done, services: services.map(({ result }) => result) } };
   if (!context.json)
     for (const { service, why } of done.stays) context.tell(`note: ${service}: ${oneLine(why)}`);
-  if (services.length > 0)
-    return followAll(context, services, withFinish(context, waitOptions, stack, unfinished), envelope);
+  if (services.length > 0) return followAll(context, services, waitOptions, envelope);
   const message = `deploy ${plan.deploy.number} of ${stack} has nothing left to roll back: \`shoal history ${stack}\` lists what it changed, which you can undo by deploying the previous compose file`;
   throw new CommandError({ code: 'BAD_REQUEST', message });
 }
@@ -87,11 +79,6 @@ async function acceptsLoss(context: Context, service: string, { to, yes }: Optio
   if (!yes && target.switchesVolume) throw new UsageError(`this ${what}: add --yes to confirm`);
   context.tell(`note: this ${what}`);
   return true;
-}
-
-async function stackOf(context: Context, service: string): Promise<string> {
-  const { data } = await context.call('GET /services/:service', { params: { service } });
-  return data.stack ?? '';
 }
 
 export const examples: CommandModule['examples'] = [
@@ -121,18 +108,12 @@ export const define: CommandModule['define'] = (command, act) => {
         if (!(await acceptsLoss(context, service, options))) return EXIT.failed;
         const body = to === undefined ? {} : { to };
         const waitOptions = await withEarlierProblems(context, { ...options, isQuiet: !context.json });
-        const answer = await context.call('POST /services/:service/rollback', {
+        const answer = context.call('POST /services/:service/rollback', {
           params: { service },
           body,
-          query: rollbackQuery(options),
+          query: { ...releaseQuery(options), ...(await authorQuery(context.io)) },
         });
-        const { unfinished, ...data } = answer.data;
-        const own = unfinished ? await stackOf(context, data.id) : '';
-        return follow(
-          context,
-          Promise.resolve({ ...answer, data }),
-          withFinish(context, waitOptions, own, unfinished),
-        );
+        return follow(context, answer, waitOptions);
       }),
     );
 };

@@ -16,6 +16,7 @@ import { EXIT, UsageError } from '../base/failure.ts';
 import { sendAfterBackup } from '../base/words/backup-first.ts';
 import { type Context, show } from '../connection/context.ts';
 import { resultTable } from '../follow/results.ts';
+import { authorQuery } from '../follow/shipment.ts';
 import { follow, settleAll, withEarlierProblems } from '../follow/wait/changes.ts';
 import { type ReleaseOptions, releaseQuery, withReleaseOptions } from '../follow/wait/settle.ts';
 import { pullOption } from './arguments/pull-option.ts';
@@ -51,9 +52,9 @@ const severalOf = async (context: Context, names: readonly string[]): Promise<st
   return [...new Set(data.flatMap(({ services }) => services.map(({ id }) => id)))];
 };
 
-function sendUpdate(context: Context, service: string, body: ServiceSpecPatch, options: Options) {
+async function sendUpdate(context: Context, service: string, body: ServiceSpecPatch, options: Options) {
   const params = { service };
-  const query = { ...releaseQuery(options), ...backupQuery(options) };
+  const query = { ...releaseQuery(options), ...(await authorQuery(context.io)), ...backupQuery(options) };
   const send = () => context.call('POST /services/:service/update', { params, body, query });
   return sendAfterBackup(send, async () => {
     const { data } = await context.call('GET /services/:service', { params });

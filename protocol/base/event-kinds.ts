@@ -143,7 +143,7 @@ export const EVENT_KINDS = {
     words: (it) => `service ${it.service} ${it.detail}`,
   },
   'service.rolled-back': {
-    when: 'An operator, `failure_action: rollback` or a failed automatic update has started a rollback.',
+    when: 'An operator has started a rollback, or a failed deploy is being undone.',
     words: (it) => `service ${it.service} is rolling back to the previous version`,
   },
   'service.stopped': {

@@ -89,7 +89,7 @@ const hasReturned = (state: State, service: Service): boolean =>
     (slot) => isSlotFallingBack(state, service, slot) && viewSlot(state, service, slot).holder,
   );
 
-/** True if `failure_action: pause` has stopped the update before it reached the slot (rule C24). */
+/** True if `failure_action: pause` has stopped the update before it reached the slot (rule C92). */
 function isLeftByPause(state: State, service: Service, slot: Slot): boolean {
   if (updatePolicyOf(service).onFailure !== 'pause') return false;
   if (viewSlot(state, service, slot).older.length === 0 || rolloutAllows(state, service, slot)) return false;

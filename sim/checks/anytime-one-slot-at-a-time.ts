@@ -52,7 +52,8 @@ function allowedNow({ disk }: Host, state: State, { generation }: Service, row: 
   const held = disk.rows.get(rowKey(row));
   const before = held && RECORD_KINDS.rollout.parse(decode(held.body), '');
   const known = new Set(before?.generation === generation ? before.slots : []);
-  return own.body.slots.filter((slot) => !known.has(slot));
+  // The slots that start ahead of their turn stop no old task (rule C97).
+  return own.body.slots.filter((slot) => !known.has(slot) && !own.body.standingBy?.includes(slot));
 }
 
 function isAwaited(state: State, service: Service, slot: Slot, news: ReadonlySet<HostId>): boolean {

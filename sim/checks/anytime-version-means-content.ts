@@ -1,7 +1,7 @@
 import { AUTOSCALE_GROUP } from '../../protocol/model/services/autoscale.ts';
 import { DEFERRED_REMOVALS_GROUP } from '../../protocol/model/services/deferred.ts';
-import { PREDECESSORS_GROUP } from '../../protocol/model/services/predecessors.ts';
 import type { Service } from '../../protocol/model/services/read.ts';
+import { isReleaseGroup } from '../../protocol/model/services/releases/record.ts';
 import { entriesOf } from '../../protocol/rows/records/table.ts';
 import { type Check, remembering } from './check.ts';
 import { inTurn, isCountedAnew } from './truth.ts';
@@ -19,10 +19,10 @@ const recall = remembering<Versions>(() => ({ seen: new WeakMap(), contents: new
 const BY_CHANCE = 1;
 
 /**
- * What a deploy takes away last, the services that it has replaced, and an autoscaled count are no part of
- * the specification and make no version (rules C91, C94, U23).
+ * What a deploy takes away last, its releases, and an autoscaled count are no part of
+ * the specification and make no version (rules C90, C91, U23).
  */
-const OUTSIDE_SPECIFICATION = [DEFERRED_REMOVALS_GROUP, PREDECESSORS_GROUP, AUTOSCALE_GROUP];
+const OUTSIDE_SPECIFICATION = [DEFERRED_REMOVALS_GROUP, AUTOSCALE_GROUP];
 
 /** One version number of a service stands for one content, on whatever host it was read. */
 export const versionMeansContent: Check = {
@@ -39,7 +39,7 @@ export const versionMeansContent: Check = {
         seen.set(service, changedAt);
         if (isCountedAnew(mesh, state, id)) continue;
         const content = entriesOf(state.table, 'service', id)
-          .filter(({ row }) => !OUTSIDE_SPECIFICATION.includes(row.group))
+          .filter(({ row }) => !OUTSIDE_SPECIFICATION.includes(row.group) && !isReleaseGroup(row.group))
           .map(({ row }) => `${row.group} ${row.hlc} ${row.origin}`)
           .sort()
           .join();

@@ -6,6 +6,7 @@ import { slotIndex, slotService } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { decode } from '../../protocol/base/wire/codec.ts';
 import { sameValue } from '../../protocol/base/wire/same.ts';
+import { isReleaseGroup } from '../../protocol/model/services/releases/record.ts';
 import type { ZoneService, ZoneTask } from '../../protocol/network/dns/zone-view.ts';
 import { RECORD_KINDS } from '../../protocol/rows/records/index.ts';
 import type { RowEntry } from '../../protocol/rows/records/kind.ts';
@@ -69,6 +70,7 @@ export const isCountedAnew = (mesh: Mesh, { table }: State, service: string): bo
  */
 const isRecount = ({ row, body }: RowEntry<ServiceBody>, { row: lost, since }: Forgotten): boolean =>
   lost.id === row.id &&
+  !isReleaseGroup(lost.group) &&
   lost.origin === row.origin &&
   // The host's clock may have been ahead before, so the lost row may have the later stamp.
   lost.hlc !== row.hlc &&

@@ -13,8 +13,8 @@ import type { Command } from '../../protocol/base/input.ts';
 import { createRandom, randomBelow } from '../../protocol/base/random.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { GUARDS } from '../../protocol/control/guards/index.ts';
-import { pendingAndFallbackSpecs } from '../../protocol/control/guards/upcoming.ts';
 import { withoutYieldedAddresses } from '../../protocol/model/services/owners.ts';
+import { upcomingSpecs } from '../../protocol/model/services/releases/way-back.ts';
 import type { ImageModel } from '../engine/engine.ts';
 import { command, createMesh, runFor, runUntilTrue, stateOf } from '../mesh/mesh.ts';
 
@@ -116,4 +116,4 @@ export function playChanges(seed: number): string[] {
 
 /** A fault that was warned of may come back with a release that waits, or with an automatic rollback. */
 const hasUpcoming = (state: State): boolean =>
-  [...state.services.values()].some((service) => pendingAndFallbackSpecs(state, service).length > 0);
+  [...state.services.values()].some((service) => upcomingSpecs(service).length > 0);

@@ -14,6 +14,7 @@ import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
 import { LONG_REFUTE_PAUSE_MS } from '../../protocol/membership/verdict/refute.ts';
 import { isEverybodyHeard, knownHosts } from '../../protocol/membership/verdict/view.ts';
 import { allFileVersions } from '../../protocol/model/objects/files/versions.ts';
+import { isOpen } from '../../protocol/model/services/releases/record.ts';
 import { hasUnsent } from '../checks/finally-alerts-told.ts';
 import { isPlacing } from '../checks/finally-suited-groups-run.ts';
 import { createRestWatcher, faults, lastFaults, watch } from '../checks/index.ts';
@@ -161,10 +162,24 @@ function conclude(session: Session): Outcome {
   return outcomeOf(session, settledMs, restlessness(mesh, before), atEnd);
 }
 
+/** A deploy that has stalled gets its verdict minutes later (rule C24). */
+const judgesSoon = (mesh: Mesh): boolean =>
+  alive(mesh).some((host) =>
+    [...stateOf(host).services.values()].some(({ releases }) => releases.some(isOpen)),
+  );
+
 /** Waits for the last moves, and then runs for `QUIET_MS`. Returns the counts of messages before that. */
 function runQuietly(mesh: Mesh): Map<string, number> {
   for (let ms = 0; ; ms += QUIET_MS) {
-    const awaited = [endsQuarantineSoon, givesUpSoon, refutesSoon, repairsSoon, hasOffers, hasUnsent];
+    const awaited = [
+      endsQuarantineSoon,
+      givesUpSoon,
+      refutesSoon,
+      repairsSoon,
+      hasOffers,
+      hasUnsent,
+      judgesSoon,
+    ];
     const isAnyDue = awaited.some((isDue) => isDue(mesh));
     const before = new Map(mesh.net.sent);
     const [files, data, measured] = [filesHeld(mesh), dataRows(mesh), measuredRows(mesh)];

@@ -3,25 +3,16 @@
  * often fails. Each deploy waits for its services, and then sends the second request.
  */
 
-import type { DeployResult } from '../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL } from '../../protocol/base/formats/labels.ts';
 import type { Command } from '../../protocol/base/input.ts';
 import type { Random } from '../../protocol/base/random.ts';
-import { listServices } from '../../protocol/views/queries/services.ts';
 import { chance, wait } from '../faults/draws.ts';
-import type { Host } from '../machine/host.ts';
-import { enter } from '../machine/process.ts';
-import { command, hostNamed, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { type Action, pick, type Step } from '../run/event.ts';
-import { after } from '../world/world.ts';
-import { give, reachable, textOf } from './command.ts';
+import { give, reachable } from './command.ts';
 import { BROKEN, IMAGES } from './images.ts';
-import { withFindings } from './search.ts';
 
 const STACK = 'site';
-const LOOK_EVERY_MS = 500;
-const MAX_WAIT_MS = 60_000;
 
 interface SiteFile {
   /** has the addresses: `app` is `web` under a new name, and `edge` is a new service beside it */
@@ -100,7 +91,7 @@ function deployOf(file: SiteFile): Command {
   };
   const names = file.front === 'edge' ? ['web', 'edge'] : [file.front];
   const services = [cache, ...names.map((name) => webSpec(name, file))];
-  return { command: 'deploy', stack: STACK, services, prune: true, waits: true };
+  return { command: 'deploy', stack: STACK, services, prune: true };
 }
 
 function drawCommands(random: Random): Command[] {
@@ -115,28 +106,6 @@ function drawCommands(random: Random): Command[] {
   return [deployOf(working), deployOf(Object.assign({}, working, ...edits)), ...ending];
 }
 
-function allWork(host: Host, names: readonly string[]): boolean {
-  const working = listServices(stateOf(host)).filter(
-    ({ update, wentBack, running, desired }) => update === null && !wentBack && running >= desired,
-  );
-  return names.every((name) => working.some((one) => one.name === name));
-}
-
-/** The client gives up after a minute, and ends with the agent that it talks to. */
-function finishWhenWorking(mesh: Mesh, host: Host, [first]: DeployResult[]): void {
-  const { agent } = host;
-  if (!agent || !first?.unfinished) return;
-  const { stamp, awaits } = first.unfinished;
-  const endAt = mesh.world.now + MAX_WAIT_MS;
-  const lookLater = (): void => void after(mesh.world, LOOK_EVERY_MS, () => enter(agent.process, look));
-  const look = (): void => {
-    if (mesh.world.now > endAt) return;
-    if (allWork(host, awaits)) command(mesh, host, { command: 'finishDeploy', stack: STACK, stamp });
-    else lookLater();
-  };
-  lookLater();
-}
-
 export const deployRelease: Action = {
   draw: (mesh, random) => {
     const hosts = reachable(mesh);
@@ -147,13 +116,5 @@ export const deployRelease: Action = {
       return { afterMs, what: 'deploy-release', args: { host: pick(random, hosts).name, command: given } };
     });
   },
-  act: (mesh, args) => {
-    const { host: name = '', command: given } = args;
-    const host = hostNamed(mesh, name);
-    if (!host?.agent || given?.command !== 'deploy') return give(mesh, args);
-    command(mesh, host, withFindings(mesh, host, given), (result) => {
-      if (result.ok) finishWhenWorking(mesh, host, result.data as DeployResult[]);
-    });
-    return `${name}: ${textOf(given)}`;
-  },
+  act: give,
 };

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { ServiceInfo, TaskInfo } from '../../protocol/base/contract/api.ts';
+import type { ServiceInfo } from '../../protocol/base/contract/api.ts';
 import { BUILT_IMAGE_ID_LABEL } from '../../protocol/base/formats/labels.ts';
 import { type FakeAgent, refuse, SILENCE, service, startFakeAgent, task } from './fake-agent.ts';
 import { shoal } from './run.ts';
@@ -80,58 +80,24 @@ describe('a failed deploy', () => {
   const PAUSED = { update: 'paused', progress: 'a task has failed' } as const;
 
   /** `changed`: the services that this deploy gives a new version. */
-  async function fail(
-    changed: string[],
-    failing: string[],
-    how: Partial<ServiceInfo>,
-    state: Partial<TaskInfo> = { state: 'starting' },
-    lastDeploy = changed,
-  ): Promise<string> {
+  async function fail(changed: string[], failing: string[], how: Partial<ServiceInfo>): Promise<string> {
     const resultOf = (name: string) => (changed.includes(name) ? 'updated' : 'unchanged');
     agent.answers = {
       'POST /deploy': () =>
         NAMES.map((id) => ({ id, service: id, result: resultOf(id), changed: [], release: '1' })),
       'GET /services': () =>
         NAMES.map((id) => service({ id, name: id, release: '1', ...(failing.includes(id) && how) })),
-      'GET /tasks': () => failing.map((id) => task({ name: `${id}.1`, serviceId: id, ...state })),
-      'GET /stacks/:stack/rollback': () => ({
-        deploy: { services: lastDeploy.map((name) => ({ service: name })) },
-        returns: lastDeploy.map((name) => ({ service: name, to: 1 })),
-      }),
-      'GET /targets/:names': () => [{ kind: 'stack' }],
+      'GET /tasks': () => failing.map((id) => task({ name: `${id}.1`, serviceId: id, state: 'starting' })),
     };
     const { code, err } = await compose('up -d --wait-timeout 1');
     expect(code, err).toBe(1);
     return err;
   }
 
-  it('advises a rollback of the stack if that takes back the failing service', async () => {
-    const err = await fail(['shop_web', 'shop_worker'], ['shop_worker'], PAUSED);
-    expect(err).toContain('\nfix:   shoal rollback shop\n');
-    expect(err).not.toContain('does not change');
-  });
-
-  it('advises a rollback of the failing service if an earlier deploy has changed it', async () => {
-    const err = await fail(['shop_web'], ['shop_worker'], PAUSED);
-    expect(err).toContain('\nfix:   shoal rollback shop_worker\n');
-    expect(err).toMatch(/`shoal rollback shop` does not change shop_worker.*`shoal history shop`/);
-  });
-
   it('advises no rollback if another deploy has replaced its version', async () => {
     const err = await fail(['shop_web'], ['shop_web'], { release: '2' });
     expect(err).toContain('another command has changed it');
     expect(err).not.toContain('shoal rollback');
-  });
-
-  it('advises a rollback of its own service if another deploy has changed the stack since', async () => {
-    const err = await fail(['shop_web'], ['shop_web'], PAUSED, undefined, ['shop_worker']);
-    expect(err).toContain('shoal rollback shop_web\n');
-    expect(err).not.toMatch(/shoal rollback shop\b/);
-  });
-
-  it('advises no rollback of a job that has failed', async () => {
-    const err = await fail(['shop_web'], ['shop_worker'], PAUSED, { state: 'failed', exitCode: 3 });
-    expect(err).not.toContain('shoal rollback shop_worker');
   });
 
   it.each([
@@ -144,10 +110,5 @@ describe('a failed deploy', () => {
   it('names every service whose update has paused', async () => {
     const err = await fail([], ['shop_app', 'shop_worker'], PAUSED);
     expect(err).toMatch(/\nfix: +shoal rollback shop_app\n.*\nand: +shoal rollback shop_worker\n/);
-  });
-
-  it('points to the versions of a failing service whose update is complete', async () => {
-    const err = await fail(['shop_web'], ['shop_worker'], { running: 0 });
-    expect(err).toMatch(/does not change shop_worker: .*`shoal history shop_worker`/);
   });
 });

@@ -58,7 +58,11 @@ it('/metrics counts restarts of tasks, and the time since an update last replace
   expect(await value('update_waiting_seconds', 'job')).toBe(0);
   const unwell = 'test: ["CMD", "false"], interval: 100ms, retries: 1';
   const file = join(host.dir, 'job.yml');
-  writeFileSync(file, `${readFileSync(file, 'utf8')}    healthcheck: { ${unwell} }\n`);
+  const paused = readFileSync(file, 'utf8').replace(
+    'deploy: {',
+    'deploy: {update_config: {failure_action: pause}, ',
+  );
+  writeFileSync(file, `${paused}    healthcheck: { ${unwell} }\n`);
   expect(await on(host, 'deploy', '-d', '-f', file, 'test')).toMatchObject({ code: 0 });
   await until('it was tried again', async () => (await value('task_restarts_total', 'job')) >= 1);
   await until('the update waits', async () => (await value('update_waiting_seconds', 'job')) >= 1);

@@ -94,9 +94,8 @@ describe('a stack', () => {
   it('names the cause of a failed deploy, and the way back', async () => {
     const { code, err } = await deploy('shop', shop('2', 'echo no table; exit 3'));
     expect([code, err]).toEqual([1, expect.stringMatching(/^shoal: .*exited with code 3: no table/m)]);
-    expect(err).toContain(
-      'shop_worker got the new version, and the update is still pending for shop_app\nfix:   shoal rollback shop\n',
-    );
+    expect(err).toContain('\nfix:   shoal rollback shop\n');
+    expect(err).toMatch(/the deploy was undone.* for .*shop_app/);
   });
 });
 

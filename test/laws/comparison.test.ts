@@ -5,7 +5,7 @@
 import { expect, it } from 'vitest';
 import { createRandom, randomBelow, randomFraction } from '../../protocol/base/random.ts';
 import { runFor, stateOf } from '../../sim/mesh/mesh.ts';
-import { infoOf, release } from '../unit/mesh/releases.ts';
+import { release } from '../unit/mesh/releases.ts';
 import { hostOf } from '../unit/mesh/scenario.ts';
 import { type App, type Site, visitedSites } from '../unit/mesh/visited-sites.ts';
 
@@ -173,12 +173,12 @@ it.each<[ReturnType<App>, string]>([
   [{ status: 404 }, 'changed-answers'],
   [{ status: 503 }, 'more-failures'],
   [{ ...OK, ms: 6_000 }, 'slower-answers'],
-])('at two requests a second, %j is named by the end of the update', (answer, kind) => {
+])('at two requests a second, %j is named within 15 s of the deploy', (answer, kind) => {
   const app: App = ({ version }) => ({ ...(version === 2 ? answer : OK), path: '/orders' });
   const shop = visitedSites(1, [{ domain: 'shop.test', perSecond: 2, app }]);
   shop.visit(15);
   shop.deploy(2);
-  while (infoOf(shop.mesh, 'shop_web')?.update === 'updating') shop.visit(1);
+  shop.visit(15);
   expect(shop.status().differences).toMatchObject([{ kind, subject: { name: 'shop_web' } }]);
 });
 

@@ -17,15 +17,7 @@ import { cutPower } from '../../sim/machine/host.ts';
 import { type Mesh, runFor, stateOf } from '../../sim/mesh/mesh.ts';
 import { ofKind, told } from '../unit/mesh/findings.ts';
 import { releaseMesh } from '../unit/mesh/releases.ts';
-import {
-  containersOf,
-  deployFile,
-  order,
-  RETURNS,
-  reboot,
-  service,
-  servicesIn,
-} from '../unit/mesh/whole/stack.ts';
+import { containersOf, deployFile, order, reboot, service, servicesIn } from '../unit/mesh/whole/stack.ts';
 import { SEEDS } from './projects.ts';
 import {
   CASES,
@@ -36,6 +28,7 @@ import {
   homeOf,
   image,
   mountedIn,
+  PAUSES,
   said,
 } from './switches.ts';
 
@@ -80,8 +73,8 @@ it('a failed switch blocks no scaling or stop, but each command that tries the u
   const mesh = releaseMesh(2, { image });
   deploy(mesh, [db('good', 'old')]);
   homeOf(mesh, 'old').engine.volumes.set('new', 0);
-  deploy(mesh, [db('crashes', 'new')]);
-  expect(deploy(mesh, [db('crashes', 'new')])).toMatch(ofKind('other-folder', 'new', 'old'));
+  deploy(mesh, [db('crashes', 'new', PAUSES)]);
+  expect(deploy(mesh, [db('crashes', 'new', PAUSES)])).toMatch(ofKind('other-folder', 'new', 'old'));
   expect(said(mesh, { command: 'update', service: 's_db', change: { image: 'db:mended' } })).toMatch(
     /other-folder/,
   );
@@ -90,6 +83,22 @@ it('a failed switch blocks no scaling or stop, but each command that tries the u
   runFor(mesh, 10_000);
   deploy(mesh, [db('mended', 'new', { Mode: { Replicated: { Replicas: 1 } } })]);
   expect(mountedIn(mesh)).toEqual(['new']);
+});
+
+it('the copy of an undone switch stays refused after other releases, and after a stop and a start', () => {
+  const { mesh } = failedWith('crashes', () => ({}));
+  const between: Command[] = [
+    { command: 'update', service: 's_db', change: { image: 'db:mended' } },
+    { command: 'deploy', stack: 's', services: [db('good', 'old')] },
+    { command: 'rollback', service: 's_db' },
+    { command: 'start', names: ['s_db'] },
+  ];
+  for (const wanted of between) {
+    if (wanted.command === 'start') said(mesh, { command: 'stop', names: ['s_db'] });
+    said(mesh, wanted);
+    expect(deploy(mesh, [db('mended', 'new')]), wanted.command).toMatch(ofKind('other-folder', 'new', 'old'));
+    expect(mountedIn(mesh), wanted.command).toEqual(['old']);
+  }
 });
 
 it('a switch whose new task runs, but is not healthy, is mended without a stop', () => {
@@ -117,22 +126,23 @@ it('a failed release that only adds a volume is mended without a stop', () => {
 });
 
 function push(mesh: Mesh, name: string): void {
-  for (const { engine } of mesh.hosts) engine.images.add(name);
+  for (const { engine } of mesh.hosts)
+    engine.world = { ...engine.world, image: (one) => (one === name ? {} : image(one)) };
   runFor(mesh, 330_000);
 }
 
 it.each(SEEDS.flatMap((seed) => [seed, -seed]))(
   'a late image completes no switch, with seed %i',
   async (seed) => {
-    const { mesh, file, old, next, more, about } = await failedSwitch('missing', seed);
+    const { mesh, file, old, next, isUndone, about } = await failedSwitch('missing', seed);
     push(mesh, 'db:missing');
     expect(mountedIn(mesh), about).toEqual([old]);
     reboot(mesh);
     expect(mountedIn(mesh), about).toEqual([old]);
-    const advice = more === RETURNS ? 'deploy again' : '`shoal update --force s_db` and `shoal start s_db`';
+    const advice = isUndone ? 'deploy again' : '`shoal update --force s_db` and `shoal start s_db`';
     expect(deploy(mesh, file('missing', next)), about).toMatch(ofKind('other-folder', advice));
     said(mesh, { command: 'stop', names: ['s_db'] });
-    if (more === RETURNS) deploy(mesh, file('missing', next));
+    if (isUndone) deploy(mesh, file('missing', next));
     else forceAndStart(mesh);
     expect(mountedIn(mesh), about).toEqual([next]);
   },
@@ -153,19 +163,24 @@ function failedWith(tag: string, more: (source: string) => Partial<ServiceSpec>,
   return { mesh, answer: deploy(mesh, [db(tag, 'new', more('new')), ...others]) };
 }
 
-it.each([1, 3])('a switch of %i replicas without its image fails, and stays a problem', (Replicas) => {
+it.each([
+  [1, PAUSES, 'still in old'],
+  [3, PAUSES, 'still in old'],
+  [1, {}, 'has rolled it back'],
+  [3, {}, 'has rolled it back'],
+])('a switch of %i replicas without its image fails, and stays a problem: %j', (Replicas, policy, text) => {
   const mesh = releaseMesh(2, { image });
-  const more = { Mode: { Replicated: { Replicas } } };
+  const more = { ...policy, Mode: { Replicated: { Replicas } } };
   deploy(mesh, [db('good', 'old', more)]);
   homeOf(mesh, 'old').engine.volumes.set('new', 0);
   const before = containersOf(mesh);
   expect(deployFile(mesh, [db('missing', 'new', more)])).toBe(false);
   push(mesh, 'db:missing');
   expect(containersOf(mesh)).toEqual(before);
-  expect(JSON.stringify(overallStatus(stateOf(mesh.hosts[0]!)))).toContain('still in old');
+  expect(JSON.stringify(overallStatus(stateOf(mesh.hosts[0]!)))).toContain(text);
 });
 
-it('a late image completes an update that keeps its volume, or only adds one', () => {
+it('an update that keeps its volume, or only adds one, can be repeated once its image is there', () => {
   const mesh = releaseMesh(1, { image });
   deploy(mesh, [db('good', 'old')]);
   const spec = db('missing', 'old');
@@ -173,6 +188,8 @@ it('a late image completes an update that keeps its volume, or only adds one', (
   ContainerSpec.Mounts = [ContainerSpec.Mounts, { Type: 'volume', Source: 'up', Target: '/up' }].flat();
   deploy(mesh, [spec]);
   push(mesh, 'db:missing');
+  expect(mountedIn(mesh)).toEqual(['old']);
+  expect(deployFile(mesh, [spec])).toBe(true);
   expect(mountedIn(mesh)).toEqual(['old', 'up']);
 });
 
@@ -186,8 +203,8 @@ it('a switch away from a host that is lost for good completes', () => {
   cutPower(second!);
   runFor(mesh, 60_000);
   said(mesh, { command: 'removeHost', host: second!.id, force: true });
-  expect(deploy(mesh, [db('missing', 'new')])).not.toMatch(/other-folder/);
   push(mesh, 'db:missing');
+  expect(deploy(mesh, [db('missing', 'new')])).not.toMatch(/other-folder/);
   expect(mountedIn(mesh)).toEqual(['new']);
 });
 
@@ -195,26 +212,27 @@ it.each<Command>([
   { command: 'update', service: 's_migrate', change: { image: 'migrate:mended' } },
   { command: 'deploy', stack: 's', services: [service('migrate:mended')] },
   { command: 'removeServices', services: ['s_migrate'] },
-])('$command of a failed migration completes a switch only after a stop', async (wanted) => {
-  const { mesh, old, next } = await failedSwitch('migration', 3);
-  expect(said(mesh, wanted)).toMatch(ofKind('other-folder', '`shoal stop s_db`', '`shoal start s_db`'));
+])('$command of a failed migration completes no switch, which then needs a stop', async (wanted) => {
+  const { mesh, file, old, next } = await failedSwitch('migration', 3);
+  expect(said(mesh, wanted)).not.toMatch(/other-folder/);
+  expect(mountedIn(mesh)).toEqual([old]);
+  expect(deploy(mesh, file('mended', next))).toMatch(ofKind('other-folder', '`shoal stop s_db`'));
   expect(mountedIn(mesh)).toEqual([old]);
   said(mesh, { command: 'stop', names: ['s_db'] });
-  said(mesh, wanted);
-  said(mesh, { command: 'start', names: ['s_db'] });
+  deploy(mesh, file('mended', next));
   expect(mountedIn(mesh)).toEqual([next]);
 });
 
 it('a restart after a dependency tries no failed switch again', () => {
   const Labels = { [DEPENDS_ON_LABEL]: 's_cache:service_started:restart' };
-  const { mesh } = failedWith('missing', () => ({ Labels }), service('cache:1'));
+  const { mesh } = failedWith('missing', () => ({ ...PAUSES, Labels }), service('cache:1'));
   push(mesh, 'db:missing');
   expect(said(mesh, { command: 'update', service: 's_cache', change: { image: 'cache:2' } })).toBe('');
   expect(mountedIn(mesh)).toEqual(['old']);
 });
 
 it("Docker's client may scale a failed switch, but not resume it", () => {
-  const state = stateOf(failedWith('missing', () => ({})).mesh.hosts[0]!);
+  const state = stateOf(failedWith('missing', () => PAUSES).mesh.hosts[0]!);
   const [held] = state.services.values();
   const check = (more: Partial<ServiceSpec>) =>
     told(checkChange(state, { origin: 'docker', services: [{ held, spec: { ...held!.spec, ...more } }] }));
@@ -227,9 +245,9 @@ it('the advice retries a switch whose task has gone back, which the same file do
   const mesh = releaseMesh(1, { image: (name) => (broken.now ? image(name) : {}) });
   deploy(mesh, [db('good', 'old')]);
   homeOf(mesh, 'old').engine.volumes.set('new', 0);
-  deploy(mesh, [db('crashes', 'new')]);
+  deploy(mesh, [db('crashes', 'new', PAUSES)]);
   const advice = ['`shoal stop s_db`', '`shoal update --force s_db`', '`shoal start s_db`'];
-  expect(deploy(mesh, [db('crashes', 'new')])).toMatch(ofKind('other-folder', ...advice));
+  expect(deploy(mesh, [db('crashes', 'new', PAUSES)])).toMatch(ofKind('other-folder', ...advice));
   said(mesh, { command: 'stop', names: ['s_db'] });
   broken.now = false;
   forceAndStart(mesh);
@@ -239,10 +257,15 @@ it('the advice retries a switch whose task has gone back, which the same file do
 const backupOf = (volume: string) => [{ volume, to: '/mnt/backups', schedule: '0 3 * * *', password: 'pw' }];
 
 it('a switch says that the old volume loses its standby', () => {
-  const withStandby = (source: string) => ({ Labels: { [STANDBY_LABEL]: `${source}:copies=1` } });
+  const withStandby = (source: string) => ({ ...PAUSES, Labels: { [STANDBY_LABEL]: `${source}:copies=1` } });
   const { mesh, answer } = failedWith('crashes', withStandby);
   expect(answer).toMatch(ofKind('swapped-volume', 'old', 'standby', 'even if the update fails'));
   expect(JSON.stringify(overallStatus(stateOf(mesh.hosts[0]!)))).toContain('standby covers only new');
+});
+
+it('an undone switch gives the old volume its standby back', () => {
+  const { mesh } = failedWith('crashes', (source) => ({ Labels: { [STANDBY_LABEL]: `${source}:copies=1` } }));
+  expect(servicesIn(mesh).map(({ spec }) => spec.Labels?.[STANDBY_LABEL])).toEqual(['old:copies=1']);
 });
 
 it.each([
@@ -271,7 +294,7 @@ it.each<[string, Partial<ServiceSpec>, object]>([
   Object.assign([spec.TaskTemplate.ContainerSpec.Mounts].flat()[0]!, options);
   deploy(mesh, [spec]);
   homeOf(mesh, 'old').engine.volumes.set('new', 0);
-  const answer = deploy(mesh, [db('missing', 'new', more)]);
+  const answer = deploy(mesh, [db('missing', 'new', { ...more, ...PAUSES })]);
   expect(
     servicesIn(mesh).flatMap((one) => volumeSources(one.spec)),
     answer,

@@ -8,7 +8,7 @@ import { undeletableVolumes, volumeInfo } from '../../protocol/views/queries/vol
 import { type Mesh, stateOf } from '../../sim/mesh/mesh.ts';
 import { releaseMesh } from '../unit/mesh/releases.ts';
 import { deployFile } from '../unit/mesh/whole/stack.ts';
-import { db, deploy, homeOf, image, mountedIn, said } from './switches.ts';
+import { db, deploy, homeOf, image, mountedIn, PAUSES, said } from './switches.ts';
 
 const STOP: Command = { command: 'stop', names: ['s_db'] };
 const START: Command = { command: 'start', names: ['s_db'] };
@@ -25,11 +25,11 @@ function onFileServer(spec: ServiceSpec): ServiceSpec {
   return spec;
 }
 
-function released(first: ServiceSpec, second: ServiceSpec): Mesh {
+function released(first: ServiceSpec, second: ServiceSpec, policy: object = PAUSES): Mesh {
   const mesh = releaseMesh(2, { image });
   deploy(mesh, [first]);
   homeOf(mesh, 'old').engine.volumes.set('new', 0);
-  deploy(mesh, [second]);
+  deploy(mesh, [{ ...second, ...policy }]);
   return mesh;
 }
 
@@ -76,6 +76,16 @@ it.each(['crashes', 'missing'])('scaling to 0 completes no switch that %s', (fau
   expect(oldVolume(mesh).services).toEqual(['s_db']);
   expect(() => removeOld(mesh)).toThrow('s_db uses old');
   said(mesh, scale(1));
+  expect(mountedIn(mesh)).toEqual(['old']);
+});
+
+it.each(['crashes', 'missing'])('the old volume stays in use after the undo of a switch that %s', (fault) => {
+  const mesh = released(db('good', 'old'), db(fault, 'new'), {});
+  for (const step of [STOP, FORCE, MEND, START]) {
+    said(mesh, step);
+    expect(oldVolume(mesh).services, JSON.stringify(step)).toEqual(['s_db']);
+    expect(() => removeOld(mesh), JSON.stringify(step)).toThrow('s_db uses old');
+  }
   expect(mountedIn(mesh)).toEqual(['old']);
 });
 

@@ -44,7 +44,7 @@ describe("Docker's first failed check after an early pass", () => {
     const hasFailed = await runUntil(world, 120_000, () => {
       if (world.mesh.world.now % 1_000 >= STEP_MS) return false;
       expect(isServed('port 8080')).toBe(true);
-      return infoOf(world.mesh, 'web')?.update === 'paused';
+      return infoOf(world.mesh, 'web')?.wentBack === true;
     });
     expect(hasFailed).toBe(true);
     expect(running()).toEqual(expect.arrayContaining(old));

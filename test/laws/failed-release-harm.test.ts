@@ -99,7 +99,7 @@ it.each(
     if (fate === 'loses its host')
       cutPower(mesh.hosts.slice(1).find((host) => stateOf(host).local.work.size > 0)!);
     runFor(mesh, 120_000);
-    expect(imagesOf(mesh, 'worker')).toEqual([fate === 'recovers' ? 'worker:2' : 'worker:1']);
+    expect(imagesOf(mesh, 'worker')).toEqual(['worker:1']);
   },
 );
 

@@ -22,6 +22,7 @@ const FAULTS: Record<string, Partial<ImageModel>> = {
   refused: { refusal: 'no such program' },
 };
 const image = (name: string) => FAULTS[name.split(/[:.]/)[1]!] ?? {};
+const PAUSES = { UpdateConfig: { FailureAction: 'pause' } } as const;
 const operator = (mesh: Mesh) => alive(mesh)[0]!;
 const count = (mesh: Mesh, name: string) => imagesOf(mesh, 'app').filter((one) => one === name).length;
 
@@ -62,18 +63,19 @@ const EVENTS = ['crash', 'reboot', 'loss', 'drain', 'scale', 'secret', 'release'
 const story = fc.record({
   hosts: fc.constantFrom(1, 3, 3),
   replicas: fc.integer({ min: 1, max: 2 }),
-  policy: fc.constantFrom(undefined, undefined, { FailureAction: 'pause' as const }),
   earlier: fc.subarray(['app:good.0', 'app:exits.0']),
   faults: fc.shuffledSubarray(Object.keys(FAULTS), { minLength: 2 }),
   events: fc.shuffledSubarray([...EVENTS], { minLength: 6 }),
 });
 
-it.each(SEEDS)('the last version that worked serves until a rollback, with seed %i', async (seed) => {
+const CASES = SEEDS.flatMap((seed) => [undefined, PAUSES.UpdateConfig].map((one) => [seed, one] as const));
+
+it.each(CASES)('the last version that worked keeps serving, with seed %i and %j', async (seed, policy) => {
   const drawn = await draw(story, seed);
   const mesh = releaseMesh(drawn.hosts, { image, seed });
   let { replicas } = drawn;
   const ship = (name: string) =>
-    deploy(mesh, withSecret({ ...service(name, replicas), UpdateConfig: drawn.policy }));
+    deploy(mesh, withSecret({ ...service(name, replicas), UpdateConfig: policy }));
   const busyHost = () => alive(mesh).find((host) => count({ ...mesh, hosts: [host] }, 'app:good') > 0)!;
   const acts = {
     crash,
@@ -96,19 +98,19 @@ it.each(SEEDS)('the last version that worked serves until a rollback, with seed 
     acts[event](mesh);
     runFor(mesh, event === 'loss' || event === 'reboot' ? 120_000 : 30_000);
     expect(count(mesh, 'app:good'), about).toBe(replicas);
-    expect(infoOf(mesh, 'app')?.update, about).toBe('paused');
+    expect(infoOf(mesh, 'app')?.update, about).toBe(policy ? 'paused' : null);
     const state = stateOf(operator(mesh));
     for (const { services } of [stackDefinition(state, 'shop'), desiredStateOf(state, false)])
       expect(services[0]?.spec.TaskTemplate.ContainerSpec.Image, about).toBe('app:good');
   }
-  if (seed % 2 === 0) rollBack(mesh);
+  if (seed % 2 === 0 || !policy) rollBack(mesh);
   else commandOk(mesh, operator(mesh), { command: 'rollbackStack', stack: 'shop' });
   runFor(mesh, 40_000);
   expect(imagesOf(mesh, 'app')).toEqual(Array(replicas).fill('app:good'));
-  expect(infoOf(mesh, 'app')).toMatchObject({ image: 'app:good', update: null });
+  expect(infoOf(mesh, 'app'), JSON.stringify(drawn)).toMatchObject({ image: 'app:good', update: null });
 });
 
-it('a version that recovers completes its update, also after a reboot', () => {
+it('a version that was undone does not return when it recovers, also after a reboot', () => {
   let isBroken = true;
   const mesh = releaseMesh(1, { image: (name) => (isBroken ? image(name) : {}) });
   for (const name of ['app:good', 'app:exits']) deploy(mesh, service(name, 2));
@@ -116,7 +118,7 @@ it('a version that recovers completes its update, also after a reboot', () => {
   runUntilTrue(mesh, 60_000, () => count(mesh, 'app:good') === 2);
   isBroken = false;
   runFor(mesh, 120_000);
-  expect(imagesOf(mesh, 'app')).toEqual(['app:exits', 'app:exits']);
+  expect(imagesOf(mesh, 'app')).toEqual(['app:good', 'app:good']);
 });
 
 it.each(['app:exits', 'app:refused'])(
@@ -137,9 +139,10 @@ it.each(['app:exits', 'app:refused'])(
 it('the history keeps the version that worked, and a second rollback undoes the first', () => {
   const mesh = releaseMesh(1, { image });
   setSecret(mesh, 'first');
-  deploy(mesh, withSecret(service('app:good')));
-  for (let at = 1; at <= 11; at++) deploy(mesh, withSecret(service(`app:exits.${at}`)), 5_000);
-  expect(JSON.stringify(setSecret(mesh, 'second').result)).toContain('keep the earlier content');
+  deploy(mesh, withSecret({ ...service('app:good'), ...PAUSES }));
+  for (let at = 1; at <= 11; at++)
+    deploy(mesh, withSecret({ ...service(`app:exits.${at}`), ...PAUSES }), 5_000);
+  setSecret(mesh, 'second');
   runFor(mesh, 5_000);
   expect(rollBack(mesh).result).toMatchObject({
     data: { changes: ['image app:exits.11 -> app:good'], notes: [] },
@@ -170,26 +173,23 @@ it.each([
   ['app:exits', false, 'app:good'],
   ['app:exits', true, 'app:good'],
   ['app:slow', true, 'app:slow'],
-])('a stop says which version will start after %s (volume: %s)', (failed, hasVolume, started) => {
+])('after %s (volume: %s), a stop and a start lead to %s', (failed, hasVolume, started) => {
   const mesh = releaseMesh(1, { image: (name) => (name === 'app:slow' ? { healthyMs: null } : image(name)) });
   for (const spec of [service('app:good'), service(failed)]) {
     if (hasVolume)
       spec.TaskTemplate.ContainerSpec.Mounts = [{ Type: 'volume', Source: 'data', Target: '/data' }];
     deploy(mesh, spec, 200_000);
   }
-  const { result } = commandOk(mesh, operator(mesh), { command: 'stop', names: ['app'] });
+  commandOk(mesh, operator(mesh), { command: 'stop', names: ['app'] });
   runFor(mesh, 20_000);
   commandOk(mesh, operator(mesh), { command: 'start', names: ['app'] });
   runFor(mesh, 60_000);
-  expect(imagesOf(mesh, 'app')).toContain(started);
-  expect(JSON.stringify(result)).toContain(
-    started === failed ? 'only the new version' : 'the old version will run',
-  );
+  expect(imagesOf(mesh, 'app')).toEqual([started]);
 });
 
 it('a version stays failed when its service is stopped', () => {
   const mesh = releaseMesh(1, { image });
-  for (const name of ['app:good', 'app:exits.1']) deploy(mesh, service(name));
+  for (const name of ['app:good', 'app:exits.1']) deploy(mesh, { ...service(name), ...PAUSES });
   commandOk(mesh, operator(mesh), { command: 'stop', names: ['app'] });
   runFor(mesh, 90_000);
   deploy(mesh, service('app:exits.2'));
@@ -201,7 +201,7 @@ it.each(SEEDS)('the version that worked is placed by its own constraints, with s
   const mesh = releaseMesh(3, { image, seed });
   const { name: odd } = mesh.hosts[seed % 3]!;
   const ship = (name: string, constraint: string): void => {
-    const spec = service(name);
+    const spec = { ...service(name), ...PAUSES };
     spec.TaskTemplate.Placement = { Constraints: [constraint] };
     deploy(mesh, spec);
   };

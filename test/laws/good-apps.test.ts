@@ -110,7 +110,7 @@ const servedBy = (at: number) =>
     ...page,
     serving: [`${address}:${portOf(at)}`],
   }));
-const visitOf = (warmUpMs?: number) => ({
+const visitOf = (warmUpMs: number) => ({
   address,
   pages: servedBy(0),
   signIns: [],
@@ -166,18 +166,15 @@ it('a container of release 0.5 keeps its request', async () => {
   expect(await healthOf({ 'shoal.check': `${portOf(1)}/up` })).toBe('healthy');
 });
 
-it('status 500 stops a release only if the old version works and no migration may be due', () =>
+it('status 500 stops a release only if the old version works', () =>
   fc.assert(
-    fc.property(
-      TRAITS,
-      fc.constantFrom(200, 404, 500, 503),
-      fc.boolean(),
-      async (traits, before, mayBeDue) => {
-        apps = [before, 500].map((status) => appOf(traits, 200, () => [status]));
-        const fault = await faultText(visitOf(mayBeDue ? undefined : 0));
-        expect(fault).toEqual(before < 500 && !mayBeDue ? expect.stringContaining('status 500') : null);
-      },
-    ),
+    fc.property(TRAITS, fc.constantFrom(200, 404, 500, 503), async (traits, before) => {
+      apps = [before, 500].map((status) => appOf(traits, 200, () => [status]));
+      const fault = await faultText(visitOf(0));
+      expect(fault).toEqual(
+        before < 500 ? expect.stringMatching(/status 500.*migration.*compose run/) : null,
+      );
+    }),
     { numRuns: 30, seed: 1 },
   ));
 

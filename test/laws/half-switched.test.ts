@@ -34,14 +34,15 @@ const casesOf = (...policies: Partial<ServiceSpec>[]) =>
   MODES.flatMap((mode) =>
     policies.flatMap((policy) => FAULTS.map((fault) => [fault, { ...mode, ...policy }] as const)),
   );
-const PAUSING = casesOf(POLICIES.waits, POLICIES.pauses);
+/** No policy undoes a release that has written data. */
+const CASES = casesOf(...Object.values(POLICIES));
 
 const copiesIn = (mesh: Mesh): string[] =>
   mountedIn(mesh)
     .map((volume) => volume.slice(0, 3))
     .sort();
 
-it.each(PAUSING)('a retry needs a stop, and spares the task that has switched: %s, %j', (fault, more) => {
+it.each(CASES)('a retry needs a stop, and spares the task that has switched: %s, %j', (fault, more) => {
   const mesh = halfSwitched(more, fault);
   expect(deploy(mesh, [db('3', 'new', more)])).toMatch(/except for s_db\.\w+, whose data is already there/);
   expect(copiesIn(mesh)).toEqual(['new', 'old']);
@@ -50,7 +51,7 @@ it.each(PAUSING)('a retry needs a stop, and spares the task that has switched: %
   expect(copiesIn(mesh)).toEqual(['new', 'new']);
 });
 
-it.each(PAUSING)('the previous file needs consent: %s, %j', (fault, more) => {
+it.each(CASES)('the previous file needs consent: %s, %j', (fault, more) => {
   const mesh = halfSwitched(more, fault);
   const refusal = deploy(mesh, [db('good', 'old', more)]);
   expect(refusal).toContain('lacks the later writes to new');
@@ -61,24 +62,12 @@ it.each(PAUSING)('the previous file needs consent: %s, %j', (fault, more) => {
   expect(copiesIn(mesh)).toEqual(['old', 'old']);
 });
 
-it.each(casesOf(POLICIES.returns))(
-  'an automatic rollback names the copy that it leaves: %s, %j',
-  (fault, more) => {
-    const mesh = halfSwitched(more, fault);
-    expect(copiesIn(mesh)).toEqual(['old', 'old']);
-    expect(JSON.stringify(overallStatus(stateOf(mesh.hosts[0]!)))).toMatch(
-      /any writes to new(, new.2)? stay/,
-    );
-    expect(deploy(mesh, [db('3', 'new', more)])).toContain('save any writes that are only in new');
-  },
-);
-
 it('the offer of a rollback names the volume of each replica', () => {
   const mesh = halfSwitched({ ...TWO_REPLICAS, ...POLICIES.pauses }, 'crashes');
   expect(JSON.stringify(overallStatus(stateOf(mesh.hosts[0]!)))).toContain('the writes to new, new.2,');
 });
 
-it.each(PAUSING)('both copies count while the host of the switched task is away: %s, %j', (fault, more) => {
+it.each(CASES)('both copies count while the host of the switched task is away: %s, %j', (fault, more) => {
   const mesh = halfSwitched(more, fault);
   const hasSwitched = ({ engine }: Host): boolean =>
     running(engine).some(({ name }) => engine.containers.get(name)!.plan.image === 'db:2');
@@ -92,12 +81,12 @@ it.each(PAUSING)('both copies count while the host of the switched task is away:
   expect(status).toContain('some of its data is still in old');
 });
 
-it.each(PAUSING)('each task returns to its copy after a reboot and after a stop: %s, %j', (fault, more) => {
+it.each(CASES)('each task returns to its copy after a reboot and after a stop: %s, %j', (fault, more) => {
   const mesh = halfSwitched(more, fault);
   const before = mountedIn(mesh);
   reboot(mesh);
   expect(mountedIn(mesh)).toEqual(before);
-  expect(said(mesh, { command: 'stop', names: ['s_db'] })).toContain('only some tasks');
+  said(mesh, { command: 'stop', names: ['s_db'] });
   runFor(mesh, 900_000);
   said(mesh, { command: 'start', names: ['s_db'] });
   runFor(mesh, 60_000);
@@ -113,11 +102,11 @@ function beforeSwitch(): Mesh {
   return mesh;
 }
 
-it('a stop during a switch that has not failed says that all tasks will switch', () => {
+it('a stop during a switch that has not failed lets all tasks switch', () => {
   const mesh = beforeSwitch();
   deploy(mesh, [db('2', 'new', { ...TWO_REPLICAS, UpdateConfig: { Parallelism: 1, Delay: 300e9 } })]);
   expect(copiesIn(mesh)).toEqual(['new', 'old']);
-  expect(said(mesh, { command: 'stop', names: ['s_db'] })).toContain('only the new version will run');
+  said(mesh, { command: 'stop', names: ['s_db'] });
   said(mesh, { command: 'start', names: ['s_db'] });
   expect(copiesIn(mesh)).toEqual(['new', 'new']);
 });

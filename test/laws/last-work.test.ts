@@ -32,13 +32,12 @@ function started(services: ServiceSpec[], stopMs = 3_000, seed = 1): Mesh {
 
 const ENDS: Record<string, (mesh: Mesh, db: ServiceSpec, app: ServiceSpec) => unknown> = {
   'service rm': (mesh) => order(mesh, { command: 'removeServices', services: ['s_app'] }),
-  'a prune': (mesh, db) => begin(mesh, [db], { waits: false }),
+  'a prune': (mesh, db) => begin(mesh, [db]),
   stop: (mesh) => order(mesh, { command: 'stop', names: ['s_app'] }),
   'scaling to 0': (mesh, db, app) => begin(mesh, [db, { ...app, Mode: { Replicated: { Replicas: 0 } } }]),
-  'a release on another network': (mesh, db) =>
-    begin(mesh, [db, specOf('app:2', 'front', 1, 1)], { waits: false }),
+  'a release on another network': (mesh, db) => begin(mesh, [db, specOf('app:2', 'front', 1, 1)]),
   'such a release, and then service rm': (mesh, db) => {
-    begin(mesh, [db, specOf('app:2', 'front', 1, 1)], { waits: false });
+    begin(mesh, [db, specOf('app:2', 'front', 1, 1)]);
     runFor(mesh, 1_000);
     order(mesh, { command: 'removeServices', services: ['s_app'] });
   },
@@ -77,9 +76,9 @@ describe.each([1, 2, 3, 4])('with seed %i, a container reaches its database unti
       if (isRunning) expect(reaches(mesh, task, 'db', 'db')).toBe(true);
       // Its last packets close its connections.
       else if (dbHost === 2) expect(isListed(mesh, task)).toBe(true);
-      for (const next of tasksOf(mesh, 'app:2')) expect(areConnected(next, server)).toBe(false);
     });
     runFor(mesh, 60_000);
+    for (const next of tasksOf(mesh, 'app:2')) expect(areConnected(next, server)).toBe(false);
     expect(isListed(mesh, task)).toBe(false);
   });
 });
@@ -97,18 +96,18 @@ it('takes a network away at once if the container is not replaced', () => {
   const db = specOf('db:1', 'back', 1);
   const mesh = started([db, specOf('app:1', 'back', 1)]);
   const [task, server] = [tasksOf(mesh, 'app')[0]!, tasksOf(mesh, 'db')[0]!];
-  begin(mesh, [db, specOf('app:1', 'front', 1)], { waits: false });
+  begin(mesh, [db, specOf('app:1', 'front', 1)]);
   runFor(mesh, 500);
   expect(tasksOf(mesh, 'app').map(({ seen }) => seen.id)).toEqual([task.seen.id]);
   expect(areConnected(task, server)).toBe(false);
 });
 
-it.each([true, false])('never has a network that passes on in both services (waits: %s)', (waits) => {
+it('never has a network that passes on in both services', () => {
   const mesh = started([specOf('app:1', 'back', 1, 60), specOf('db:1', 'side', 1)], 1e9);
   const check = (): void => {
     for (const db of tasksOf(mesh, 'db')) expect(areConnected(tasksOf(mesh, 'app:1')[0]!, db)).toBe(false);
   };
-  deployFile(mesh, [specOf('app:2', 'front', 1), specOf('db:2', 'back', 1)], { waits, eachLook: check });
+  deployFile(mesh, [specOf('app:2', 'front', 1), specOf('db:2', 'back', 1)], { eachLook: check });
   runFor(mesh, 5_000);
   check();
 });

@@ -2,6 +2,7 @@
  * Gives a core any valid rows that other members may write. No row, and no order of rows, may make a step or
  * a query fail: one faulty or newer host must never stop the others.
  */
+
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { createCoreState, step } from '../../protocol/agent.ts';
@@ -12,7 +13,7 @@ import type { State } from '../../protocol/base/state.ts';
 import { hlcFromWall } from '../../protocol/base/time.ts';
 import { encode } from '../../protocol/base/wire/codec.ts';
 import { readFileContent } from '../../protocol/model/objects/files/content.ts';
-import { SERVICE_GROUPS } from '../../protocol/model/services/read.ts';
+import { SERVICE_GROUPS } from '../../protocol/model/services/join.ts';
 import type { Row } from '../../protocol/rows/records/row.ts';
 import { signRow } from '../../protocol/rows/records/sign.ts';
 import { listStoredFiles } from '../../protocol/views/queries/files.ts';

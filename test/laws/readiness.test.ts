@@ -43,6 +43,8 @@ import {
   UNNOTICED_MS,
 } from './ready/programs.ts';
 
+const isUndone = (): boolean => infoOf(world.mesh, 'web')?.wentBack === true;
+
 const isOpen = (address: string | undefined, port: number): boolean => {
   const run = runAt(world, address);
   return run !== undefined && openPorts(world, run).includes(port);
@@ -198,9 +200,9 @@ async function update({ addresses = ADDRESSES, ...change }: (typeof GOOD)[string
       asked.filter((address) => !isServed(address)),
       `${kind} check, ${badState}`,
     ).toEqual([]);
-    return isDone() || infoOf(world.mesh, 'web')?.update === 'paused';
+    return isDone() || isUndone();
   });
-  return isDone() ? 'passed' : infoOf(world.mesh, 'web')?.update;
+  return isDone() ? 'passed' : isUndone() && 'undone';
 }
 
 describe.each(seeds(2))('with seed %i, no address stops answering, and a release', (seed) => {
@@ -208,7 +210,7 @@ describe.each(seeds(2))('with seed %i, no address stops answering, and a release
     expect(await update(GOOD[name]!, seed * 100 + at)).toBe('passed'),
   );
   it.each(Object.keys(BAD).map((name, at) => [name, at] as const))('that %s fails', async (name, at) =>
-    expect(await update(BAD[name]!, seed * 200 + at)).toBe('paused'),
+    expect(await update(BAD[name]!, seed * 200 + at)).toBe('undone'),
   );
 });
 
@@ -218,7 +220,7 @@ it('a hanging release fails although the old version is slow for a while', async
   await settle(old);
   old.program.pageMs = 6_000;
   await deploy(specOf({ ...old, program: { ...OLD, pageMs: 1e9 } }));
-  expect(await runUntil(world, 300_000, () => infoOf(world.mesh, 'web')?.update === 'paused')).toBe(true);
+  expect(await runUntil(world, 300_000, isUndone)).toBe(true);
 });
 
 describe('a change of only an address', () => {
@@ -366,7 +368,7 @@ describe('the early check', () => {
     begin(1, 1);
     await settle(web);
     await deploy(specOf({ ...web, program: { ...web.program, endsMs: 3_000 } }));
-    expect(await runUntil(world, 30_000, () => infoOf(world.mesh, 'web')?.update === 'paused')).toBe(true);
+    expect(await runUntil(world, 30_000, isUndone)).toBe(true);
     expect(answering('port 8080')).toEqual([world.runs[0]]);
   });
 

@@ -26,6 +26,8 @@ const BEHAVIOURS: Record<string, Partial<ImageModel>> = {
 };
 const image = (name: string) => BEHAVIOURS[name.split(/[:.]/)[1]!] ?? {};
 
+const PAUSES = { UpdateConfig: { FailureAction: 'pause' } } as const;
+
 const saved = (mesh: Mesh) => stackDefinition(stateOf(mesh.hosts[0]!), 'shop');
 const savedImages = (mesh: Mesh): string[] =>
   saved(mesh).services.map(({ spec }) => spec.TaskTemplate.ContainerSpec.Image);
@@ -84,27 +86,31 @@ it.each(SEEDS)('a backup holds the last good version and the last migration, wit
 });
 
 it.each([
-  ['db:crashes', 'db:good'],
-  ['db:slow', 'db:slow'],
-])('after the release %s, a backup holds %s, which runs on the data', (name, runs) => {
+  ['db:crashes', 'db:good', {}, null],
+  ['db:crashes', 'db:good', PAUSES, 'paused'],
+  ['db:slow', 'db:slow', {}, 'paused'],
+])('after the release %s, a backup holds %s, which runs on the data: %j', (name, runs, policy, update) => {
   const mesh = releaseMesh(1, { image });
   for (const one of ['db:good', name]) {
-    release(mesh, mesh.hosts[0]!, [withVolume(service(one))], undefined, 'shop');
+    release(mesh, mesh.hosts[0]!, [withVolume({ ...service(one), ...policy })], undefined, 'shop');
     runFor(mesh, 300_000);
   }
-  expect(infoOf(mesh, 'db')?.update).toBe('paused');
+  expect(infoOf(mesh, 'db')?.update).toBe(update);
   expect(imagesOf(mesh, 'db')).toEqual([runs]);
   expect(savedImages(mesh)).toEqual([runs]);
   expect(saved(mesh).failing).toEqual(runs === name ? ['db'] : undefined);
 });
 
-it('a backup holds the version before a failed change of the mounts, with its volumes', () => {
+it.each([
+  [{}, null],
+  [PAUSES, 'paused'],
+])('a backup holds the version and volumes before a failed change of the mounts: %j', (policy, update) => {
   const mesh = releaseMesh(1, { image });
-  for (const spec of [withVolume(service('app:good')), service('app:crashes')]) {
+  for (const spec of [withVolume(service('app:good')), { ...service('app:crashes'), ...policy }]) {
     release(mesh, mesh.hosts[0]!, [spec], undefined, 'shop');
     runFor(mesh, 45_000);
   }
-  expect(infoOf(mesh, 'app')?.update).toBe('paused');
+  expect(infoOf(mesh, 'app')?.update).toBe(update);
   expect(savedImages(mesh)).toEqual(['app:good']);
   expect(saved(mesh).volumes).toMatchObject([{ name: 'data' }]);
 });

@@ -22,7 +22,7 @@ const story = fc.record({
 });
 
 /** The broker has a volume, so it stops first. */
-async function sharing(seed: number, side = 'clients') {
+async function sharing(seed: number, side = 'clients', FailureAction: 'pause' | 'rollback' = 'pause') {
   const { hosts, replicas, Order, releases, ...drawn } = await draw(story, seed);
   const failing = side === 'broker' ? ['broker'] : drawn.failing;
   const kind = seed % 2 === 0 ? 'config' : 'secret';
@@ -34,8 +34,9 @@ async function sharing(seed: number, side = 'clients') {
   const fileOf = (text: string) =>
     ({ kind, name: 'key', bytes: new TextEncoder().encode(text), isFolder: false }) as const;
   function specOf(name: string) {
-    if (!name.startsWith('broker')) return { ...service(name, replicas), UpdateConfig: { Order } };
-    const spec = service(name);
+    if (!name.startsWith('broker'))
+      return { ...service(name, replicas), UpdateConfig: { Order, FailureAction } };
+    const spec = { ...service(name), UpdateConfig: { FailureAction } };
     spec.TaskTemplate.ContainerSpec.Mounts = [{ Type: 'volume', Source: 'data', Target: '/data' }];
     return spec;
   }
@@ -111,13 +112,35 @@ describe.each(SEEDS)('a shared file, with seed %i', (seed) => {
       expect([...new Set(imagesOf(mesh, name))]).toEqual([`${name}:good`]);
   });
 
-  it('can be corrected when its own change has failed', async () => {
-    const { mesh, failing, broken, set, expectOneContent } = await sharing(seed);
-    for (const name of failing) broken.add(`${name}:good`);
-    expect(set('wrong')).toBe('');
-    expect(infoOf(mesh, failing[0]!)?.update).toBe('paused');
-    broken.clear();
-    expect(set('right')).toBe('');
+  it.each(['clients', 'broker'])('changes for all after an undone release of the %s', async (side) => {
+    const { set, failReleases, expectOneContent } = await sharing(seed, side, 'rollback');
+    failReleases();
+    expect(set('second')).toBe('');
     expectOneContent();
   });
+
+  it.each(['broker:bad web:good api:good', 'broker:good web:bad api:bad'])(
+    'goes back for all if it came with %s, which is undone',
+    async (images) => {
+      const { ship, newest, expectOneContent } = await sharing(seed, 'clients', 'rollback');
+      const original = newest();
+      ship(images.split(' '), 'second');
+      expectOneContent(original);
+    },
+  );
+
+  it.each(['pause', 'rollback'] as const)(
+    'can be corrected after its own change has failed: %s',
+    async (action) => {
+      const { mesh, failing, broken, set, expectOneContent } = await sharing(seed, 'clients', action);
+      for (const name of failing) broken.add(`${name}:good`);
+      expect(set('wrong')).toBe('');
+      expect(infoOf(mesh, failing[0]!)).toMatchObject(
+        action === 'pause' ? { update: 'paused' } : { wentBack: true },
+      );
+      broken.clear();
+      expect(set('right')).toBe('');
+      expectOneContent();
+    },
+  );
 });

@@ -7,7 +7,7 @@ import { overallStatus } from '../../protocol/views/overview/status.ts';
 import { cutPower } from '../../sim/machine/host.ts';
 import { runFor, stateOf } from '../../sim/mesh/mesh.ts';
 import { releaseMesh } from '../unit/mesh/releases.ts';
-import { containersOf, deployFile, RETURNS, reboot } from '../unit/mesh/whole/stack.ts';
+import { containersOf, deployFile, reboot } from '../unit/mesh/whole/stack.ts';
 import {
   CONFIRMED,
   db,
@@ -44,8 +44,9 @@ it.each(CASES)('db:%s on another host leaves the old volume in use, if the updat
   expect(deployFile(mesh, [release(tag, 'new', more)], CONFIRMED)).toBe(false);
   runFor(mesh, 30_000);
   expect(mountedIn(mesh)).toEqual(['old']);
-  if (more !== RETURNS)
-    expect(JSON.stringify(overallStatus(stateOf(mesh.hosts[0]!)))).toContain('still in old');
+  expect(JSON.stringify(overallStatus(stateOf(mesh.hosts[0]!)))).toContain(
+    more === POLICIES.pauses ? 'still in old' : 'any writes to new stay on disk',
+  );
   fault.isOver = true;
   runFor(mesh, 120_000);
   expect(mountedIn(mesh)).toEqual(['old']);

@@ -82,8 +82,8 @@ it.each(CASES)('the old volume stays in use if the new host %s, and the update %
   runFor(mesh, 60_000);
   expect(mountedIn(mesh)).toEqual(['old']);
   const status = JSON.stringify(overallStatus(stateOf(mesh.hosts[0]!)));
-  if (more !== RETURNS) expect(status).toContain('still in old');
-  if (more !== RETURNS) expect(status).toMatch(OBSTACLES[name]!.reason);
+  expect(status).toContain(more === POLICIES.pauses ? 'still in old' : 'has rolled it back');
+  expect(status).toMatch(OBSTACLES[name]!.reason);
   endObstacle();
   runFor(mesh, 120_000);
   expect(mountedIn(mesh)).toEqual(['old']);
@@ -123,11 +123,14 @@ it.each(STOPPED)('a stopped service gets only one of the copies if the host %s f
   expect(mountedIn(mesh)).toHaveLength(1);
 });
 
-it('an update that keeps its volume waits for its host as long as it takes', () => {
+it.each([
+  ['waits for its host with `pause`', POLICIES.pauses, 'db:2'],
+  ['is undone if its host stays full', {}, 'db:good'],
+])('an update that keeps its volume %s', (_, more, last) => {
   const mesh = releaseMesh(2, { image });
   deploy(mesh, [db('good', 'old')]);
   const [host, obstacle] = [homeOf(mesh, 'old'), OBSTACLES['is full']!];
-  const next = db('2', 'old');
+  const next = db('2', 'old', more);
   Object.assign(next.TaskTemplate, obstacle.demands?.(mesh, host));
   obstacle.begin(mesh, host);
   deploy(mesh, [next]);
@@ -136,7 +139,7 @@ it('an update that keeps its volume waits for its host as long as it takes', () 
   expect(images()).toContain('db:good');
   obstacle.end(mesh, host);
   runFor(mesh, 60_000);
-  expect(images()).toContain('db:2');
+  expect(images().filter((one) => one.startsWith('db'))).toEqual([last]);
 });
 
 it.each(Object.entries(POLICIES))(

@@ -20,11 +20,8 @@ export function image(name: string) {
   return { missing: name.includes('missing'), refusal: name.includes('refused') ? 'no such program' : null };
 }
 
-export const POLICIES = {
-  waits: {},
-  pauses: { UpdateConfig: { FailureAction: 'pause' } },
-  returns: RETURNS,
-} as const;
+export const PAUSES = { UpdateConfig: { FailureAction: 'pause' } } as const;
+export const POLICIES = { waits: {}, pauses: PAUSES, returns: RETURNS } as const;
 
 export function db(tag: string, Source: string, more: Partial<ServiceSpec> = {}): ServiceSpec {
   const spec = service(`db:${tag}`, undefined, more);
@@ -83,7 +80,7 @@ const story = fc.record({
   hosts: fc.integer({ min: 2, max: 3 }),
   old: fc.constantFrom('old', '/srv/old'),
   next: fc.constantFrom('new', '/srv/new'),
-  more: fc.constantFrom<Partial<ServiceSpec>>({}, RETURNS),
+  more: fc.constantFrom<Partial<ServiceSpec>>(PAUSES, {}),
   isElsewhere: fc.boolean(),
   rollsBack: fc.boolean(),
 });
@@ -110,5 +107,5 @@ export async function failedSwitch(fault: string, seed: number) {
   deployConfirmed(mesh, file(fault, next));
   const about = JSON.stringify(drawn);
   expect(mountedIn(mesh), about).toEqual([old]);
-  return { ...drawn, mesh, file, about };
+  return { ...drawn, mesh, file, about, isUndone: !more.UpdateConfig };
 }

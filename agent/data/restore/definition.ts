@@ -11,9 +11,11 @@ import { ENCRYPT_COMMAND } from '../../../protocol/base/words/encryption.ts';
 import { fileUses } from '../../../protocol/model/files/uses.ts';
 import { loadObject } from '../../../protocol/model/objects/store.ts';
 import { ENCRYPTION_OBJECT_NAME, encryptionType } from '../../../protocol/model/objects/types/encryption.ts';
-import { REMOVED_VERSION, stackDeploysType } from '../../../protocol/model/objects/types/stack-deploys.ts';
+import { REMOVED_VERSION } from '../../../protocol/model/objects/types/stack-deploys.ts';
+import { isAbsent } from '../../../protocol/model/services/deferred.ts';
+import { stackServices } from '../../../protocol/model/services/find.ts';
 import { temporaryStacks } from '../../../protocol/views/backups/plans.ts';
-import { stackServices } from '../../../protocol/views/queries/stacks.ts';
+import { stackDeploys } from '../../../protocol/views/queries/deploys.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { LocalApi } from '../../between/operations/own-routes.ts';
 import type { Core } from '../../loop/core.ts';
@@ -78,16 +80,26 @@ export function mapSavedSpecs(
  */
 export function withoutPrunedServices(state: State, definition: SavedStack): SavedStack {
   const { stack, stored } = definition;
-  const present = stackServices(state, stack).map(({ name }) => name);
-  if (present.length === 0) return definition;
-  const deploys = loadObject(state, stackDeploysType, stack) ?? [];
-  const touched = deploys.flatMap(({ services }) => services);
-  function isRemoved(name: string): boolean {
-    const last = touched.findLast(({ service }) => service === name);
-    if (!last) return false;
-    return last.result === 'removed' || deploys.some(({ undone }) => undone?.[last.id] === REMOVED_VERSION);
-  }
-  const services = stored.services.filter(({ name }) => present.includes(name) || !isRemoved(name));
+  const members = stackServices(state, stack);
+  if (members.length === 0) return definition;
+  const deploys = stackDeploys(state, stack);
+  const ofFiles = deploys.flatMap(({ id, info }) => info.services.map((one) => ({ ...one, id })));
+  const ofRollbacks = members
+    .flatMap(({ releases }) => releases.filter(({ deploy }) => deploy?.takesBack))
+    .flatMap(({ id, deploy }) =>
+      (deploy?.removed ?? []).map((service) => ({ service, result: 'removed', id })),
+    );
+  const touched = [...ofFiles, ...ofRollbacks].sort((a, b) => (a.id < b.id ? -1 : 1));
+  const older = deploys.flatMap((one) => one.stored ?? []);
+  const isRemoved = (name: string): boolean =>
+    touched.findLast(({ service }) => service === name)?.result === 'removed' ||
+    older.some(({ services, undone }) =>
+      services.some(({ id, service }) => service === name && undone?.[id] === REMOVED_VERSION),
+    );
+  const services = stored.services.filter(({ name }) => {
+    const held = members.find((one) => one.name === name);
+    return held ? !isAbsent(held) : !isRemoved(name);
+  });
   return { ...definition, stored: { ...stored, services } };
 }
 

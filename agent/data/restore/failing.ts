@@ -2,12 +2,13 @@
 
 import type { RepoRestoreItem } from '../../../protocol/base/contract/recover.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { STOPPED_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { takesPlaceOf } from '../../../protocol/control/commands/deploy/predecessors.ts';
+import { stackServices } from '../../../protocol/model/services/find.ts';
 import type { Service } from '../../../protocol/model/services/read.ts';
+import { takesPlaceOf } from '../../../protocol/model/volumes/successors.ts';
 import { shoalCommand } from '../../../protocol/views/problems/finding.ts';
 import { isServiceWorking } from '../../../protocol/views/problems/service-down.ts';
-import { stackServices } from '../../../protocol/views/queries/stacks.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { writesVolume } from '../mesh-backup/volumes.ts';
 import type { SavedStack } from './definition.ts';
@@ -53,7 +54,9 @@ function workingInPlaceOf(
 ): Service | undefined {
   const members = stackServices(state, stack);
   const same = members.filter(({ name }) => name === spec.Name);
-  const removed = members.filter(({ name }) => stored.services.every((one) => one.name !== name));
+  // The backup may have the predecessor too, which the rename had stopped.
+  const started = stored.services.filter((one) => one.spec.Labels?.[STOPPED_LABEL] === undefined);
+  const removed = members.filter(({ name }) => started.every((one) => one.name !== name));
   const replaced = [...same, ...removed.filter((one) => takesPlaceOf(spec, one.spec, stack))];
   return replaced.find((one) => isServiceWorking(state, one));
 }

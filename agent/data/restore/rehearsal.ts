@@ -2,12 +2,13 @@
  * Keeps a rehearsal away from the old mesh's file servers, and its stale data away from a later restore
  * (rule D39).
  */
+
 import { STOPPED_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
 import type { BackupPauseForRestore } from '../../../protocol/model/objects/types/mesh-backup.ts';
+import { stackServices } from '../../../protocol/model/services/find.ts';
 import { withSpecLabels } from '../../../protocol/model/services/write.ts';
-import { stackServices } from '../../../protocol/views/queries/stacks.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { ParsedStateBackup } from '../mesh-backup/request.ts';
 import { writesFileServer } from '../mesh-backup/volumes.ts';

@@ -11,9 +11,9 @@ import { unfinishedUpgradeFailure } from '../../../protocol/control/commands/dur
 import { fileUses } from '../../../protocol/model/files/uses.ts';
 import { backupSecretsOf } from '../../../protocol/model/services/backups.ts';
 import { listChanges } from '../../../protocol/model/services/changes.ts';
+import { stackServices } from '../../../protocol/model/services/find.ts';
 import { lostHostName } from '../../../protocol/model/volumes/lost.ts';
 import { servicesForBackup, volumesForBackup } from '../../../protocol/views/queries/backup.ts';
-import { stackServices } from '../../../protocol/views/queries/stacks.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
 import { submitCommand } from '../../loop/core.ts';
 import { deployFromBackup } from '../mesh-backup/carry-out.ts';

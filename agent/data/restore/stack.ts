@@ -7,7 +7,7 @@ import { z } from 'zod';
 import type { RepoRestoreItem, RestoredStack } from '../../../protocol/base/contract/recover.ts';
 import { unfinishedUpgradeFailure } from '../../../protocol/control/commands/during-upgrade.ts';
 import { backupPausesOf } from '../../../protocol/model/objects/mesh-backup.ts';
-import { stackServices } from '../../../protocol/views/queries/stacks.ts';
+import { stackServices } from '../../../protocol/model/services/find.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { appendToError } from '../../between/operations/operation.ts';
 import type { LocalApi, RouteRequest } from '../../between/operations/own-routes.ts';

@@ -8,7 +8,7 @@ import type { State } from '../../../protocol/base/state.ts';
 import { unpackFolder } from '../../../protocol/model/files/folder.ts';
 import { fileUses } from '../../../protocol/model/files/uses.ts';
 import { readFileContent } from '../../../protocol/model/objects/files/content.ts';
-import { serviceVersions } from '../../../protocol/model/services/history.ts';
+import { serviceVersions } from '../../../protocol/model/services/releases/numbers.ts';
 
 export interface NamedValue {
   /** what is shown instead */

@@ -20,6 +20,7 @@ import { diagnoseSignInService } from '../domains/visit.ts';
 import { PAGE_FLAW_STREAK } from './page-watch.ts';
 import { PORT_PROBE_MS } from './watches.ts';
 
+const MIGRATE_FIRST_HINT = 'if it needs a migration, run that first, as a job or with `shoal compose run`';
 const AFTER_FAULT_MS = 5_000;
 const AGAIN_MS = 1_000;
 /** A slow page gets this long before it counts as silent. */
@@ -63,11 +64,13 @@ async function pageFault(
   const answer = await judgeFrontPage(`${address}:${page.port}`, page, true);
   if (answer.status === NO_HTTP_STATUS) return silenceFault(address, page, visit);
   const isFlawed = page.route !== undefined && answer.flaw !== undefined;
-  const isError = visit.warmUpMs !== undefined && answer.status === 500;
+  const isError = answer.status === 500;
   if (!isFlawed && !isError) return null;
   const text = describePageFlaw(pageName(page), answer);
-  const allowedMs = isFlawed ? 0 : (visit.warmUpMs ?? 0);
-  if (await worksInOldVersion(page)) return { text: `${text}, unlike the running version`, allowedMs };
+  const allowedMs = isFlawed ? 0 : visit.warmUpMs;
+  const advice = isFlawed ? '' : `; ${MIGRATE_FIRST_HINT}`;
+  if (await worksInOldVersion(page))
+    return { text: `${text}, unlike the running version${advice}`, allowedMs };
   return isError && visit.isRetry ? { text, allowedMs } : null;
 }
 

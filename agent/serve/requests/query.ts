@@ -11,6 +11,14 @@ export function wholeNumberParam(query: URLSearchParams, name: string): number |
   throw new ApiError('BAD_REQUEST', `${name}=${text}: use a whole number`);
 }
 
+const MAX_LINE = 500;
+
+function lineParam(query: URLSearchParams, name: string): string | undefined {
+  const text = query.get(name) || undefined;
+  if (text === undefined || text.length <= MAX_LINE) return text;
+  throw new ApiError('BAD_REQUEST', `the ${name} has ${text.length} characters: shorten it to ${MAX_LINE}`);
+}
+
 export const allowDowntimeIn = (query: URLSearchParams): DowntimeOption =>
   query.get('allowDowntime') === 'true' ? { allowDowntime: true } : {};
 
@@ -18,11 +26,10 @@ export const allowDowntimeIn = (query: URLSearchParams): DowntimeOption =>
 export const rolloutOptionsIn = (query: URLSearchParams): RolloutOptions => ({
   ...allowDowntimeIn(query),
   monitorMs: wholeNumberParam(query, 'monitorMs'),
-});
-
-export const rollbackOptionsIn = (query: URLSearchParams) => ({
-  ...rolloutOptionsIn(query),
-  waits: query.get('waits') === 'true',
+  timeoutMs: wholeNumberParam(query, 'timeoutMs'),
+  author: lineParam(query, 'author'),
+  commit: lineParam(query, 'commit'),
+  message: lineParam(query, 'message'),
 });
 
 export const backupWaiverIn = (query: URLSearchParams): BackupWaiver =>
@@ -30,7 +37,6 @@ export const backupWaiverIn = (query: URLSearchParams): BackupWaiver =>
 
 export const deployOptionsIn = (query: URLSearchParams) => ({
   backup: backupWaiverIn(query),
-  waits: query.get('waits') === 'true',
   dropsDomains: query.get('dropsDomains') === 'true',
   plannedAt: wholeNumberParam(query, 'plannedAt'),
 });

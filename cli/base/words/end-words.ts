@@ -2,7 +2,9 @@
 
 import type { Fix, Problem } from '../../../protocol/base/contract/problems.ts';
 import type { RepoRestoreItem } from '../../../protocol/base/contract/recover.ts';
+import type { DeployVerdict } from '../../../protocol/base/contract/results.ts';
 import type { TaskInfo } from '../../../protocol/base/contract/services.ts';
+import { shortList } from '../../../protocol/base/text/few-of.ts';
 import { problemLine } from '../../../protocol/base/wait/scope.ts';
 import type { ServiceProgress } from '../../../protocol/base/wait/standing.ts';
 import { taskMessage } from '../../../protocol/base/wait/wait-rows.ts';
@@ -45,7 +47,10 @@ interface Shortfall {
 /** Returns the services that have made a wait fail. */
 export function causesOf(standings: readonly ServiceProgress[]): ServiceProgress[] {
   const late = standings.filter((standing) => !standing.isDone);
-  const lost = late.filter(({ isLost }) => isLost);
+  const failed = late.filter(
+    ({ deploy }) => deploy?.isCause && !late.some((one) => deploy.why === `${one.name} has failed`),
+  );
+  const lost = failed.length > 0 ? failed : late.filter(({ isLost }) => isLost);
   // Prefer services that have failed: those that were still starting are not the cause.
   return lost.length > 0 ? lost : late;
 }
@@ -85,7 +90,7 @@ const dataFixes = ({ outcome, isDone }: ServiceProgress): Fix[][] =>
 /**
  * Returns the fixes that `shoal status` shows for a service that has its data, if one of them is a command.
  */
-function fixesFor(standing: ServiceProgress, stack?: string): Fix[] {
+function fixesFor(standing: ServiceProgress): Fix[] {
   const { name, outcome, isReplaced, heldBackBy } = standing;
   // `heldBackAdvice` has one command for all updates that are held back.
   if (isReplaced || heldBackBy || dataFixes(standing).length > 0) return [];
@@ -94,18 +99,52 @@ function fixesFor(standing: ServiceProgress, stack?: string): Fix[] {
     problems.find(({ rollback }) => rollback) ??
     standing.problems.find(({ fixes }) => fixes?.some(fixHasCommand));
   if (problem?.fixes) return problem.fixes;
-  if (outcome?.rollback && (stack !== undefined || isResumable(standing)))
-    return [rollbackFix(outcome.rollback)];
+  if (outcome?.rollback) return [rollbackFix(outcome.rollback)];
   // If no problem names a fix, a rollback still ends the update.
   if (problems.some(({ fixes }) => fixes) || !isResumable(standing)) return [];
-  return [rollbackFix(stack === undefined ? { type: 'service', name } : { type: 'stack', name: stack })];
+  return [rollbackFix({ type: 'service', name })];
 }
 
-/**
- * Explains a wait that has ended before all services were done. `stack`: the one whose rollback would end the
- * failed updates.
- */
-export function shortfallOf(standings: readonly ServiceProgress[], stack?: string): Shortfall {
+/** The verdict on the command's deploy; undefined if it has made none. */
+export function verdictOf(standings: readonly ServiceProgress[]): DeployVerdict | undefined {
+  const verdicts = standings.flatMap(({ deploy, isReplaced }) =>
+    deploy ? (isReplaced ? 'replaced' : deploy.verdict) : [],
+  );
+  const isKept = standings.some(({ deploy, isDone }) => deploy?.verdict === 'failed' && isDone);
+  const order: DeployVerdict[] = isKept
+    ? ['open', 'failed']
+    : ['replaced', 'open', 'undone', 'failed', 'worked'];
+  return order.find((one) => verdicts.includes(one));
+}
+
+/** A missing replica, certificate, DNS record or backup fails the command, but undoes nothing. */
+export const RELEASE_SERVES_TEXT = 'the deploy has worked, so the new release is serving';
+
+/** Says what has become of the services that have not failed themselves. */
+function verdictText(
+  standings: readonly ServiceProgress[],
+  causes: readonly ServiceProgress[],
+): string | undefined {
+  const named = (verdict: DeployVerdict): string[] =>
+    standings.flatMap((one) => (one.deploy?.verdict === verdict && !causes.includes(one) ? one.name : []));
+  const [undone, kept] = [named('undone'), named('failed')];
+  const verdict = verdictOf(standings);
+  if (verdict === 'open') return 'the deploy goes on, and is undone if it fails';
+  if (verdict === 'worked') return RELEASE_SERVES_TEXT;
+  const also = undone.length > 0 ? `, also for ${shortList(undone, 10)}` : '';
+  const isBack = standings.some(({ wentBack }) => wentBack);
+  const isWhole = isBack && standings.every(({ deploy }) => deploy?.verdict !== 'failed');
+  if (isWhole) return `the deploy was undone as a whole${also}`;
+  const isSplit = kept.length > 0 && (isBack || standings.some(({ update }) => update === 'paused'));
+  const parts = [
+    undone.length > 0 && `the deploy was undone for ${shortList(undone, 10)}`,
+    isSplit && `the new release of ${shortList(kept, 10)} stays`,
+  ];
+  return parts.filter(Boolean).join('; ');
+}
+
+/** Explains a wait that has ended before all services were done. */
+export function shortfallOf(standings: readonly ServiceProgress[]): Shortfall {
   const causes = causesOf(standings);
   const what = causes.every(({ running, desired }) => running >= desired)
     ? 'not done'
@@ -118,8 +157,8 @@ export function shortfallOf(standings: readonly ServiceProgress[], stack?: strin
     problems,
     what,
     why: [...new Set(causes.map(causeLine))].join('; '),
-    advice: [adviceFor(causes), held.text].filter(Boolean).join('; '),
-    fixes: [...standings.flatMap(dataFixes), ...causes.map((one) => fixesFor(one, stack)), held.fixes ?? []],
+    advice: [adviceFor(causes), held.text, verdictText(standings, causes)].filter(Boolean).join('; '),
+    fixes: [...standings.flatMap(dataFixes), ...causes.map(fixesFor), held.fixes ?? []],
   };
 }
 
@@ -131,17 +170,21 @@ function heldBackAdvice(
   standings: readonly ServiceProgress[],
   causes: readonly ServiceProgress[],
 ): { text?: string; fixes?: Fix[] } {
-  const held = standings.filter(({ heldBackBy, isReplaced }) => heldBackBy && !isReplaced);
-  const awaited = held.flatMap(({ heldBackBy = [] }) => heldBackBy);
-  const names = held.map(({ name }) => name);
-  if (awaited.some(({ isDown }) => isDown))
-    return { text: 'the update stays pending', fixes: blockedUpdateFixes(names) };
+  const held = standings.filter((one) => (one.heldBackBy ?? one.wasHeldBackBy) && !one.isReplaced);
+  const awaited = held.flatMap((one) => one.heldBackBy ?? one.wasHeldBackBy ?? []);
+  const names = held.flatMap(({ name, heldBackBy }) => (heldBackBy ? name : []));
+  const override =
+    names.length > 0 ? fixText(allowDowntimeFix(names)) : 'repeat this command with --allow-downtime';
+  const isOther = ({ serviceId }: { serviceId: string }): boolean =>
+    causes.every(({ id, wentBack }) => id !== serviceId || !wentBack);
+  if (awaited.some((one) => one.isDown && (isOther(one) || causes.some((cause) => held.includes(cause)))))
+    return names.length > 0
+      ? { text: 'the update stays pending', fixes: blockedUpdateFixes(names) }
+      : { text: `to update without waiting for what is down, ${override}` };
   const isCause = causes.some(
     (one) => held.includes(one) || awaited.some(({ serviceId }) => serviceId === one.id),
   );
-  return isCause
-    ? { text: `if the members of this cluster must change together, ${fixText(allowDowntimeFix(names))}` }
-    : {};
+  return isCause ? { text: `if the members of this cluster must change together, ${override}` } : {};
 }
 
 const standingLine = ({ name, running, desired, update, progress }: ServiceProgress): string =>
@@ -160,6 +203,8 @@ const sum = (standings: readonly ServiceProgress[], part: 'running' | 'finished'
 /** Logs of CI often show only standard error, so this line repeats why the first task does not run. */
 const causeLine = (standing: ServiceProgress): string => {
   if (standing.fault) return problemLine(standing.fault);
+  const { name, deploy, wentBack, isStopped } = standing;
+  if (wentBack && isStopped && deploy?.why) return `${name} has failed: ${deploy.why}`;
   const told = standing.troubled.find((task) => taskMessage(task) && !task.isFormer);
   const isSaid = standing.update === 'paused' && standing.progress !== null;
   if (!told || isSaid) return standingLine(standing);
@@ -189,8 +234,10 @@ const adviceFor = (causes: readonly ServiceProgress[]): string => {
     return `the update has stopped, and no task is running: \`shoal why ${down.name}\` shows the reason`;
   if (paused.length > 0)
     return 'the update has stopped, and the old version is still running: deploy another one';
-  if (causes.some(({ wentBack }) => wentBack))
+  if (causes.some(({ wentBack, running }) => wentBack && running > 0))
     return 'the previous version is running: repeat this command to try the new one again';
+  const stopped = causes.find(({ wentBack, isStopped }) => wentBack && isStopped);
+  if (stopped) return `${stopped.name} was stopped, and \`shoal logs ${stopped.name}\` shows its output`;
   const [first] = troubled;
   if (!first) return `\`shoal ps ${causes.map(({ name }) => name).join(' ')}\` shows how it goes on`;
   const next = first.state === 'unhealthy' ? 'its container was left running' : 'shoal keeps trying';

@@ -8,6 +8,7 @@ import { deployFiles } from '../../actions/deploy/steps.ts';
 import { EXIT, UsageError } from '../../base/failure.ts';
 import type { Loaded } from '../../compose/load.ts';
 import type { Context } from '../../connection/context.ts';
+import { messageOption, startGit } from '../../follow/shipment.ts';
 import { downtimeOption } from '../../follow/wait/settle.ts';
 import { pullOption } from '../arguments/pull-option.ts';
 import { parseTarget } from '../arguments/scale-target.ts';
@@ -36,6 +37,7 @@ interface Options extends FollowOptions, AbortOptions, BackupOptions {
   scale?: string[];
   yes?: boolean;
   allowDowntime?: boolean;
+  message?: string;
 }
 
 /** As in Compose, `--scale` has no effect on a service of the file that is not deployed now. */
@@ -72,6 +74,7 @@ export async function bringUp(
   const { scale = [] } = options;
   const removesOrphans = options.removeOrphans ?? isSwitchedOn(context.io.env['COMPOSE_REMOVE_ORPHANS']);
   const withoutDependencies = options.deps === false;
+  const git = startGit(context.io, context.io.cwd);
   const loaded = await project.load({ only, withoutDependencies });
   const followed = only.length > 0 ? loaded.named : loaded.services.map(({ Name }) => Name);
   const abort = readAbort(project.stack, followed, options);
@@ -95,6 +98,8 @@ export async function bringUp(
       detach: abort !== null,
       yes: options.yes,
       allowDowntime: options.allowDowntime,
+      message: options.message,
+      git,
       prune: removesOrphans,
       pruneFlag: '--remove-orphans',
       timeout: options.waitTimeout,
@@ -124,6 +129,7 @@ export const up: Subcommand = {
       .option('--wait', 'the same as --detach')
       .addOption(waitTimeoutOption())
       .addOption(downtimeOption())
+      .addOption(messageOption())
       .option('--build', 'build images, even those that already exist on this machine')
       .option('--no-build', 'build no images')
       .addOption(pullOption())

@@ -30,6 +30,7 @@ import {
   INTERNAL_NETWORK_OPTION,
   JOINED_SERVICES_LABEL,
   LABEL_PREFIX,
+  OVERLAPS_LABEL,
   PULL_POLICY_LABEL,
   READS_METRICS_LABEL,
   REBALANCE_LABEL,
@@ -297,6 +298,7 @@ export const convertService = (
     ...(draft.allowsOtherWriters ? [[ALLOW_OTHER_WRITERS_LABEL, 'true'] as [string, string]] : []),
     ...(draft.readsMetrics ? [[READS_METRICS_LABEL, 'true'] as [string, string]] : []),
     ...(draft.watchesRequests === false ? [[WATCH_REQUESTS_LABEL, 'false'] as [string, string]] : []),
+    ...(update && update.Parallelism === undefined ? [[OVERLAPS_LABEL, 'true'] as [string, string]] : []),
     ...(draft.rebalance === undefined
       ? []
       : [[REBALANCE_LABEL, String(draft.rebalance)] as [string, string]]),

@@ -2,7 +2,6 @@
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { ApiEnvelope } from '../../../protocol/base/contract/api.ts';
-import type { Fix } from '../../../protocol/base/contract/problems.ts';
 import type {
   DeployedService,
   DowntimeOption,
@@ -24,9 +23,18 @@ import { sanitizeLine } from '../../base/output/harmless.ts';
 import { oneLine } from '../../base/output/output.ts';
 import { parseMillis } from '../../base/text/duration.ts';
 import { endNotes } from '../../base/words/end-notes.ts';
-import { causesOf, doneText, problemsOf, shortfallOf, warningsOf } from '../../base/words/end-words.ts';
+import {
+  causesOf,
+  doneText,
+  problemsOf,
+  RELEASE_SERVES_TEXT,
+  shortfallOf,
+  verdictOf,
+  warningsOf,
+} from '../../base/words/end-words.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
 import { fixLines } from '../problem-text.ts';
+import { messageOption } from '../shipment.ts';
 import { taskTable } from '../task-table.ts';
 import { waitForServices } from './converge.ts';
 import { detachable } from './detachable.ts';
@@ -41,6 +49,7 @@ export interface WaitOptions {
 export interface ReleaseOptions extends DowntimeOption {
   timeout?: number;
   monitor?: number;
+  message?: string | undefined;
   detach?: boolean;
 }
 
@@ -52,15 +61,6 @@ export interface SettleOptions extends ReleaseOptions {
    * runs after the wait and before the final output; returns the reasons, if any, why the command still fails
    */
   finish?: (isDone: boolean, standings: ServiceProgress[]) => Promise<string[]>;
-}
-
-/** How to take back a deploy that has failed. */
-export interface RollbackAdvice {
-  /** the name that `shoal rollback` takes for the stack; undefined if that would miss a failed update */
-  name: string | undefined;
-  lines: string[];
-  /** the rollback of the stack, or what to do if that would not help; absent: it is done already */
-  fix?: Fix;
 }
 
 export const parseTimeout = (text: string): number => {
@@ -99,11 +99,19 @@ export const withReleaseOptions = (command: Command): Command =>
       'how long to monitor new tasks (default: 10s for the first, 5s for the others)',
       parseTimeout,
     )
+    .addOption(messageOption())
     .option('-d, --detach', 'do not wait');
 
-/** The agents carry out an update, so they must hear of these options. */
-export const releaseQuery = ({ monitor, allowDowntime }: ReleaseOptions): RolloutOptions => ({
+/** The agents carry out an update and keep its history, so they must hear of these options. */
+export const releaseQuery = ({
+  monitor,
+  timeout,
   allowDowntime,
+  message,
+}: ReleaseOptions): RolloutOptions => ({
+  message,
+  allowDowntime,
+  timeoutMs: timeout === undefined ? undefined : Math.round(timeout),
   monitorMs: monitor === undefined ? undefined : Math.round(monitor),
 });
 
@@ -143,38 +151,20 @@ async function wait(
   return { standings, isDone: standings.every(({ isDone }) => isDone), waitedMs };
 }
 
-/**
- * Falls back to the stack's rollback: a deploy that has only timed out has no problem yet, but can still be
- * rolled back.
- */
-function fixesAfter(standings: readonly ServiceProgress[], back?: RollbackAdvice | null): Fix[][] {
-  if (back && !back.fix) return [];
-  const { fixes } = shortfallOf(standings, back?.name);
-  return fixes.flat().length === 0 && back?.fix ? [[back.fix]] : fixes;
-}
-
 /** The problems of `shoal status`, then the reason, and last the fixes. */
-function failureLines(
-  standings: ServiceProgress[],
-  waitedMs: number,
-  back?: RollbackAdvice | null,
-): string[] {
-  const { problems, what, why, advice } = shortfallOf(standings, back?.name);
-  const lines = [
-    ...problems,
-    `shoal: ${what} after ${durationText(waitedMs)}: ${why}`,
-    ...(back && !back.fix ? [] : [advice]),
-    ...(back?.lines ?? []),
-  ];
-  return [...lines.map(oneLine), ...fixLines(fixesAfter(standings, back))];
+function failureLines(standings: ServiceProgress[], waitedMs: number): string[] {
+  const { problems, what, why, advice, fixes } = shortfallOf(standings);
+  const lines = [...problems, `shoal: ${what} after ${durationText(waitedMs)}: ${why}`, advice];
+  return [...lines.map(oneLine), ...fixLines(fixes)];
 }
 
 /** The keys of `--json`. */
-function outcomeKeys(standings: readonly ServiceProgress[], back?: RollbackAdvice | null) {
+function outcomeKeys(standings: readonly ServiceProgress[]) {
   const problems = problemsOf(standings);
   const differences = standings.flatMap(({ outcome }) => outcome?.findings ?? []);
-  const fixes = mergeFixLists(fixesAfter(standings, back)).map(({ fix }) => fix);
+  const fixes = mergeFixLists(shortfallOf(standings).fixes).map(({ fix }) => fix);
   return {
+    verdict: verdictOf(standings),
     ...(problems.length > 0 && { problems }),
     ...(fixes.length > 0 && { fixes }),
     ...(differences.length > 0 && { differences }),
@@ -214,7 +204,6 @@ export const settle = async (
   wanted: DeployedService[],
   { timeout, monitor, scope, isQuiet, finish }: SettleOptions,
   envelope: ApiEnvelope<unknown>,
-  wayBack?: (causes: ServiceProgress[]) => Promise<RollbackAdvice | null>,
 ): Promise<number> => {
   const limits = { timeoutMs: timeout, monitorMs: monitor, ...scope };
   const { standings, isDone, waitedMs } = await wait(context, wanted, limits, isQuiet);
@@ -223,14 +212,14 @@ export const settle = async (
   if (!context.json && isDone) context.say(context.style.good(doneText(standings)));
   if (!context.json && shown.length > 0) context.say(taskTable(shown, context));
   const failure = (await finish?.(isDone, standings)) ?? [];
-  const back = isDone ? null : await wayBack?.(causesOf(standings));
-  if (!isDone) failure.push(...failureLines(standings, waitedMs, back));
+  if (!isDone) failure.push(...failureLines(standings, waitedMs));
+  else if (failure.length > 0 && verdictOf(standings) === 'worked') failure.push(RELEASE_SERVES_TEXT);
   if (context.json)
     sayJson(context, {
       ...envelope,
       converged: failure.length === 0,
       tasks,
-      ...outcomeKeys(standings, back),
+      ...outcomeKeys(standings),
     });
   return endWith(context, failure);
 };

@@ -10,7 +10,6 @@ import { clampToPast } from '../../membership/verdict/past.ts';
 import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import { hostState, isDrained, isEverybodyHeard } from '../../membership/verdict/view.ts';
 import { ownOpenRun } from '../../model/schedules/runs.ts';
-import { isRollback } from '../../model/services/history.ts';
 import { isGlobal, isOneOff, isStopped, type Service } from '../../model/services/read.ts';
 import { writesAbandonedCopy } from '../../model/volumes/home.ts';
 import { isRunLostByFailover } from '../../model/volumes/repeat.ts';
@@ -159,7 +158,7 @@ export const SUCCESSOR_LISTEN_MS = 45_000;
 function isOnlyListener(state: State, own: ClaimEntry, { row, body }: ClaimEntry): boolean {
   const service = state.services.get(slotService(row.id));
   // The version that a rollback restores gets as long to start as it had at its deploy.
-  const isReturn = body.isNotListening && service && isRollback(state.table, service);
+  const isReturn = body.isNotListening && service?.isRollback;
   const waitMs = isReturn ? state.config.tunables.startDeadlineMs : SUCCESSOR_LISTEN_MS;
   const leftMs = clampToPast(state, body.since) + waitMs - state.wall;
   if (!body.isNotListening || !isHealthy(own.body) || own.body.isNotListening || leftMs <= 0) return false;

@@ -10,7 +10,6 @@ import type { Slot } from '../../base/slot.ts';
 import { type State, scheduleEvaluation } from '../../base/state.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';
 import { clampToPast } from '../../membership/verdict/past.ts';
-import { isRevivedVersion } from '../../model/services/predecessors.ts';
 import { type Service, stopChangedAt } from '../../model/services/read.ts';
 import { type ClaimBody, highestStartedTerm, isReleased } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
@@ -35,6 +34,15 @@ export interface StartOrder {
   releases: Map<string, ReasonOf<'waits-for'> | null | undefined>;
   /** by the id of a dependency: from when each of its containers without a health check counts as healthy */
   healthyAt: Map<string, ReadonlyMap<string, Millis>>;
+  judging: {
+    /** ids of the services that may need a judge */
+    services: Set<string>;
+    /** by the id of each deploy that this host judges: when it last made progress */
+    progressAt: Map<string, Millis>;
+    /** those of `services` that this host has seen serving */
+    served: Set<string>;
+    nextAt: Millis;
+  };
 }
 
 export const createStartOrder = (): StartOrder => ({
@@ -42,6 +50,7 @@ export const createStartOrder = (): StartOrder => ({
   statuses: new Map(),
   releases: new Map(),
   healthyAt: new Map(),
+  judging: { services: new Set(), progressAt: new Map(), served: new Set(), nextAt: 0 },
 });
 
 /** The services of one deploy have all arrived after this time, unless some were removed. */
@@ -56,7 +65,7 @@ function awaitedByNew(state: State, service: Service): ReasonOf<'waits-for'> | n
   // (rule C27).
   const [first] = service.next && !service.next.spec ? service.next.awaits : [];
   const seen = state.order.releases.get(service.id);
-  if (first && seen !== null && !hasWantedTaskRun(state, service, service.generation))
+  if (first && seen !== null && !hasWantedTaskRun(state, service, service.generation, true))
     return seen ?? waitsForReason(first);
   const missing = service.dependsOn.find((one) => one.required && !state.order.statuses.has(one.service));
   const leftMs = Math.min(ARRIVAL_MS, clampToPast(state, service.createdAt) + ARRIVAL_MS - state.wall);
@@ -79,7 +88,7 @@ export function awaitedKnownDependency(state: State, service: Service): ReasonOf
     // A version that has run before does not wait for a job that runs again, or that fails in a later
     // release.
     if (one.condition !== 'service_completed_successfully') return true;
-    if (isRevivedVersion(state.table, service.id, service.generation)) return false;
+    if (service.isRollback || service.back) return false;
     return !hasWantedTaskRun(state, service, service.generation, true);
   });
   return unmet ? waitsForReason(unmet) : null;

@@ -1,9 +1,8 @@
 /** Tells whether a task runs away from its data (rule D4). */
 
 import type { State } from '../../base/state.ts';
-import { versionOfGeneration } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
-import { specOfTask } from '../../model/services/releases.ts';
+import { specOfTask, versionOfGeneration } from '../../model/services/releases/of-task.ts';
 import { runsOnOutdatedCopy } from '../../model/volumes/home.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 

@@ -30,12 +30,7 @@ import { hasTurnedUnhealthy } from '../claims/unhealthy.ts';
 import { awaitedDependencyOfSlot } from './dependencies.ts';
 import { isRunningJob } from './one-off.ts';
 import { isClaimOnOutdatedCopy } from './outdated-copy.ts';
-import {
-  isInFailingRelease,
-  isWantedGeneration,
-  rolloutAllows,
-  wantedVersionClaims,
-} from './rollout-rows.ts';
+import { isWantedGeneration, rolloutAllows, wantedVersionClaims, yieldsRequests } from './rollout-rows.ts';
 import { hasLeaderMovedAway } from './together.ts';
 
 export interface SlotView {
@@ -231,8 +226,7 @@ export function dnsLastResortClaim(state: State, slot: Slot): ClaimEntry | undef
 function isPreferred(state: State, entry: ClaimEntry, best: ClaimEntry): boolean {
   if (isDnsLastResort(state, entry) !== isDnsLastResort(state, best)) return isDnsLastResort(state, best);
   if (entry.body.isNotListening !== best.body.isNotListening) return best.body.isNotListening === true;
-  if (isInFailingRelease(state, entry) !== isInFailingRelease(state, best))
-    return isInFailingRelease(state, best);
+  if (yieldsRequests(state, entry) !== yieldsRequests(state, best)) return yieldsRequests(state, best);
   const [isHidden, isBestHidden] = [entry, best].map(({ row }) => lacksAgentOrEngine(state, row.origin));
   const isSameVersion = entry.row.group === best.row.group;
   return isSameVersion && isHidden !== isBestHidden ? !isHidden : compareClaims(entry, best) < 0;

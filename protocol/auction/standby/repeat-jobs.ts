@@ -5,7 +5,6 @@
 
 import type { State } from '../../base/state.ts';
 import { type Hlc, hlcOfStamp, type Millis } from '../../base/time.ts';
-import { isRollback } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
 import { writeGroup } from '../../model/services/write.ts';
 import { outstandingLostWork } from '../../model/volumes/lost-work.ts';
@@ -105,9 +104,9 @@ function mustRepeat(state: State, job: Service, taken: readonly Taken[]): boolea
  */
 export function areDependantsRolledBack(state: State, job: Service): boolean {
   // The job of a release that was deployed again is at a former version as well.
-  if (isRollback(state.table, job)) return false;
+  if (job.isRollback) return false;
   return [...state.services.values()]
-    .filter((one) => hlcOfStamp(one.generation) >= hlcOfStamp(job.generation) && isRollback(state.table, one))
+    .filter((one) => hlcOfStamp(one.generation) >= hlcOfStamp(job.generation) && one.isRollback)
     .some((one) => jobDependencies(state, one).some(({ service }) => service.id === job.id));
 }
 

@@ -3,13 +3,10 @@
 import type { DependsOnCondition } from '../../base/contract/services.ts';
 import type { State } from '../../base/state.ts';
 import { hlcOfStamp, hlcWall } from '../../base/time.ts';
-import {
-  type AwaitedDependency,
-  NEXT_RELEASE_GROUP,
-  type NextRelease,
-} from '../../model/services/next-release.ts';
 import { type Service, serviceIdOf } from '../../model/services/read.ts';
-import { fieldGroupRow } from '../../model/services/rows.ts';
+import type { NextRelease } from '../../model/services/releases/next.ts';
+import type { AwaitedDependency } from '../../model/services/releases/record.ts';
+import { hasBegun } from '../../model/services/releases/record.ts';
 import { type ClaimBody, hasWon, isHealthy } from '../../rows/records/claim.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
@@ -45,14 +42,16 @@ type Outcome = 'met' | 'open' | 'failing' | 'failed';
 function outcomeOf(state: State, other: Service, awaited: AwaitedDependency, next: NextRelease): Outcome {
   const stamp = hlcOfStamp(other.generation);
   if (other.next?.spec) return 'open';
-  if (stamp < awaited.since) {
-    // The awaited release has not arrived here yet, or an operator has dropped it.
-    const droppedAt = fieldGroupRow(state.table, other.id, NEXT_RELEASE_GROUP)?.row.hlc ?? 0;
-    return droppedAt > awaited.since ? 'failed' : 'open';
-  }
   // A migration that an operator has taken back has not prepared the way for this release.
-  const isTakenBack = other.alike.length > 0 && hlcWall(stamp) > hlcWall(next.stamp);
-  if (isTakenBack || other.back || hasRolledBackSlot(state, other)) return 'failed';
+  const isTakenBack = other.isRollback && !other.back && hlcWall(stamp) > hlcWall(next.stamp);
+  const isDropped = other.releases.some(
+    (one) => one.stamp >= awaited.since && !hasBegun(one) && one.id <= next.id && stamp < awaited.since,
+  );
+  const isUndone = other.back !== undefined && other.back.id > next.id;
+  if (isTakenBack || isDropped || isUndone) return 'failed';
+  // The awaited release has not arrived here yet.
+  if (stamp < awaited.since) return 'open';
+  if (hasRolledBackSlot(state, other)) return 'failed';
   if (other.schedule) return 'met';
   const claims = specifiedSlots(state, other).map((slot) => wantedVersionClaims(state, other, slot));
   const meets = (ofSlot: ClaimEntry[]): boolean =>

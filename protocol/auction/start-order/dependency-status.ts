@@ -31,6 +31,7 @@ export function storeServiceWithDependencies(state: State, service: Service): vo
   state.services.set(service.id, service);
   noteDependencies(state, before, service);
   if (service.next) state.order.releases.set(service.id, undefined);
+  if (state.identity.role === 'operator') state.order.judging.services.add(service.id);
 }
 
 /** Records the service's `depends_on` targets. `after` is undefined if the service was removed. */

@@ -5,8 +5,8 @@
 
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import type { NextRelease } from '../../model/services/next-release.ts';
 import type { Service } from '../../model/services/read.ts';
+import type { NextRelease } from '../../model/services/releases/next.ts';
 import { servingClaim } from '../slots/slots.ts';
 import { type UnmetDependency, unmetDependency } from '../start-order/awaited.ts';
 import { updatingDependency } from '../start-order/dependency-status.ts';

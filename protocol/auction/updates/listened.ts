@@ -5,7 +5,6 @@
 
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { isRollback } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
 import { isClaimActive } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
@@ -20,7 +19,7 @@ export function predecessorPorts(state: State, service: Service, slot: Slot): nu
   const claims = own.length > 0 ? own : entriesOf(state.table, 'claim', service.slots[0] ?? slot);
   // A return to a version that has never listened is another try of it, and no rollback.
   const isRetry = claims.some(({ row, body }) => body.listenedBefore && service.alike.includes(row.group));
-  if (!isRetry && isRollback(state.table, service)) return undefined;
+  if (!isRetry && service.isRollback) return undefined;
   const body = predecessorIn(claims, service)?.body;
   const ports = body?.listenedBefore ?? body?.listening;
   return ports?.length ? ports : undefined;

@@ -23,7 +23,9 @@ import {
   generationRolledBackTo,
   isStateful,
   isUpdateGivenUp,
+  rolloutAllowedSlots,
   rolloutAllows,
+  slotsStandingBy,
   updateConfigStamp,
   updateFailures,
 } from '../slots/rollout-rows.ts';
@@ -207,7 +209,17 @@ export function keepsOldTasks(state: State, service: Service): boolean {
   const held = state.watches.get(service.id);
   const isFresh = held?.generation === service.generation && held.seenAt === state.now;
   const watch = isFresh ? held : watchUpdate(state, service, slotViewsOf(state, service));
-  return !watch.isProven || hasUnrecoveredTask(state, service, watch);
+  const isMonitored = (slot: Slot): boolean =>
+    !hasRunFor(state, service, watch.slots.get(slot)?.upAt, watch.laterMs);
+  const overlaps = slotsStandingBy(state, service) !== undefined;
+  return (
+    !watch.isProven ||
+    hasUnrecoveredTask(state, service, watch) ||
+    (overlaps &&
+      [...rolloutAllowedSlots(state, service)].some(
+        (slot) => service.slots.includes(slot) && isMonitored(slot),
+      ))
+  );
 }
 
 export const slotViewsOf = (state: State, service: Service): SlotView[] =>

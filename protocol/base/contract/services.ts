@@ -5,7 +5,7 @@ import type { Finding } from './findings.ts';
 import type { ReservedResources } from './hosts.ts';
 import type { JobRunOutcome } from './jobs.ts';
 import type { Problem, RollbackOffer } from './problems.ts';
-import type { DeferredRemoval, DeployQuery, RolloutOptions } from './results.ts';
+import type { DeferredRemoval, DeployQuery, DeployVerdict, RolloutOptions } from './results.ts';
 import type { ServiceSpec } from './spec.ts';
 
 export interface ServiceInfo {
@@ -36,6 +36,13 @@ export interface ServiceInfo {
   isWatched: boolean;
   /** the latest release that a command has asked for; a later one sorts after it */
   release: string;
+  /**
+   * the last deploy that has changed the service, and what has become of its release there; `isCause`: that
+   * release has failed itself
+   */
+  deploy?:
+    | { id: string; verdict: DeployVerdict; why?: string | undefined; isCause?: boolean | undefined }
+    | undefined;
   /** how long a new task must run before a command trusts it */
   monitorMs: number;
   /** another service waits for this job to complete */

@@ -26,6 +26,7 @@ const CLASSES: Record<ServiceLabel, LabelClass> = {
   [label.REBALANCE_LABEL]: 'release',
   [label.UNHEALTHY_POLICY_LABEL]: 'release',
   [label.WATCH_REQUESTS_LABEL]: 'release',
+  [label.OVERLAPS_LABEL]: 'release',
   [label.AUTO_UPDATE_LABEL]: 'release',
   [label.SHARED_FOLDERS_LABEL]: 'release',
   [label.READS_FOLDERS_LABEL]: 'release',

@@ -57,6 +57,8 @@ export const STACK_SITE_LABEL = 'shoal.site'; // rule C61
 export const UNHEALTHY_POLICY_LABEL = 'shoal.unhealthy'; // rule C53
 /** `x-shoal: {watch_requests: ...}`: `true` or `false` */
 export const WATCH_REQUESTS_LABEL = 'shoal.watch-requests'; // rule C29
+/** set if the file's `update_config` has no `parallelism`, for which Docker's format has 1 */
+export const OVERLAPS_LABEL = 'shoal.overlaps'; // rule C97
 /** `x-shoal: {update: ...}`: `false`, or settings such as `every=1h,min_age=1d,with_volumes` */
 export const AUTO_UPDATE_LABEL = 'shoal.update'; // rule I1
 /**

@@ -33,6 +33,8 @@ export interface ServiceProgress {
   progress: string | null;
   /** the version that this command deployed has failed, and the service was rolled back */
   wentBack: boolean;
+  /** the verdict on the release that this command has asked for; absent if it has asked for none */
+  deploy?: ServiceInfo['deploy'];
   /** tasks that do not run, or run an old version because the new one failed */
   troubled: TaskInfo[];
   /** tasks of the wanted release that run or have finished */
@@ -45,6 +47,8 @@ export interface ServiceProgress {
   shutPorts?: string[] | undefined;
   isStopped?: boolean;
   heldBackBy?: ServiceInfo['heldBackBy'];
+  /** what was holding its update back when the deploy was undone */
+  wasHeldBackBy?: ServiceInfo['heldBackBy'];
   outcome?: ServiceInfo['outcome'];
   /** the problems of the outcome that count against the command */
   problems: Problem[];
@@ -94,7 +98,8 @@ export const assessProgress = (
       state === 'running' && (isFormer ? service?.awaitsFormerRun : service?.isAwaited),
   );
   // Ignore an earlier rollback if this command made no new version: the service is then as the command asked.
-  const wentBack = service?.wentBack === true && (groupsChangeGeneration(result.changed) || wasForward);
+  const deploy = deployOf(result, service);
+  const wentBack = deploy ? deploy.verdict === 'undone' : service?.wentBack === true && wasForward;
   const isReplaced = known > asked;
   // A task that has gone back to its previous version gets the time to start, so that the command can say
   // what runs.
@@ -102,19 +107,14 @@ export const assessProgress = (
     progress === null && isShort && own.length > 0 && own.every(({ state }) => state !== 'failed');
   const hasStopped = update === 'paused' && !isReturning;
   const hasFailedTask = troubled.some((task) => hasFailedForGood(task, spec));
-  const isLost = isReplaced || hasStopped || (wentBack && update === null) || hasFailedTask;
+  const hasFailed = deploy?.verdict === 'failed' && deploy.isCause === true && !isReturning;
+  const isLost = isReplaced || hasStopped || (wentBack && update === null) || hasFailedTask || hasFailed;
   const hasFormer = own.some(({ state, isFormer }) => state === 'running' && isFormer);
   const surplus = own.find(({ isSurplus }) => isSurplus);
   const isComplete = !update && troubled.length + jobs.length === 0 && !isShort && !hasFormer && !surplus;
-  const isNew = result.result === 'created' || groupsChangeGeneration(result.changed);
-  // A new version of a job with `runs: once` may never get a container.
-  const started = spec.Labels?.[RUN_POLICY_LABEL] === 'once' ? own.filter((task) => task.containerId) : own;
-  const hasBegun = started.some(
-    ({ isFormer, state }) => isFormer === false && (isNew || state !== 'finished'),
-  );
   return {
     id: result.id,
-    hasOutput: service?.isAwaited === true && hasBegun && !isReplaced,
+    hasOutput: service?.isAwaited === true && hasBegun({ result, spec }, own) && !isReplaced,
     name: service?.name ?? result.service,
     ...(service?.shutPorts && { shutPorts: service.shutPorts }),
     ...(service?.heldBackBy && { heldBackBy: service.heldBackBy }),
@@ -125,6 +125,7 @@ export const assessProgress = (
     desired,
     update,
     wentBack,
+    ...(deploy && { deploy }),
     troubled,
     arrived,
     jobs,
@@ -136,9 +137,23 @@ export const assessProgress = (
     isWatched: service?.isWatched === true,
     progress: isReplaced
       ? 'another command has changed it in the meantime'
-      : (progress ?? restText(jobs, hasFormer, surplus)),
+      : (progress ?? restText(jobs, hasFormer, surplus) ?? (hasFailed ? deploy.why : null) ?? null),
   };
 };
+
+function hasBegun({ result, spec }: DeployedService, tasks: readonly TaskInfo[]): boolean {
+  const isNew = result.result === 'created' || groupsChangeGeneration(result.changed);
+  // A new version of a job with `runs: once` may never get a container.
+  const started =
+    spec.Labels?.[RUN_POLICY_LABEL] === 'once' ? tasks.filter((task) => task.containerId) : tasks;
+  return started.some(({ isFormer, state }) => isFormer === false && (isNew || state !== 'finished'));
+}
+
+/** A later deploy may have taken this one over. An agent that does not know it yet shows it as open. */
+function deployOf({ deploy: id }: DeployResult, service: ServiceInfo | undefined): ServiceInfo['deploy'] {
+  if (id === undefined) return undefined;
+  return service?.deploy && service.deploy.id >= id ? service.deploy : { id, verdict: 'open' };
+}
 
 const hasFailedForGood = ({ state, isFormer, exitCode }: TaskInfo, spec: DeployedService['spec']): boolean =>
   state === 'failed' &&

@@ -1,10 +1,5 @@
 import type { Fix, RollbackOffer } from '../contract/problems.ts';
 import { shellQuote } from '../text/shell-word.ts';
-import { fixWithoutCommand } from './fixes.ts';
-
-export const PREVIOUS_FILE_FIX = fixWithoutCommand(
-  'deploy the previous file with `--prune`, since no rollback brings a removed service back',
-);
 
 export function rollbackFix(offer: RollbackOffer): Fix {
   const { type, name, to, isAmbiguous, firstDeploy, loses = null } = offer;

@@ -6,7 +6,6 @@ import type { State } from '../../base/state.ts';
 import {
   type DeferredRemovals,
   deferredAddresses,
-  readDeferredRemovals,
   specWithDeferredAddresses,
 } from '../../model/services/deferred.ts';
 import { containerPortsByAddress, portKey, publishedAddresses } from '../../model/services/published.ts';
@@ -77,23 +76,10 @@ export function deferDroppedAddresses(
   }
   return (step: ChangeStep, kept: DeferredRemovals): DeferredRemovals => {
     const { held, spec } = step;
-    if (!held || !change.waits || awaits.length + stillAwaited.length === 0) return kept;
+    if (!held || awaits.length + stillAwaited.length === 0) return kept;
     const all = withDropped(step, held, kept);
     return deferredAddresses(all).length > 0 ? { ...all, added: unprovenAddresses(state, held, spec) } : all;
   };
-}
-
-function allAddressesOf(spec: ChangeStep['spec']): string[] {
-  const onHosts = hostPortsOf(spec).filter(({ PublishedPort }) => PublishedPort);
-  return [...publishedAddresses(spec), ...onHosts.map(portKey)];
-}
-
-/** Call this once the change is written. Lists the step's old addresses that nothing keeps or takes over. */
-export function addressesClosedEarly(state: State, change: Change, { held }: ChangeStep): string[] {
-  if (!held || change.origin !== 'file' || !change.waits || change.services.length < 2) return [];
-  const asked = change.services.flatMap(({ spec }) => allAddressesOf(spec));
-  const kept = deferredAddresses(readDeferredRemovals(state.table, held.id));
-  return allAddressesOf(held.spec).filter((one) => !asked.includes(one) && !kept.includes(one));
 }
 
 function unprovenAddresses(state: State, held: Service, spec: ChangeStep['spec']): string[] {

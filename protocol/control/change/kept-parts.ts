@@ -5,17 +5,19 @@ import { accessRuleText } from '../../base/formats/access.ts';
 import { DOMAINS_LABEL, ENCRYPTED_NETWORKS_LABEL, PROXY_OPTIONS_LABEL } from '../../base/formats/labels.ts';
 import { routeKey } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
-import { aliasesOf, networksOf } from '../../model/services/attachments.ts';
+import { networksOf } from '../../model/services/attachments.ts';
 import {
   activeAliasesOf,
   activeNetworksOf,
   type DeferredRemovals,
+  isAbsent,
   NO_REMOVALS,
   specWithDeferredAddresses,
 } from '../../model/services/deferred.ts';
 import { portKey, publishedAddresses, routesLabel } from '../../model/services/published.ts';
 import { hostPortsOf, type Service, shortName } from '../../model/services/read.ts';
 import { proxyOptionsOf } from '../../model/services/routes.ts';
+import { dnsNamesOf } from '../../model/volumes/successors.ts';
 import {
   routesOfReleases,
   servedPorts,
@@ -59,7 +61,8 @@ export function deferAddressRemovals(
 export function addressesForSuccessors(state: State, { services: steps, removed = [] }: Change) {
   const former = [...steps.flatMap(({ held }) => held ?? []), ...removed];
   const unproven = steps.filter(
-    ({ held, spec }) => publishedAddresses(spec).length > 0 && (!held || isServiceFailing(state, held)),
+    ({ held, spec }) =>
+      publishedAddresses(spec).length > 0 && (isAbsent(held) || isServiceFailing(state, held!)),
   );
   const waitsFor = ({ deferred }: Service, { spec }: ChangeStep): boolean =>
     deferred?.awaits.includes(spec.Name) ?? false;
@@ -68,8 +71,8 @@ export function addressesForSuccessors(state: State, { services: steps, removed 
   const keeping = former.filter(
     (one) => one.deferred?.moved.length && unproven.some((step) => waitsFor(one, step)),
   );
-  const fresh = unproven.some((step) => !step.held)
-    ? former.flatMap(({ spec }) => publishedAddresses(spec))
+  const fresh = unproven.some((step) => isAbsent(step.held))
+    ? former.flatMap((one) => (isAbsent(one) ? [] : publishedAddresses(one.spec)))
     : [];
   const onHosts = steps.flatMap(({ spec }) => hostPortsOf(spec).map(portKey));
   return {
@@ -79,12 +82,6 @@ export function addressesForSuccessors(state: State, { services: steps, removed 
     ),
   };
 }
-
-/** Lists the names by which others find a service. */
-export const dnsNamesOf = (spec: ServiceSpec, stack: string | null): string[] => [
-  shortName({ name: spec.Name, stack }),
-  ...aliasesOf({ spec }),
-];
 
 /**
  * Returns a function that adds one step's dropped networks and aliases to its deferred removals. If `keeps`

@@ -15,6 +15,7 @@ export const copyState = (state: State): State => ({
   order: {
     statuses: new Map(state.order.statuses),
     releases: new Map(state.order.releases),
+    judging: { services: new Set(), progressAt: new Map(), served: new Set(), nextAt: 0 },
     healthyAt: new Map(state.order.healthyAt),
     dependants: new Map([...state.order.dependants].map(([name, ids]) => [name, new Set(ids)])),
   },

@@ -23,9 +23,9 @@ import { hostName } from '../../membership/verdict/view.ts';
 import { specDifferences } from '../../model/services/differences.ts';
 import { isFailure } from '../../model/services/find.ts';
 import { colocationLeader, findColocationGroups } from '../../model/services/groups.ts';
-import { nextReleaseOf } from '../../model/services/next-release.ts';
 import { hostRequirementsOf } from '../../model/services/options/index.ts';
 import { readService, type Service } from '../../model/services/read.ts';
+import { nextReleaseOf } from '../../model/services/releases/next.ts';
 import { volumeSources } from '../../model/volumes/of-slot.ts';
 import { specsChangedBy } from '../../model/volumes/search.ts';
 import { isClaimActive } from '../../rows/records/claim.ts';
@@ -33,7 +33,6 @@ import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
 import { oldReleasePartsField } from '../../views/queries/kept.ts';
 import { whyUnplaceable } from '../../views/queries/open-task.ts';
 import { applyPendingRelease } from '../change/release.ts';
-import { splitSecretNotes } from '../notes/earlier-files.ts';
 import { addNotes } from '../notes/findings.ts';
 import { addNextRunNote } from '../notes/next-run.ts';
 import { copyState } from './copy-state.ts';
@@ -68,10 +67,7 @@ export function dryRunDeploy(
   if (isFailure(results)) return results;
   const waits = new Map<string, string>();
   const kept = new Map(
-    results.map(({ id }) => [
-      id,
-      command.waits ? oldReleasePartsField(after, readService(after.table, id)) : {},
-    ]),
+    results.map(({ id }) => [id, oldReleasePartsField(after, readService(after.table, id))]),
   );
   for (const { id, result } of results) {
     const next = nextReleaseOf(after.table, id);
@@ -92,12 +88,11 @@ export function dryRunDeploy(
       .sort(([a], [b]) => (rank(a) < rank(b) ? -1 : 1)),
   );
   for (const [id, planned] of tasks) planned.push(...tasksAfter(state, after, id));
-  return results.map(({ unfinished: _, ...result }) => {
+  return results.map(({ deploy: _, ...result }) => {
     const planned = tasks.get(result.id) ?? [];
     const service = after.services.get(result.id);
     const wait = waits.get(result.id);
     addNextRunNote(after, result);
-    addNotes(result, 'shared-secret', splitSecretNotes(state, after, result.id));
     if (wait) addNotes(result, 'waiting-release', [`the new version of ${result.service} is ${wait}`]);
     if (service) addNotes(result, 'unchecked-host', uncheckedNotes(state, service, planned, lacks));
     return {

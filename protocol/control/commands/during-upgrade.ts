@@ -44,7 +44,6 @@ const WAITS_FOR_UPGRADE: { [Of in Name]: Answer<Of> } = {
   editCluster: ({ rotated }) => rotated.length === 0,
 
   // Services
-  finishDeploy: GOES_ON,
   scale: GOES_ON,
   stop: GOES_ON,
   start: GOES_ON,

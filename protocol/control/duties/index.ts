@@ -12,7 +12,6 @@ import { drillDuty } from './types/drill.ts';
 import { drillCleanupDuty } from './types/drill-remains.ts';
 import { stackExpiryDuty } from './types/expiry.ts';
 import { imageCheckDuty } from './types/image-check.ts';
-import { autoUpdateRollbackDuty } from './types/image-return.ts';
 import { publicDnsDuty } from './types/public-dns.ts';
 import { repoTestDuty } from './types/repository.ts';
 import { spareCapacityDuty } from './types/room.ts';
@@ -24,7 +23,6 @@ export const DUTIES: AnyDuty[] = [
   deliveryDuty,
   spareCapacityDuty,
   imageCheckDuty,
-  autoUpdateRollbackDuty,
   repoTestDuty,
   backupDuty,
   drillDuty,

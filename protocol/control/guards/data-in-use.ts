@@ -1,13 +1,15 @@
 /** Holds a change against the mounts of the version that runs, also after a failed update (rule D20). */
 
+import { isLostForGood } from '../../auction/slots/fallback.ts';
+import { isUnplaceable } from '../../auction/slots/unplaceable.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { serviceVersions, withSetup } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
+import { askedRelease } from '../../model/services/releases/list.ts';
+import { withSetup } from '../../model/services/releases/setup.ts';
 import { allSourcesOf, allWrittenSourcesOf } from '../../model/volumes/of-slot.ts';
-import { hasFailedRelease } from '../../views/problems/deploys-to-undo.ts';
 import {
   halfSwitchOf,
   hasWriters,
@@ -16,14 +18,7 @@ import {
   versionsInUse,
 } from '../../views/queries/fallback-data.ts';
 import { hasFailedUpdate } from '../../views/queries/update-outcome.ts';
-import {
-  type Change,
-  type ChangeGuard,
-  type ChangeStep,
-  faultsPerService,
-  type GuardFault,
-  untouchedServices,
-} from './change.ts';
+import { type Change, type ChangeGuard, type ChangeStep, faultsPerService } from './change.ts';
 import { leftCopyGuard } from './left-copy.ts';
 import { servicesLeavingFile, swappedVolumeGuard } from './other-folder.ts';
 import { stepsBeforeReturn } from './return-steps.ts';
@@ -31,7 +26,6 @@ import { stepsBeforeReturn } from './return-steps.ts';
 export const dataInUseGuard: ChangeGuard = (state, change) => [
   ...faultsPerService(change, (step) => staleCopyFault(state, change, step)),
   ...faultsPerService(change, (step) => staleRenameFaults(state, change, step)),
-  ...waitingReleaseFaults(state, change),
   ...leftCopyGuard(state, change),
   ...swappedVolumeGuard(state, {
     ...change,
@@ -53,8 +47,14 @@ function startsRelease({ origin }: Change, { held, spec, part }: ChangeStep): bo
 
 function staleCopyFault(state: State, change: Change, step: ChangeStep): string | null {
   const { held, spec } = step;
-  if (!held || !startsRelease(change, step)) return null;
-  return describeStaleCopy(state, change, held, spec, retryAdvice(change, held, spec));
+  const found = held && startsRelease(change, step) && staleCopyOf(state, held, spec);
+  if (!found) return null;
+  const [old, copy] = [shortList(found.hidden, 3), shortList(found.stale, 3)];
+  const steps = stepsBeforeReturn(state, change, { held, spec, copies: found.stale });
+  // A stopped service has no task that could go back (rule D8).
+  const risk = `if that fails too, it may stay down until you run \`shoal rollback ${held.name}\``;
+  const wayBack = halfSwitchOf(state, held) ? '' : `; or keep ${old} mounted`;
+  return `its update to ${copy} has failed, and ${old} may have later writes: ${steps}, then ${retryAdvice(change, held, spec)} (${risk})${wayBack}`;
 }
 
 /** A new service may be one that has left the file, under another name. */
@@ -75,58 +75,22 @@ function retryAdvice({ origin }: Change, held: Service, spec: ServiceSpec): stri
   // The same containers get no second try once the earlier version has the slot again (rules C75, D8).
   if (sameValue(spec.TaskTemplate, held.spec.TaskTemplate))
     return `run \`shoal update --force ${held.name}\` and \`shoal start ${held.name}\``;
-  return origin === 'file' || origin === 'automatic' ? 'deploy again' : repeatAndStart(held);
-}
-
-const repeatAndStart = ({ name }: Service): string => `repeat this command and run \`shoal start ${name}\``;
-
-/** A release that waits for a failed service goes on once that service is mended or removed (rule C27). */
-function waitingReleaseFaults(state: State, change: Change): GuardFault[] {
-  const renewed = change.services.filter(
-    (step) => startsRelease(change, step) && !sameValue(step.spec.TaskTemplate, step.held?.spec.TaskTemplate),
-  );
-  const names = [
-    ...renewed.map(({ spec }) => spec.Name),
-    ...(change.removed ?? []).map((one) => one.ownName),
-  ];
-  const services = untouchedServices(state, change).flatMap((held) => {
-    const { spec, awaits = [] } = held.next ?? {};
-    return spec && awaits.some(({ service }) => names.includes(service)) ? { held, spec } : [];
-  });
-  return faultsPerService(
-    { ...change, services },
-    ({ held, spec }) => held && describeStaleCopy(state, change, held, spec, repeatAndStart(held)),
-  );
+  return origin === 'file' || origin === 'automatic'
+    ? 'deploy again'
+    : `repeat this command and run \`shoal start ${held.name}\``;
 }
 
 /** True if a restart of the service would try a failed update to an outdated copy again. */
 export const awaitsFreshCopy = (state: State, service: Service): boolean =>
   staleCopyOf(state, service, service.spec) !== null;
 
-function describeStaleCopy(
-  state: State,
-  change: Change,
-  held: Service,
-  spec: ServiceSpec,
-  retry: string,
-): string | null {
-  const found = staleCopyOf(state, held, spec);
-  if (!found) return null;
-  const [old, copy] = [shortList(found.hidden, 3), shortList(found.stale, 3)];
-  const steps = stepsBeforeReturn(state, change, { held, spec, copies: found.stale });
-  // A stopped service has no task that could go back (rule D8).
-  const risk = `if that fails too, it may stay down until you run \`shoal rollback ${held.name}\``;
-  const wayBack = halfSwitchOf(state, held) ? '' : `; or keep ${old} mounted`;
-  return `its update to ${copy} has failed, and ${old} may have later writes: ${steps}, then ${retry} (${risk})${wayBack}`;
-}
-
 /**
  * A copy that was made for a failed release lacks all later writes. Only a service that is stopped can get a
  * complete one.
  */
 function staleCopyOf(state: State, held: Service, spec: ServiceSpec) {
-  const hidden = hasWriters(held) ? sourcesHiddenBy(state, held, spec) : [];
-  if (hidden.length === 0) return null;
+  const hidden = sourcesHiddenBy(state, held, spec).filter((source) => !isLostForGood(state, source));
+  if (hidden.length === 0 || !hasWriters(held)) return null;
   const stale = sourcesGainedBy(state, held, spec).filter((source) =>
     hasLastReleaseFailed(state, held, source),
   );
@@ -137,7 +101,11 @@ function staleCopyOf(state: State, held: Service, spec: ServiceSpec) {
 function hasLastReleaseFailed(state: State, service: Service, source: string): boolean {
   const mounts = (spec: ServiceSpec): boolean => allSourcesOf(spec).includes(source);
   if (mounts(service.spec) || (service.next?.spec && mounts(service.next.spec)))
-    return hasFailedRelease(state, service) || hasFailedUpdate(state, service);
-  const last = serviceVersions(state, service.id).findLast((one) => mounts(withSetup(service.spec, one)));
+    return (
+      askedRelease(service.releases)?.verdict?.isCause === true ||
+      isUnplaceable(state, service) ||
+      hasFailedUpdate(state, service)
+    );
+  const last = service.releases.findLast((one) => mounts(withSetup(service.spec, one)));
   return last?.failed !== undefined || last?.isUnproven === true;
 }

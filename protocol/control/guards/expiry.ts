@@ -4,6 +4,7 @@ import { failure } from '../../base/failures/errors.ts';
 import type { State } from '../../base/state.ts';
 import { loadObject } from '../../model/objects/store.ts';
 import { stackVolumesAndExpiryType } from '../../model/objects/types/stack-volumes.ts';
+import { stackServices } from '../../model/services/find.ts';
 import {
   isSearchIncomplete,
   plainNamedVolumesOf,
@@ -12,7 +13,6 @@ import {
   VOLUME_SEARCH_FAILURE,
 } from '../../model/volumes/fresh.ts';
 import { isVolumeOfSource } from '../../model/volumes/of-slot.ts';
-import { stackServices } from '../../views/queries/stacks.ts';
 import type { Change, GuardFault } from './change.ts';
 
 export function stackExpiryGuard(

@@ -2,8 +2,9 @@
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
-import { serviceVersions, withSetup } from '../../model/services/history.ts';
 import { hasJobMode, type Service } from '../../model/services/read.ts';
+import { serviceVersions } from '../../model/services/releases/numbers.ts';
+import { withSetup } from '../../model/services/releases/setup.ts';
 import { volumeExists } from '../../model/volumes/home.ts';
 import { allSourcesOf, multiHostSourcesOf, replicaVolumeName } from '../../model/volumes/of-slot.ts';
 import { removedFolders, writableMountsOf } from '../../model/volumes/removed-folders.ts';

@@ -7,6 +7,7 @@ import { accessRuleFromText, domainAccessLabelOf, ruleUnlessPublic } from '../..
 import { bareGrantName } from '../../base/formats/grants.ts';
 import { isWildcardDomain, routeKey } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
+import { isAbsent } from '../../model/services/deferred.ts';
 import { routesInLabel, routesOf } from '../../model/services/routes.ts';
 import {
   explicitlyPublicRoutes,
@@ -22,7 +23,7 @@ import { ownRuleOf, protectsPath } from '../../network/domains/access/sites.ts';
 import { routeFor } from '../../network/domains/routes.ts';
 import { wildcardOver } from '../../network/domains/zones/records.ts';
 import { storedGrants } from '../../views/queries/grants.ts';
-import { type Change, specsAfterChange } from './change.ts';
+import { type Change, specsAfterChange, untouchedServices } from './change.ts';
 
 /** Without `spec`, a deployer has dropped the route, and only its grant remembers the rule. */
 type FormerRoute = Omit<RouteWithRule, 'spec'> & Partial<RouteWithRule>;
@@ -67,10 +68,15 @@ function namesIn({ services, removed = [] }: Change): string[] {
 
 export function newlyPublicPaths(state: State, change: Change, names = namesIn(change)): NewlyPublicPath[] {
   if (names.length === 0) return [];
-  const served = routesAndRules([...state.services.values()].map(({ spec }) => spec));
+  const served = routesAndRules(
+    [...state.services.values()].flatMap((one) => (isAbsent(one) ? [] : one.spec)),
+  );
   const before: FormerRoute[] = [...served, ...droppedRoutes(state, served)];
   if (before.every(({ lock }) => !lock)) return [];
-  const after = routesAndRules(specsAfterChange(state, change));
+  const stopped = untouchedServices(state, change)
+    .filter(isAbsent)
+    .map(({ spec }) => spec);
+  const after = routesAndRules(specsAfterChange(state, change).filter((spec) => !stopped.includes(spec)));
   return placesUnder(names, [...before, ...after]).flatMap(({ name, path }) => {
     const present = routeFor(served, name, path);
     const heir = routeFor(after, name, path);

@@ -2,10 +2,8 @@
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';
-import { hlcFromWall } from '../../base/time.ts';
-import { loadObject } from '../../model/objects/store.ts';
-import { stackDeploysType } from '../../model/objects/types/stack-deploys.ts';
 import { describeSpecChanges } from '../../model/services/changes.ts';
+import { isTakenBack, stackDeploys } from '../../views/queries/deploys.ts';
 import type { ChangeGuard, ChangeStep } from './change.ts';
 
 export const staleDeployGuard: ChangeGuard = (state, { stack, plannedAt, services, removed = [] }) => {
@@ -14,10 +12,8 @@ export const staleDeployGuard: ChangeGuard = (state, { stack, plannedAt, service
     ...services.filter(isChange).map(({ spec }) => spec.Name),
     ...removed.map(({ ownName }) => ownName),
   ];
-  const later = (loadObject(state, stackDeploysType, stack) ?? []).filter(
-    (deploy) => !deploy.undone && (deploy.plannedAt ?? hlcFromWall(deploy.at)) > plannedAt,
-  );
-  return later.flatMap(({ services: touched, caller, by }) => {
+  const later = stackDeploys(state, stack).filter((one) => !isTakenBack(one) && one.plannedAt > plannedAt);
+  return later.flatMap(({ info: { services: touched, caller, by } }) => {
     const undone = touched.find(({ service }) => changing.includes(service));
     if (!undone) return [];
     return failure(

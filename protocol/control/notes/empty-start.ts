@@ -12,14 +12,16 @@ import { shortList } from '../../base/text/few-of.ts';
 import { isDrillStack } from '../../base/words/clones.ts';
 import { hostName, sortedNames } from '../../membership/verdict/view.ts';
 import { fileMountPlans } from '../../model/files/uses.ts';
-import { serviceNamed } from '../../model/services/find.ts';
+import { isAbsent } from '../../model/services/deferred.ts';
+import { serviceNamed, stackServices } from '../../model/services/find.ts';
 import { specImage } from '../../model/services/image.ts';
 import { isGlobal, isOneOff, type Service, shortName } from '../../model/services/read.ts';
 import { volumeExists, volumeHome } from '../../model/volumes/home.ts';
 import { servicesUsingVolume, sourcesByTarget, volumeSources } from '../../model/volumes/of-slot.ts';
 import { lastWrittenBy, removedFolders, writtenMountsOf } from '../../model/volumes/removed-folders.ts';
 import { hostsWithData, type VolumeFindings } from '../../model/volumes/search.ts';
-import { hasFailedEarly } from '../../views/problems/undone-renames.ts';
+import { replacesPruned } from '../../model/volumes/successors.ts';
+import { hasFailedEarly } from '../../views/queries/failing.ts';
 import { safeguardsOf, versionsInUse } from '../../views/queries/fallback-data.ts';
 import { listVolumes } from '../../views/queries/volumes.ts';
 import { type Change, type ChangeStep, specsAfterChange } from '../guards/change.ts';
@@ -74,6 +76,9 @@ export function lostMountNotes(state: State, { held, spec }: ChangeStep): string
 export function swappedVolumeNotes(state: State, { held, spec }: ChangeStep, change: Change): string[] {
   if (!held) return leftDataNotes(state, spec, change);
   const { facts } = change;
+  // A deploy has stopped it, so the service that runs in its place has the present data.
+  const left = isAbsent(held) ? leftDataNotes(state, spec, change) : [];
+  if (left.length > 0) return left;
   const before = sourcesByTarget(held.spec);
   return [...sourcesByTarget(spec)].flatMap(([target, source]) => {
     const old = before.get(target);
@@ -94,9 +99,12 @@ export function swappedVolumeNotes(state: State, { held, spec }: ChangeStep, cha
 
 /** Like `swappedVolumeNotes`, for a service that was renamed, or removed before. */
 function leftDataNotes(state: State, spec: ServiceSpec, change: Change): string[] {
-  const renamed = renamedFrom(state, change, spec).flatMap((one) =>
-    writtenMountsOf(one.spec).map((mount) => ({ ...mount, service: one.name })),
-  );
+  const hasGivenWay = (one: Service): boolean =>
+    isAbsent(one) &&
+    stackServices(state, one.stack ?? '').some((other) => !isAbsent(other) && replacesPruned(other, one));
+  const renamed = renamedFrom(state, change, spec)
+    .filter((one) => !hasGivenWay(one))
+    .flatMap((one) => writtenMountsOf(one.spec).map((mount) => ({ ...mount, service: one.name })));
   const former = renamed.length > 0 ? renamed : dataBeforeRemoval(state, spec, change);
   return writtenMountsOf(spec)
     .filter(({ path }) => !isFresh(path, change.facts?.volumes))

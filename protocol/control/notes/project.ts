@@ -1,7 +1,7 @@
 /** The notes that follow from what the client tells about its compose files. */
 
 import type { State } from '../../base/state.ts';
-import { stackServices } from '../../views/queries/stacks.ts';
+import { stackServices } from '../../model/services/find.ts';
 import type { Change } from '../guards/change.ts';
 
 /**

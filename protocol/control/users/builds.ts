@@ -8,9 +8,9 @@ import { mayNameUploadedImage, parseUploadName, uploadedImageName } from '../../
 import type { DeployCommand } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { rollbackCandidates } from '../../model/services/history.ts';
+import { stackServices } from '../../model/services/find.ts';
+import { formerReleases } from '../../model/services/releases/list.ts';
 import { specsChangedBy } from '../../model/volumes/search.ts';
-import { stackServices } from '../../views/queries/stacks.ts';
 import { currentAndNextSpecs, refuseStackAccess, userRefusal, whyAdminOnly } from './host-access.ts';
 
 export function refuseImageUpload(user: User, image: string): Failure | null {
@@ -31,7 +31,7 @@ const buildIn = ({ ContainerSpec }: TaskTemplate) => ({
 function knownBuilds(state: State, user: User, stack: string) {
   const services = stackServices(state, stack).filter((one) => whyAdminOnly(state, user, one) === null);
   const present = services.flatMap(currentAndNextSpecs).map((spec) => spec.TaskTemplate);
-  const former = services.flatMap(({ id }) => rollbackCandidates(state.table, id)).map(({ task }) => task);
+  const former = services.flatMap(({ id }) => formerReleases(state.table, id)).map(({ task }) => task);
   return [...present, ...former].map(buildIn);
 }
 

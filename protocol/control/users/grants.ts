@@ -10,6 +10,7 @@ import type { State } from '../../base/state.ts';
 import { loadObject, loadObjects } from '../../model/objects/store.ts';
 import { type StoredGrant, stackGrantsType } from '../../model/objects/types/stack-grants.ts';
 import { knownUsers } from '../../model/objects/users.ts';
+import { stackServices } from '../../model/services/find.ts';
 import type { Service } from '../../model/services/read.ts';
 import {
   exclusiveGrants,
@@ -17,11 +18,14 @@ import {
   servicesUsingGrant,
   storedGrants,
 } from '../../views/queries/grants.ts';
-import { stackServices } from '../../views/queries/stacks.ts';
 import { isLatestSpecAdminOnly, whyAdminOnly } from './host-access.ts';
 import { type DeployerScope, grantsToRedeploy } from './shared-resources.ts';
 
 export const latestSpec = ({ spec, next }: Service): ServiceSpec => next?.spec ?? spec;
+
+/** A pruned service counts as removed already, since no command follows when its deploy has worked. */
+export const remainingServices = (state: State, stack: string): Service[] =>
+  stackServices(state, stack).filter(({ deferred }) => !deferred?.pruned);
 
 /**
  * Returns the scope of all the stack's deployers together. What they may not change there, only an admin may.
@@ -37,7 +41,7 @@ export function deployerScopeOf(state: State, stack: string): DeployerScope {
  */
 export function grantsInUse(state: State, stack: string, named?: readonly string[]): StoredGrant[] {
   const place = deployerScopeOf(state, stack);
-  const members = stackServices(state, stack);
+  const members = remainingServices(state, stack);
   const roots = members.filter((one) => isLatestSpecAdminOnly(state, place.user, one));
   const ofRoots = new Set(roots.flatMap((one) => grantSubjects(latestSpec(one), stack)));
   const chosen = members.filter((one) => !roots.includes(one) && (named?.includes(one.ownName) ?? true));

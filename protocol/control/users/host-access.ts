@@ -14,7 +14,6 @@ import { accessRuleType } from '../../model/objects/types/access.ts';
 import { knownUsers } from '../../model/objects/users.ts';
 import { backupSecretsOf } from '../../model/services/backups.ts';
 import { checkSpec } from '../../model/services/check.ts';
-import { rollbackCandidates, withSetup } from '../../model/services/history.ts';
 import { containerJoins } from '../../model/services/options/joins.ts';
 import {
   checkedMountsOf,
@@ -25,6 +24,8 @@ import {
 import { isOnHostNetwork } from '../../model/services/options/network-mode.ts';
 import type { Service } from '../../model/services/read.ts';
 import { followedWriterFolders } from '../../model/services/read-folders.ts';
+import { formerReleases } from '../../model/services/releases/list.ts';
+import { withSetup } from '../../model/services/releases/setup.ts';
 import { serviceTasks } from '../../views/queries/tasks.ts';
 import { settingsWithPrivilege } from './reach.ts';
 
@@ -104,9 +105,7 @@ export const rootEquivalentSettings = (state: State, user: User, spec: ServiceSp
 function accessOf(state: State, user: User, service: Service): string | undefined {
   const among = (specs: ServiceSpec[]) =>
     specs.flatMap((spec) => rootEquivalentSettings(state, user, spec))[0];
-  const former = among(
-    rollbackCandidates(state.table, service.id).map((made) => withSetup(service.spec, made)),
-  );
+  const former = among(formerReleases(state.table, service.id).map((made) => withSetup(service.spec, made)));
   return (
     among(currentAndNextSpecs(service)) ??
     (currentAndNextSpecs(service).some((spec) => 'why' in checkSpec({ ...spec, Name: service.ownName }))

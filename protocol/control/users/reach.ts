@@ -31,6 +31,7 @@ const OF_LABELS: Record<Exclude<SettingPrivilege, 'host'>, (string | undefined)[
       label.LISTEN_PORTS_LABEL,
       label.ENCRYPTED_NETWORKS_LABEL,
       label.PROXY_OPTIONS_LABEL,
+      label.OVERLAPS_LABEL,
       label.PULL_POLICY_LABEL,
     ],
     ...[

@@ -18,13 +18,13 @@ import { knownUsers } from '../../model/objects/users.ts';
 import { readService } from '../../model/services/read.ts';
 import { isServiceOrObjectRow } from '../../model/services/rows.ts';
 import { grantSubjects } from '../../views/queries/grants.ts';
-import { stackServices } from '../../views/queries/stacks.ts';
 import { addNotes } from '../notes/findings.ts';
 import {
   effectiveGrants,
   grantsInUse,
   latestSpec,
   ownStackGrants,
+  remainingServices,
   withCurrentAccessRules,
 } from './grants.ts';
 import { grantObstacles } from './obstacles.ts';
@@ -45,7 +45,7 @@ export function storeGrants(state: State, stack: string, all: StoredGrant[], { s
 }
 
 const usedBy = (state: State, stack: string): Set<string> =>
-  new Set(stackServices(state, stack).flatMap((one) => grantSubjects(latestSpec(one), stack)));
+  new Set(remainingServices(state, stack).flatMap((one) => grantSubjects(latestSpec(one), stack)));
 
 function missingIn(others: readonly StoredGrant[], all: readonly StoredGrant[]): StoredGrant[] {
   const keyOf = (one: StoredGrant): string => [grantText(one), one.access, one.isShared].join();
@@ -73,7 +73,7 @@ function noteLosses(before: State, after: State, user: User, results: DeployResu
   for (const result of results) {
     const old = before.services.get(result.id);
     if (!old?.stack || result.result === 'unchanged') continue;
-    const now = after.services.get(result.id);
+    const now = remainingServices(after, old.stack).find(({ id }) => id === result.id);
     const place = { state: after, user, stack: old.stack, created };
     const lost = grantObstacles(place, now && { ...now, spec: latestSpec(now) }, latestSpec(old));
     if (lost.length === 0) continue;

@@ -4,22 +4,15 @@
  */
 
 import { specForNextRun } from '../../auction/jobs/job-files.ts';
-import type { User } from '../../base/contract/rights.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { asksAutoRollback } from '../../model/services/history.ts';
-import { NEXT_RELEASE_GROUP } from '../../model/services/next-release.ts';
-import { readService, SERVICE_GROUPS, type Service } from '../../model/services/read.ts';
+import { SERVICE_GROUPS } from '../../model/services/join.ts';
+import { readService, type Service } from '../../model/services/read.ts';
+import { isReleaseGroup } from '../../model/services/releases/record.ts';
 import type { Row } from '../../rows/records/row.ts';
 import { latestSpec } from './grants.ts';
-import { whyAdminOnly } from './host-access.ts';
 
-const OF_A_REPEAT: string[] = [
-  SERVICE_GROUPS.task,
-  SERVICE_GROUPS.monitor,
-  SERVICE_GROUPS.downtime,
-  NEXT_RELEASE_GROUP,
-];
+const OF_A_REPEAT: string[] = [SERVICE_GROUPS.task, SERVICE_GROUPS.monitor, SERVICE_GROUPS.downtime];
 
 function definitionOf(state: State, held: Service, service: Service) {
   const spec = specForNextRun(state, held, latestSpec(service));
@@ -31,15 +24,6 @@ const followersOf = ({ services }: State, { ownName }: Service): Service[] =>
     dependsOn.some(({ service, restart }) => restart && service === ownName),
   );
 
-/** False if a failure could roll back a service that this user may not change. */
-export function mayRerunJob(state: State, user: User, job: Service): boolean {
-  const due = new Set([job]);
-  for (const held of due) for (const other of followersOf(state, held)) due.add(other);
-  return ![...due].some(
-    (held) => asksAutoRollback(held.spec.UpdateConfig) && whyAdminOnly(state, user, held),
-  );
-}
-
 /** Leaves out the rows that only repeat these jobs, or restart the services that follow them (rule C26). */
 export function withoutReruns(state: State, trial: State, jobs: readonly Service[], rows: Row[]): Row[] {
   const due = new Set(jobs);
@@ -47,10 +31,10 @@ export function withoutReruns(state: State, trial: State, jobs: readonly Service
   for (const held of due) {
     const after = readService(trial.table, held.id);
     if (!after || !sameValue(definitionOf(state, held, held), definitionOf(state, held, after))) continue;
-    // A failed run would bring back a former version.
-    if (asksAutoRollback(held.spec.UpdateConfig)) continue;
     repeated.add(held.id);
     for (const other of followersOf(state, held)) due.add(other);
   }
-  return rows.filter(({ id, group }) => !repeated.has(id) || !OF_A_REPEAT.includes(group));
+  return rows.filter(
+    ({ id, group }) => !repeated.has(id) || !(OF_A_REPEAT.includes(group) || isReleaseGroup(group)),
+  );
 }

@@ -3,8 +3,6 @@
 import { digestOf } from '../../base/formats/image-name.ts';
 import type { State } from '../../base/state.ts';
 import { MAX_REFUSED_DIGESTS, restoredRefusedDigests } from '../services/auto-release.ts';
-import { serviceVersions } from '../services/history.ts';
-import { droppedReleaseImage } from '../services/next-release.ts';
 import type { Service } from '../services/read.ts';
 import { type LastImageCheck, readImageCheck } from './checks.ts';
 import { type AutoUpdateSet, serviceImage } from './sets.ts';
@@ -27,14 +25,13 @@ export function whyDigestRefused(
 ): Refusal | null {
   if (hasImageDigest(service, digest)) return null;
   const { id, name, auto } = service;
-  const had = serviceVersions(state, id).filter(({ task }) => digestOf(task.ContainerSpec.Image) === digest);
+  const had = service.releases.filter(({ task }) => digestOf(task.ContainerSpec.Image) === digest);
   const failed = had.find((version) => version.failed !== undefined)?.failed;
   if (failed !== undefined) return { why: failed, hasFailed: true };
   const isLeft =
     had.length > 0 ||
     auto?.tried.includes(digest) ||
     restoredRefusedDigests(state.table, id).includes(digest) ||
-    digestOf(droppedReleaseImage(state.table, id) ?? '') === digest ||
     (last?.digest === digest && last.left.includes(id));
   return isLeft ? { why: `${name} was switched away from this image`, hasFailed: false } : null;
 }
@@ -47,8 +44,7 @@ export function refusedDigests(state: State, { tag }: AutoUpdateSet, service: Se
   const last = readImageCheck(state, tag)?.memory;
   const known = new Set([
     last?.digest,
-    digestOf(droppedReleaseImage(state.table, service.id) ?? ''),
-    ...serviceVersions(state, service.id).map(({ task }) => digestOf(task.ContainerSpec.Image)),
+    ...service.releases.map(({ task }) => digestOf(task.ContainerSpec.Image)),
     ...(service.auto?.tried ?? []),
     ...restoredRefusedDigests(state.table, service.id),
   ]);

@@ -9,15 +9,10 @@ import { hlcOfStamp, hlcWall, type Millis } from '../../base/time.ts';
 import { clampToPast } from '../../membership/verdict/past.ts';
 import { MAX_RUN_TASKS } from '../../rows/records/run.ts';
 import { serviceChangedAt } from '../services/auto-release.ts';
-import { previousSetup } from '../services/history.ts';
-import {
-  concurrencyOf,
-  isGlobal,
-  isStopped,
-  SERVICE_GROUPS,
-  type Service,
-  stopChangedAt,
-} from '../services/read.ts';
+import { SERVICE_GROUPS } from '../services/join.ts';
+import { concurrencyOf, isGlobal, isStopped, type Service, stopChangedAt } from '../services/read.ts';
+import { hasBegun } from '../services/releases/record.ts';
+import { isOnlyForceUpdate, setupOf } from '../services/releases/setup.ts';
 import { fieldGroupRow } from '../services/rows.ts';
 import { RUN_NOW_GROUP, type Schedule, scheduleOf } from '../services/schedule.ts';
 import { type ScheduledRun, scheduledRuns } from './runs.ts';
@@ -122,7 +117,9 @@ function scheduledSince(
   const deployedAt = past(
     service.back?.at ?? serviceChangedAt(table, service.id, hlcOfStamp(service.generation)),
   );
-  const former = previousSetup(table, service.id);
+  const former = service.releases.findLast(
+    (one) => hasBegun(one) && !isOnlyForceUpdate(one, setupOf(service.spec)),
+  );
   const before = former && scheduleOf(former.task);
   const isKept = before?.expression === expression && before.zone === zone;
   const scaledAt = past(hlcWall(fieldGroupRow(table, service.id, SERVICE_GROUPS.mode)?.row.hlc ?? 0));

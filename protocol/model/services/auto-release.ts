@@ -5,13 +5,10 @@
 
 import { type Hlc, hlcWall, MAX_DATE_MS, type Millis } from '../../base/time.ts';
 import { integer, list, object, readIfValid, text } from '../../base/wire/shape.ts';
-import type { Generation } from '../../rows/records/generation.ts';
 import { latestEntry, type Table } from '../../rows/records/table.ts';
 
 // Hosts of all versions report no events for groups that begin with `Former.`.
 export const AUTO_UPDATE_GROUP = 'Former.auto';
-/** the generation at which an operator has ended the service's automatic updates */
-export const AUTO_UPDATE_ENDED_GROUP = 'Former.auto-ended';
 /** the digests that a service had refused at the time of the backup from which it was restored */
 export const REFUSED_DIGESTS_GROUP = 'Former.auto-refused';
 
@@ -45,21 +42,6 @@ export const isSameAutoUpdate = (a: AutoUpdateRecord | undefined, b: AutoUpdateR
 export function serviceChangedAt(table: Table, id: string, stamp: Hlc): Millis {
   const auto = lastAutoUpdateOf(table, id);
   return auto?.stamp === stamp ? auto.at : hlcWall(stamp);
-}
-
-/**
- * Returns the generation that an operator wanted to keep, if the last automatic update did not know of that
- * (rule I2).
- */
-export function operatorKeptGeneration(
-  table: Table,
-  id: string,
-  { stamp }: AutoUpdateRecord,
-): Generation | undefined {
-  const entry = latestEntry(table, 'service', id, AUTO_UPDATE_ENDED_GROUP);
-  return entry && entry.row.hlc > stamp
-    ? readIfValid(text(80), entry.body.value, AUTO_UPDATE_ENDED_GROUP)
-    : undefined;
 }
 
 export function restoredRefusedDigests(table: Table, id: string): string[] {

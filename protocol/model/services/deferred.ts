@@ -18,7 +18,7 @@ import { ingressPortsOf } from './parts.ts';
 import { portKey, withoutAddresses } from './published.ts';
 import type { Service } from './read.ts';
 import { withReleaseSettings } from './release-settings.ts';
-import { withFormerAccessRule } from './releases.ts';
+import { withFormerAccessRule } from './releases/setup.ts';
 import { routesInLabel } from './routes.ts';
 
 /** Hosts report no events for groups that begin with `Former.`. */
@@ -50,11 +50,11 @@ const shape = object({
   settings: plainObject,
   accessRule: optional(text(100_000)),
   /**
-   * `stopped`: the deploy has worked, but an operator host that has left meanwhile may have taken a later
-   * file
+   * `stopped`: it cannot run beside the file, or an undo has taken it back. The next deploy starts or removes
+   * it
    */
   pruned: optional(oneOf('running', 'stopped')),
-  /** no second request comes, so the row counts only until an update from this generation is complete */
+  /** only from 0.8: the row counts until an update from this generation is complete */
   endsAfter: optional(text(200)),
 });
 
@@ -74,6 +74,11 @@ export const NO_REMOVALS: DeferredRemovals = {
   pruned: undefined,
   endsAfter: undefined,
 };
+
+export const STOPPED_BY_DEPLOY: DeferredRemovals = { ...NO_REMOVALS, pruned: 'stopped' };
+
+/** A service that a deploy has stopped counts as new for the next file that has it. */
+export const isAbsent = (held: Service | undefined): boolean => !held || held.deferred?.pruned === 'stopped';
 
 /** `stamp` is that of the deploy. */
 export function readDeferredRemovals(
@@ -111,8 +116,9 @@ function servedNames(
 export const activeNetworksOf = (service: Service): string[] =>
   servedNames(service, networksOf, service.deferred?.networks ?? []);
 
+/** A service that a deploy has stopped has left its aliases to the one that runs in its place. */
 export const activeAliasesOf = (service: Service): string[] =>
-  servedNames(service, aliasesOf, service.deferred?.aliases ?? []);
+  isAbsent(service) ? [] : servedNames(service, aliasesOf, service.deferred?.aliases ?? []);
 
 /**
  * Adds the networks and aliases that a service has only during a deploy. If all its own networks are

@@ -6,7 +6,8 @@
 import type { State } from '../../base/state.ts';
 import { hlcOfStamp, hlcWall } from '../../base/time.ts';
 import { AUTOSCALE_GROUP } from './autoscale.ts';
-import { SERVICE_GROUPS, type Service } from './read.ts';
+import { SERVICE_GROUPS } from './join.ts';
+import type { Service } from './read.ts';
 import { fieldGroupRow } from './rows.ts';
 
 /**

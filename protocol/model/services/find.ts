@@ -1,9 +1,11 @@
 /** Finds services and hosts by the names that operators type. An error message suggests the nearest name. */
+
 import type { Failure } from '../../base/contract/errors.ts';
 import { failure } from '../../base/failures/errors.ts';
 import type { State } from '../../base/state.ts';
 import { didYouMean } from '../../base/text/nearest.ts';
 import { hostName, hostState, knownHosts } from '../../membership/verdict/view.ts';
+import { isOneOff } from './parts.ts';
 import { type Service, shortName } from './read.ts';
 
 export const notFound = (kind: string, name: string, known: Iterable<string>): Failure =>
@@ -89,3 +91,9 @@ export const isFailure = (value: unknown): value is Failure =>
 
 export const serviceNamed = (state: State, name: string | undefined): Service | undefined =>
   [...state.services.values()].find((service) => service.name === name);
+
+/** The services of a stack, by name, without those of `shoal run`. */
+export const stackServices = ({ services }: State, stack: string): Service[] =>
+  [...services.values()]
+    .filter((one) => one.stack === stack && !isOneOff(one))
+    .sort((a, b) => (a.name < b.name ? -1 : 1));

@@ -21,13 +21,13 @@ export interface AddressOwner {
  * Returns the specification with only the addresses that the service's latest file asks for. Of its other
  * addresses the service is only the old owner.
  */
-export function specWithWantedAddresses({ spec, failedSpec = spec, deferred, next }: Service): ServiceSpec {
+export function specWithWantedAddresses({ spec, deferred, next }: Service): ServiceSpec {
   if (deferred?.pruned) return withoutAddresses(spec, publishedAddresses(spec));
-  if (!deferred || !next?.spec) return failedSpec;
+  if (!deferred || !next?.spec) return spec;
   // The present release still names what the waiting one has given to another service.
   const wanted = publishedAddresses(next.spec);
   const givenAway = deferred.moved.filter((address) => !wanted.includes(address));
-  return withoutAddresses(failedSpec, givenAway);
+  return withoutAddresses(spec, givenAway);
 }
 
 /**

@@ -7,7 +7,6 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { classOfLabel } from '../../base/formats/label-classes.ts';
 import { isLabelGroup, labelGroup, labelKeyOfGroup } from '../../rows/records/label.ts';
 import { isReadableSpec } from './check.ts';
-import { changedKeys } from './compare.ts';
 import { ingressPortsOf, portsOf } from './parts.ts';
 
 /** Each label has its own key, `label.KEY`. Null stands for a setting that is absent. */
@@ -27,12 +26,6 @@ export function releaseSettings(spec: ServiceSpec): ReleaseSettings {
     EndpointMode: spec.EndpointSpec?.Mode,
     Ports: ingressPortsOf(spec),
   });
-}
-
-/** Returns the earlier values of the settings that differ. */
-export function replacedReleaseSettings(earlier: ServiceSpec, later: ServiceSpec): ReleaseSettings {
-  const changed = changedKeys(releaseSettings(earlier), releaseSettings(later));
-  return Object.fromEntries(changed.map(({ key, before }) => [key, before ?? null]));
 }
 
 /** Replaces all settings of the release. Members may write anything, so unreadable ones change nothing. */

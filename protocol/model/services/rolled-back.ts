@@ -1,6 +1,5 @@
 /**
- * Derives the release of a service that has rolled back automatically. Its rows still hold the failed release
- * (rule C90).
+ * Derives the specification of an earlier release that runs in the place of a failed one (rule C90).
  */
 
 import type { PortConfig, ServiceSpec } from '../../base/contract/spec.ts';
@@ -13,7 +12,6 @@ import { labelGroup } from '../../rows/records/label.ts';
 import { latestEntry, type Table } from '../../rows/records/table.ts';
 import { attachmentsOrDefault, hasOnlyInternalNetworks, withAttachments } from './attachments.ts';
 import { readDeferredRemovals } from './deferred.ts';
-import type { ServiceVersion } from './history.ts';
 import { ingressPortsOf, UPDATE_CONFIG_GROUP } from './parts.ts';
 import { PROTECTED_DOMAINS_GROUP } from './private.ts';
 import {
@@ -26,7 +24,8 @@ import {
   withPortsAndRoutes,
 } from './published.ts';
 import { releaseSettings } from './release-settings.ts';
-import { specOfVersion, withFormerAccessRule } from './releases.ts';
+import type { Release } from './releases/record.ts';
+import { specOfVersion, withFormerAccessRule } from './releases/setup.ts';
 import { routedPorts, routesOf } from './routes.ts';
 
 const DOMAINS = labelGroup(DOMAINS_LABEL);
@@ -46,7 +45,7 @@ export function rolledBackSpec(
   table: Table,
   id: string,
   failed: ServiceSpec,
-  { from, version }: { from: Generation; version: ServiceVersion },
+  { from, version }: { from: Generation; version: Release },
 ): ServiceSpec {
   const isLater = (key: string): boolean =>
     (GROUPS_OF_SETTING[key] ?? [key]).some(
@@ -70,7 +69,7 @@ export function rolledBackSpec(
  * A dropped port does not return if it would bypass an access rule, or if the proxy has it now. The failed
  * file's domains stay in its place.
  */
-function withDomainsForPorts(failed: ServiceSpec, earlier: ServiceSpec): ServiceSpec {
+export function withDomainsForPorts(failed: ServiceSpec, earlier: ServiceSpec): ServiceSpec {
   const routes = routesOf(failed);
   const locked = accessRuleText(earlier) === undefined ? [] : [failed, earlier].flatMap(routedPorts);
   const isBarred = (port: PortConfig): boolean =>
@@ -90,7 +89,7 @@ function withDomainsForPorts(failed: ServiceSpec, earlier: ServiceSpec): Service
  * Adds the networks of the failed release, since the database may have moved there. If all networks of the
  * earlier release are internal, the added ones count as internal too.
  */
-function withNetworksOf(
+export function withNetworksOf(
   failed: ServiceSpec,
   earlier: ServiceSpec,
   handedOver: readonly string[],

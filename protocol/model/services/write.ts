@@ -9,9 +9,10 @@ import { isBeyondClockSkew } from '../../membership/verdict/past.ts';
 import { REMOVED_GROUP } from '../../rows/records/service.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { writeAtCommandStamp } from '../../rows/records/write.ts';
+import { SERVICE_GROUPS } from './join.ts';
 import { withFeatureNeeds } from './needs.ts';
 import { labelFieldGroups } from './private.ts';
-import { hostPortsOf, ingressPortsOf, SERVICE_GROUPS, unknownSpecKeysOf } from './read.ts';
+import { hostPortsOf, ingressPortsOf, unknownSpecKeysOf } from './read.ts';
 
 /** Call this once before the writes of a command: they all share one stamp. */
 export function beginCommandWrites(state: State): void {

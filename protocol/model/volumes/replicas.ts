@@ -5,6 +5,7 @@ import { SAME_HOST_LABEL } from '../../base/formats/labels.ts';
 import { hasTemplate } from '../../base/formats/templates.ts';
 import type { State } from '../../base/state.ts';
 import { isRemovedService } from '../../rows/records/service.ts';
+import { readDeferredRemovals } from '../services/deferred.ts';
 import { isGlobal, replicasOf, serviceIdOf } from '../services/read.ts';
 import {
   decideSharing,
@@ -30,6 +31,7 @@ export function replicaSharingNotes(
   const former = formerWriterIdsOf(state, serviceIdOf(state.table, spec.Name) ?? '');
   const others = [...state.services.values()]
     .filter(({ id }) => !former.includes(id) && !isRemovedService(state.table, id))
+    .filter(({ id }) => !readDeferredRemovals(state.table, id)?.pruned)
     .filter(({ ownName }) => changed.every(({ Name }) => Name !== ownName));
   const all = [...changed, ...others.map((other) => other.spec)];
   // A name with `{{.Task.Slot}}` asks for one volume a replica.

@@ -1,7 +1,7 @@
 /** Recognizes an update that takes a service away from its data (rule D20). */
 
 import { isGlobal, isStopped, type Service } from '../services/read.ts';
-import { specOfVersion } from '../services/releases.ts';
+import { specOfVersion } from '../services/releases/setup.ts';
 import { allSourcesOf, allWrittenSourcesOf } from './of-slot.ts';
 
 /**

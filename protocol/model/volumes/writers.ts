@@ -74,7 +74,9 @@ export function soleWriterPlanOf(
     stack,
     image: spec.TaskTemplate.ContainerSpec.Image,
     partners: others.filter(isOfFile).map((other) => other.id),
-    living: Object.fromEntries(others.map((other) => [other.id, other.name])),
+    living: Object.fromEntries(
+      others.filter(({ deferred }) => deferred?.pruned !== 'stopped').map((other) => [other.id, other.name]),
+    ),
   };
 }
 

@@ -5,7 +5,7 @@ import type { State } from '../../base/state.ts';
 import { networksOf } from '../../model/services/attachments.ts';
 import { activeNetworksOf } from '../../model/services/deferred.ts';
 import type { Service } from '../../model/services/read.ts';
-import { specOfTask } from '../../model/services/releases.ts';
+import { specOfTask } from '../../model/services/releases/of-task.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 
 /** The networks that only a container's own release names, by the container's address. */

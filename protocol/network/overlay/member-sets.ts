@@ -14,7 +14,7 @@ import { isAddressInHostBlock } from '../../model/leases.ts';
 import { hasOnlyInternalNetworks } from '../../model/services/attachments.ts';
 import { activeNetworksOf, specWithDeferredAddresses } from '../../model/services/deferred.ts';
 import { portsOf, type Service } from '../../model/services/read.ts';
-import { specOfTask } from '../../model/services/releases.ts';
+import { specOfTask } from '../../model/services/releases/of-task.ts';
 import { hasWon } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
@@ -61,6 +61,7 @@ export interface OverlayEndpoints {
 
 /** A container that has just left DNS. It may still get requests, and may finish its work. */
 export interface LeavingEndpoints extends OverlayEndpoints {
+  service: string;
   /** a time for a container of another host; for one of this host its name, since its end is seen */
   until: Millis | { container: string };
 }

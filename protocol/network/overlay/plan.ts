@@ -144,12 +144,19 @@ function noteLeaving(state: State, id: string, next: OverlayEndpoints | undefine
   for (const address of before.addresses.filter((one) => !next?.addresses.includes(one))) {
     const endpoints = endpointsAt(before, address);
     if (!isAddressInHostBlock(state, state.self, address)) {
-      leaving.set(address, { ...endpoints, until: state.now + stopMs });
+      leaving.set(address, { ...endpoints, service: id, until: state.now + stopMs });
       continue;
     }
     const running = runningContainersOf(state, id).find((one) => one.address === address);
-    if (running) leaving.set(address, { ...endpoints, until: { container: running.name } });
+    if (running) leaving.set(address, { ...endpoints, service: id, until: { container: running.name } });
   }
+  // A network that passes to another service is never in both.
+  const handedOver = state.services.get(id)?.deferred?.handedOver ?? [];
+  for (const one of handedOver.length > 0 ? leaving.values() : [])
+    if (one.service === id)
+      one.networks = one.networks.filter(
+        (name) => !handedOver.includes(name) || next?.networks.includes(name),
+      );
 }
 
 /** Forgets containers that have ended, or must have. True: there was one. */

@@ -12,7 +12,7 @@ import type { State } from '../../base/state.ts';
 import { emitEvent } from '../../membership/verdict/mesh-event.ts';
 import { isDockerSocket, rawMountsOf } from '../../model/services/options/mesh-socket.ts';
 import type { Service } from '../../model/services/read.ts';
-import { specOfTask } from '../../model/services/releases.ts';
+import { specOfTask } from '../../model/services/releases/of-task.ts';
 import { writesData } from '../../model/volumes/of-slot.ts';
 import { servingClaims } from '../../network/domains/served.ts';
 import { entriesOf } from '../../rows/records/table.ts';

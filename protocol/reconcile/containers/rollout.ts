@@ -12,7 +12,7 @@ import {
   isSlotFallingBack,
   isUpdateGivenUp,
   rolloutAllowedSlots,
-  rollsBackOnFailure,
+  slotsStandingBy,
   type UpdateFailures,
   updateConfigStamp,
   updateFailures,
@@ -25,11 +25,7 @@ import {
   hasDisruptionBudget,
   slotsAwaitingUpdate,
 } from '../../auction/updates/disruption-budget.ts';
-import {
-  lastGoodGeneration,
-  obstacleToRollback,
-  rollbackNeedsOperator,
-} from '../../auction/updates/rollback.ts';
+import { slotsStillStandingBy, slotsToOverlap } from '../../auction/updates/overlap.ts';
 import { isWaitingAddedReplica } from '../../auction/updates/waiting-replica.ts';
 import {
   hasUnrecoveredTask,
@@ -54,14 +50,10 @@ import { isStopped } from '../../model/services/read.ts';
 import { type UpdatePolicy, updatePolicyOf } from '../../model/services/update-policy.ts';
 import { isIdleSwitch } from '../../model/volumes/switch.ts';
 import { hasWon, isHealthy, MAX_CLAIM_TEXT } from '../../rows/records/claim.ts';
-import { currentGeneration, type Generation } from '../../rows/records/generation.ts';
-import { isWorker } from '../../rows/records/member.ts';
-import type { RollbackCause } from '../../rows/records/rollout.ts';
 import {
   generationFloor,
   generationsFailingRequests,
   isRolloutComplete,
-  nextAutoRollbackCount,
   type RolloutBody,
 } from '../../rows/records/rollout.ts';
 import { bodyByOrigin, entriesOfService } from '../../rows/records/table.ts';
@@ -89,18 +81,20 @@ export function driveRollout(state: State, service: Service): void {
   if (!state.local.isReady || service.schedule || isStopped(service) || isIdleSwitch(service)) return;
   // A proxy may report failed requests just after the update has ended.
   if (!hasOlderClaims(state, service) && !updateFailures(state, service).isOfRequests) return;
-  const steward = stewardOf(state, service.id);
-  const isSteward = steward === state.self;
-  if (isWorker(state.table, steward) && goesBackForWorker(state, service)) return;
+  const isSteward = stewardOf(state, service.id) === state.self;
   if (!(isSteward || runsOldTask(state, service)) || blockingUpdate(state, service) !== null) return;
   const views = slotViewsOf(state, service);
   const watched = { views, policy: updatePolicyOf(service), watch: watchUpdate(state, service, views) };
   if (!isSteward) return;
   const failed = noteFailures(state, service, watched);
-  if (failed.isOfRequests || isUpdateGivenUp(service, failed.slots.size, views.length))
-    return rollsBackOnFailure(state, service) ? goBack(state, service, failed) : undefined;
+  if (failed.isOfRequests || isUpdateGivenUp(service, failed.slots.size, views.length)) return;
   if (hasRolledBackSlot(state, service) || hasUnrecoveredTask(state, service, watched.watch)) return;
   if (views.every((view) => view.older.length === 0)) return noteComplete(state, service, watched);
+  const standingBy = slotsStillStandingBy(state, service, watched.watch);
+  if (standingBy.length < (slotsStandingBy(state, service)?.length ?? 0))
+    writeRollout(state, service, { standingBy });
+  const ahead = slotsToOverlap(state, service, watched.watch, views);
+  if (ahead.length > 0) return allow(state, service, ahead, { standingBy: ahead });
   const next = nextSlots(state, service, watched, failed);
   if (next.length > 0) allow(state, service, next);
 }
@@ -146,25 +140,6 @@ function askAgainLater(state: State, service: Service): void {
   const waitMs = Math.max(MIN_ASK_MS, ASK_MS_PER_MEMBER * otherClusterMembers(state, service).length);
   state.atRest.delete(service.id);
   scheduleEvaluation(state, service.id, state.now + waitMs);
-}
-
-/**
- * One operator host rolls the service back where its steward may not (rule T12). Returns true if this host is
- * that one.
- */
-function goesBackForWorker(state: State, service: Service): boolean {
-  if (state.identity.role !== 'operator' || !rollsBackOnFailure(state, service)) return false;
-  const failed = updateFailures(state, service);
-  if (failed.why === null || !rollbackNeedsOperator(state, service)) return false;
-  if (
-    !failed.isOfRequests &&
-    !isUpdateGivenUp(service, failed.slots.size, slotViewsOf(state, service).length)
-  )
-    return false;
-  const operators = liveHosts(state).filter((host) => !isWorker(state.table, host));
-  if (rendezvousHostFor(service.id, operators) !== state.self) return false;
-  goBack(state, service, failed);
-  return true;
 }
 
 const runsOldTask = (state: State, { id, generation }: Service): boolean =>
@@ -246,32 +221,6 @@ function forgetRecovered(state: State, service: Service, watch: UpdateWatch): vo
 }
 
 /**
- * Rolls the whole service back to its former version, unless `obstacleToRollback` finds a reason to wait
- * (rule C24).
- */
-function goBack(state: State, service: Service, { why, isOfRequests }: UpdateFailures): void {
-  const to = lastGoodGeneration(state, service);
-  const obstacle = obstacleToRollback(state, service);
-  if (obstacle) scheduleEvaluation(state, service.id, obstacle.until);
-  if (
-    to === null ||
-    obstacle ||
-    (state.identity.role !== 'operator' && rollbackNeedsOperator(state, service))
-  )
-    return;
-  writeRollback(state, service, to, { why: why ?? '', isOfRequests });
-}
-
-/** Writes that the service returns from the version in its rows to a former one. */
-export function writeRollback(state: State, service: Service, to: Generation, cause: RollbackCause): void {
-  const times = nextAutoRollbackCount(state.table, service.id);
-  // The rollback must be later than the change that it takes back, whose stamp may be ahead of the clock.
-  const at = Math.max(state.wall, service.updatedAt);
-  const back = { from: currentGeneration(state.table, service.id), to, ...cause, times, at };
-  writeRollout(state, service, { back });
-}
-
-/**
  * Returns true if there are claims of an older generation: an update is under way, or its end is not recorded
  * yet.
  */
@@ -305,10 +254,10 @@ function isOnItsWay(state: State, service: Service, { slot, holder, blocked }: S
 }
 
 /** Writes that these slots may move to the wanted generation. */
-function allow(state: State, service: Service, next: readonly Slot[]): void {
+function allow(state: State, service: Service, next: readonly Slot[], more: Partial<RolloutBody> = {}): void {
   const own = ownUpdate(state, service);
   const slots = own?.generation === service.generation ? own.slots : [];
-  writeRollout(state, service, { slots: [...slots, ...next] });
+  writeRollout(state, service, { slots: [...slots, ...next], ...more });
 }
 
 const ownUpdate = ({ table, self }: State, { id }: Service): RolloutBody | undefined =>

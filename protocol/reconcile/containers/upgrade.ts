@@ -19,7 +19,6 @@ import {
 import { hostAttributes } from '../../model/services/constraints/describe.ts';
 import { ENGINE_LABEL_PREFIX } from '../../model/services/constraints/engine-label.ts';
 import { attributeOf } from '../../model/services/constraints/parse.ts';
-import { autoRollbackOf } from '../../model/services/history.ts';
 import { existingServiceIds, readService, type Service } from '../../model/services/read.ts';
 import { currentGeneration } from '../../rows/records/generation.ts';
 import { labelGroup } from '../../rows/records/label.ts';
@@ -85,7 +84,7 @@ function keepRollback(state: State, id: string): void {
   const { table, self } = state;
   const generation = currentGeneration(table, id);
   const back = autoRollbackFrom(table, id, generation, () => true);
-  if (!back || back.to === autoRollbackOf(table, id)?.to) return;
+  if (!back || readService(table, id)?.back) return;
   const own = bodyByOrigin(table, 'rollout', id, 'update', self) ?? { generation, slots: [], floor: '' };
   writeRow(state, 'rollout', id, 'update', { ...own, back });
 }

@@ -7,15 +7,11 @@ import { digestOf, familiarImageName } from '../../base/formats/image-name.ts';
 import { BUILT_IMAGE_ID_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { isEverybodyHeard, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
-import {
-  formerVersions,
-  isHistoryGroup,
-  lastWorkingVersion,
-  PREVIOUS_SETUP_GROUP,
-} from '../../model/services/history.ts';
 import { pinnedTemplate } from '../../model/services/parts.ts';
 import { existingServiceIds } from '../../model/services/read.ts';
-import { fieldGroupRow, serviceRows } from '../../model/services/rows.ts';
+import { formerReleases } from '../../model/services/releases/list.ts';
+import { lastWorkingRelease, rollbackTarget } from '../../model/services/releases/way-back.ts';
+import { fieldGroupRow } from '../../model/services/rows.ts';
 import { domainSettings } from '../../network/domains/documents.ts';
 import { TASK_TEMPLATE_GROUP } from '../../rows/records/generation.ts';
 import { isRemovedService } from '../../rows/records/service.ts';
@@ -50,16 +46,17 @@ function needsOf({ table, services }: State, service: string): ImageNeed[] {
       : [];
   };
   const written = fieldGroupRow(table, service, TASK_TEMPLATE_GROUP);
-  const groups = new Set(serviceRows(table, service).map(({ row }) => row.group));
+  const former = formerReleases(table, service);
+  const previous = [
+    lastWorkingRelease(former),
+    services.has(service) && rollbackTarget(services.get(service)!),
+  ];
   return [
     ...needOf(services.get(service)?.spec.TaskTemplate, 'current'),
     ...needOf(services.get(service)?.next?.spec?.TaskTemplate, 'current'),
     ...needOf(written && pinnedTemplate(table, service, written), 'current'),
-    ...needOf(lastWorkingVersion(formerVersions(table, service))?.task, 'previous'),
-    ...[...groups].filter(isHistoryGroup).flatMap((group) => {
-      const { task } = Object(fieldGroupRow(table, service, group)?.body.value);
-      return needOf(task, group === PREVIOUS_SETUP_GROUP ? 'previous' : 'older');
-    }),
+    ...previous.flatMap((one) => (one ? needOf(one.task, 'previous') : [])),
+    ...former.flatMap(({ task }) => needOf(task, 'older')),
   ];
 }
 

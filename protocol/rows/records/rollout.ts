@@ -10,9 +10,6 @@ import { type RunRecord, runRecordShape } from './run.ts';
 import { isRemovedService } from './service.ts';
 import { entriesOf, entriesOfService, type Table } from './table.ts';
 
-/**
- * Upper limit of the rollback count. `nextAutoRollbackCount` stays within it, whatever a member has written.
- */
 const MAX_TIMES = 2 ** 30;
 const MAX_FAILED_BEFORE = 20;
 
@@ -26,6 +23,10 @@ const parse = object({
   generation: text(80),
   slots: list(text(80), 10_000),
   floor: text(80),
+  /**
+   * only once slots have started ahead of their turn: those whose old task still gets the requests (rule C97)
+   */
+  standingBy: optional(list(text(80), 10)),
   /** slots whose new task has failed; `config`: stamp of the UpdateConfig by which that was judged */
   failed: optional(
     object({
@@ -47,8 +48,8 @@ const parse = object({
     object({ ...URL_PATH_REPORT_FIELDS, bystanders: bystandersShape, at: integer(0, MAX_DATE_MS) }),
   ),
   /**
-   * the service has rolled back from the failed version `from` to version `to` (rule C24); `times`: number of
-   * automatic rollbacks since it was created; `at`: Unix ms, shown to people
+   * only from 0.8: the service has rolled back from the failed version `from` to version `to`; `times`:
+   * number of automatic rollbacks since it was created; `at`: Unix ms, shown to people
    */
   back: optional(
     object({
@@ -69,7 +70,6 @@ const parse = object({
 type Parsed = ReturnType<typeof parse>;
 export type RolloutBody = Pick<Parsed, 'generation' | 'slots' | 'floor'> & Partial<Parsed>;
 export type AutoRollbackRecord = NonNullable<Parsed['back']>;
-export type RollbackCause = { why: string; isOfRequests: boolean };
 export type FailingRequestPath = NonNullable<Parsed['failingPath']>;
 
 export const rolloutKind: RecordKind<RolloutBody> = {
@@ -125,9 +125,6 @@ export function autoRollbackFrom(
 /** Lists the generations that the writer of this row has seen fail requests. */
 export const generationsFailingRequests = ({ generation, requests, failedBefore = [] }: RolloutBody) =>
   (requests ? [...failedBefore, generation] : failedBefore).slice(-MAX_FAILED_BEFORE);
-
-export const nextAutoRollbackCount = (table: Table, service: string): number =>
-  Math.min(MAX_TIMES, autoRollbackCount(table, service) + 1);
 
 /** Counts how often the service has rolled back automatically. */
 export const autoRollbackCount = (table: Table, service: string): number =>

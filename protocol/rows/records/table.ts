@@ -2,9 +2,11 @@
  * The replicated state: the newest row of each key, with indexes. merge.ts decides which rows get in. The
  * digest is the XOR of eight signature bytes of every stored row, including rows set aside (rule R6).
  */
+
 import type { HostId } from '../../base/identity.ts';
 import { hash32 } from '../../base/random.ts';
 import { slotService } from '../../base/slot.ts';
+import type { ServiceReleases } from '../../model/services/releases/list.ts';
 import type { KindName, RecordBodies } from './index.ts';
 import type { RowEntry } from './kind.ts';
 import { type Row, type RowKey, rowKey } from './row.ts';
@@ -78,6 +80,8 @@ export interface Table {
    * cache of generation floors by service; emptied when any floor may have changed (see records/rollout.ts)
    */
   generationFloors: Map<string, string>;
+  /** a cache of `releasesOf` */
+  releases: Map<string, ServiceReleases>;
   /**
    * counts changes of rows about hosts: host records, accusations, probes and operators'
    * settings (see membership/verdict/doubtful.ts)
@@ -112,6 +116,7 @@ export const createTable = (): Table => ({
   namedServices: null,
   claimsChangedAt: new Map(),
   generationFloors: new Map(),
+  releases: new Map(),
   hostChanges: 0,
   leaseChanges: 0,
 });
@@ -252,6 +257,7 @@ function noteChange(table: Table, row: Row): void {
   if (row.kind === 'host' || row.kind === 'alert') table.alertsAbout.delete(row.id);
   if (row.kind === 'service' || row.kind === 'rollout') {
     table.generationFloors.clear();
+    table.releases.delete(row.id);
     table.servicesChangedAt = table.changes;
     noteChangeIn(table, table.serviceChangedAt, row.id, table.kinds.get('service'));
   }

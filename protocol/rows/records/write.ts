@@ -76,12 +76,13 @@ export function writeAtCommandStamp<K extends KindName>(
  * Lets `write` finish an earlier command. Its rows get that command's stamp, and groups that have changed
  * since are not overwritten.
  */
-export function withEarlierStamp<T>(state: State, stamp: Hlc, write: () => T): T {
+export function withEarlierStamp<T>(state: State, stamp: Hlc | undefined, write: () => T): T {
+  const { asOf } = state.out;
   state.out.asOf = stamp;
   try {
     return write();
   } finally {
-    state.out.asOf = undefined;
+    state.out.asOf = asOf;
   }
 }
 

@@ -9,7 +9,7 @@ import { deferredAddresses } from '../../model/services/deferred.ts';
 import { withoutYieldedAddresses } from '../../model/services/owners.ts';
 import { publishedAddresses, withoutAddresses, withPortsAndRoutes } from '../../model/services/published.ts';
 import { ingressPortsOf, portsOf, type Service } from '../../model/services/read.ts';
-import { withFormerAccessRule } from '../../model/services/releases.ts';
+import { withFormerAccessRule } from '../../model/services/releases/setup.ts';
 import {
   defaultRoutePort,
   proxyOptionsOf,
@@ -21,7 +21,6 @@ import { withSpecLabels } from '../../model/services/write.ts';
 import { portBypassFault } from '../../network/domains/access/fit.ts';
 import { portsUnderDomainRules } from '../../network/domains/access/names.ts';
 import { servedReleases } from '../../network/domains/served.ts';
-import { awaitedServices, isServiceFailing } from '../queries/failing.ts';
 
 /**
  * Adds the addresses that the service keeps, unless another stack has taken them. While its deploy has not
@@ -33,8 +32,7 @@ export function withKeptAddresses(state: State, service: Service, spec: ServiceS
   const kept = servedReleases(state, service).at(-1)!.spec;
   const own = publishedAddresses(withoutYieldedAddresses(state, service, kept));
   const gone = deferred.dropped.filter((address) => !own.includes(address));
-  const hasFailed = awaitedServices(state, service).some((one) => isServiceFailing(state, one));
-  const goesBack = hasFailed && gone.length < deferredAddresses(deferred).length;
+  const goesBack = gone.length < deferredAddresses(deferred).length;
   const all = withPortsAndRoutes(spec, ingressPortsOf(kept), routesOf(kept));
   const saved = withoutAddresses(all, goesBack ? [...gone, ...deferred.added] : gone);
   const ordered = withPortFirst(withOptionsOf(saved, spec, kept), defaultRoutePort(spec));

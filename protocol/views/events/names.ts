@@ -1,7 +1,7 @@
 /** Names services and field groups in events. */
 
 import type { State } from '../../base/state.ts';
-import { SERVICE_GROUPS } from '../../model/services/read.ts';
+import { SERVICE_GROUPS } from '../../model/services/join.ts';
 import { fieldGroupRow } from '../../model/services/rows.ts';
 import { isLabelGroup, labelKeyOfGroup } from '../../rows/records/label.ts';
 

@@ -16,10 +16,10 @@ import { objectHeader } from '../../model/objects/headers.ts';
 import { objectsNamed, openObject } from '../../model/objects/store.ts';
 import { accessRuleType } from '../../model/objects/types/access.ts';
 import { networkType } from '../../model/objects/types/network.ts';
-import { isHistoryGroup } from '../../model/services/history.ts';
+import { SERVICE_GROUPS } from '../../model/services/join.ts';
 import { FILE_ORIGINS_GROUP } from '../../model/services/origins.ts';
 import { PLATFORMS_GROUP } from '../../model/services/platforms.ts';
-import { SERVICE_GROUPS } from '../../model/services/read.ts';
+import { isHistoryGroup } from '../../model/services/releases/older.ts';
 import {
   fieldGroupRow,
   fieldGroupRowBy,

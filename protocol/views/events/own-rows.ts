@@ -31,12 +31,10 @@ function recordRolloutEvents(
   after: RowEntry<RolloutBody>,
 ): void {
   const { id } = after.row;
-  const { generation, floor, back, failed } = after.body;
+  const { generation, floor, failed } = after.body;
   const service = state.services.get(id);
   if (service?.schedule) return;
   const about = { service: service?.name ?? id, serviceId: id, host: null };
-  if (back && back.from !== before?.back?.from)
-    return emitEvent(state, { kind: 'service.rolled-back', ...about, cause: back.why });
   if (after.body.requests && !sameValue(after.body.requests, before?.requests))
     return emitEvent(state, { kind: 'rollout.paused', ...about, cause: after.body.requests.why });
   const isPausedIn = (body: RolloutBody | undefined): boolean => {

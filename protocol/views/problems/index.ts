@@ -126,6 +126,7 @@ const OF_SERVICES = {
 };
 const OF_STOPPED = {
   tasks: [stoppedDataGoneProblem],
+  update: [rolledBackProblem],
   standby: [standbyLateProblem],
   emptied: [anonymousVolumeLostProblem],
   unsaved: [unsavedAnonymousDataProblem],

@@ -2,12 +2,13 @@
  * A stack expires within a day (rule A9). Its first service has the problem. A stack that lives no longer
  * than a day has none.
  */
+
 import { loadObject } from '../../model/objects/store.ts';
 import { stackVolumesAndExpiryType } from '../../model/objects/types/stack-volumes.ts';
 import { scheduleNow } from '../../model/schedules/ticks.ts';
+import { stackServices } from '../../model/services/find.ts';
 import { utcMinuteText } from '../queries/domains.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { stackServices } from '../queries/stacks.ts';
 import { type ProblemCheck, shoalCommand } from './finding.ts';
 
 export const EXPIRY_NOTICE_MS = 86_400_000;

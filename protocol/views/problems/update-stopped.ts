@@ -2,7 +2,6 @@
 
 import { isDeployJob } from '../../auction/jobs/former-runs.ts';
 import { standbySettingsOf } from '../../auction/standby/sets.ts';
-import type { RollbackOffer } from '../../base/contract/problems.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
 import { blockedUpdateFixes, blockedUpdateMessage } from '../../base/words/held-back.ts';
@@ -22,7 +21,7 @@ import {
   taskStateText,
 } from './finding.ts';
 import { isTaskHindered } from './late.ts';
-import { describeMixedReleases, rollbackOffer } from './rollback-offer.ts';
+import { rollbackOffer } from './rollback-offer.ts';
 
 /** The update would hide these writes, and has taken the standby of a volume along (rule D20). */
 function describeFormerMounts(state: State, service: Service): string {
@@ -38,21 +37,16 @@ function describeFormerMounts(state: State, service: Service): string {
 }
 
 function adviceOf(state: State, { service, info }: ServiceReport) {
-  // If the rollback itself has stopped, another one would lead back to the release that failed.
-  const own: RollbackOffer | null = service.back ? null : { type: 'service', name: info.name };
-  const rollback = rollbackOffer(state, service, own);
   const isJob = isDeployJob(state, service);
-  const stopped = `shoal replaces no more tasks, and ${info.name} ${runningCountText(info)}${describeMixedReleases(state, service)}${describeFormerMounts(state, service)}`;
+  // If an undo has stopped, a rollback would lead back to the release that failed. That of a job would run an
+  // old migration on the present data.
+  const rollback = rollbackOffer(state, service, !service.back && !isJob);
+  const stopped = `shoal replaces no more tasks, and ${info.name} ${runningCountText(info)}${describeFormerMounts(state, service)}`;
   const done = isJob ? 'shoal updates no service that waits for this job' : stopped;
   const restores = isJob ? preReleaseRestoreFixes(state, service) : [];
-  if (!rollback) return { done, fixes: [DEPLOY_AGAIN_FIX, ...restores] satisfies NonEmptyFixes };
-  const back = rollbackFix(rollback);
-  // Unlike the job's own rollback, that of its stack runs no old migration on the present data.
-  const fixes: NonEmptyFixes =
-    isJob && rollback.type === 'service'
-      ? [DEPLOY_AGAIN_FIX, { ...back, does: 'runs the previous version of this job again' }, ...restores]
-      : [back, DEPLOY_AGAIN_FIX, ...restores];
-  return { done, fixes, rollback };
+  const others: NonEmptyFixes = [DEPLOY_AGAIN_FIX, ...restores];
+  if (!rollback) return { done, fixes: others };
+  return { done, fixes: [rollbackFix(rollback), ...others] satisfies NonEmptyFixes, rollback };
 }
 
 export const updateStoppedProblem: ProblemCheck<ServiceReport> = (state, report) => {

@@ -17,7 +17,6 @@ import { shortList } from '../../base/text/few-of.ts';
 import { shellQuote } from '../../base/text/shell-word.ts';
 import { type Millis, nanosToMs } from '../../base/time.ts';
 import { clampToPast } from '../../membership/verdict/past.ts';
-import { isRollback } from '../../model/services/history.ts';
 import { isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
 import { hasCustomRuntime } from '../../model/services/options/runtime.ts';
 import { portsOf, type Service } from '../../model/services/read.ts';
@@ -98,10 +97,7 @@ function isClosed({ spec }: Service, { claim, isAwaited, results }: ProbedTask, 
 function startMs(state: State, service: Service, listensElsewhere: boolean): Millis {
   const periodMs = nanosToMs(service.spec.TaskTemplate.ContainerSpec.Healthcheck?.StartPeriod);
   if (!listensElsewhere) return periodMs + MAX_SILENT_START_MS;
-  return (
-    periodMs +
-    (isRollback(state.table, service) ? state.config.tunables.startDeadlineMs : SUCCESSOR_LISTEN_MS)
-  );
+  return periodMs + (service.isRollback ? state.config.tunables.startDeadlineMs : SUCCESSOR_LISTEN_MS);
 }
 
 function advice(service: Service, route: DomainRoute, listening: number[] = []): string {

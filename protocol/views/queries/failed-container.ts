@@ -9,7 +9,6 @@ import { slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Service } from '../../model/services/read.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
-import { currentGeneration } from '../../rows/records/generation.ts';
 
 /** How much a container's output says about a failure. Of all hosts' containers the highest is shown. */
 export const BLAME = { none: 0, ofFailedRelease: 1, stopped: 2, crashed: 3, failsCheck: 4 } as const;
@@ -31,8 +30,9 @@ function hasFailed(state: State, body: ClaimBody, withinMs: number): boolean {
 
 function blameOf(state: State, service: Service, seen: ObservedContainer, query: FailedOutputQuery): number {
   const { slot, generation } = splitClaimId(seen.claim);
-  // After a rollback the failed release is still the written one, and its claims may be gone.
-  const isOfFailedRelease = query.ofUpdate && generation === currentGeneration(state.table, service.id);
+  // After an undo the claims of the failed release may be gone.
+  const failed = service.back?.from?.generations ?? [service.generation];
+  const isOfFailedRelease = query.ofUpdate && generation === failed.at(-1);
   const isWanted = generation === service.generation || service.alike.includes(generation);
   // A task that went back carries the failure of its successor.
   if (!isOfFailedRelease && (query.ofUpdate || !isWanted)) return BLAME.none;

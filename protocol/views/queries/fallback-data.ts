@@ -12,7 +12,7 @@ import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { backupSettingsOf } from '../../model/services/backups.ts';
 import { isGlobal, isStopped, type Service } from '../../model/services/read.ts';
-import { specOfVersion } from '../../model/services/releases.ts';
+import { specOfVersion } from '../../model/services/releases/setup.ts';
 import {
   allSourcesOf,
   allWrittenSourcesOf,

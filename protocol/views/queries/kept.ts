@@ -14,8 +14,8 @@ import { specImage } from '../../model/services/image.ts';
 import { specWithWantedAddresses } from '../../model/services/owners.ts';
 import { portKey, publishedAddresses } from '../../model/services/published.ts';
 import { ingressPortsOf, type Service } from '../../model/services/read.ts';
-import { specOfTask } from '../../model/services/releases.ts';
-import { versionNumbers } from '../../model/services/version-list.ts';
+import { versionNumbers } from '../../model/services/releases/numbers.ts';
+import { specOfTask } from '../../model/services/releases/of-task.ts';
 import {
   routesOfReleases,
   servedPorts,
@@ -24,8 +24,8 @@ import {
 } from '../../network/domains/served.ts';
 
 function keptParts(state: State, service: Service): DeferredRemoval[] {
-  const { name, stack, earlier, deferred, failedSpec, next } = service;
-  if (!earlier?.length && !deferred && !failedSpec && !next?.spec) return [];
+  const { name, stack, earlier, deferred, next } = service;
+  if (!earlier?.length && !deferred && !next?.spec) return [];
   const file = {
     stack,
     spec: next?.spec && !deferred?.pruned ? next.spec : specWithWantedAddresses(service),
@@ -39,7 +39,7 @@ function keptParts(state: State, service: Service): DeferredRemoval[] {
     asked: string[] = [],
   ): DeferredRemoval[] => served.filter((one) => !asked.includes(one)).map((one) => ({ kind, name: one }));
   return [
-    ...partsOf('service', deferred?.pruned ? [name] : []),
+    ...partsOf('service', deferred?.pruned && !service.back ? [name] : []),
     ...partsOf('port', ingressPortsOf({ EndpointSpec: { Ports } }).map(portKey), addresses),
     ...partsOf('domain', routesOfReleases(releases).map(routeKey), addresses),
     ...partsOf('network', activeNetworksOf(service), networksOf(file)),

@@ -12,8 +12,8 @@ import type { State } from '../../base/state.ts';
 import { isoText } from '../../base/time.ts';
 import { killedMessage, pendingKillWarning } from '../../base/words/old-tasks.ts';
 import { hostName } from '../../membership/verdict/view.ts';
-import { specOfTask } from '../../model/services/releases.ts';
-import { versionNumbers } from '../../model/services/version-list.ts';
+import { versionNumbers } from '../../model/services/releases/numbers.ts';
+import { specOfTask } from '../../model/services/releases/of-task.ts';
 import { stopGraceOf } from '../../reconcile/containers/plan.ts';
 
 export interface StoppingContainer extends TaskStopInfo {

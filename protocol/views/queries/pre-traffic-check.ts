@@ -17,15 +17,14 @@ import { entriesOf } from '../../rows/records/table.ts';
 import { areRequestsWatched } from '../trial/failing-path.ts';
 import { containerCheckPlan } from './checks.ts';
 import { frontPagesOf, type ServedFrontPage, servedFrontPages, withMeshRoutes } from './front-pages.ts';
-import { mayFailUntilMigrated } from './migration.ts';
 import { type AuthServiceTest, authServiceTests } from './visits.ts';
 
 export interface PreTrafficCheck {
   address: string | null;
   pages: ServedFrontPage[];
   signIns: AuthServiceTest[];
-  /** how long its pages may answer with status 500; absent: for ever, since a migration may be due */
-  warmUpMs?: Millis | undefined;
+  /** how long its pages may answer with status 500 */
+  warmUpMs: Millis;
   /** how long its pages may leave requests unanswered */
   silentMs: Millis;
   /** the container ports of the addresses that worked before; the check waits until they are open */
@@ -68,16 +67,14 @@ export function preTrafficCheckOf(state: State, container: ObservedContainer): P
   if (!service || !checked?.mustListen || !areRequestsWatched(service)) return null;
   const claim = splitClaimId(container.claim);
   if (isFallbackGeneration(service, claim.generation)) return null;
-  const wasRejected = hasFailedCheck(state, service);
-  const isExcused = mayFailUntilMigrated(state, service, container, wasRejected);
-  const isRetry = wasRejected && !isExcused;
+  const isRetry = hasFailedCheck(state, service);
   const served = servedFrontPages(state, service).filter(
     (page) => page.route || hasWorked(state, service, page),
   );
   const ports = ownClaim(state, claim)?.body.listenedBefore ?? [];
   const pages = isRetry && served.length === 0 ? unservedPages(state, service, ports) : served;
   const check = container.healthcheck ?? service.spec.TaskTemplate.ContainerSpec.Healthcheck;
-  const warmUpMs = isExcused ? undefined : Math.max(MIN_WARM_UP_MS, nanosToMs(check?.StartPeriod));
+  const warmUpMs = Math.max(MIN_WARM_UP_MS, nanosToMs(check?.StartPeriod));
   const signIns = authServiceTests(state).filter(({ ask }) => ask.mustRefuse && ask.service === service.name);
   if (pages.length + signIns.length === 0) return null;
   const silentMs = state.config.tunables.startDeadlineMs + nanosToMs(check?.StartPeriod);

@@ -9,7 +9,6 @@ import { type FrontPageProbes, NO_FRONT_PAGE_PROBES } from '../../base/formats/p
 import { hash32 } from '../../base/random.ts';
 import { slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { isRollback } from '../../model/services/history.ts';
 import { isOnHostNetwork } from '../../model/services/options/network-mode.ts';
 import type { Service } from '../../model/services/read.ts';
 import type { Domain } from '../../network/domains/routes.ts';
@@ -111,7 +110,7 @@ export function frontPageProbePlanner(
       address,
       key: probeKey(stage, pages, body),
       release: latestStackReleaseId(stackMates(state, service)),
-      isRollback: isRollback(state.table, service),
+      isRollback: service.isRollback,
       pages: () => withMeshRoutes(state, pages),
     };
   };

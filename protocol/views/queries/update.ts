@@ -12,7 +12,7 @@ import {
   isUpdateGivenUp,
   isUpdatePaused,
   rolloutAllowedSlots,
-  rollsBackOnFailure,
+  slotsStandingBy,
   updateFailures,
 } from '../../auction/slots/rollout-rows.ts';
 import type { SlotView } from '../../auction/slots/slots.ts';
@@ -20,7 +20,6 @@ import { taskName } from '../../auction/slots/task-name.ts';
 import { unmetDependency } from '../../auction/start-order/awaited.ts';
 import { budgetBlockers, type Disruption } from '../../auction/updates/disruption-budget.ts';
 import { firstKeptUnhealthy } from '../../auction/updates/left-running.ts';
-import { lastGoodGeneration, obstacleToRollback } from '../../auction/updates/rollback.ts';
 import type { ServiceInfo } from '../../base/contract/api.ts';
 import type { UpdateBlockingTask } from '../../base/contract/services.ts';
 import { slotService } from '../../base/slot.ts';
@@ -30,9 +29,9 @@ import { blockedUpdateMessage } from '../../base/words/held-back.ts';
 import { clockOffset } from '../../membership/verdict/clocks.ts';
 import { clampToPast } from '../../membership/verdict/past.ts';
 import { hostName } from '../../membership/verdict/view.ts';
-import type { NextRelease } from '../../model/services/next-release.ts';
 import type { Service } from '../../model/services/read.ts';
 import { isStopped } from '../../model/services/read.ts';
+import type { NextRelease } from '../../model/services/releases/next.ts';
 import { monitorTimesOf, updatePolicyOf } from '../../model/services/update-policy.ts';
 import { isIdleSwitch } from '../../model/volumes/switch.ts';
 import { hasOlderClaims } from '../../reconcile/containers/rollout.ts';
@@ -48,25 +47,12 @@ export function updateProgressInfo(state: State, service: Service, views: readon
   if (service.next?.spec) return { ...nextInfo(state, service.next), wentBack: false, isWatched: false };
   if (service.schedule || isIdleSwitch(service)) return { ...about, update: null, progress: null };
   const failures = updateFailures(state, service);
-  if (failures.isOfRequests && !rollsBackOnFailure(state, service))
-    return {
-      ...about,
-      update: 'paused',
-      progress: `the update has stopped: ${failures.why}; ${whoServes(state, service, views)}`,
-    };
-  if (
-    failures.isOfRequests &&
-    !obstacleToRollback(state, service) &&
-    lastGoodGeneration(state, service) !== null
-  )
-    return { ...about, update: 'updating', progress: `rolling back: ${failures.why}` };
-  if (failures.isOfRequests || isUpdateGivenUp(service, failures.slots.size, views.length))
-    return { ...about, update: 'paused', progress: whyPaused(state, service, failures.why) };
-  if (hasRolledBackSlot(state, service)) {
-    // The steward rolls such a service back as soon as it learns of the failure.
-    const goesBack = rollsBackOnFailure(state, service) && !isStateful(state, service);
-    return { ...about, update: goesBack ? 'updating' : 'paused', progress: null };
-  }
+  const stopped = (progress: string | null): Update => ({ ...about, update: 'paused', progress });
+  if (failures.isOfRequests)
+    return stopped(`the update has stopped: ${failures.why}; ${whoServes(state, service, views)}`);
+  if (isUpdateGivenUp(service, failures.slots.size, views.length))
+    return stopped(`the update has stopped: ${failures.why ?? 'a new task failed'}`);
+  if (hasRolledBackSlot(state, service)) return stopped(null);
   const isUpdating = isUnderWay(state, service, views);
   const left = isUpdating ? firstKeptUnhealthy(state, service, views) : undefined;
   if (left) return { ...about, update: 'paused', progress: leftRunningText(state, left) };
@@ -112,15 +98,6 @@ function whoServes(state: State, service: Service, views: readonly SlotView[]): 
   return former === views.length
     ? 'the old tasks are serving'
     : `only ${former} of the ${views.length} old tasks are still running, and handle all requests`;
-}
-
-function whyPaused(state: State, service: Service, why: string | null): string {
-  const failed = why ?? 'a new task failed';
-  if (updatePolicyOf(service).onFailure !== 'rollback') return `the update has stopped: ${failed}`;
-  if (lastGoodGeneration(state, service) === null)
-    return `the update has stopped, since no previous version is kept: ${failed}`;
-  const obstacle = obstacleToRollback(state, service);
-  return obstacle ? `not rolling back yet, since ${obstacle.why}: ${failed}` : `rolling back: ${failed}`;
 }
 
 function leftRunningText(state: State, { row, body }: ClaimEntry): string {
@@ -185,7 +162,7 @@ function stepOf(
   if (isCalm && ages.length > 0 && ages.every((ms) => ms < firstMs) && serving.length <= allowed.size)
     return { text: `monitoring the first new task for ${seconds(firstMs)}`, isWatched: true };
   const done = serving.filter(({ older }) => older.length === 0).length;
-  if (done === views.length)
+  if (done === views.length || (serving.length === views.length && slotsStandingBy(state, service)))
     return {
       text: `monitoring the new tasks for ${seconds(laterMs)}`,
       isWatched: ages.some((ms) => ms < laterMs),

@@ -6,33 +6,68 @@ import { desiredSlots } from '../../auction/slots/slots.ts';
 import type { ServiceVersionInfo, SpecDifference, UpdateStrategy } from '../../base/contract/results.ts';
 import type { Right } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { BUILT_IMAGE_ID_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
+import { isoText } from '../../base/time.ts';
+import { hostName } from '../../membership/verdict/view.ts';
 import type { ContainerSetup } from '../../model/services/changes.ts';
+import { describeContainerChanges, describeSpecChanges } from '../../model/services/changes.ts';
 import { specDifferences } from '../../model/services/differences.ts';
-import { serviceVersions, withSetup } from '../../model/services/history.ts';
-import { rollbackTarget } from '../../model/services/last-working.ts';
 import type { Service } from '../../model/services/read.ts';
 import { withReleaseSettings } from '../../model/services/release-settings.ts';
+import { serviceVersions } from '../../model/services/releases/numbers.ts';
+import type { Release } from '../../model/services/releases/record.ts';
+import { specOfVersion, withSetup } from '../../model/services/releases/setup.ts';
+import { isSameVersion, versionsOf } from '../../model/services/releases/versions.ts';
+import { rollbackTarget } from '../../model/services/releases/way-back.ts';
 import { updatePolicyOf } from '../../model/services/update-policy.ts';
-import { historyOf } from '../../model/services/version-list.ts';
 import { anonymousVolumesOf, asksAndCanStartFirst } from '../../model/volumes/anonymous.ts';
 import { volumeSources } from '../../model/volumes/of-slot.ts';
 import { needsHostPort, replacementOf, usesHostNetOrDevice } from '../../model/volumes/replacement.ts';
+import { shipmentOf } from './deploys.ts';
 import { sourcesGainedBy, sourcesHiddenBy } from './fallback-data.ts';
 import { hiddenWritesText } from './hidden-writes.ts';
 import { updateOutcome } from './update-outcome.ts';
 
+/** Lists the versions, newest first. One without an author is left out if the service has returned to it. */
 export function serviceHistory(state: State, service: Service): ServiceVersionInfo[] {
-  const { updateFailure } = updateOutcome(state, service);
   // A plain rollback only drops a release that still waits.
-  const target = service.next?.spec ? undefined : rollbackTarget(state, service)?.number;
-  const versions = serviceVersions(state, service.id);
-  return historyOf(state, service.id).map((info) => {
-    if (info.current) return { ...info, updateFailure };
-    const version = versions.find(({ number }) => number === info.number)!;
+  const target = service.next?.spec ? undefined : rollbackTarget(service)?.number;
+  const versions = versionsOf(service.releases);
+  const current = versions.at(-1)!;
+  const shown = versions.flatMap((version, at): ServiceVersionInfo[] => {
+    const info = versionInfo(state, version, versions.slice(0, at));
+    if (version === current)
+      return [{ ...info, current: true, updateFailure: updateOutcome(state, service).updateFailure }];
+    if (isSameVersion(version, current) && !version.deploy) return [];
     const loss = lossOfRollback(state, service, withSetup(service.spec, version));
-    return { ...info, isRollbackTarget: info.number === target || undefined, ...loss };
+    return [{ ...info, isRollbackTarget: version.number === target || undefined, ...loss }];
   });
+  return shown.reverse();
+}
+
+function versionInfo(state: State, version: Release, earlier: readonly Release[]): ServiceVersionInfo {
+  const { number, at, by, byHost, task, failed, deploy, undo } = version;
+  const before = earlier.at(-1);
+  const builtId = task.ContainerSpec.Labels?.[BUILT_IMAGE_ID_LABEL];
+  const changes =
+    before?.spec && version.spec
+      ? describeSpecChanges(before.spec, specOfVersion(before.spec, version))
+      : before && describeContainerChanges(before, version);
+  return {
+    number,
+    at: at === null ? null : isoText(at),
+    by: undo ? null : byHost ? hostName(state, byHost) : by || null,
+    caller: deploy?.caller,
+    image: task.ContainerSpec.Image,
+    ...(builtId !== undefined && { builtId }),
+    changes: changes ?? [],
+    current: false,
+    ...(failed !== undefined && { failed }),
+    updateFailure: failed === undefined ? version.updateFailure : undefined,
+    returnsTo: earlier.findLast((one) => isSameVersion(one, version))?.number,
+    ...(!undo && shipmentOf([version])),
+  };
 }
 
 function lossOfRollback(state: State, service: Service, spec: ServiceSpec): Partial<ServiceVersionInfo> {
@@ -55,8 +90,7 @@ export function detailedHistory(state: State, service: Service, right: Right): S
     const spec = info.current
       ? service.spec
       : withReleaseSettings(withSetup(service.spec, made), made.settings);
-    // `RollbackConfig` applies when a service returns to the equivalent of a former generation.
-    const then = { ...service, spec, alike: info.current ? [] : [service.generation] };
+    const then = { ...service, spec, isRollback: !info.current };
     const details = {
       differences: compare(before && specOfMade(before), specOfMade(made)),
       fromNow: compare(service.spec, spec),
@@ -79,7 +113,7 @@ function replacementInfo(state: State, service: Service, hasAnonymous: boolean):
     stopsFirst: whyStopsFirst(state, service, handsOver),
     parallelism: Number.isFinite(parallelism) ? parallelism : null,
     delayMs,
-    onFailure,
+    onFailure: service.isRollback ? onFailure : (service.spec.UpdateConfig?.FailureAction ?? 'rollback'),
     volumes: [...new Set(volumeSources(service.spec))],
     unnamed: hasAnonymous ? (handsOver ? 'kept' : 'empty') : null,
   };

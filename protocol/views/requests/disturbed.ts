@@ -5,7 +5,6 @@ import { servingClaim } from '../../auction/slots/slots.ts';
 import { exitsOnPurpose, isHostJustLost } from '../../auction/start-order/dependency-down.ts';
 import { slotViewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
-import { isRollback } from '../../model/services/history.ts';
 import { isJobModeOrOneOff, type Service } from '../../model/services/read.ts';
 import { claimAgeMs } from '../queries/update.ts';
 
@@ -22,8 +21,7 @@ export const mayBeStarting = (state: State, claim: ClaimEntry): boolean =>
 export function hasUnrelatedStackTrouble(state: State, service: Service, stack: readonly Service[]): boolean {
   const isDown = (one: Service): boolean => {
     const views = slotViewsOf(state, one);
-    const goesBack =
-      one !== service && isRollback(state.table, one) && views.some(({ older }) => older.length > 0);
+    const goesBack = one !== service && one.isRollback && views.some(({ older }) => older.length > 0);
     // A release that makes its service grow must stay watched meanwhile (rule U23).
     const needed = one.autoscale ? views.slice(0, one.autoscale.min) : views;
     return goesBack || needed.some((view) => !exitsOnPurpose(view) && !servingClaim(state, view.slot));

@@ -8,7 +8,6 @@ import { servingClaim } from '../../auction/slots/slots.ts';
 import { stackMates } from '../../auction/start-order/dependency-down.ts';
 import { slotViewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
-import { isRollback } from '../../model/services/history.ts';
 import { isJobModeOrOneOff, type Service } from '../../model/services/read.ts';
 import { routesOf } from '../../model/services/routes.ts';
 import { updatePolicyOf } from '../../model/services/update-policy.ts';
@@ -91,7 +90,7 @@ const isJudged = (state: State, service: Service): boolean =>
   areRequestsWatched(service) &&
   hasOlderClaims(state, service) &&
   updatePolicyOf(service).onFailure !== 'continue' &&
-  !isRollback(state.table, service) &&
+  !service.isRollback &&
   !updateFailures(state, service).isOfRequests &&
   updateProgressInfo(state, service, slotViewsOf(state, service)).update === 'updating';
 

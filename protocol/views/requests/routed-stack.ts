@@ -10,7 +10,6 @@ import {
 } from '../../auction/start-order/dependency-down.ts';
 import { slotViewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
-import { previousSetup } from '../../model/services/history.ts';
 import { isJobModeOrOneOff, isStopped, latestReleaseId, type Service } from '../../model/services/read.ts';
 import type { StatusCounts } from '../../network/domains/answers.ts';
 import { maskUrlPathIds } from '../../network/domains/paths.ts';
@@ -145,7 +144,7 @@ function suspectOf(state: State, stack: readonly Service[], behind: Set<Service>
   const blamed = stack.find((one) => recentlyFailedPaths(state, one).length > 0);
   if (blamed) return blamed;
   const rankOf = (one: Service): string => {
-    const isUpdated = previousSetup(state.table, one.id) !== null;
+    const isUpdated = one.releases.some(({ number }) => number > 1);
     const runsOn =
       !isJobModeOrOneOff(one) && !slotViewsOf(state, one).some(({ holder }) => holder?.body.finished);
     const signs = [isUpdated, runsOn, !isStateful(state, one), behind.has(one)];

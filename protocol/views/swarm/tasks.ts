@@ -11,7 +11,7 @@ import { indexInTaskId, taskId, taskIdOfContainer } from '../../base/task-id.ts'
 import { knownHosts } from '../../membership/verdict/view.ts';
 import { blockLeasesOf, isAddressInHostBlock } from '../../model/leases.ts';
 import { hasJobMode, isGlobal, type Service } from '../../model/services/read.ts';
-import { specOfTask } from '../../model/services/releases.ts';
+import { specOfTask } from '../../model/services/releases/of-task.ts';
 import { volumeSources } from '../../model/volumes/of-slot.ts';
 import { isClaimStarting, isReleased, occupiedHostPort } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';

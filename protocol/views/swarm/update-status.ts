@@ -4,10 +4,8 @@
  */
 
 import { lastFailureText } from '../../auction/claims/texts.ts';
-import { rollsBackOnFailure, wantedVersionClaims } from '../../auction/slots/rollout-rows.ts';
+import { wantedVersionClaims } from '../../auction/slots/rollout-rows.ts';
 import type { SlotView } from '../../auction/slots/slots.ts';
-import { firstKeptUnhealthy } from '../../auction/updates/left-running.ts';
-import { lastGoodGeneration } from '../../auction/updates/rollback.ts';
 import { awaitsUpdateTurn, slotViewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
 import { hlcOfStamp, type Millis } from '../../base/time.ts';
@@ -16,6 +14,7 @@ import { clampToPast } from '../../membership/verdict/past.ts';
 import { serviceChangedAt } from '../../model/services/auto-release.ts';
 import { lastServiceEdit } from '../../model/services/last-edit.ts';
 import { hasJobMode, type Service } from '../../model/services/read.ts';
+import { isAskedFor, isOpen } from '../../model/services/releases/record.ts';
 import { monitorTimesOf, updatePolicyOf } from '../../model/services/update-policy.ts';
 import { isHealthy } from '../../rows/records/claim.ts';
 import { isRolloutComplete } from '../../rows/records/rollout.ts';
@@ -107,9 +106,8 @@ function whyPaused(
   isStopped: boolean,
 ): string | null {
   const { onFailure } = updatePolicyOf(service);
-  // The service is about to roll back automatically, and clients should wait for that.
-  const mayRollBack = rollsBackOnFailure(state, service) && lastGoodGeneration(state, service) !== null;
-  if (mayRollBack && !firstKeptUnhealthy(state, service, views)) return null;
+  // The judge may be about to undo the update, and clients should wait for that.
+  if (onFailure === 'rollback' && service.releases.some((one) => isOpen(one) && isAskedFor(one))) return null;
   // Docker's clients cannot tell whether the problem of a domain is older than their command.
   const { problems } = releaseOutcomeOf(state, serviceReport(state, service));
   const fatal = problems.find(({ weight, subject }) => weight === 'fails' && subject.type === 'service');

@@ -3,8 +3,8 @@
 import type { ServiceInfo } from '../../base/contract/services.ts';
 import type { State } from '../../base/state.ts';
 import { isoText } from '../../base/time.ts';
-import { serviceVersions } from '../../model/services/history.ts';
 import { isStopped, type Service } from '../../model/services/read.ts';
+import { serviceVersions } from '../../model/services/releases/numbers.ts';
 import { type RepeatedCrashes, repeatedCrashes } from './crashes.ts';
 import { failingPathOf, requestPathText } from './failing-path.ts';
 import { trialEndOf } from './period.ts';

@@ -22,6 +22,7 @@ export function cases(bed: () => Bed): void {
       await page.getByText(`${done}: done`).waitFor();
     };
     await page.getByRole('table', { name: 'Deploys' }).getByText(/LEVEL/).waitFor();
+    await page.getByRole('table', { name: 'Deploys' }).getByText('worked').first().waitFor();
     await press('Roll back', 'Roll back depot', /rolls back: .*LEVEL/);
     await page.getByRole('link', { name: 'Compose file' }).click();
     await page.getByRole('button', { name: 'Show the file' }).click();

@@ -64,6 +64,8 @@ function wrongNetworks(mesh: Mesh, host: Host, releases: [Name, Release][]): str
     const own = ofService.filter((one) => imageOf(...one) === image);
     if (own.length === 0) return [];
     if (areConnected(task, database)) return ofService.some(isInBack) ? [] : `${image} reaches the database`;
+    // An undo may stop a crashing service while its engine starts one more container.
+    if (image.endsWith('-crash') && !task.seen.listening?.length) return [];
     return own.every(isInBack) ? `${image} does not reach the database` : [];
   });
 }

@@ -3,7 +3,6 @@
 import { createRandom, hash32, type Random, randomBelow } from '../../../protocol/base/random.ts';
 import { pick } from '../../../sim/run/event.ts';
 import { imageOf } from './files.ts';
-import { factsOf, MARKS } from './marks.ts';
 import {
   ACCIDENTS,
   after,
@@ -125,7 +124,6 @@ export function sequenceOf(seed: number): Sequence {
     if (last?.command === 'stop') step = { command: 'start' };
     else if (last?.command === 'secret set' && last.flaw) step = { command: 'secret set' };
     else if (!isClear(stack, step, steps, steps.length === length - 1)) continue;
-    else if (MARKS.some(({ concerns }) => concerns(factsOf(stack, step, steps)))) continue;
     steps.push(step);
     stack = after(stack, step, steps.length, !step.flaw);
     // The next steps must fit both verdicts.

@@ -20,8 +20,16 @@ import { endMesh, serve } from '../../unit/commands/mesh.ts';
 /** A request and its answer take fewer turns of the event loop. */
 const IDLE_TURNS = 40;
 
-const isWorking = (): boolean =>
-  process.getActiveResourcesInfo().some((kind) => /^(FSReq|CloseReq|ProcessWrap)/.test(kind));
+const countWork = (): number =>
+  process.getActiveResourcesInfo().filter((kind) => /^(FSReq|CloseReq|ProcessWrap)/.test(kind)).length;
+
+/** An earlier test file of this process may have left a child process running. */
+let othersWork = 0;
+
+function isWorking(): boolean {
+  othersWork = Math.min(othersWork, countWork());
+  return countWork() > othersWork;
+}
 
 function followVirtualTime({ world }: Mesh): void {
   vi.useFakeTimers({
@@ -62,6 +70,7 @@ function memberOf(host: Host) {
 export async function openTerminal(mesh: Mesh) {
   const dir = realpathSync(mkdtempSync(join(tmpdir(), 'shoal-deploys-')));
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+  othersWork = countWork();
   followVirtualTime(mesh);
   onTestFinished(endMesh);
   // No proxy runs, so no command may wait for one or look up its names.

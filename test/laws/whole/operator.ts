@@ -95,9 +95,8 @@ export function deployFile(mesh: Mesh, host: Host, file: StackFile, pass: (ms: n
   const { agent } = host;
   const services = specsOf(file);
   const files = [content('s_password', file.password)];
-  const deploy: Command = { command: 'deploy', stack: STACK, services, files, prune: true, waits: true };
+  const deploy: Command = { command: 'deploy', stack: STACK, services, files, prune: true };
   const results = order(mesh, host, deploy) as DeployResult[];
-  const unfinished = results[0]?.unfinished;
   const judge = createDeployWait(pairSpecsWithResults(services, results), {});
   const endAt = mesh.world.now + MAX_DEPLOY_MS;
   for (; host.agent === agent; pass(LOOK_EVERY_MS)) {
@@ -107,9 +106,6 @@ export function deployFile(mesh: Mesh, host: Host, file: StackFile, pass: (ms: n
         `the deploy never ends: ${JSON.stringify(standings.map(({ name, progress }) => [name, progress]))}`,
       );
     if (!isOver) continue;
-    const works = (name: string): boolean => standings.some((one) => one.name === name && one.isDone);
-    if (unfinished?.awaits.every(works))
-      order(mesh, host, { command: 'finishDeploy', stack: STACK, stamp: unfinished.stamp });
     return { isGood: standings.every(({ isDone }) => isDone), standings };
   }
   return { isGood: false, standings: [] };
@@ -119,12 +115,10 @@ export function deployFile(mesh: Mesh, host: Host, file: StackFile, pass: (ms: n
 export function advisedRollback(host: Host, service: string): Command | null {
   const advice = lookAt(stateOf(host)).services.find(({ name }) => name === service)?.outcome?.rollback;
   if (!advice) return null;
-  if (advice.type === 'stack')
-    return { command: 'rollbackStack', stack: advice.name, force: true, waits: true };
+  if (advice.type === 'stack') return { command: 'rollbackStack', stack: advice.name, force: true };
   return {
     command: 'rollback',
     service: advice.name,
-    waits: true,
     ...(advice.to !== undefined && { to: advice.to }),
   };
 }

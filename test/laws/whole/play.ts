@@ -4,7 +4,6 @@
  */
 
 import { expect } from 'vitest';
-import type { DeployedService, DeployResult } from '../../../protocol/base/contract/results.ts';
 import {
   DOMAIN_ACCESS_LABEL,
   DOMAINS_LABEL,
@@ -40,7 +39,7 @@ import {
 /** Time for hosts to notice a loss or a return, and to start what is missing. */
 const RECOVERY_MS = 40_000;
 
-const STACK_ROLLBACK: Command = { command: 'rollbackStack', stack: STACK, force: true, waits: true };
+const STACK_ROLLBACK: Command = { command: 'rollbackStack', stack: STACK, force: true };
 const DETACHED_ROLLBACK: Command = { command: 'rollbackStack', stack: STACK, force: true };
 
 interface Play {
@@ -142,17 +141,11 @@ function release(play: Play): void {
   expectFresh(story, released);
 }
 
-function carryOut({ story, host, scenario }: Play, command: Command): void {
+function carryOut({ story, host }: Play, command: Command): void {
   note(story, JSON.stringify(command));
   allowGaps(story);
-  // Without a second request, only a service that gets other containers keeps an alias (rule C91).
-  if (command === DETACHED_ROLLBACK && scenario.edits.includes('alias')) story.promised.hasReachGap = true;
-  const answer = order(story.mesh, host, command) as Partial<DeployResult> & { services?: DeployedService[] };
+  order(story.mesh, host, command);
   settle(story);
-  const { unfinished } = answer.services?.[0]?.result ?? answer;
-  if (!unfinished) return;
-  order(story.mesh, host, { command: 'finishDeploy', stack: STACK, stamp: unfinished.stamp });
-  pass(story, 2_000);
 }
 
 function expectOnePassword({ story, host }: Play): void {

@@ -179,7 +179,7 @@ describe.skipIf(!ready.ok)('the shop', () => {
   });
 });
 
-/** Only the release `good` starts. */
+/** Only the release `good` starts. With `pause`, a failed release is not undone. */
 const siteFile = (release: string): string => `
 services:
   web:
@@ -190,10 +190,10 @@ services:
     ports: ["8080:80"]
     stop_grace_period: 1s
     x-shoal: {check: /}
-    deploy: {replicas: 2}
+    deploy: {replicas: 2, update_config: {failure_action: pause}}
 `;
 
-describe.skipIf(!ready.ok)('a site after two failed releases', () => {
+describe.skipIf(!ready.ok)('a site after two failed releases that stay', () => {
   let site: Bed;
   const shoal = (...words: string[]) => site.shoal(live(site)[0]!.index, ...words);
 
@@ -262,7 +262,12 @@ describe.skipIf(!ready.ok)('a site after two failed releases', () => {
     ok(await shoal('rollback', 'site'));
     await untilServed(3);
     const { stdout } = await shoal('history', 'site_web', '--json');
-    const failed = { updateFailure: expect.any(String) };
-    expect(JSON.parse(stdout).data).toMatchObject([{ number: 4, returnsTo: 1 }, failed, failed]);
+    const failed = { verdict: 'failed', updateFailure: expect.any(String) };
+    expect(JSON.parse(stdout).data).toMatchObject([
+      { number: 4, returnsTo: 1, verdict: 'worked' },
+      failed,
+      failed,
+      { number: 1, verdict: 'worked' },
+    ]);
   });
 });

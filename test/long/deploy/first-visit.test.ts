@@ -95,11 +95,17 @@ describe.skipIf(!ready.ok)('a release fails before it gets visitors', () => {
     expect(await deploy('typo', 'echo 201', more)).toMatchObject({ code: 0 });
   });
 
-  it('or gets a warning and a problem, if it answers 500 and the old task has stopped first', async () => {
+  it('or is undone, if it answers 500 and the old task has stopped first', async () => {
+    const more = { ports: ['8087:80'], deploy: { update_config: { order: 'stop-first' } } };
+    expect(await deploy('wiki', 'echo 200', more)).toMatchObject({ code: 0 });
+    expect(await deploy('wiki', 'echo 500', more)).toMatchObject(failing('status 500'));
+    await expect.poll(() => statusAt('wiki.test:8087').catch(String)).toBe(200);
+  });
+
+  it('or gets a warning and a problem, if it answers 500 and has never worked', async () => {
     const more = { ports: ['8088:80'], deploy: { update_config: { order: 'stop-first' } } };
     const warning =
       'warning: links_web is running, but its front page fails: links_web answers GET / on its port 80 with status 500';
-    expect(await deploy('links', 'echo 200', more)).toMatchObject({ code: 0 });
     const broken = await deploy('links', 'echo 500', more);
     expect(broken).toMatchObject({ code: 0, err: expect.stringContaining(warning) });
     const advised = /status 500.*; see `shoal (.+)`/.exec(broken.err)![1]!;

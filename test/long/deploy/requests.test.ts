@@ -119,7 +119,7 @@ function releases(): void {
     expect([code, err], err).toEqual([1, expect.stringContaining('shop.test')]);
     await expect.poll(() => failuresOfNext(40), WAIT).toBeLessThan(4);
     expect(await problemsAt(bed.host(2), 'shop')).toContainEqual(
-      expect.objectContaining({ kind: 'update-stopped', subject: { type: 'service', name: 'shop_app' } }),
+      expect.objectContaining({ kind: 'rolled-back', subject: { type: 'service', name: 'shop_app' } }),
     );
     const { data } = JSON.parse(await shoal('top', '--since', '1h', '--json'));
     expect(data.domains).toMatchObject([{ domain: 'shop.test' }]);
@@ -195,7 +195,9 @@ function passwords(): void {
 
     // If the kernel mixed the releases, both would seem to fail alike, and this one would replace all tasks.
     const { code, err } = await release('false');
-    expect([code, err], err).toEqual([1, expect.stringContaining('the old tasks are serving')]);
+    expect(code, err).toBe(1);
+    const { data } = JSON.parse(await shoal('history', 'till', '--json'));
+    expect(data[0]).toMatchObject({ verdict: 'undone' });
     await untilOrdersSucceed(40);
   });
 }

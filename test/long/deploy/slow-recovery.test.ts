@@ -119,9 +119,14 @@ describe.skipIf(!available().ok)('a failing health check', () => {
   });
 
   it('still rolls a bad release back', async () => {
-    const more = { deploy: { replicas: 3, update_config: { failure_action: 'rollback' } } };
+    const more = { deploy: { replicas: 3 } };
     expect(await deploy('shop', { services: { web: sleeper('true', more) } })).toMatchObject({ code: 0 });
-    const { code, err } = await deploy('shop', { services: { web: sleeper('exit 7', more) } });
-    expect([code, err]).toEqual([1, expect.stringContaining('rolled back to the previous version')]);
+    const good = scene.idsOf(await running(bed, 'shop_web'));
+    const { code, out } = await deploy('shop', { services: { web: sleeper('exit 7', more) } }, '--json');
+    expect([code, JSON.parse(out).verdict]).toEqual([1, 'undone']);
+    await expect.poll(() => statesOf('shop_web'), WAIT).toEqual(Array(3).fill('running'));
+    // A service without a port stops first, so one replica was replaced.
+    const now = scene.idsOf(await running(bed, 'shop_web'));
+    expect(now.filter((id) => good.includes(id))).toHaveLength(2);
   });
 });

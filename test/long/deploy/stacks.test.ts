@@ -109,11 +109,17 @@ describe.skipIf(!available().ok)('a stack', () => {
     expect(await lines('shop_migrate')).toEqual(['migrated']);
   });
 
-  it('is rolled back after a failed deploy, and so is the worker that took it', async () => {
-    await expect(deploy(bed, 1, 'shop', shop('bad'))).rejects.toThrow('shoal rollback shop');
-    await expect.poll(() => variable('shop_worker'), WAIT).toBe('bad');
+  it('undoes a failed deploy, also in the worker that took it, and is rolled back after a good one', async () => {
+    const variables = () => Promise.all(['shop_app', 'shop_worker'].map(variable));
+    await expect(deploy(bed, 1, 'shop', shop('bad'))).rejects.toThrow('ended with 1');
+    expect(await variables()).toEqual(['1', '1']);
+    const { data } = JSON.parse(await shoal('history', 'shop', '--json'));
+    expect(data[0]).toMatchObject({ verdict: 'undone' });
+
+    await deploy(bed, 1, 'shop', shop('good'), '--monitor', '1s');
+    expect(await variables()).toEqual(['good', 'good']);
     await shoal('rollback', '--monitor', '1s', 'shop');
-    expect([await variable('shop_app'), await variable('shop_worker')]).toEqual(['1', '1']);
+    expect(await variables()).toEqual(['1', '1']);
     expect(await lines('shop_migrate')).toEqual(['migrated']);
   });
 

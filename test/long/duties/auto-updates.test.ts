@@ -116,13 +116,16 @@ describe('a release', () => {
     registry.has = '2';
     migrate('2', 1);
     until(() => info().state === 'refused');
-    migrate('1', 0);
-    settled('11');
+    // The former migration must not run on what the failed one has left.
     rests();
-    expect(runs('worker')).toBe('1');
+    expect([runs('app'), runs('worker'), runs('migrate')]).toEqual(['11', '1', '']);
     expect(listProblems(state())).toMatchObject([
-      { text: 'the automatic update of shop_migrate has failed', cause: expect.stringContaining('code 1') },
+      { kind: 'job-failed', subject: { name: 'shop_migrate' }, cause: expect.stringContaining('code 1') },
     ]);
+    registry.has = '3';
+    migrate('3', 0);
+    settled('33');
+    expect([runs('worker'), listProblems(state())]).toEqual(['3', []]);
   });
 });
 
@@ -154,15 +157,17 @@ describe('an operator', () => {
     settled('22');
   });
 
-  it('ends a release that waits for its migration by a rollback', () => {
+  it('takes one service out of a release that waits for its migration by a rollback', () => {
     const { mesh, registry, runs, until, settled, migrate, rests } = shop(stack());
     registry.has = '2';
     until(() => runs('migrate') === '2');
     commandOk(mesh, hostOf(mesh, 3), { command: 'rollback', service: 'shop_app' });
     migrate('2', 0);
+    // The migration has succeeded, so the other services finish their update.
+    until(() => runs('worker') === '2');
     settled('11');
     rests();
-    expect(runs('worker')).toBe('1');
+    expect([runs('app'), runs('worker')]).toEqual(['11', '2']);
   });
 
   it('wins by dropping a release that the other side of a partition puts in place', () => {

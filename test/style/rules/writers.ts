@@ -2,7 +2,8 @@ import type { Plant, Rule } from '../rule.ts';
 import { type Source, sourceOf } from '../source.ts';
 import { lineOf, scripts } from '../tree.ts';
 
-const CHANGE = 'protocol/control/change/';
+/** The judge ends what a change has begun: it writes the way back, or removes what was pruned. */
+const CHANGE = /^protocol\/control\/(change\/|deploys\/(judge|undo)\.ts$)/;
 /** The functions that write a specification. */
 const WRITERS = [
   'createService',
@@ -44,7 +45,7 @@ function faultsOf({ path, text, code, imports }: Source): string[] {
 export const writers: Rule = {
   name: 'only applyChange writes the specification of a service',
   check: (tree) => {
-    const others = scripts(tree, 'protocol', 'agent').filter(([path]) => !path.startsWith(CHANGE));
+    const others = scripts(tree, 'protocol', 'agent').filter(([path]) => !CHANGE.test(path));
     return { faults: others.flatMap(([path, text]) => faultsOf(sourceOf(path, text))), seen: others.length };
   },
   plants: [

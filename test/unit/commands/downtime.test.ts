@@ -44,15 +44,19 @@ async function cluster(stack: string, ofC: object) {
   for (const name of ['old', 'new']) writeFileSync(join(cwd, name), name);
   await run(`secret set ${stack} old`);
   write();
-  await run('deploy --timeout 10s');
+  await run('deploy');
   return { run, write, task, service };
 }
 
-it('a blocked update stays pending, and the flag releases only that one', async () => {
+it('a blocked update is undone unless the flag releases it, and that releases only this one', async () => {
   const { run, write, task, service } = await cluster('one', CRASHES);
   const { containerId } = await task();
   write(CHANGED);
-  expect(await run('deploy --only a')).toMatchObject(HELD_BACK);
+  expect(await run('deploy --only a')).toMatchObject({
+    code: 1,
+    err: expect.stringMatching(/one_c\.1, which is down.*with --allow-downtime.*undone as a whole/s),
+  });
+  expect(await run('deploy --only a --timeout 5s')).toMatchObject(HELD_BACK);
   expect(await task()).toMatchObject({ containerId, state: 'running' });
   for (const line of ['status one', 'ps one_a', 'why one_a', 'service ls'])
     expect((await run(line)).out, line).toContain('waiting for one_c.1, which is down');

@@ -1,4 +1,4 @@
-/** A service that must not run twice comes back if the deploy that renames it fails (rule C94). */
+/** A service that must not run twice comes back if the deploy that renames it fails (rule C91). */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -38,7 +38,8 @@ it('the deploy brings the old service back if the new one crashes, and the fix r
   const failed = await deploy('shop', { store: BAD });
   expect(failed.code).toBe(1);
   expect(await runningIn('shop')).toEqual(['shop_db db:1']);
-  expect(failed.err).toContain('shop_db is running again');
+  expect(failed.err).toContain('shop_db was not removed, and runs again');
+  expect(failed.err).toMatch(/shop_store has failed: .*exited with code 1/);
   expect(failed.err).not.toContain('fix: ');
   expect((await run('stack config shop')).out).not.toContain('store');
 
@@ -51,8 +52,7 @@ it('the deploy brings the old service back if the new one crashes, and the fix r
 it('it does so too if the new one has crashed on a volume of its own', async () => {
   await deploy('mail', { db: GOOD });
   const failed = await deploy('mail', { store: { ...BAD, volumes: ['a:/data', 'b:/index'] } });
-  expect(failed.err).toContain('mail_db is running again');
-  expect(failed.err).toContain('this hides the writes to mail_b');
+  expect(failed.err).toContain('mail_db was not removed, and runs again');
   expect(await runningIn('mail')).toEqual(['mail_db db:1']);
 });
 
@@ -61,8 +61,10 @@ it('it leaves that to the user if the new one has served from a volume of its ow
   const labels = { exit: '1', 'exit-after': '3000' };
   const store = { ...BAD, labels, volumes: ['a:/data', 'b:/index'] };
   const failed = await deploy('chat', { store }, '--monitor', '10s');
-  expect(failed.err).toContain('chat_db is down until `shoal rollback chat --yes`');
-  expect(failed.err).toContain('the writes to chat_b');
+  expect(failed.err).toContain('chat_db is down until `shoal rollback chat`');
+  const refused = await run('rollback chat');
+  expect(refused.code).not.toBe(0);
+  expect(refused.err).toContain('the writes to chat_b');
 });
 
 it('the clients of the old service go back with it, and --json prints one answer', async () => {
@@ -73,12 +75,11 @@ it('the clients of the old service go back with it, and --json prints one answer
   expect(await runningIn('blog')).toEqual(['blog_db db:1', 'blog_web web:db']);
 });
 
-it('if only a client fails, the printed rollback brings back the name that its old version uses', async () => {
+it('if only a client fails, the name that its old version uses returns with it', async () => {
   await deploy('wiki', { db: GOOD, web: { image: 'web:1' } });
   const failed = await deploy('wiki', { store: GOOD, web: { image: 'web:2', labels: { exit: '1' } } });
-  await expect.poll(() => runningIn('wiki'), { timeout: 20_000 }).toContain('wiki_store db:1');
-  await followFix(failed.err);
-  expect(await runningIn('wiki')).toEqual(['wiki_db db:1', 'wiki_web web:1']);
+  expect(failed.code).toBe(1);
+  await expect.poll(() => runningIn('wiki'), { timeout: 20_000 }).toEqual(['wiki_db db:1', 'wiki_web web:1']);
 });
 
 it.each([

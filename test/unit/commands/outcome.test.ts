@@ -41,12 +41,28 @@ it.concurrent('the failure of a migration ends with the rollback of its stack', 
   const { out } = await run('status shop');
   expect(out).toContain('fix:   shoal rollback shop\n');
   expect(out).not.toContain('shoal rollback shop_migrate');
-  for (const line of ['rollback shop', 'status shop', 'compose stop', 'compose start', 'compose restart'])
-    expect(await run(line), line).toMatchObject({ code: 0 });
+  for (const line of ['rollback shop', 'status shop', 'compose stop', 'compose start', 'compose restart']) {
+    const { code, err } = await run(line);
+    expect(code, `${line}: ${err}`).toBe(0);
+  }
   expect(await run('deploy')).toMatchObject({ code: 1 });
 });
 
-it.concurrent('a bad worker ends with its reason, and `status` names the two releases', async ({
+it.concurrent('the rollback of a stack ends the failure of a job that has changed alone', async ({
+  expect,
+}) => {
+  const run = project('job');
+  const file = (code: number) => ({
+    migrate: { image: 'migrate', labels: { exit: String(code) }, restart: 'no' },
+    app: { image: 'app:1', depends_on: { migrate: { condition: 'service_completed_successfully' } } },
+  });
+  await run('deploy', file(0));
+  expect(await run('deploy', file(3))).toMatchObject({ code: 1 });
+  for (const line of ['rollback job', 'status job']) expect(await run(line), line).toMatchObject({ code: 0 });
+  expect(await run('deploy')).toMatchObject({ code: 1 });
+});
+
+it.concurrent('a bad worker ends with its reason, and names the app that keeps its release', async ({
   expect,
 }) => {
   const run = project('two');
@@ -57,12 +73,14 @@ it.concurrent('a bad worker ends with its reason, and `status` names the two rel
   });
   expect([code, err]).toEqual([
     1,
-    expect.stringMatching(/shoal: .*1 of 1 running.*code 1.*\n.*\n.*\nfix: +shoal rollback two\n/),
+    expect.stringMatching(
+      /shoal: .*1 of 1 running.*code 1.*\n.*of two_web stays\nfix: +shoal rollback two\n/,
+    ),
   ]);
   expect(err.match(/shoal rollback/g)).toHaveLength(1);
   const { troubles } = JSON.parse((await run('status two --wait --json')).out).data;
   expect(troubles).toMatchObject([
-    { kind: 'update-stopped', fixes: [{ command: 'shoal rollback two' }, { command: null }] },
+    { kind: 'rolled-back', fixes: [{ command: 'shoal rollback two' }, { command: null }] },
   ]);
   expect(err).toContain(troubles[0].text);
   const [alert] = JSON.parse((await run('alerts --json')).out).data.filter(
@@ -76,9 +94,10 @@ it.concurrent('a bad worker ends with its reason, and `status` names the two rel
 
 it.concurrent('two failed services share one fix, which `--json` has too', async ({ expect }) => {
   const run = project('both');
+  const deploy = { update_config: { failure_action: 'pause' } };
   const services = (one: object) => ({
-    web: { image: 'web:1', ...one },
-    worker: { image: 'worker:1', ...one },
+    web: { image: 'web:1', deploy, ...one },
+    worker: { image: 'worker:1', deploy, ...one },
   });
   await run('deploy', services({}));
   const { out } = await run('deploy --json', services({ labels: { exit: '1' } }));

@@ -24,8 +24,9 @@ const FIRST = {
   cache: { image: 'cache:1', networks: ['back'] },
   web: { image: 'web:1', networks: ['back'], depends_on: ['cache'], expose: [80] },
 };
+const PAUSE = { update_config: { failure_action: 'pause' } };
 const FIXED = { web: { image: 'web:3', networks: ['front'], expose: [80] } };
-const FAILING = { web: { ...FIXED.web, image: 'web:2', labels: { exit: '1' } } };
+const FAILING = { web: { ...FIXED.web, image: 'web:2', labels: { exit: '1' }, deploy: PAUSE } };
 
 async function servicesOf(stack: string): Promise<string[]> {
   const { data } = JSON.parse((await run('service', 'ls', '--json')).out) as { data: { name: string }[] };
@@ -58,10 +59,10 @@ it('announces what goes last, keeps it after a failure, and removes it with the 
   expect((await run('status', 'shop')).out).not.toContain('until a deploy has worked');
 });
 
-it('removes everything at once with --detach', async () => {
+it('keeps a pruned service with --detach too', async () => {
   expect((await deploy('blog', FIRST)).code).toBe(0);
   expect((await deploy('blog', FAILING, '--detach')).code).toBe(0);
-  expect(await servicesOf('blog')).toEqual(['blog_web']);
+  expect(await servicesOf('blog')).toEqual(['blog_cache', 'blog_web']);
 });
 
 it.each([
@@ -76,14 +77,14 @@ it.each([
   expect((await run('status', stack)).out).not.toContain('until a deploy has worked');
 });
 
-it('a failed deploy names the address that a working neighbour has closed, and the fix reopens it', async () => {
+it('a failed deploy names the working neighbour that stays, and the fix reopens its old port', async () => {
   const file = (version: number, port: number, labels = {}) => ({
     api: { image: `api:${version}`, ports: [`${9000 + port}:${port}`] },
-    web: { image: `web:${version}`, expose: [80], labels },
+    web: { image: `web:${version}`, expose: [80], labels, deploy: PAUSE },
   });
   expect((await deploy('desk', file(1, 80))).code).toBe(0);
   const { err } = await deploy('desk', file(2, 81, { exit: '1' }));
-  expect(err).toContain('the new version of desk_api does not answer at 9080/tcp');
+  expect(err).toContain('the new release of desk_api stays');
   expect(err).toContain('fix:   shoal rollback desk\n');
   expect((await run('rollback', 'desk')).code).toBe(0);
   expect((await run('service', 'ls')).out).toContain('9080');

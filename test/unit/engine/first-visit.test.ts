@@ -8,7 +8,7 @@ import { findPreTrafficFault } from '../../../agent/features/checks/first-visit.
 import { probeForServerErrors, probeServedFrontPages } from '../../../agent/features/domains/visit.ts';
 
 const address = '127.0.0.1';
-const visit = { address, pages: [], signIns: [], silentMs: 0, workingPorts: [] };
+const visit = { address, pages: [], signIns: [], warmUpMs: 0, silentMs: 0, workingPorts: [] };
 const url = 'https://a.test/';
 const page = {
   service: 'web',

@@ -51,6 +51,17 @@ export const shop = (migration: string, app: string, replicas = 2): ServiceSpec[
   service(`migrate:${migration}`),
 ];
 
+/** Changes a service as a Docker client does, whose failed update waits for its tasks and is not undone. */
+export function editAsDocker(mesh: Mesh, host: Host, spec: ServiceSpec): void {
+  const { id, version } = infoOf(mesh, spec.Name)!;
+  commandOk(mesh, host, {
+    command: 'deploy',
+    stack: null,
+    services: [spec],
+    edit: { id, version, isRollback: false },
+  });
+}
+
 export function release(
   mesh: Mesh,
   host: Host,

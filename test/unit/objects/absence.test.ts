@@ -83,7 +83,7 @@ it('keeps what a rollback, a job and a task that was never replaced need', () =>
   runFor(mesh, 15_000);
   expect(runningOn(first)).toEqual([task]);
   expect(contentsOn(first)).toEqual([
-    ...Array.from({ length: 10 }, (_, at) => `${30 - at}`),
+    ...Array.from({ length: 11 }, (_, at) => `${30 - at}`),
     'of the task',
     'of the job',
   ]);

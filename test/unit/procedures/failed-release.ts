@@ -51,6 +51,6 @@ export async function failToDeploy({ bed }: Mesh, machine: Machine, release: Rel
   for (;;) {
     await play(bed, 1_000);
     const { standings, isOver } = judge(bed.mesh.world.now, lookAt(stateOf(machine.host)));
-    if (isOver) return shortfallOf(standings, 'crm').fixes.flat();
+    if (isOver) return shortfallOf(standings).fixes.flat();
   }
 }

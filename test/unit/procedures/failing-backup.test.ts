@@ -18,33 +18,34 @@ const volume = 'crm_data';
 const named = (name: string, release: string): ServiceSpec => service(`crm_${name}`, release, [volume]);
 const folder = (mesh: Mesh): string => folderOf(mesh.homeOf(volume).docker, volume);
 
-async function deploy(mesh: Mesh, services: ServiceSpec[], waits = false): Promise<void> {
+async function deploy(mesh: Mesh, services: ServiceSpec[]): Promise<void> {
   const [machine] = mesh.bed.machines.values();
   const body = { stack: 'crm', services, prune: true };
-  await carryOut(mesh.bed, machine!, { route: 'POST /deploy', body, query: { waits: `${waits}` } });
+  await carryOut(mesh.bed, machine!, { route: 'POST /deploy', body });
   await play(mesh.bed, 15_000);
 }
 
 /** Backs up the last of these files after it has had some time to fail. */
-async function backedUp(files: ServiceSpec[][], ms = 60_000, waits = false, hosts = 2): Promise<Mesh> {
+async function backedUp(files: ServiceSpec[][], ms = 60_000, hosts = 2): Promise<Mesh> {
   const mesh = await newMesh(hosts);
   await mesh.order('POST /backups', { repository: from });
-  for (const file of files) await deploy(mesh, file, waits);
+  for (const file of files) await deploy(mesh, file);
   await play(mesh.bed, ms);
   writeFiles(folder(mesh), { a: 'saved' });
   await mesh.backUp(MESH_BACKUP_NAME);
   return mesh;
 }
 
-const FAILED_RENAME = [[named('app', 'v1')], [named('web', 'bad')]];
+const PAUSED: ServiceSpec = { ...named('web', 'bad'), UpdateConfig: { FailureAction: 'pause' } };
+const FAILED_RENAME = [[named('app', 'v1')], [PAUSED]];
 const REPAIRS = { app: named('app', 'v1'), web: named('web', 'v2'), third: named('third', 'v2') };
 const CASES = Object.keys(REPAIRS).flatMap((name) => [
-  [name as keyof typeof REPAIRS, 30_000, true] as const,
-  [name as keyof typeof REPAIRS, 900_000, false] as const,
+  [name as keyof typeof REPAIRS, 30_000] as const,
+  [name as keyof typeof REPAIRS, 900_000] as const,
 ]);
 
-it.each(CASES)('crm_%s works on after a backup from %i ms into a failed rename', async (name, ms, waits) => {
-  const mesh = await backedUp(FAILED_RENAME, ms, waits);
+it.each(CASES)('crm_%s works on after a backup from %i ms into a failed rename', async (name, ms) => {
+  const mesh = await backedUp(FAILED_RENAME, ms);
   await deploy(mesh, [REPAIRS[name]]);
   const working = mesh.running();
   writeFiles(folder(mesh), { a: 'a mistake' });
@@ -57,6 +58,16 @@ it.each(CASES)('crm_%s works on after a backup from %i ms into a failed rename',
   const atMs = Date.parse(/--at (\S+) --overwrite/.exec(`${refusal}`)![1]!);
   await mesh.order('POST /volumes/:volume/restore', { overwrite: true, atMs }, { volume });
   expect([mesh.running(), readFiles(folder(mesh))]).toEqual([working, { a: 'saved' }]);
+});
+
+it('a backup from after the undo of a rename restores the old service, also in a new mesh', async () => {
+  const mesh = await backedUp([[named('app', 'v1')], [named('web', 'bad')]], 120_000);
+  const fresh = await successorOf(mesh);
+  await deploy(mesh, [REPAIRS.web]);
+  for (const one of [mesh, fresh]) {
+    await one.restore('crm', { from, overwrite: true });
+    expect([one.running(), readFiles(folder(one))]).toEqual([['crm_app v1'], { a: 'saved' }]);
+  }
 });
 
 it('a stopped stack gets the failing release, and so does a new mesh', async () => {
@@ -88,7 +99,7 @@ it('a failing service that was removed since holds up no restore', async () => {
 });
 
 it('the restore after the loss of a host brings no failed rename back', async () => {
-  const mesh = await backedUp(FAILED_RENAME, 30_000, true);
+  const mesh = await backedUp(FAILED_RENAME, 30_000);
   await mesh.order('POST /stacks/:stack/rollback', {}, { stack: 'crm' });
   expect(mesh.running()).toEqual(['crm_app v1']);
   pullPlug(mesh.bed, mesh.homeOf(volume));
@@ -100,7 +111,7 @@ it('the restore after the loss of a host brings no failed rename back', async ()
 });
 
 it('a service that a rollback has left returns if it is removed by mistake', async () => {
-  const mesh = await backedUp(FAILED_RENAME, 30_000, true);
+  const mesh = await backedUp(FAILED_RENAME, 30_000);
   await mesh.order('POST /stacks/:stack/rollback', {}, { stack: 'crm' });
   await deploy(mesh, [named('app', 'v2'), service('crm_new', 'v2', [])]);
   await mesh.backUp(MESH_BACKUP_NAME);
@@ -128,7 +139,7 @@ it('a service whose host is down counts as working', async () => {
 });
 
 it('the restore of a release that crashes can be undone at once', async () => {
-  const mesh = await backedUp(FAILED_RENAME, 30_000, false, 1);
+  const mesh = await backedUp(FAILED_RENAME, 30_000, 1);
   await deploy(mesh, [REPAIRS.app]);
   writeFiles(folder(mesh), { a: 'newer' });
   await mesh.order('POST /stop', { names: ['stack:crm'] });

@@ -23,6 +23,8 @@ const NEW = 'crm_files';
 
 const web = (release: string, volume: string): ServiceSpec => service('crm_web', release, [volume]);
 
+const paused = (spec: ServiceSpec): ServiceSpec => ({ ...spec, UpdateConfig: { FailureAction: 'pause' } });
+
 const folderIn = (mesh: Mesh, volume: string): string =>
   folderOf(mesh.bed.machines.get(volumeInfo(mesh.state(), volume).host!)!.docker, volume);
 
@@ -55,8 +57,13 @@ async function drain(mesh: Mesh, volume: string, withData = true) {
 }
 
 describe.each(['/srv/crm/data', 'crm_old'])('a release that replaces %s', (old) => {
-  it('and fails leaves it in the backups, and restores bring it back', async () => {
-    const mesh = await released(old, web('bad', NEW));
+  const FAILING = [
+    ['is undone', web('bad', NEW)],
+    ['pauses', paused(web('bad', NEW))],
+  ] as const;
+
+  it.each(FAILING)('and %s leaves it in the backups, and restores bring it back', async (_, next) => {
+    const mesh = await released(old, next);
     expect(mesh.running()).toEqual(['crm_web v1']);
     writeFiles(folderIn(mesh, old), { a: 'live' });
     expect(await backUp(mesh)).toContain(old);
@@ -72,8 +79,8 @@ describe.each(['/srv/crm/data', 'crm_old'])('a release that replaces %s', (old) 
     expect(readFiles(folderIn(mesh, old))).toEqual({ a: 'live' });
   });
 
-  it('and fails leaves it in use, and at risk without a backup', async () => {
-    const mesh = await released(old, web('bad', NEW));
+  it.each(FAILING)('and %s leaves it in use, and at risk without a backup', async (_, next) => {
+    const mesh = await released(old, next);
     expect(volumeInfo(mesh.state(), old)).toMatchObject({ services: ['crm_web'], usedBy: ['crm_web'] });
     const risk = () => listRisks(mesh.state()).find(({ kind }) => kind === 'no-backup');
     expect(JSON.stringify(risk())).toContain(old);
@@ -82,7 +89,7 @@ describe.each(['/srv/crm/data', 'crm_old'])('a release that replaces %s', (old) 
   });
 
   it('and fails keeps its host from a drain with data, until a rollback', async () => {
-    const mesh = await released(old, web('bad', NEW));
+    const mesh = await released(old, paused(web('bad', NEW)));
     const { end, said } = await drain(mesh, old);
     expect([end, mesh.running()]).toEqual(['failed', ['crm_web v1']]);
     expect(said).toMatch(/^h\d was not drained: .*roll back or deploy a working release first$/);
@@ -91,7 +98,7 @@ describe.each(['/srv/crm/data', 'crm_old'])('a release that replaces %s', (old) 
   });
 
   it('and fails gets advice from a plain drain that works when followed', async () => {
-    const mesh = await released(old, web('bad', NEW));
+    const mesh = await released(old, paused(web('bad', NEW)));
     const host = volumeInfo(mesh.state(), old).host!;
     const { said } = await drain(mesh, old, false);
     expect(said).not.toMatch(/shoal volume move|moves all of them/);
@@ -106,17 +113,24 @@ describe.each(['/srv/crm/data', 'crm_old'])('a release that replaces %s', (old) 
   });
 
   it.each([NEW, old])('and fails with %s ends a drain only when its host is empty', async (next) => {
-    const mesh = await released(old, web('bad', next));
+    const mesh = await released(old, paused(web('bad', next)));
     const { docker } = mesh.bed.machines.get(volumeInfo(mesh.state(), old).host!)!;
     const { data } = await drain(mesh, old, false);
     expect(data).toMatchObject({ converged: runningOn(docker).length === 0 });
   });
 
   it('and keeps the mount does not hold up a drain when it fails', async () => {
-    const mesh = await released(old, web('bad', old));
+    const mesh = await released(old, paused(web('bad', old)));
     const { host } = volumeInfo(mesh.state(), old);
     expect((await drain(mesh, old)).end).toBe('done');
     expect(volumeInfo(mesh.state(), old).host).not.toBe(host);
+  });
+
+  it('and is undone does not hold up a drain', async () => {
+    const mesh = await released(old, web('bad', NEW));
+    writeFiles(folderIn(mesh, old), { a: 'live' });
+    expect([(await drain(mesh, old)).end, mesh.running()]).toEqual(['done', ['crm_web v1']]);
+    expect(readFiles(folderIn(mesh, old))).toEqual({ a: 'live' });
   });
 
   it('and works leaves it unused', async () => {
@@ -127,27 +141,30 @@ describe.each(['/srv/crm/data', 'crm_old'])('a release that replaces %s', (old) 
   });
 });
 
-it('the own backup of a volume goes on after a failed switch', async () => {
-  function saved(release: string, volume: string): ServiceSpec {
-    const backup = [{ volume, to: '/mnt/backups', schedule: '0 3 * * *', password: 'pw' }];
-    const spec = service('crm_web', release, [volume], {}, { [BACKUP_LABEL]: JSON.stringify(backup) });
-    Object.assign([spec.TaskTemplate.ContainerSpec.Mounts].flat()[0]!, { Target: '/data' });
-    return spec;
-  }
-  const mesh = await newMesh(1);
-  const file = { kind: 'secret', name: 'pw', bytes: Uint8Array.of(97), isFolder: false } as const;
-  commandOk(mesh.bed.mesh, mesh.bed.mesh.hosts[0]!, { command: 'setFile', file, stack: null });
-  await mesh.deploy('crm', [saved('v1', 'crm_old')]);
-  const { docker } = mesh.homeOf('crm_old');
-  mkdirSync(folderOf(docker, NEW), { recursive: true });
-  writeFiles(folderOf(docker, NEW), { a: 'copy' });
-  await mesh.deploy('crm', [saved('bad', NEW)]);
-  await play(mesh.bed, 60_000);
-  expect(mesh.running()).toEqual(['crm_web v1']);
-  writeFiles(folderIn(mesh, 'crm_old'), { a: 'live' });
-  await mesh.backUp('crm_old');
-  expect(JSON.stringify(mesh.bed.repository.snapshots)).toContain('crm_old');
-});
+it.each([false, true])(
+  'the own backup of a volume goes on after a failed switch (pause: %s)',
+  async (pauses) => {
+    function saved(release: string, volume: string): ServiceSpec {
+      const backup = [{ volume, to: '/mnt/backups', schedule: '0 3 * * *', password: 'pw' }];
+      const spec = service('crm_web', release, [volume], {}, { [BACKUP_LABEL]: JSON.stringify(backup) });
+      Object.assign([spec.TaskTemplate.ContainerSpec.Mounts].flat()[0]!, { Target: '/data' });
+      return spec;
+    }
+    const mesh = await newMesh(1);
+    const file = { kind: 'secret', name: 'pw', bytes: Uint8Array.of(97), isFolder: false } as const;
+    commandOk(mesh.bed.mesh, mesh.bed.mesh.hosts[0]!, { command: 'setFile', file, stack: null });
+    await mesh.deploy('crm', [saved('v1', 'crm_old')]);
+    const { docker } = mesh.homeOf('crm_old');
+    mkdirSync(folderOf(docker, NEW), { recursive: true });
+    writeFiles(folderOf(docker, NEW), { a: 'copy' });
+    await mesh.deploy('crm', [pauses ? paused(saved('bad', NEW)) : saved('bad', NEW)]);
+    await play(mesh.bed, 60_000);
+    expect(mesh.running()).toEqual(['crm_web v1']);
+    writeFiles(folderIn(mesh, 'crm_old'), { a: 'live' });
+    await mesh.backUp('crm_old');
+    expect(JSON.stringify(mesh.bed.repository.snapshots)).toContain('crm_old');
+  },
+);
 
 it('a restore after a failed deploy names the release and the ports that it takes back', async () => {
   const front = (PublishedPort: number): ServiceSpec => ({
@@ -156,10 +173,9 @@ it('a restore after a failed deploy names the release and the ports that it take
   });
   const mesh = await newMesh(1, { range: parseAddressRange('10.208.0.0/21')! });
   await mesh.deploy('crm', [web('v1', NEW), front(8081)]);
-  const services = [web('bad', NEW), front(8082)];
+  const services = [paused(web('bad', NEW)), front(8082)];
   await carryOut(mesh.bed, mesh.homeOf(NEW), {
     route: 'POST /deploy',
-    query: { waits: 'true' },
     body: { stack: 'crm', services },
   });
   await play(mesh.bed, 60_000);

@@ -54,17 +54,26 @@ describe('a stack in its own mesh', () => {
     },
   );
 
-  it('returns the version that served while an update was stopped', async () => {
-    const mesh = await withCrm(2);
-    await mesh.deploy('crm', [...crm('v1'), service('crm_web', 'v1', [])]);
-    await mesh.deploy('crm', [...crm('v2'), service('crm_web', 'bad', [])]);
-    expect(listProblems(mesh.state()).map(({ kind }) => kind)).toContain('update-stopped');
-    await mesh.backUp('crm');
-    await mesh.restore('crm', { overwrite: true });
-    await play(mesh.bed, 60_000);
-    expect(mesh.running()).toEqual(['crm_app v2', 'crm_db v1', 'crm_web v1']);
-    expect(listProblems(mesh.state())).toEqual([]);
-  });
+  it.each([
+    ['pause', 'update-stopped'],
+    ['rollback', 'rolled-back'],
+  ] as const)(
+    'returns the version that served after a failed update with %s',
+    async (FailureAction, problem) => {
+      const mesh = await withCrm(2);
+      await mesh.deploy('crm', [...crm('v1'), service('crm_web', 'v1', [])]);
+      await mesh.deploy('crm', [
+        ...crm('v2'),
+        { ...service('crm_web', 'bad', []), UpdateConfig: { FailureAction } },
+      ]);
+      expect(listProblems(mesh.state()).map(({ kind }) => kind)).toContain(problem);
+      await mesh.backUp('crm');
+      await mesh.restore('crm', { overwrite: true });
+      await play(mesh.bed, 60_000);
+      expect(mesh.running()).toEqual(['crm_app v2', 'crm_db v1', 'crm_web v1']);
+      expect(listProblems(mesh.state())).toEqual([]);
+    },
+  );
 
   it('keeps its release after the loss of a host, and names the migration that its data lacks', async () => {
     const mesh = await withCrm(3);

@@ -8,18 +8,20 @@ import { parseAddressRange } from '../../../protocol/base/addresses/range.ts';
 import type { ServiceSpec, TaskTemplate } from '../../../protocol/base/contract/spec.ts';
 import { publishHost } from '../../../protocol/membership/verdict/self.ts';
 import { isFailure } from '../../../protocol/model/services/find.ts';
-import { isHistoryGroup } from '../../../protocol/model/services/history.ts';
-import { SERVICE_GROUPS } from '../../../protocol/model/services/read.ts';
-import { historyOf } from '../../../protocol/model/services/version-list.ts';
+import { SERVICE_GROUPS } from '../../../protocol/model/services/join.ts';
+import { isHistoryGroup } from '../../../protocol/model/services/releases/older.ts';
+import { isReleaseGroup } from '../../../protocol/model/services/releases/record.ts';
 import { writeGroup } from '../../../protocol/model/services/write.ts';
 import { entriesOf, latestEntry } from '../../../protocol/rows/records/table.ts';
 import { withEarlierStamp } from '../../../protocol/rows/records/write.ts';
 import { serviceDetail } from '../../../protocol/views/queries/services.ts';
+import { serviceHistory } from '../../../protocol/views/queries/versions.ts';
 import { placementInfo } from '../../../protocol/views/queries/why.ts';
 import { mergeDockerClientSpec, parseDockerClientSpec } from '../../../protocol/views/swarm/given-spec.ts';
 import { swarmSpec } from '../../../protocol/views/swarm/shown-spec.ts';
 import { commandOk, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, idsOf, readyMesh, runningOn } from '../mesh/scenario.ts';
+import { storeVersionAs08 } from '../mesh/stored-rows.ts';
 import NEEDS_OF_OPTIONS from './needs-of-0.8.json' with { type: 'json' };
 import { MADE, specWith } from './option-values.ts';
 
@@ -53,7 +55,8 @@ function storeAs08(mesh: Mesh, Constraints: string[]): void {
       withEarlierStamp(state, row.hlc, () => writeGroup(state, id, row.group, value));
     const value = Object(body.value);
     if (row.group === SERVICE_GROUPS.task) write(asStored(value));
-    if (isHistoryGroup(row.group)) write({ ...value, task: asStored(value.task) });
+    if (isReleaseGroup(row.group)) write(null);
+    else if (isHistoryGroup(row.group) && value.task) write({ ...value, task: asStored(value.task) });
   }
   runFor(mesh, 1_000);
   expect(storedConstraints(mesh)).toEqual(Constraints);
@@ -78,7 +81,7 @@ function expectKept(mesh: Mesh, file: ServiceSpec): void {
   if (web(mesh).spec.Mode?.Replicated)
     commandOk(mesh, host, { command: 'scale', service: 'web', replicas: 1 });
   expect(taskRow(mesh)).toBe(row);
-  expect(JSON.stringify([serviceDetail(state, web(mesh)), historyOf(state, web(mesh).id)])).not.toContain(
+  expect(JSON.stringify([serviceDetail(state, web(mesh)), serviceHistory(state, web(mesh))])).not.toContain(
     'shoal.needs',
   );
 }
@@ -177,9 +180,10 @@ describe('a service as 0.8 has stored it', () => {
 
   it('returns to a former version of 0.8, and stores it without needs', () => {
     const mesh = readyMesh(1);
-    deployed(mesh, limited('web:1'));
-    atRest(mesh, 20_000);
-    deployed(mesh, limited('web:2'));
+    for (const image of ['web:1', 'web:2']) {
+      storeVersionAs08(hostOf(mesh, 1), limited(image));
+      runFor(mesh, 20_000);
+    }
     storeAs08(mesh, [need('pids')]);
     atRest(mesh, 60_000);
     commandOk(mesh, hostOf(mesh, 1), { command: 'rollback', service: 'web' });

@@ -1,4 +1,5 @@
 /** A worker gets no secret by its own word (rule S3), and rolls back only as the service asks (rule T12). */
+
 import { describe, expect, it } from 'vitest';
 import { generationRolledBackTo } from '../../../protocol/auction/slots/rollout-rows.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
@@ -30,6 +31,7 @@ import {
   stateOf,
 } from '../../../sim/mesh/mesh.ts';
 import { hostOf, idsOf, readyMesh, runningOn } from '../mesh/scenario.ts';
+import { storeVersionAs08 } from '../mesh/stored-rows.ts';
 
 function deploy(mesh: Mesh, spec: ServiceSpec): DeployResult {
   const { result } = commandOk(mesh, hostOf(mesh, 1), { command: 'deploy', stack: null, services: [spec] });
@@ -184,6 +186,12 @@ describe('a rollback', () => {
       runFor(mesh, 12_000);
       return serviceOn(hostOf(mesh, 1)).generation;
     });
+  const storeAll = (mesh: Mesh, ...specs: ServiceSpec[]): string[] =>
+    specs.map((spec) => {
+      const generation = storeVersionAs08(hostOf(mesh, 1), spec);
+      runFor(mesh, 12_000);
+      return generation;
+    });
   let seq = 90_000;
   function tell(
     mesh: Mesh,
@@ -222,16 +230,25 @@ describe('a rollback', () => {
     'by h$by to version $to with the action $action leaves $runs on every host',
     ({ by, action, to, runs }) => {
       const mesh = readyMesh(3, { workers: ['h3'] });
-      const generations = deployAll(mesh, web(1, action), web(2, action), web(3, action));
+      const generations = storeAll(mesh, web(1, action), web(2, action), web(3, action));
       sendBack(mesh, hostOf(mesh, by), generations[to]);
       runFor(mesh, 15_000);
       expect(imagesOf(mesh)).toEqual([runs]);
     },
   );
 
+  it.each([2, 3])('in the form of 0.8 by h%i takes back no recorded release', (by) => {
+    const mesh = readyMesh(3, { workers: ['h3'] });
+    const [older] = storeAll(mesh, web(1), web(2));
+    const [last] = deployAll(mesh, web(3), web(4));
+    for (const to of [older, last]) sendBack(mesh, hostOf(mesh, by), to);
+    runFor(mesh, 15_000);
+    expect(imagesOf(mesh)).toEqual(['web:4']);
+  });
+
   it('that a worker may not make does not begin to count when the worker is removed', () => {
     const mesh = readyMesh(3, { workers: ['h3'] });
-    const [oldest] = deployAll(mesh, web(1), web(2), web(3));
+    const [oldest] = storeAll(mesh, web(1), web(2), web(3));
     killAgent(hostOf(mesh, 3));
     sendBack(mesh, hostOf(mesh, 3), oldest);
     const first = hostOf(mesh, 1);
@@ -269,14 +286,24 @@ describe('a rollback', () => {
     deployAll(mesh, web(2, 'pause'), web(3));
     runUntilTrue(mesh, 60_000, () => String(imagesOf(mesh)) === 'web:1');
     const first = hostOf(mesh, 1);
-    const rows = entriesOf(stateOf(first).table, 'rollout', serviceOn(first).id);
-    expect(rows.flatMap(({ row, body }) => (body.back ? row.origin : []))).toEqual([first.id]);
+    expect(serviceOn(first).releases.at(-1)).toMatchObject({ deploy: { kind: 'undo', host: first.id } });
+  });
+
+  it('of 0.8 lasts through a change of settings and a failed update, and keeps its containers', () => {
+    const mesh = readyMesh(2, { image: (name) => (name === 'web:3' ? { exitMs: 500, exitCode: 1 } : {}) });
+    const [first] = storeAll(mesh, web(1), web(2));
+    sendBack(mesh, hostOf(mesh, 2), first);
+    runFor(mesh, 15_000);
+    const before = idsOf(mesh);
+    deployAll(mesh, { ...web(1), Labels: { team: 'a' } }, web(3));
+    expect([imagesOf(mesh), idsOf(mesh)]).toEqual([['web:1'], before]);
+    expect(serviceOn(hostOf(mesh, 1)).spec.Labels).toEqual({ team: 'a' });
   });
 
   it('that a worker wrote before the upgrade stays', () => {
     const mesh = readyMesh(2, { workers: ['h2'] });
     const first = hostOf(mesh, 1);
-    const [oldest] = deployAll(mesh, web(1), web(2), web(3));
+    const [oldest] = storeAll(mesh, web(1), web(2), web(3));
     sendBack(mesh, hostOf(mesh, 2), oldest);
     killAgent(first);
     first.isTooOld = true;

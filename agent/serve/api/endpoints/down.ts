@@ -2,13 +2,14 @@
  * The endpoint of `shoal compose down`: checks everything first, then stops the services, waits for their
  * end, and removes them.
  */
+
 import { z } from 'zod';
 import { silentHostsWithTasks } from '../../../../protocol/auction/start-order/stopping.ts';
 import type { ComposeDownPlan } from '../../../../protocol/base/contract/stacks.ts';
 import { restrictedUser } from '../../../../protocol/base/formats/rights.ts';
 import { planComposeDown } from '../../../../protocol/control/down/plan.ts';
 import { refuseStackAccess } from '../../../../protocol/control/users/host-access.ts';
-import { stackServices } from '../../../../protocol/views/queries/stacks.ts';
+import { stackServices } from '../../../../protocol/model/services/find.ts';
 import { volumeInfo } from '../../../../protocol/views/queries/volumes.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { validateBody } from '../../../features/inputs/body.ts';

@@ -28,7 +28,8 @@ export const ON_FAILURE: Record<UpdateStrategy['onFailure'], string> = {
   wait: 'The update pauses at a task that fails, and continues if that task recovers.',
   pause: 'The update stops at a task that fails. Tasks that it has not reached keep their version.',
   continue: 'The update continues, even if new tasks fail.',
-  rollback: 'The service rolls back to its current version automatically.',
+  rollback:
+    'The deploy is undone: the service rolls back to its current version automatically, unless the new one may have changed its data.',
 };
 
 export function orderText(

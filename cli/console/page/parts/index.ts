@@ -14,6 +14,7 @@ export { Icon } from './icon.tsx';
 export { OnDemand } from './on-demand.tsx';
 export { Page, Section } from './page.tsx';
 export { Problems, problemGroups } from './problem.tsx';
+export { DeployState, Shipment } from './shipment.tsx';
 export { HostStatus, Notice, ServiceStatus, State, TaskStatus } from './state.tsx';
 export { type Column, Facts, Reason, Table } from './table.tsx';
 export { hostTone, TASK_TONES, type Tone } from './tones.ts';

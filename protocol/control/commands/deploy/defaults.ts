@@ -13,7 +13,6 @@ import { withSpecLabels } from '../../../model/services/write.ts';
 import { hasNonSystemBind } from '../../../model/volumes/folders.ts';
 import { latestSpec } from '../../users/grants.ts';
 import { whyAdminOnly } from '../../users/host-access.ts';
-import { mayRerunJob } from '../../users/repeats.ts';
 
 function actionOf(held: Service): string {
   const { Command, Args } = held.spec.TaskTemplate.ContainerSpec;
@@ -33,26 +32,22 @@ export function isDeployerBarred(state: State, command: DeployCommand, held: Ser
 
 /**
  * Decides whether a finished service runs again, for `runs: always` or because a bind mount may hold new
- * work. `braked` means no, since the job may destroy data. `barred` means no, since only an admin may run it
- * again.
+ * work. `braked` means no, since the job may destroy data.
  */
 export function decideRerun(
   state: State,
   command: DeployCommand,
   held: Service,
   spec: ServiceSpec,
-): 'yes' | 'no' | 'braked' | 'barred' {
+): 'yes' | 'no' | 'braked' {
   const once = spec.Labels?.[RUN_ONCE_LABEL];
   const chosen = spec.Labels?.[RUN_POLICY_LABEL];
   const isAlways = chosen === 'always';
   if (!isAlways && (chosen || once === 'true' || !hasNonSystemBind(spec))) return 'no';
-  const user = restrictedUser(command.user);
-  const isAdmin = !user;
-  if (command.rerun && isAdmin) return 'yes';
+  if (command.rerun && !restrictedUser(command.user)) return 'yes';
   if (!isAlways && !isAwaitedJob(state, held)) return 'no';
-  const due = isAdmin || mayRerunJob(state, user, held) ? 'yes' : 'barred';
-  if (isAlways || once === 'false') return due;
-  return !command.rerun && seemsToReset(actionOf(held)) ? 'braked' : due;
+  if (isAlways || once === 'false') return 'yes';
+  return !command.rerun && seemsToReset(actionOf(held)) ? 'braked' : 'yes';
 }
 
 /**

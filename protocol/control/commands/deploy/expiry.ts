@@ -15,12 +15,12 @@ import {
   stackVolumesAndExpiryType,
 } from '../../../model/objects/types/stack-volumes.ts';
 import { scheduleNow } from '../../../model/schedules/ticks.ts';
+import { stackServices } from '../../../model/services/find.ts';
 import { isOneOff } from '../../../model/services/parts.ts';
 import { isNewVolume, plainNamedVolumesOf, unrecordedVolumesFound } from '../../../model/volumes/fresh.ts';
 import { isVolumeOfSource } from '../../../model/volumes/of-slot.ts';
 import { specsChangedBy } from '../../../model/volumes/search.ts';
 import { utcMinuteText } from '../../../views/queries/domains.ts';
-import { stackServices } from '../../../views/queries/stacks.ts';
 import { addNotes } from '../../notes/findings.ts';
 
 const NONE: StackVolumesAndExpiry = { volumes: [], expiry: null };

@@ -4,6 +4,7 @@ import { hostsMounting } from '../../../auction/slots/task-hosts.ts';
 import { imageRepository } from '../../../base/formats/image-name.ts';
 import type { State } from '../../../base/state.ts';
 import type { RemovedFolder } from '../../../model/objects/types/removed-folders.ts';
+import { isAbsent } from '../../../model/services/deferred.ts';
 import { specImage } from '../../../model/services/image.ts';
 import { isGlobal, isOneOff, type Service } from '../../../model/services/read.ts';
 import { rememberRemovedFolders, writtenMountsOf } from '../../../model/volumes/removed-folders.ts';
@@ -13,6 +14,8 @@ import { type Change, specsAfterChange } from '../../guards/change.ts';
 /** Call this before the change is written, and the function that it returns afterwards. */
 export function prepareRemovedFolders(state: State, change: Change): () => void {
   const folders = (change.removed ?? [])
+    // The service that runs in the place of a stopped one has the present data.
+    .filter((service) => !isAbsent(service))
     .flatMap((service) => versionsInUse(state, service))
     .flatMap((version) => writtenFolders(state, version));
   const created = change.services.filter(({ held }) => !held).map(({ spec }) => spec);

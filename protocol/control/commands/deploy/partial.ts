@@ -7,12 +7,12 @@ import { hasTemplate } from '../../../base/formats/templates.ts';
 import type { DeployCommand } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { backupSettingsOf } from '../../../model/services/backups.ts';
+import { stackServices } from '../../../model/services/find.ts';
 import { declaredDependencies } from '../../../model/services/parts.ts';
 import { isGlobal, isStopped, type Service } from '../../../model/services/read.ts';
 import { writeSharedFlag } from '../../../model/volumes/home.ts';
 import { otherReplicaVolumes, storedSharing, volumeSources } from '../../../model/volumes/of-slot.ts';
 import { commonSettingsKey } from '../../../views/backups/plans.ts';
-import { stackServices } from '../../../views/queries/stacks.ts';
 import type { ChangeStep } from '../../guards/change.ts';
 
 /** Lists the deployed services that the file still has, although the command does not send them. */

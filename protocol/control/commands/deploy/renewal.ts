@@ -14,35 +14,21 @@ import { DONE_ON_EXIT_LABEL, RUN_POLICY_LABEL } from '../../../base/formats/labe
 import { isStoppedAndRemoved } from '../../../base/formats/stop.ts';
 import type { Command, DeployCommand } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
-import type { Hlc } from '../../../base/time.ts';
 import { groupsChangeGeneration } from '../../../base/wait/standing.ts';
-import { nextReleaseOf } from '../../../model/services/next-release.ts';
-import { latestReleaseId, readService, SERVICE_GROUPS, type Service } from '../../../model/services/read.ts';
+import { SERVICE_GROUPS } from '../../../model/services/join.ts';
+import { latestReleaseId, readService, type Service } from '../../../model/services/read.ts';
+import { askedRelease } from '../../../model/services/releases/list.ts';
+import { isOpen } from '../../../model/services/releases/record.ts';
 import { writeGroup } from '../../../model/services/write.ts';
 import { RENEW_ANONYMOUS_GROUP } from '../../../model/volumes/anonymous.ts';
 import { updateProgressInfo } from '../../../views/queries/update.ts';
 import { chooseVolumeHomes } from '../../change/homes.ts';
-import { RELEASE_DROPPED_TEXT } from '../../change/release.ts';
 import { hasFailedTask, withNewContainers } from '../../change/renewal.ts';
 import type { ChangeStep } from '../../guards/change.ts';
 import { addNotes } from '../../notes/findings.ts';
 import type { WritingCommand } from '../execute.ts';
 import { storeAllowDowntime } from '../services/downtime.ts';
 import { decideRerun } from './defaults.ts';
-
-/**
- * Warns that a pruned service is gone while a new release, which may replace it or do without it, still
- * waits.
- */
-export function pruneDowntimeNotes(state: State, results: readonly DeployResult[], since: Hlc): string[] {
-  const waiting = results.find(({ id }) =>
-    nextReleaseOf(state.table, id)?.awaits.some((one) => one.since >= since),
-  );
-  if (!waiting) return [];
-  return [
-    `--prune removes services immediately, while ${waiting.service} is still waiting for its dependencies: to avoid downtime, deploy without --prune first`,
-  ];
-}
 
 /**
  * Forces new containers if a task has failed for good, so that it runs again although the file is unchanged.
@@ -102,12 +88,8 @@ export function jobsToRerun(state: State, command: Command): Service[] {
   );
 }
 
-const WHY_SKIPPED = {
-  braked:
-    'its name or command suggests that it seeds or resets data: write `x-shoal: {runs: once}` to confirm that, or `always` to run it in each deploy',
-  barred:
-    'a failure could roll back a service that only an admin may change: have an admin deploy it, or remove `failure_action: rollback` from it and from the services that restart with it',
-};
+const WHY_SKIPPED =
+  'its name or command suggests that it seeds or resets data: write `x-shoal: {runs: once}` to confirm that, or `always` to run it in each deploy';
 
 /**
  * Names each job that is not run again, although its bind mount may hold new work. `results` begin with those
@@ -126,9 +108,7 @@ export function noteSkippedJobs(
     if (repeat === 'yes' || repeat === 'no') continue;
     if (groupsChangeGeneration(changed) || !hasFinished(state, held)) continue;
     const cause = spec.Labels?.[RUN_POLICY_LABEL] ? '' : ' for its bind mount';
-    addNotes(results[at], 'skipped-job', [
-      `${service} is not run again${cause}, since ${WHY_SKIPPED[repeat]}`,
-    ]);
+    addNotes(results[at], 'skipped-job', [`${service} is not run again${cause}, since ${WHY_SKIPPED}`]);
   }
 }
 
@@ -157,6 +137,8 @@ function completeResults(state: State, command: Command, answer: unknown): void 
     const after = readService(state.table, result.id);
     if (!after || result.result === 'removed') continue;
     result.release = latestReleaseId(after);
+    const asked = askedRelease(after.releases);
+    if (asked && isOpen(asked)) result.deploy = asked.id;
     const isNew = result.result === 'created' || groupsChangeGeneration(result.changed);
     if (
       isNew &&
@@ -165,13 +147,6 @@ function completeResults(state: State, command: Command, answer: unknown): void 
       command.services.some(({ Name }) => Name === after.ownName)
     )
       writeGroup(state, result.id, RENEW_ANONYMOUS_GROUP, result.release);
-    const isDropped = state.services.get(result.id)?.next?.spec && !after.next?.spec;
-    if (
-      isDropped &&
-      command.command !== 'deploy' &&
-      !result.changeList?.some(({ kind }) => kind === 'dropped')
-    )
-      addNotes(result, 'dropped-release', [`${result.service}: ${RELEASE_DROPPED_TEXT}; deploy it again`]);
   }
 }
 

@@ -4,7 +4,8 @@ import { hasDisruptionBudget } from '../../../auction/updates/disruption-budget.
 import { slotViewsOf } from '../../../auction/updates/watch.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import type { State } from '../../../base/state.ts';
-import { readService, SERVICE_GROUPS, type Service } from '../../../model/services/read.ts';
+import { SERVICE_GROUPS } from '../../../model/services/join.ts';
+import { readService, type Service } from '../../../model/services/read.ts';
 import { writeGroup } from '../../../model/services/write.ts';
 import { hasWon } from '../../../rows/records/claim.ts';
 import { entriesOf } from '../../../rows/records/table.ts';

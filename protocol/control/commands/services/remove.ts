@@ -19,7 +19,7 @@ import { userRefusal } from '../../users/host-access.ts';
 import { openedPathNotes } from '../../users/opened-path-notes.ts';
 import { prepareHomesOfRemoved } from '../deploy/data-folders.ts';
 import { prepareRemovedFolders } from '../deploy/former-data.ts';
-import { removeStackRecords } from './stack-records.ts';
+import { removeStackRecords } from './stack-file.ts';
 
 export function removeServices(state: State, names: string[], user?: User): { removed: string[] } | Failure {
   const services: Service[] = [];

@@ -1,6 +1,5 @@
 /** Stops and starts services. A stop is a label, so backups hold it and a deploy removes it (rule C50). */
 
-import { hasRolledBackSlot } from '../../../auction/slots/rollout-rows.ts';
 import { serviceVolumes } from '../../../auction/slots/stopped-data.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { DeployedService } from '../../../base/contract/results.ts';
@@ -24,9 +23,7 @@ import {
 import { withSpecLabels } from '../../../model/services/write.ts';
 import { copyHostsOf } from '../../../model/volumes/home.ts';
 import { servicesUsingVolume, volumeDrivers } from '../../../model/volumes/of-slot.ts';
-import { halfSwitchOf, versionsInUse } from '../../../views/queries/fallback-data.ts';
-import { serviceInfo } from '../../../views/queries/services.ts';
-import { hasFailedUpdate, updateOutcome } from '../../../views/queries/update-outcome.ts';
+import { versionsInUse } from '../../../views/queries/fallback-data.ts';
 import { applyChange } from '../../change/apply.ts';
 import { addNotes } from '../../notes/findings.ts';
 
@@ -45,13 +42,11 @@ export function stopServices(
 ): DeployedService[] | Failure {
   const services = chosen(state, names);
   if (isFailure(services)) return services;
-  const unfinished = updateNotes(state, services);
   const prunable = pruneNotes(state, services);
   const stopped = setStopped(state, names, services, remove ? STOP_MODES.removed : STOP_MODES.kept);
   if (isFailure(stopped)) return stopped;
   const first = stopped[0]?.result;
   addNotes(first, 'running-dependant', dependantNotes(state, services));
-  addNotes(first, 'unfinished-update', unfinished);
   addNotes(first, 'prunable-volume', prunable);
   return stopped;
 }
@@ -132,30 +127,6 @@ function dependantNotes({ order, services: all }: State, services: readonly Serv
   return names.length === 0
     ? []
     : [`these running services depend on a stopped service: ${shortList(names, 5)}`];
-}
-
-const updateNotes = (state: State, services: readonly Service[]): string[] =>
-  services
-    .filter((one) => !one.next?.spec && serviceInfo(state, one).update !== null)
-    .map((one) => updateNote(state, one));
-
-function updateNote(state: State, service: Service): string {
-  if (hasFailedUpdate(state, service) && halfSwitchOf(state, service))
-    return `only some tasks of ${service.name} have switched to the new mounts, and each keeps its data where it is`;
-  const which = startsOldVersion(state, service)
-    ? 'has failed, so the old'
-    : 'is not complete, and only the new';
-  return `the update of ${service.name} ${which} version will run when you start the service again: \`shoal rollback ${service.name}\` undoes the update`;
-}
-
-/**
- * True if a task has gone back already (rule D8), or the last version that worked takes the place of a failed
- * one (rule C75).
- */
-function startsOldVersion(state: State, service: Service): boolean {
-  if (hasRolledBackSlot(state, service)) return true;
-  const { updateFailure, hasData } = updateOutcome(state, service);
-  return updateFailure !== undefined && !hasData && !service.fallback?.isUnproven;
 }
 
 /**

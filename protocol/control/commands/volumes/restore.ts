@@ -10,7 +10,7 @@ import { recordVolumeRewinds } from '../../../auction/standby/older-data.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
-import { isFailure } from '../../../model/services/find.ts';
+import { isFailure, stackServices } from '../../../model/services/find.ts';
 import { isStopped, type Service, serviceIdOf } from '../../../model/services/read.ts';
 import { writeGroup } from '../../../model/services/write.ts';
 import { closeFailoversOf } from '../../../model/volumes/aside.ts';
@@ -18,7 +18,6 @@ import { writeHome, writeSharedFlag } from '../../../model/volumes/home.ts';
 import { lostHomeMarker } from '../../../model/volumes/lost.ts';
 import { writeLostWork } from '../../../model/volumes/lost-work.ts';
 import { FORMER_WRITERS_GROUP } from '../../../model/volumes/writers.ts';
-import { stackServices } from '../../../views/queries/stacks.ts';
 import { applyChange } from '../../change/apply.ts';
 
 export function markVolumeLost(
@@ -62,7 +61,7 @@ export function settleRestoredJobs(
   const waiting = stopped.filter(({ next }) => next?.spec);
   const applied = applyChange(state, {
     origin: 'rollback',
-    services: waiting.map((held) => ({ held, spec: held.spec, part: 'drop' })),
+    services: waiting.map((held) => ({ held, spec: held.spec })),
   });
   if (isFailure(applied)) return applied;
   for (const service of stopped) if (jobs.includes(service.name)) recordFinished(state, service, endedAt);

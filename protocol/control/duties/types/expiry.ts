@@ -21,6 +21,7 @@ import {
   stackVolumesAndExpiryType,
 } from '../../../model/objects/types/stack-volumes.ts';
 import { scheduleNow } from '../../../model/schedules/ticks.ts';
+import { stackServices } from '../../../model/services/find.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { beginCommandWrites } from '../../../model/services/write.ts';
 import { recordedVolumes } from '../../../model/volumes/fresh.ts';
@@ -34,7 +35,6 @@ import {
 import type { DutySubject } from '../../../rows/records/duty.ts';
 import { EXPIRY_NOTICE_MS } from '../../../views/problems/stack-expires.ts';
 import { utcMinuteText } from '../../../views/queries/domains.ts';
-import { stackServices } from '../../../views/queries/stacks.ts';
 import { storeCreatedVolumes } from '../../commands/deploy/expiry.ts';
 import { removeStack } from '../../commands/services/remove.ts';
 import type { Duty } from '../duty.ts';

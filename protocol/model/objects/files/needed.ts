@@ -8,9 +8,8 @@ import { currentGeneration } from '../../../rows/records/generation.ts';
 import { entriesOfService } from '../../../rows/records/table.ts';
 import { fileUses } from '../../files/uses.ts';
 import { backupSecretsOf } from '../../services/backups.ts';
-import { rollbackCandidates } from '../../services/history.ts';
-import { predecessorsOf } from '../../services/predecessors.ts';
 import type { Service } from '../../services/read.ts';
+import { formerReleases } from '../../services/releases/list.ts';
 import { beginCommandWrites, removeService } from '../../services/write.ts';
 import { maintainerOf } from '../readers.ts';
 import { isFileNewToAbsentHosts, noteHostPresenceChange } from './absence.ts';
@@ -71,18 +70,16 @@ function versionsOfOldTasks({ table }: State, { id, spec }: Service): string[] {
  */
 export function unusedFileVersions(state: State): FileVersion[] {
   const services = [...state.services.values()];
-  const predecessors = services.flatMap(({ id }) => predecessorsOf(state.table, id));
   const used = new Set(
     services
       .flatMap(({ spec, next }) => [...fileUses(spec), ...fileUses(next?.spec ?? spec)])
       .concat(services.flatMap(({ fallback }) => (fallback ? fileUses({ TaskTemplate: fallback.task }) : [])))
-      .concat(predecessors.flatMap(({ spec }) => fileUses(spec)))
       .map(({ id }) => id)
       .concat(services.flatMap((service) => versionsOfOldTasks(state, service))),
   );
   const past = new Set(
     services.flatMap(({ id }) =>
-      rollbackCandidates(state.table, id).flatMap(({ task }) =>
+      formerReleases(state.table, id).flatMap(({ task }) =>
         fileUses({ TaskTemplate: task }).map((use) => use.id),
       ),
     ),

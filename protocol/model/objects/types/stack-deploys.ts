@@ -1,10 +1,7 @@
-/**
- * The last deploys of a stack that have changed something, the oldest first, under the stack's name
- * (rule C51).
- */
+/** The last deploys of a stack as 0.8 and earlier releases have stored them, the oldest first. */
+
 import {
   dictionary,
-  flag,
   integer,
   list,
   nullable,
@@ -17,7 +14,7 @@ import {
 import { type ObjectType, PLAIN_NAME_RULE } from '../type.ts';
 import { unixMsShape } from './shapes.ts';
 
-/** Marks a service that a rollback has removed, to undo a rename (rule C94). Versions begin at 1. */
+/** Marks a service that a rollback has removed, to undo a rename. Versions begin at 1. */
 export const REMOVED_VERSION = 0;
 
 const deploy = object({
@@ -27,10 +24,6 @@ const deploy = object({
   caller: nullable(text(300)),
   /** the stamp of its plan, if the client has asked for one before a build or a question */
   plannedAt: optional(integer()),
-  /** a checksum that is equal for deploys that ask for the same containers */
-  sum: text(40),
-  /** true if it has changed a service for which the deploy before had failed; a stored deploy may lack it */
-  isRepair: optional(flag),
   /**
    * after a rollback of this deploy: for each service id, the number of the version that the rollback has
    * left, or `REMOVED_VERSION`
@@ -44,20 +37,12 @@ const deploy = object({
       changes: list(text(300)),
       /** numbers of its versions before and after the deploy, if that has renewed its containers */
       versions: optional(list(integer(), 2)),
-      /** what has changed besides the containers */
-      rest: list(text(300)),
-      /** the kind of each entry of `rest`; a stored deploy may lack it */
-      restKinds: optional(list(text(40))),
       /** how the service was before the deploy; a stored deploy may lack it, as when the row is full */
       earlier: optional(
         object({
           /** only the settings that the deploy has changed */
           settings: plainObject,
           accessRule: optional(text(100_000)),
-          /** true if it had rolled back automatically, and so had the settings of the failed deploy */
-          wasBack: flag,
-          /** the entries of `rest` that a rollback keeps */
-          kept: list(text(300)),
         }),
       ),
     }),

@@ -14,17 +14,13 @@ const file = {
   stamp: integer(),
   services: list(text(300)),
   deployer: optional(text(64)),
-  /** the `sum` of its deploy */
-  sum: optional(text(40)),
-  /** a checksum of the settings of each of `services` */
-  sums: optional(list(text(40))),
 };
 
 const shape = object({
   ...file,
-  /** the file of the deploy before, which a rollback of the stack brings back */
+  /** the file of the deploy before, which an undo or a rollback of the stack brings back */
   former: optional(object(file)),
-  /** after such a rollback: the services that are not as this file says */
+  /** only from 0.8, after such a rollback: the services that are not as this file says */
   differing: optional(list(text(300))),
 });
 

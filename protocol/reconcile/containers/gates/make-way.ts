@@ -16,7 +16,7 @@ import { claimId, type Slot, slotService, splitClaimId } from '../../../base/slo
 import type { State } from '../../../base/state.ts';
 import type { Millis } from '../../../base/time.ts';
 import type { Service } from '../../../model/services/read.ts';
-import { specOfTask } from '../../../model/services/releases.ts';
+import { specOfTask } from '../../../model/services/releases/of-task.ts';
 import { writtenVolumesOf } from '../../../model/volumes/of-slot.ts';
 import { CLAIM_PHASE, CLAIM_WITHOUT_CONTAINER, isHealthy } from '../../../rows/records/claim.ts';
 import { entriesOfService } from '../../../rows/records/table.ts';

@@ -85,6 +85,7 @@ describe('beside the stacks of an admin', () => {
       ),
     ];
     expect(refusals.join('')).toBe('');
+    runFor(world.mesh, 90_000);
   });
 
   it.each<[string, Command]>([
@@ -314,18 +315,6 @@ it('a service counts as root for as long as a privileged container of it runs', 
   expect(tried(update)).toContain('in tasks of a previous version');
   runFor(mesh, 60_000);
   expect(tried(update)).toBe('');
-});
-
-it('a forced update cannot fail its way back to a privileged version', () => {
-  const { mesh, tell, tried } = usersMesh(1);
-  const web = (container = {}) =>
-    spec('shop_web', container, { UpdateConfig: { FailureAction: 'rollback' } });
-  for (const container of [PRIVILEGED, {}]) tell(deploying('shop', [web(container)]));
-  runFor(mesh, 60_000);
-  expect(tried({ command: 'update', service: 'shop_web', change: { force: true } })).toContain(
-    '`privileged`',
-  );
-  expect(tried(deploying('shop', [web({ Image: 'web:2' })]))).toBe('');
 });
 
 it('an external volume stays read-only, and a colon in a name reaches no other container', () => {

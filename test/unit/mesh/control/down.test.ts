@@ -10,6 +10,7 @@ import { copyState } from '../../../../protocol/control/commands/copy-state.ts';
 import { executeCommand } from '../../../../protocol/control/commands/execute.ts';
 import { planComposeDown } from '../../../../protocol/control/down/plan.ts';
 import { isFailure } from '../../../../protocol/model/services/find.ts';
+import { runFor } from '../../../../sim/mesh/mesh.ts';
 import { CI, content, deploying, PRIVILEGED, secret, spec, usersMesh, volume } from '../users.ts';
 
 function scene() {
@@ -55,7 +56,7 @@ it.each<[string, ServiceSpec, User | undefined, string]>([
 });
 
 it('a deployer may remove an orphan for good, but no service that counts as root', () => {
-  const { tell, refusal } = scene();
+  const { mesh, tell, refusal } = scene();
   const services = [
     spec('shop_web'),
     spec('shop_db'),
@@ -63,6 +64,7 @@ it('a deployer may remove an orphan for good, but no service that counts as root
     spec('shop_root', PRIVILEGED),
   ];
   expect(tell(deploying('shop', services))).toBe('');
+  runFor(mesh, 90_000);
   const request = { services: ['shop_web'], removeOrphans: true };
   expect(refusal({ ...request, inFile: ['shop_web', 'shop_db', 'shop_root'] })).toBe('');
   expect(refusal({ ...request, inFile: ['shop_web', 'shop_db'] })).toMatch(

@@ -1,4 +1,5 @@
 /** Plays random commands of an admin and a deployer against a model of what is granted (rule A10). */
+
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
@@ -6,7 +7,8 @@ import { GRANT_KINDS, type Grant } from '../../../../protocol/base/contract/user
 import { grantCovers, normalizeGrant } from '../../../../protocol/base/formats/grants.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { createRandom, randomBelow } from '../../../../protocol/base/random.ts';
-import { stackServices } from '../../../../protocol/views/queries/stacks.ts';
+import { stackServices } from '../../../../protocol/model/services/find.ts';
+import { runFor } from '../../../../sim/mesh/mesh.ts';
 import { CI, content, deploying, PRIVILEGED, secret, spec, usersMesh, volume } from '../users.ts';
 
 const STEPS = 20;
@@ -36,18 +38,22 @@ function serviceWith(name: string, things: readonly Grant[]): ServiceSpec {
 it.each(SEEDS)('a deployer can return, and gains nothing that no admin gave: seed %i', (seed) => {
   const random = createRandom(seed);
   const pick = <T>(all: readonly T[]): T => all[randomBelow(random, all.length)]!;
-  const { tell, tried, state } = usersMesh(1);
+  const { mesh, tell, tried, state } = usersMesh(1);
   const roots = seed % 2 === 0 ? [VPN] : [];
   const release = (name: string, things: Grant[]) =>
     deploying('shop', [serviceWith(name, things), ...roots], { prune: true });
   const present = () => {
-    const service = stackServices(state(), 'shop').find(({ name }) => name !== VPN.Name);
+    const service = stackServices(state(), 'shop').find(
+      ({ name, deferred }) => name !== VPN.Name && !deferred?.pruned,
+    );
     const text = JSON.stringify(service?.spec ?? {});
     return { name: service?.name ?? 'shop_web', things: THINGS.filter(({ name }) => text.includes(name)) };
   };
   for (const name of ['mail_key', 'vpn_key']) tell({ command: 'setFile', file: content(name), stack: null });
   const granted = new Set(THINGS.filter(() => pick([true, true, false])));
   expect(tell(release('shop_web', [...granted]))).toBe('');
+  // A deployer may not take over the deploy that creates a privileged service.
+  runFor(mesh, 15_000);
 
   for (let step = 0; step < STEPS; step++) {
     const before = present();

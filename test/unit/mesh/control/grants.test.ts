@@ -9,6 +9,7 @@ import { executeCommand } from '../../../../protocol/control/commands/execute.ts
 import { listGrants } from '../../../../protocol/control/users/grants.ts';
 import { loadObject } from '../../../../protocol/model/objects/store.ts';
 import { stackGrantsType } from '../../../../protocol/model/objects/types/stack-grants.ts';
+import { runFor } from '../../../../sim/mesh/mesh.ts';
 import { ofKind } from '../findings.ts';
 import { CI, content, deploying, PRIVILEGED, secret, spec, usersMesh, volume } from '../users.ts';
 
@@ -34,6 +35,7 @@ function scene(...services: ServiceSpec[]) {
   must({ command: 'putObject', type: 'access-rule', name: 'staff', value });
   must({ command: 'setFile', file: content('mail_key'), stack: null });
   if (services.length > 0) must(shop(...services));
+  runFor(world.mesh, 15_000);
   return { ...world, must };
 }
 

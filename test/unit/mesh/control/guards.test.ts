@@ -80,12 +80,12 @@ describe.each([
     expect(deploy('third', [having(service('app:1'))]).refusal).toMatch(taken);
   });
 
-  it('gets a warning when a file hands it over while the update may roll back', () => {
+  it('passes to another service of the same file without a warning', () => {
     const { deploy } = operators();
     deploy('shop', [having(service('web:1'))]);
     const web = { ...service('web:2'), UpdateConfig: { FailureAction: 'rollback' as const } };
     const { notes } = deploy('shop', [web, having(service('proxy:1'))]);
-    expect(notes?.filter((note) => ofKind('way-back').test(note))).toEqual([expect.stringMatching(taken)]);
+    expect(notes?.filter((note) => ofKind('way-back').test(note))).toEqual([]);
   });
 
   it('is taken while the release that has it waits', () => {
@@ -101,7 +101,9 @@ describe.each([
     const UpdateConfig = { FailureAction: 'rollback' as const };
     deploy('shop', [having(service('web:1'))]);
     deploy('shop', [{ ...service('web:slow-5'), UpdateConfig }], 1_000);
-    expect(deploy('front', [having(service('proxy:1'))], 1_000).refusal).toMatch(taken);
+    expect(deploy('front', [having(service('proxy:1'))], 1_000).refusal).toMatch(
+      ofKind('way-back', 'from web'),
+    );
     runFor(mesh, 60_000);
     expect(deploy('front', [having(service('proxy:1'))])).toEqual(ACCEPTED);
   });

@@ -13,7 +13,7 @@ import { stackVolumesAndExpiryType } from '../../../../protocol/model/objects/ty
 import { storedSharing } from '../../../../protocol/model/volumes/of-slot.ts';
 import { areFromOtherComposeFiles } from '../../../../protocol/model/volumes/sharers.ts';
 import { formerWriterIdsOf } from '../../../../protocol/model/volumes/writers.ts';
-import { stackHistory } from '../../../../protocol/views/queries/stacks.ts';
+import { stackHistory } from '../../../../protocol/views/queries/deploys.ts';
 import { tagsToResolve } from '../../../../protocol/views/queries/tags.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { runFor } from '../../../../sim/mesh/mesh.ts';

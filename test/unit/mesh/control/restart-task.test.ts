@@ -51,7 +51,7 @@ it.each([
 
 it('a restart is refused for an old task whose new version cannot start', () => {
   const mesh = readyMesh(3, { image: (name) => ({ missing: name === 'web:2' }) });
-  deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 3));
+  deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 3, { UpdateConfig: { FailureAction: 'pause' } }));
   atRest(mesh, 10_000);
   const before = idsOf(mesh);
   commandOk(mesh, hostOf(mesh, 1), { command: 'update', service: 'web', change: { image: 'web:2' } });

@@ -9,7 +9,8 @@ import type { StackRollbackPlan } from '../../../../protocol/base/contract/stack
 import { HTTP_CHECK_LABEL, SCHEDULE_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { overallStatus } from '../../../../protocol/views/overview/status.ts';
-import { stackComposeFile, stackHistory } from '../../../../protocol/views/queries/stacks.ts';
+import { stackHistory } from '../../../../protocol/views/queries/deploys.ts';
+import { stackComposeFile } from '../../../../protocol/views/queries/stacks.ts';
 import { cutPower } from '../../../../sim/machine/host.ts';
 import {
   alive,
@@ -124,7 +125,7 @@ describe('a stop', () => {
     } as const;
     deploy(mesh, service('db:1'), app);
     give(mesh, { command: 'update', service: 'app', change: { image: 'app:bad' } });
-    expect(stop(mesh)[0]?.result.findings).toEqual([finding('unfinished-update', 'app')]);
+    stop(mesh);
     expect(watch(mesh, 30_000).slice(-2)).toEqual(['db:1', '']);
     start(mesh, 120_000);
     expect(images(mesh)).toEqual(['app:1', 'app:1', 'app:1', 'db:1']);
@@ -200,10 +201,10 @@ describe('the rollback of a stack', () => {
     give(mesh, { command: 'update', service: 'db', change: { image: 'db:3' } }, 30_000);
     const before = starts(mesh);
     expect(rollBack(mesh).stays.map(({ service: name, why }) => `${name}: ${why}`)).toEqual([
-      'migrate: a job keeps its version, so that it does not run again',
-      'app: this change is not rolled back: replicas 1 -> 2',
       'db: it was changed again after this deploy',
+      'migrate: a job keeps its version, so that it does not run again',
       'web: its containers have no previous version',
+      'app: this change is not rolled back: replicas 1 -> 2',
     ]);
     expect([images(mesh), starts(mesh) - before]).toEqual([['web:1', 'app:1', 'app:1', 'db:3'], 2]);
   });
@@ -221,9 +222,7 @@ describe('the rollback of a stack', () => {
       expect(imagesOf(mesh, 'app')).toEqual(['app:2']);
       const { stays } = rollBack(mesh);
       expect(images(mesh)).toEqual(['web:1', 'app:1']);
-      expect(stays).toEqual(
-        FailureAction === 'pause' ? [] : [{ service: 'web', why: 'it was rolled back automatically' }],
-      );
+      expect([stays, overallStatus(first(mesh)).troubles]).toEqual([[], []]);
     },
   );
 
@@ -267,11 +266,12 @@ describe('the rollback of a stack', () => {
     expect(rollBack(mesh).returns).toMatchObject([{ service: 'app' }]);
   });
 
-  it('drops a release that waits for a failed migration, and the former one starts without it', () => {
+  it('ends the failure of a migration, and the former release starts without it', () => {
     const mesh = releaseMesh();
     deploy(mesh, service('migrate:ok-1'), service('app:1', 1, AFTER_MIGRATION));
     deploy(mesh, service('migrate:fail-1'), service('app:2', 1, AFTER_MIGRATION));
-    expect(rollBack(mesh).returns).toMatchObject([{ service: 'app', to: null }]);
+    expect(rollBack(mesh).returns).toMatchObject([{ service: 'app', to: 1, keepsContainers: true }]);
+    expect(overallStatus(first(mesh)).troubles).toEqual([]);
     expect([images(mesh), infoOf(mesh, 'app')?.update]).toEqual([['app:1'], null]);
     stop(mesh, 15_000);
     start(mesh, 15_000);

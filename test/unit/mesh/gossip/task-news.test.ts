@@ -1,7 +1,8 @@
 /** How the news of started tasks travels (rule R10). */
+
 import { describe, expect, it } from 'vitest';
 import { CLAIM_PHASE } from '../../../../protocol/rows/records/claim.ts';
-import { deploy, type Mesh, runFor, runUntilTrue, serviceSpec } from '../../../../sim/mesh/mesh.ts';
+import { commandOk, type Mesh, runFor, runUntilTrue, serviceSpec } from '../../../../sim/mesh/mesh.ts';
 import { cutBothWays } from '../../../../sim/network/paths.ts';
 import { claimsOf, hostOf, readyMesh } from '../scenario.ts';
 
@@ -13,7 +14,8 @@ const knowsRun = (mesh: Mesh, index: number, run: number) => (): boolean =>
 
 /** Deploys a task on h1, and runs until all hosts know that it is being started. */
 function starting(mesh: Mesh): void {
-  deploy(mesh, hostOf(mesh, 1), ON_H1);
+  // The verdict on the deploy comes only after this period.
+  commandOk(mesh, hostOf(mesh, 1), { command: 'deploy', stack: null, services: [ON_H1], monitorMs: 60_000 });
   runUntilTrue(mesh, 1_000, knowsRun(mesh, 2, CLAIM_PHASE.started));
 }
 

@@ -9,11 +9,11 @@ import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { AUTO_UPDATE_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { dryRunDeploy } from '../../../../protocol/control/commands/dry-run.ts';
-import { historyOf } from '../../../../protocol/model/services/version-list.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { servicesForBackup } from '../../../../protocol/views/queries/backup.ts';
 import { listServices } from '../../../../protocol/views/queries/services.ts';
 import { tagsToResolve } from '../../../../protocol/views/queries/tags.ts';
+import { serviceHistory } from '../../../../protocol/views/queries/versions.ts';
 import { cutPower, type Host } from '../../../../sim/machine/host.ts';
 import { commandOk, heal, runFor, split, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { app, deployOf, digest, Healthcheck, service, shop, stack, TAG } from '../following.ts';
@@ -32,7 +32,7 @@ describe('a check', () => {
     registry.has = '2';
     const pushedAt = state().wall;
     settled('22');
-    const [newest] = historyOf(state(), listServices(state())[0]!.id);
+    const [newest] = serviceHistory(state(), [...state().services.values()][0]!);
     expect(Date.parse(newest!.at!)).toBeGreaterThanOrEqual(pushedAt);
   });
 
@@ -54,21 +54,20 @@ describe('a check', () => {
 });
 
 describe('a release', () => {
-  it('goes back as a whole if one service fails, runs no former migration, and is not tried again', () => {
+  it('goes back only for the service that fails after its migration, runs no former migration, and is not tried again', () => {
     const { registry, state, runs, info, until, settled, migrate, rests } = shop(stack());
     registry.has = 'b';
     migrate('b', 0);
     until(() => runs('worker').includes('b'));
     until(() => info().state === 'refused');
-    settled('11');
-    until(() => runs('worker') === '1');
-    expect(runs('migrate')).toBe('');
-    expect(listProblems(state())).toMatchObject(
-      ['shop_app', 'shop_worker'].map((name) => ({
-        text: `the automatic update of ${name} has failed`,
-        cause: expect.stringMatching(/new image reg.test\/shop:stable \(b{12}\) has failed: .*app/),
-      })),
-    );
+    until(() => runs('app') === '11');
+    expect([runs('worker'), runs('migrate')]).toEqual(['b', '']);
+    expect(listProblems(state())).toMatchObject([
+      {
+        text: 'the automatic update of shop_app has failed',
+        cause: expect.stringContaining('did not become healthy'),
+      },
+    ]);
     rests();
     registry.has = '3';
     migrate('3', 0);

@@ -1,4 +1,5 @@
 /** Versions of a service, made by updates, rollbacks and deploys. */
+
 import { describe, expect, it } from 'vitest';
 import type { DeployResult } from '../../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
@@ -6,8 +7,7 @@ import { PULL_POLICY_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { IMAGE_LABEL } from '../../../../protocol/base/formats/spec.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { findService, isFailure } from '../../../../protocol/model/services/find.ts';
-import { historyOf } from '../../../../protocol/model/services/version-list.ts';
-import { detailedHistory } from '../../../../protocol/views/queries/versions.ts';
+import { detailedHistory, serviceHistory } from '../../../../protocol/views/queries/versions.ts';
 import {
   command,
   commandOk,
@@ -38,17 +38,21 @@ const serviceOn = (mesh: Mesh, host = 1) => {
   return service;
 };
 
-const versions = (mesh: Mesh, host = 1) => historyOf(stateOf(hostOf(mesh, host)), serviceOn(mesh, host).id);
+const versions = (mesh: Mesh, host = 1) =>
+  serviceHistory(
+    stateOf(hostOf(mesh, host)),
+    stateOf(hostOf(mesh, host)).services.get(serviceOn(mesh, host).id)!,
+  );
 
 const rollback = (to?: number): Command => ({ command: 'rollback', service: 'web', ...(to && { to }) });
 
 describe('a rollback', () => {
   it('of a stuck update restarts no healthy container, and describes the change', () => {
     const mesh = readyMesh(3, { image: (name) => (name === 'web:2' ? { missing: true } : {}) });
-    deploy(mesh, hostOf(mesh, 1), web('web:1'));
+    deploy(mesh, hostOf(mesh, 1), web('web:1', { UpdateConfig: { FailureAction: 'pause' } }));
     atRest(mesh, 15_000);
     const before = idsOf(mesh);
-    deploy(mesh, hostOf(mesh, 2), web('web:2'));
+    deploy(mesh, hostOf(mesh, 2), web('web:2', { UpdateConfig: { FailureAction: 'pause' } }));
     runFor(mesh, 15_000);
     expect(idsOf(mesh)).toEqual(before);
     const [result] = order(mesh, 3, rollback());
@@ -94,12 +98,13 @@ describe('a rollback', () => {
       [4, 'web:1'],
       [3, 'web:3'],
       [2, 'web:2'],
+      [1, 'web:1'],
     ]);
     const answer = command(mesh, hostOf(mesh, 1), rollback(9));
     runFor(mesh, 1_000);
     expect(answer.result).toMatchObject({
       ok: false,
-      failure: { message: 'web has no version 9: its history has 4, 3, 2' },
+      failure: { message: 'web has no version 9: its history has 4, 3, 2, 1' },
     });
   });
 

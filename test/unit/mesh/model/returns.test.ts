@@ -59,7 +59,11 @@ it.each(Object.entries(FORMS))('a service %s goes back, and can be updated after
   expect(mesh.hosts.flatMap(runningOn)).toHaveLength(tasks);
   expect(infoOf(mesh)).toMatchObject({ image: 'db:1', running: tasks });
   const told = mesh.hosts.flatMap((host) => host.agent?.process.events ?? []);
-  expect(told.filter(({ kind }) => kind === 'service.rolled-back').map(({ text }) => text)).toEqual([
+  // Every host tells this event under one id, so readers see it once.
+  const events = new Map(
+    told.filter(({ kind }) => kind === 'service.rolled-back').map((one) => [one.id, one]),
+  );
+  expect([...events.values()].map(({ text }) => text)).toEqual([
     expect.stringMatching(
       /^service db is rolling back to the previous version: db\.\w+ on h\d: exited with code 1/,
     ),

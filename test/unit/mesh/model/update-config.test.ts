@@ -6,10 +6,10 @@ import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { splitClaimId } from '../../../../protocol/base/slot.ts';
 import { publishCertAndHost } from '../../../../protocol/membership/verdict/self.ts';
 import type { Service } from '../../../../protocol/model/services/read.ts';
-import { historyOf } from '../../../../protocol/model/services/version-list.ts';
 import { stewardOf } from '../../../../protocol/reconcile/containers/rollout.ts';
 import { serviceInfo } from '../../../../protocol/views/queries/services.ts';
 import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
+import { serviceHistory } from '../../../../protocol/views/queries/versions.ts';
 import { type ImageModel, running } from '../../../../sim/engine/engine.ts';
 import { killAgent } from '../../../../sim/machine/host.ts';
 import {
@@ -89,8 +89,11 @@ describe('an update', () => {
     expect(infoOf(mesh).progress).toMatch(
       /^rolled back to the previous version: web\.\d on h\d: did not become healthy/,
     );
-    const [now, failed, first] = historyOf(stateOf(hostOf(mesh, 3)), infoOf(mesh).id);
-    expect([now?.image, failed?.image, first]).toEqual(['web:1', 'web:sick', undefined]);
+    const [now, failed, first] = serviceHistory(
+      stateOf(hostOf(mesh, 3)),
+      stateOf(hostOf(mesh, 3)).services.get(infoOf(mesh).id)!,
+    );
+    expect([now?.image, failed?.image, first?.image]).toEqual(['web:1', 'web:sick', 'web:1']);
     expect(failed?.failed).toMatch(/^web\.\d on h\d/);
   });
 
@@ -196,7 +199,7 @@ describe('an update', () => {
     runUntilTrue(mesh, 40_000, () => updated() === 2);
   });
 
-  it('goes back only once a host that was lost has returned, since the new version may need it', () => {
+  it('goes back also while a host is cut off, and that host follows when it returns', () => {
     const mesh = readyMesh(3, { image });
     const UpdateConfig = { FailureAction: 'rollback' } as const;
     deploy(mesh, hostOf(mesh, 1), web('web:1', 3, { UpdateConfig }));
@@ -205,10 +208,8 @@ describe('an update', () => {
     split(mesh, [a!, b!], [c!]);
     runFor(mesh, 20_000);
     deploy(mesh, a!, web('web:sick', 3, { UpdateConfig }));
-    runUntilTrue(mesh, 60_000, () => infoOf(mesh).update === 'paused');
-    expect(infoOf(mesh).progress).toMatch(/^not rolling back yet, since h3 is unreachable/);
+    runUntilTrue(mesh, 60_000, () => infoOf(mesh).wentBack === true);
     heal(mesh);
-    runUntilTrue(mesh, 30_000, () => infoOf(mesh).wentBack === true);
     atRest(mesh, 30_000);
   });
 

@@ -19,7 +19,13 @@ function privatePathOfOpenSite() {
   const plan = setAccessRuleCommands(world.state(), { name: 'sso', ask: 'www_auth:80' }, undefined);
   for (const command of 'commands' in plan ? plan.commands : []) world.tell(command);
   world.tell(deploying('shop', [OFFICE]));
-  return { ...world, plan: () => proxyPlan(world.state(2))! };
+  /** A pruned service goes only once the deploy has worked. */
+  const tell: typeof world.tell = (...args) => {
+    const refusal = world.tell(...args);
+    runFor(world.mesh, 15_000);
+    return refusal;
+  };
+  return { ...world, tell, plan: () => proxyPlan(world.state(2))! };
 }
 
 it("a private path that a deployer drops does not fall to another stack's open service", () => {

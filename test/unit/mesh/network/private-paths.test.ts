@@ -12,6 +12,7 @@ import type { Command } from '../../../../protocol/base/input.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { copyState } from '../../../../protocol/control/commands/copy-state.ts';
 import { executeCommand } from '../../../../protocol/control/commands/execute.ts';
+import { isOpen } from '../../../../protocol/model/services/releases/record.ts';
 import { withSpecLabels } from '../../../../protocol/model/services/write.ts';
 import { listAccessRules } from '../../../../protocol/network/domains/access/rules.ts';
 import { accessRulesOfRoute, protectsPath } from '../../../../protocol/network/domains/access/sites.ts';
@@ -60,12 +61,15 @@ function visits(state: State) {
 }
 
 it.each([1, 2, 3])('no change opens a path without a word, a refusal or a note (seed %i)', (seed) => {
-  const { tell, answer, state } = withStaff();
+  const { mesh, tell, answer, state } = withStaff();
   let openings = 0;
   for (const { command, user } of routeChanges(seed, 150, [ONLY, 'staff, only /admin/api'])) {
     const [before, said, asked] = [visits(state()), answer({ ...command, user }), JSON.stringify(command)];
     if (said.startsWith('{"code"')) continue;
     tell(command, user);
+    runUntilTrue(mesh, 120_000, () =>
+      [...state().services.values()].every((one) => !one.releases.some(isOpen)),
+    );
     for (const [at, { name, path, opener }] of visits(state()).entries()) {
       if (!opener || !before[at]?.isPrivate) continue;
       openings++;
@@ -98,9 +102,11 @@ it('a second name that bypasses a private path is named, and `only` closes it', 
 });
 
 it('an open route may lie beside a private path, but needs `public` below it', () => {
-  const { tell, risks } = withStaff();
+  const { mesh, tell, risks } = withStaff();
   expect([tell(shop('a.test', undefined, OFFICE)), risks()]).toEqual(['', ['a.test']]);
-  expect([tell(shop('a.test', ONLY, site('shop_api', 'a.test/api'))), risks()]).toEqual(['', []]);
+  expect(tell(shop('a.test', ONLY, site('shop_api', 'a.test/api')))).toBe('');
+  runFor(mesh, 30_000);
+  expect(risks()).toEqual([]);
   expect(tell(shop('a.test', ONLY, site('shop_api', 'a.test/admin/api')))).toMatch(ofKind('access-rules'));
   expect(tell(shop('a.test'))).toMatch(ofKind('access-rules'));
 });

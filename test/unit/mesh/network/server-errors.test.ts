@@ -16,18 +16,14 @@ const EndpointSpec = { Ports: [{ TargetPort: 80, PublishedPort: 8088 }] };
 const image = (at: number) => ({ Image: `web${at}:listen-20-80` });
 const config = (at: number) => ({ Configs: [{ ConfigName: `code${at}`, File: { Name: '/code' } }] });
 
-it.each<[string, boolean, (at: number) => object, ((at: number) => number)?]>([
-  ['a variable', true, () => ({})],
-  ['the image', false, image],
-  ['a copied file', false, config],
-  [
-    'a variable, with code in a bind mount',
-    false,
-    () => ({ Mounts: [bind('/srv/code', { ReadOnly: true })] }),
-  ],
-  ['the image, after its job', true, image, (at) => at],
-  ['the image, after the job of an earlier deploy', false, image, () => 1],
-])('a release that changes %s answers for status 500: %s', async (_, isBlamed, changed, jobVersion) => {
+it.each<[string, (at: number) => object, ((at: number) => number)?]>([
+  ['a variable', () => ({})],
+  ['the image', image],
+  ['a copied file', config],
+  ['a variable, with code in a bind mount', () => ({ Mounts: [bind('/srv/code', { ReadOnly: true })] })],
+  ['the image, after its job', image, (at) => at],
+  ['the image, after the job of an earlier deploy', image, () => 1],
+])('a release that changes %s answers for status 500', async (_, changed, jobVersion) => {
   const { tell, state, run } = probedMesh(1, () => ({ status: 200 }));
   for (const at of [1, 2]) {
     const Labels = jobVersion ? { 'shoal.depends-on': 's_job:service_completed_successfully' } : {};
@@ -43,11 +39,11 @@ it.each<[string, boolean, (at: number) => object, ((at: number) => number)?]>([
   const containers = [...state().local.containers.values()].filter((one) => one.state === 'running');
   expect(containers.map((one) => preTrafficCheckOf(state(), one))).toMatchObject([
     null,
-    { warmUpMs: isBlamed ? 30_000 : undefined, pages: [{ port: 80, serving: [expect.any(String)] }] },
+    { warmUpMs: 30_000, pages: [{ port: 80, serving: [expect.any(String)] }] },
   ]);
 });
 
-it('the warning about status 500 names the rollback and the check', async () => {
+it('a release whose front page answers 500 is undone, and the warning says how to allow that', async () => {
   const { tell, state, held, run } = probedMesh(1, (name) => ({ status: name === 'web:1' ? 200 : 500 }));
   for (const Image of ['web:1', 'web:2']) {
     tell(deploying('s', [spec('s_web', { Image }, { EndpointSpec })]));
@@ -61,8 +57,9 @@ it('the warning about status 500 names the rollback and the check', async () => 
     tasks,
   );
   expect(warningsOf([standing])).toEqual([
-    expect.stringMatching(/status 500.*rollback s_web.*check: 80\/\}/),
+    expect.stringMatching(/has failed.*status 500.*watch_requests: false/),
   ]);
+  expect(tasks.map(({ image, state }) => [image, state])).toEqual([['web:1', 'running']]);
 });
 
 it.each([
@@ -82,8 +79,9 @@ it.each([
 it('after a reboot, only the rejected version is visited, though no old task serves yet', async () => {
   const { mesh, tell, state, run } = probedMesh(1, () => ({ status: 200 }));
   const host = mesh.hosts[0]!;
+  const UpdateConfig = { FailureAction: 'pause' } as const;
   for (const at of [1, 2]) {
-    tell(deploying('s', [spec('s_web', { ...image(1), Env: [`AT=${at}`] }, { EndpointSpec })]));
+    tell(deploying('s', [spec('s_web', { ...image(1), Env: [`AT=${at}`] }, { EndpointSpec, UpdateConfig })]));
     await run(at === 1 ? 40 : 10);
   }
   const containers = () =>

@@ -86,10 +86,21 @@ it('a rollback replaces the old container that a failed update has left running'
   const { order, release, change, seen } = pathsMesh(1);
   order(release('up'));
   change('edit', 'bad');
-  const services = [spec('shop_web', { Configs: CONFIGS, Image: 'web:fail-1' })];
+  const services = [
+    spec('shop_web', { Configs: CONFIGS, Image: 'web:fail-1' }, { UpdateConfig: { FailureAction: 'pause' } }),
+  ];
   order(deploying('shop', services, { ...release('up'), services, monitorMs: 10_000 }));
   expect(seen()).toContain('bad');
   order({ command: 'rollback', service: 'shop_web' });
+  expect(seen()).toEqual(['first']);
+});
+
+it('an undo replaces the old container, which sees the edits of the failed release', () => {
+  const { order, release, change, seen } = pathsMesh(1);
+  order(release('up'));
+  change('edit', 'bad');
+  const services = [spec('shop_web', { Configs: CONFIGS, Image: 'web:fail-1' })];
+  order(deploying('shop', services, { ...release('up'), services, monitorMs: 10_000 }));
   expect(seen()).toEqual(['first']);
 });
 

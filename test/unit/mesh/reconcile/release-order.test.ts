@@ -58,7 +58,7 @@ it('the app is replaced only after the new migration has ended well', () => {
 it('after a failed migration lost, drained, added and rebooted tasks start in the former release', () => {
   const mesh = migrating('fail-2');
   runFor(mesh, 5_000);
-  expect(infoOf(mesh, 'app')).toMatchObject({ update: 'paused', image: 'app:1' });
+  expect(infoOf(mesh, 'app')).toMatchObject({ update: null, wentBack: true, image: 'app:1' });
   commandOk(mesh, hostOf(mesh, 2), { command: 'scale', service: 'app', replicas: 3 });
   const three = ['app:1', 'app:1', 'app:1'];
   until(mesh, 'app', three);
@@ -238,7 +238,7 @@ it('a repeated deploy still waits for a dependency that is not healthy', () => {
   until(mesh, 'app', ['app:2']);
 });
 
-it('a job that runs again keeps the waiting release of a service with `restart: true`', () => {
+it('a fix of the migration alone brings no undone release back, and the file does', () => {
   const mesh = releaseMesh(1);
   const app = (tag: string) => service(`app:${tag}`, 1, `${AFTER_MIGRATION}:restart`);
   release(mesh, hostOf(mesh, 1), [app('1'), service('migrate:ok-1')]);
@@ -250,6 +250,9 @@ it('a job that runs again keeps the waiting release of a service with `restart: 
     service: 'migrate',
     change: { image: 'migrate:ok-2' },
   });
+  runFor(mesh, 60_000);
+  expect(imagesOf(mesh, 'app')).toEqual(['app:1']);
+  release(mesh, hostOf(mesh, 1), [app('2'), service('migrate:ok-2')]);
   until(mesh, 'app', ['app:2']);
 });
 
@@ -277,45 +280,7 @@ it('a secret that only the waiting release has is in use, and that release gets 
   expect(used.map(({ id }) => id)).toEqual([newest.id]);
 });
 
-it('a deploy says that --prune does not wait for a successor', () => {
-  const mesh = releaseMesh(1);
-  const prune = (migration: string, name: string): string => {
-    const services = [service(`migrate:${migration}`), service(`${name}:1`, 1, AFTER_MIGRATION)];
-    const { result } = commandOk(mesh, hostOf(mesh, 1), {
-      command: 'deploy',
-      stack: 's',
-      prune: true,
-      services,
-    });
-    until(mesh, name, [`${name}:1`]);
-    return JSON.stringify(result);
-  };
-  prune('ok-1', 'app');
-  expect(prune('ok-1', 'web')).toMatch(/removes app immediately, before web .* no rollback/);
-  expect(prune('ok-2', 'site')).toContain('while site is still waiting');
-});
-
-it.each([
-  [true, ['web:1'], 'api:fail-0.1'],
-  [true, ['web:1', 'api:slow-900'], 'api:slow-900'],
-  [false, ['web:1', 'api:1'], 'api:1'],
-  [false, ['web:slow-900'], 'api:1'],
-  [false, ['web:1', 'migrate:ok-1'], 'migrate:ok-1'],
-])('--prune asks first (%s) if %j gives way to %s', (asks, before, after) => {
-  const mesh = releaseMesh(1);
-  const prune = (images: string[]) =>
-    commandOk(mesh, hostOf(mesh, 1), {
-      command: 'deploy',
-      stack: 's',
-      prune: true,
-      services: images.map((name) => service(name)),
-    });
-  prune(before);
-  runFor(mesh, 20_000);
-  expect(JSON.stringify(prune([after]).result).includes('"level":"ask"')).toBe(asks);
-});
-
-it('a release is paused if the release that it waits for is dropped', () => {
+it('a release is undone if the release that it waits for is dropped', () => {
   const mesh = releaseMesh(1);
   const files = (job: string, tag: string) => [
     ...shop(job, tag, 1),
@@ -325,7 +290,8 @@ it('a release is paused if the release that it waits for is dropped', () => {
   until(mesh, 'proxy', ['proxy:1']);
   release(mesh, hostOf(mesh, 1), files('ok-9', '2'));
   commandOk(mesh, hostOf(mesh, 1), { command: 'rollback', service: 'app' });
-  expect(infoOf(mesh, 'proxy')).toMatchObject({ update: 'paused', image: 'proxy:1' });
+  runFor(mesh, 1_000);
+  expect(infoOf(mesh, 'proxy')).toMatchObject({ wentBack: true, image: 'proxy:1' });
   release(mesh, hostOf(mesh, 1), files('ok-9', '2'));
   until(mesh, 'proxy', ['proxy:2']);
 });
@@ -341,4 +307,24 @@ it('a service with `restart: true` moves to the new network of its dependency be
   const { engine } = hostOf(mesh, 1);
   const joined = running(engine).map((one) => engine.containers.get(one.joined ?? '')?.plan.image);
   expect(joined).toContain('vpn:2');
+});
+
+it('--prune asks nothing, and removes a service only once the deploy has worked', () => {
+  const mesh = releaseMesh(1);
+  const prune = (image: string): string => {
+    const services = [service(image), service('db:1')];
+    const { result } = commandOk(mesh, hostOf(mesh, 1), {
+      command: 'deploy',
+      stack: 's',
+      prune: true,
+      services,
+    });
+    runFor(mesh, 90_000);
+    return JSON.stringify(result);
+  };
+  prune('web:1');
+  expect(prune('api:fail-0.1')).not.toContain('"level":"ask"');
+  expect([imagesOf(mesh, 'web'), imagesOf(mesh, 'api')]).toEqual([['web:1'], []]);
+  prune('api:1');
+  expect([infoOf(mesh, 'web'), imagesOf(mesh, 'api')]).toEqual([undefined, ['api:1']]);
 });

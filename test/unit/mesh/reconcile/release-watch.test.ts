@@ -1,4 +1,5 @@
 /** An update watches its new tasks, and ends no old task while a new one fails (rule C28). */
+
 import { expect, it } from 'vitest';
 import { slotViewsOf } from '../../../../protocol/auction/updates/watch.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
@@ -9,7 +10,7 @@ import {
   swarmUpdateStatus,
 } from '../../../../protocol/views/swarm/update-status.ts';
 import { commandOk, type Mesh, runFor, runUntilTrue, stateOf } from '../../../../sim/mesh/mesh.ts';
-import { imagesOf, infoOf, release, releaseMesh, service } from '../releases.ts';
+import { editAsDocker, imagesOf, infoOf, release, releaseMesh, service } from '../releases.ts';
 import { atRest, hostOf, idsOf } from '../scenario.ts';
 
 function serving(replicas: number, over: Partial<ServiceSpec> = {}): Mesh {
@@ -34,10 +35,10 @@ it.each([
   [1, 'fail-8'],
   [3, 'fail-3'],
   [3, 'fail-8'],
-])('%i replicas all serve on when the release is %s, and the update stays paused', (replicas, tag) => {
+])("%i replicas all serve on when the release is %s, and Docker's update stays paused", (replicas, tag) => {
   const mesh = serving(replicas);
   const before = idsOf(mesh);
-  release(mesh, hostOf(mesh, 1), [service(`web:${tag}`, replicas)]);
+  editAsDocker(mesh, hostOf(mesh, 1), service(`web:${tag}`, replicas));
   runUntilTrue(mesh, 12_000, () => infoOf(mesh, 'web')?.update === 'paused');
   expect(infoOf(mesh, 'web')?.progress).toContain(`web:${tag} says why`);
   runFor(mesh, 1_000);
@@ -88,10 +89,10 @@ it.each([1, 2])(
 );
 
 it.each<[string, Partial<ServiceSpec>, number | undefined, number, number]>([
-  ['by default', {}, undefined, 10_000, 5_000],
+  ['by default', {}, undefined, 5_000, 5_000],
   ['with update_config', { UpdateConfig: { Parallelism: 1 } }, undefined, 10_000, 5_000],
-  ['by monitor', { UpdateConfig: { Monitor: 20e9 } }, undefined, 20_000, 20_000],
-  ['by --monitor', { UpdateConfig: { Monitor: 20e9 } }, 2_000, 2_000, 2_000],
+  ['by monitor', { UpdateConfig: { Monitor: 20e9 } }, undefined, 15_000, 20_000],
+  ['by --monitor', { UpdateConfig: { Monitor: 20e9, Parallelism: 1 } }, 2_000, 2_000, 2_000],
 ])('the first and the last new task are watched %s', (_, over, monitorMs, firstMs, lastMs) => {
   const mesh = serving(2, over);
   const count = (): number => imagesOf(mesh, 'web').filter((image) => image === 'web:2').length;
@@ -121,13 +122,13 @@ it('the last good task outlives two bad releases in a row', () => {
   expect(idsOf(mesh)).toContain(good);
 });
 
-it('an update goes on once a failed task has recovered', () => {
+it('an update by Docker goes on once a failed task has recovered', () => {
   let failures = 1;
   const image = (name: string) => (name === 'web:2' && failures > 0 ? { exitMs: 2_000, exitCode: 1 } : {});
   const mesh = releaseMesh(1, { image });
   release(mesh, hostOf(mesh, 1), [service('web:1', 2)]);
   atRest(mesh, 10_000);
-  release(mesh, hostOf(mesh, 1), [service('web:2', 2)]);
+  editAsDocker(mesh, hostOf(mesh, 1), service('web:2', 2));
   runUntilTrue(mesh, 10_000, () => infoOf(mesh, 'web')?.update === 'paused');
   failures = 0;
   runUntilTrue(mesh, 60_000, () => infoOf(mesh, 'web')?.update === null);
@@ -142,7 +143,7 @@ it('the docker command is told the failure as soon as an update counts as paused
   expect(dockerStatus(mesh)?.Message).toMatch(/has failed: .*server error/);
 });
 
-it('an update goes on after a task of a drained host has failed to start elsewhere, and the drain was undone', () => {
+it('an update by Docker goes on after a task of a drained host has failed to start elsewhere, and the drain was undone', () => {
   const mesh = serving(3);
   const first = hostOf(mesh, 1);
   const state = stateOf(first);
@@ -150,7 +151,7 @@ it('an update goes on after a task of a drained host has failed to start elsewhe
   const host = mesh.hosts.find(({ id }) => id === last.holder?.row.origin)!.name;
   const hasFailed = (): boolean =>
     entriesOf(state.table, 'claim', last.slot).some(({ body }) => body.lastFailure);
-  release(mesh, first, [service('web:2', 3)]);
+  editAsDocker(mesh, first, service('web:2', 3));
   runUntilTrue(mesh, 5_000, () => imagesOf(mesh, 'web').includes('web:2'));
   for (const { engine } of mesh.hosts) engine.trouble.failing = 1;
   commandOk(mesh, first, { command: 'setAvailability', host, availability: 'drain' });

@@ -49,9 +49,9 @@ function serving(spec: ServiceSpec): Mesh {
   return mesh;
 }
 
-it('a release that answers 500 stops, and its new task gets no requests', () => {
+it('a release that answers 500 stops with `pause`, and its new task gets no requests', () => {
   const mesh = serving(web('1'));
-  release(mesh, hostOf(mesh, 1), [web('fails-100')]);
+  release(mesh, hostOf(mesh, 1), [web('fails-100', { UpdateConfig: { FailureAction: 'pause' } })]);
   load(mesh, 12);
   expect(infoOf(mesh, 'web')).toMatchObject({
     update: 'paused',
@@ -63,13 +63,12 @@ it('a release that answers 500 stops, and its new task gets no requests', () => 
   expect(imagesOf(mesh, 'web')).toEqual(Array(3).fill('web:2'));
 });
 
-it('it rolls back if its service asks for that, and fails again when it is repeated', () => {
-  const more = { UpdateConfig: { FailureAction: 'rollback' } } as const;
-  const mesh = serving(web('1', more));
-  release(mesh, hostOf(mesh, 1), [web('fails-100', more)]);
+it('it is undone by default, and fails again when it is repeated', () => {
+  const mesh = serving(web('1'));
+  release(mesh, hostOf(mesh, 1), [web('fails-100')]);
   load(mesh, 25);
   expect([infoOf(mesh, 'web')?.wentBack, imagesOf(mesh, 'web')]).toEqual([true, Array(3).fill('web:1')]);
-  release(mesh, hostOf(mesh, 1), [web('fails-100', more)]);
+  release(mesh, hostOf(mesh, 1), [web('fails-100')]);
   load(mesh, 15);
   expect(load(mesh, 20)).toBe(0);
 });

@@ -254,12 +254,12 @@ describe('an update whose new task has a volume and fails its check', () => {
     change(mesh, (engine, name) => die(engine, name, 1), 1);
     runFor(mesh, 40_000);
     expect(shown(mesh)).toEqual(['db running', 'db running']);
-    expect(infoOf(mesh)?.wentBack).toBe(options === ROLLBACK);
+    expect(infoOf(mesh)).toMatchObject({ update: null, wentBack: true });
   });
 
   it('brings the old version back with `unhealthy: restart`', () => {
     const mesh = updated({ setting: 'restart' });
-    expect([shown(mesh), infoOf(mesh)?.update]).toEqual([['db running', 'db running'], 'paused']);
+    expect([shown(mesh), infoOf(mesh)?.wentBack]).toEqual([['db running', 'db running'], true]);
   });
 });
 

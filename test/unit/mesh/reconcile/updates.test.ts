@@ -20,6 +20,7 @@ import {
   split,
   stateOf,
 } from '../../../../sim/mesh/mesh.ts';
+import { editAsDocker } from '../releases.ts';
 import { atRest, claimsOf, hostOf, idsOf, readyMesh, runningOn, starts } from '../scenario.ts';
 
 const version = (
@@ -225,7 +226,7 @@ describe('an update', () => {
     const mesh = readyMesh(1, { image });
     deploy(mesh, hostOf(mesh, 1), version('web', 3, 'web:1'));
     atRest(mesh, 5_000);
-    deploy(mesh, hostOf(mesh, 1), version('web', 3, 'web:2'));
+    editAsDocker(mesh, hostOf(mesh, 1), version('web', 3, 'web:2'));
     runFor(mesh, 30_000);
     const state = stateOf(hostOf(mesh, 1));
     const [service] = state.services.values();

@@ -29,7 +29,7 @@ function withServices(mesh: Mesh): Mesh {
 it('the state is at most twice that of a new mesh after many deploys and removals', () => {
   const fresh = withServices(readyMesh(3, { tunables }));
   const used = withServices(readyMesh(3, { tunables }));
-  for (let round = 0; round < 80; round++) {
+  for (let round = 0; round < 100; round++) {
     const host = hostOf(used, 1 + (round % 3));
     deploy(used, host, serviceSpec(`job${round}`, 0));
     commandOk(used, host, { command: 'removeServices', services: [`job${round}`] });

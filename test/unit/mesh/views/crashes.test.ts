@@ -80,7 +80,7 @@ it('the deploy of a worker that crashes ends once its previous version runs agai
   runFor(mesh, 150_000);
   const { text } = deployAndWait(mesh, [service('worker:2')]);
   expect(JSON.parse(text)).toMatchObject([
-    { isLost: true, running: 1, progress: null, problems: [{ kind: 'update-stopped' }] },
+    { isLost: true, running: 1, wentBack: true, problems: [{ kind: 'rolled-back' }] },
   ]);
 });
 

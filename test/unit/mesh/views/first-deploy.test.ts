@@ -1,14 +1,17 @@
 /** How long the first deploy of a crashing service waits, and how much it prints, in virtual time. */
+
 import { expect, it } from 'vitest';
 import { plainLines } from '../../../../cli/follow/wait/wait-display.ts';
+import type { DeployResult } from '../../../../protocol/base/contract/results.ts';
 import { pairSpecsWithResults } from '../../../../protocol/base/wait/standing.ts';
 import { progressRowsOf } from '../../../../protocol/base/wait/wait-rows.ts';
 import { createDeployWait, type WaitLimits } from '../../../../protocol/base/wait/waiting.ts';
 import { listServices } from '../../../../protocol/views/queries/services.ts';
 import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
 import { runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
-import { release, releaseMesh, service } from '../releases.ts';
+import { releaseMesh, service } from '../releases.ts';
 import { hostOf } from '../scenario.ts';
+import { order } from '../whole/stack.ts';
 
 /** The app crashes 2 s after each start, until the second `mendedAt`. */
 function deploy(images: string[], mendedAt = Infinity, limits: WaitLimits = {}) {
@@ -18,7 +21,12 @@ function deploy(images: string[], mendedAt = Infinity, limits: WaitLimits = {}) 
   const mesh = releaseMesh(3, { image });
   const host = hostOf(mesh, 1);
   const specs = images.map((name) => service(name));
-  const judgeNow = createDeployWait(pairSpecsWithResults(specs, release(mesh, host, specs)), limits);
+  const results = order<DeployResult[]>(
+    mesh,
+    { command: 'deploy', stack: null, services: specs, ...limits },
+    host,
+  );
+  const judgeNow = createDeployWait(pairSpecsWithResults(specs, results), limits);
   const due = plainLines();
   const lines: string[] = [];
   for (; ; seconds += 0.25) {

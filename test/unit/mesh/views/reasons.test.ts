@@ -112,14 +112,18 @@ describe('an update to an image that no engine can pull', () => {
   deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 2));
   atRest(mesh, 10_000);
   const update = { TaskTemplate: { ContainerSpec: { Image: 'web:2' } } };
-  deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 2, update));
+  deploy(
+    mesh,
+    hostOf(mesh, 1),
+    serviceSpec('web', 2, { ...update, UpdateConfig: { FailureAction: 'pause' } }),
+  );
   const why = /image cannot be pulled \(\d+ tries\): the registry does not have it/;
 
   it('has its reason in the list of tasks, while the old tasks serve', () => {
     runUntilTrue(mesh, 30_000, () => shown(mesh).some((line) => why.test(line)));
     const serving = shown(mesh).filter((line) => line.includes(' running: '));
     expect(serving).toEqual([
-      expect.stringMatching(/^web\.1 running: the update is waiting/),
+      expect.stringMatching(/^web\.1 running: the update has stopped: .*cannot be pulled/),
       'web.2 running: null',
     ]);
     expect(shown(mesh)).toHaveLength(3);
@@ -159,7 +163,11 @@ it('`why` begins with the error of a crashing release, also while its task start
   deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 1));
   atRest(mesh, 10_000);
   const ContainerSpec = { Image: 'web:2', Healthcheck: { Test: ['CMD', 'true'] } };
-  deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 1, { TaskTemplate: { ContainerSpec } }));
+  deploy(
+    mesh,
+    hostOf(mesh, 1),
+    serviceSpec('web', 1, { TaskTemplate: { ContainerSpec }, UpdateConfig: { FailureAction: 'pause' } }),
+  );
   runUntilTrue(mesh, 10_000, () => tasksIn(mesh).some(({ state }) => state === 'failed'));
   const state = stateOf(hostOf(mesh, 1));
   for (let look = 0; look < 100; look++) {

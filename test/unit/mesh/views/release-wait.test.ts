@@ -7,6 +7,9 @@ import { deployAndWait } from '../deploy-and-wait.ts';
 import { AFTER_MIGRATION, imagesOf, infoOf, release, releaseMesh, service, shop } from '../releases.ts';
 import { hostOf } from '../scenario.ts';
 
+/** The command does not wait for the old tasks that have stood by. */
+const OLD_TASKS_STOP_MS = 4_000;
+
 it('a first deploy watches tasks without a health check, also when it is repeated', () => {
   const mesh = releaseMesh(2);
   expect(deployAndWait(mesh, [service('db:slow-1')]).seconds).toBeLessThan(4);
@@ -39,6 +42,7 @@ it.each([
     expect(deployAndWait(mesh, bad)).toMatchObject({ isGood: false, text: expect.stringMatching(cause) });
   expect(imagesOf(mesh, 'app').filter((image) => image === 'app:1')).toHaveLength(2);
   expect(deployAndWait(mesh, shop('ok-3', '3'), { timeoutMs: 10_000 }).isGood).toBe(true);
+  runFor(mesh, OLD_TASKS_STOP_MS);
   expect(imagesOf(mesh, 'app')).toEqual(['app:3', 'app:3']);
 });
 
@@ -139,6 +143,7 @@ it.each<[string, (spec: ServiceSpec) => ServiceSpec]>([
     const specs = [change(service(`app:${app}`, 2, AFTER_MIGRATION)), service(`migrate:ok-${job}`, 2)];
     const { isGood, text } = deployAndWait(mesh, specs);
     expect(isGood, text).toBe(true);
+    runFor(mesh, OLD_TASKS_STOP_MS);
     expect(imagesOf(mesh, 'app').filter((image) => image !== `app:${app}`)).toEqual([]);
   }
 });

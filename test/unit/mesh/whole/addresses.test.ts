@@ -19,6 +19,7 @@ import {
   openPorts,
   order,
   overlayMesh,
+  PAUSES,
   RETURNS,
   routeAt,
   service,
@@ -54,7 +55,7 @@ function startWithRule(...specs: ServiceSpec[]): Mesh {
   return mesh;
 }
 
-it.each([{}, RETURNS])(
+it.each([{}, PAUSES])(
   'the port closes at once if a release drops it and adds an access rule (%j)',
   (policy) => {
     const mesh = startWithRule(service('web:good-80', 8080, { ...at('a.test'), ...policy }));
@@ -67,7 +68,7 @@ it.each([{}, RETURNS])(
   },
 );
 
-it.each([{}, RETURNS])('an old domain keeps the rule that a failed file has dropped (%j)', (policy) => {
+it.each([{}, PAUSES])('an old domain keeps the rule that a failed file has dropped (%j)', (policy) => {
   const mesh = startWithRule(service('web:good-80', undefined, { ...at('a.test', 'staff'), ...policy }));
   const next = service('web:bad-80', undefined, { ...at('b.test', 'public'), ...policy });
   deployChecking(mesh, [next], () => expect(routeAt(mesh, 'a.test')?.lock?.rule).toBe('staff'));
@@ -95,35 +96,36 @@ const SHOP = { ...service('shop:good-80', 8080), Name: 't_shop' };
 
 it.each(['two', 'bad'])('a script moves a port to another stack, beside the release %s', (version) => {
   const mesh = start(service('web:one-80', 8080, RETURNS));
-  begin(mesh, [service(`web:${version}-80`, 8081, RETURNS)], { waits: false });
-  begin(mesh, [SHOP], { stack: 't', waits: false });
+  begin(mesh, [service(`web:${version}-80`, 8081, RETURNS)]);
+  begin(mesh, [SHOP], { stack: 't', dropsDomains: true });
   runFor(mesh, 60_000);
   expect(behind(mesh, 8080)).toEqual(['shop:good-80']);
 });
 
-it('an update after an automatic rollback leaves a port with the stack that has it by now', () => {
-  const mesh = start(service('web:one-80', 8080, RETURNS));
-  deployFile(mesh, [service('web:bad-80', 8081, RETURNS)]);
+it('an undo and a later update leave a port with the stack that has it by now', () => {
+  const mesh = start(service('web:one-80', 8080));
+  begin(mesh, [service('web:bad-80', 8081)]);
   begin(mesh, [SHOP], { stack: 't', dropsDomains: true });
+  runFor(mesh, 60_000);
   order(mesh, { command: 'update', service: 's_web', change: { image: 'web:fix-80' } });
   runFor(mesh, 60_000);
   expect(behind(mesh, 8080)).toEqual(['shop:good-80']);
 });
 
-it.each(['the earlier file', 'a rollback'])(
-  'after an automatic rollback, %s makes the port its own again',
+it.each(['the earlier file', 'a rollback', 'nothing'])(
+  'after an undo and %s, the port belongs to its service again',
   (how) => {
     const mesh = start(service('web:one-80', 8080, RETURNS));
     deployFile(mesh, [service('web:bad-80', 8081, RETURNS)]);
     if (how === 'a rollback') order(mesh, { command: 'rollbackStack', stack: 's' });
-    else deployFile(mesh, [service('web:one-80', 8080, RETURNS)]);
+    if (how === 'the earlier file') deployFile(mesh, [service('web:one-80', 8080, RETURNS)]);
     expect(() => begin(mesh, [SHOP], { stack: 't' })).toThrow(/belongs to service s_web/);
   },
 );
 
 it('status and the list of domains show what only the earlier release has', () => {
   const mesh = start(service('web:one-80', 8080, at('a.test')));
-  deployFile(mesh, [service('web:bad-80', 8081, at('b.test'))]);
+  deployFile(mesh, [service('web:bad-80', 8081, { ...at('b.test'), ...PAUSES })]);
   const state = stateOf(mesh.hosts[1]!);
   const parts = [
     { kind: 'port', name: '8080/tcp' },
@@ -136,7 +138,7 @@ it('status and the list of domains show what only the earlier release has', () =
   ]);
 });
 
-it.each([{}, RETURNS])(
+it.each([{}, PAUSES])(
   'a port that a protected domain replaces stays closed, and the domain serves (%j)',
   (policy) => {
     const mesh = startWithRule(service('web:good-80', 8080, policy));
@@ -187,7 +189,7 @@ it('after an automatic rollback, the domain serves in place of port 80', () => {
 
 it('a restart after an automatic rollback keeps the port whose new owner fails', () => {
   const mesh = start(service('web:good-80', 8080, RETURNS));
-  deployFile(mesh, [service('web:bad-80', 8081, RETURNS), service('edge:bad-80', 8080)], { waits: false });
+  deployFile(mesh, [service('web:bad-80', 8081, RETURNS), service('edge:bad-80', 8080)]);
   runFor(mesh, 30_000);
   order(mesh, { command: 'update', service: 's_web', change: { force: true } });
   runFor(mesh, 40_000);

@@ -10,7 +10,7 @@ import { begin, containersOf, MIGRATED, order, overlayMesh, RETURNS, service } f
 const MINUTE = 60_000;
 
 function deploy(mesh: Mesh, services: ServiceSpec[], text?: string): void {
-  begin(mesh, services, { waits: false });
+  begin(mesh, services);
   if (text) order(mesh, { command: 'storeStackFile', stack: 's', text });
   runFor(mesh, 2 * MINUTE);
 }

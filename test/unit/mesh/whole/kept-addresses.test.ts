@@ -16,6 +16,7 @@ import {
   openPorts,
   order,
   overlayMesh,
+  PAUSES,
   reaches,
   routeAt,
   service,
@@ -56,15 +57,15 @@ it.each([
 
 it('a deploy that works closes the kept port, also if it only scales the failed service to 0', () => {
   const mesh = start(api(8080));
-  deployFile(mesh, [api(8081), service('worker:bad')]);
+  deployFile(mesh, [api(8081), service('worker:bad', undefined, PAUSES)]);
   expect(deployFile(mesh, [api(8081), service('worker:bad', undefined, NO_TASKS)])).toBe(true);
   expect(openPorts(mesh)).toEqual([8081]);
 });
 
 it('a service that only goes on failing holds no further port open', () => {
   const mesh = start(api(8080), web('one'));
-  deployFile(mesh, [api(8081), web('one'), service('worker:bad')]);
-  begin(mesh, [api(8082), service('web:one-80', 9001), service('worker:bad')]);
+  deployFile(mesh, [api(8081), web('one'), service('worker:bad', undefined, PAUSES)]);
+  begin(mesh, [api(8082), service('web:one-80', 9001), service('worker:bad', undefined, PAUSES)]);
   runFor(mesh, 1_000);
   expect(openPorts(mesh)).toEqual([8080, 8082, 9001]);
 });
@@ -74,14 +75,14 @@ it.each([
   ['has closed it', undefined],
 ])('later containers are not exposed at a kept port, if the failed deploy %s', (_, published) => {
   const mesh = start(api(8080, 'one-80', on('old')), web('one', on('old')));
-  deployFile(mesh, [api(published, 'one-80', on('new')), web('bad', on('old'))]);
+  deployFile(mesh, [api(published, 'one-80', on('new')), web('bad', { ...on('old'), ...PAUSES })]);
   deployFile(mesh, [api(undefined, 'two-80', on('new'))], { prune: false });
   expect([behind(mesh, 8080), reaches(mesh, 'web:one', 'api:two')]).toEqual([[], true]);
 });
 
 it('a command that closes a container port closes its kept address too', () => {
   const mesh = start(api(8080), web('one'));
-  deployFile(mesh, [api(8081), web('bad')]);
+  deployFile(mesh, [api(8081), web('bad', PAUSES)]);
   const { id, version, spec } = servicesIn(mesh).find(({ name }) => name === 's_api')!;
   const services = [{ ...spec, EndpointSpec: { Ports: [] } }];
   order(mesh, { command: 'deploy', stack: null, services, edit: { id, version, isRollback: false } });
@@ -95,7 +96,7 @@ it.each([
 ])('a kept public name does not open new containers that are private by %s', (_, privately) => {
   const mesh = startWithRule(api(undefined, 'one-80', at('a.test')), web('one'));
   const isOpen = () => !routeAt(mesh, 'a.test')?.lock && behindDomain(mesh, 'a.test').includes('api:two-80');
-  deployFile(mesh, [api(undefined, 'two-80', privately), web('bad')]);
+  deployFile(mesh, [api(undefined, 'two-80', privately), web('bad', PAUSES)]);
   runFor(mesh, 20_000);
   expect(isOpen()).toBe(false);
   restoreBackup(mesh);
@@ -119,7 +120,7 @@ it('a restored domain that names no port leads to the same container port', () =
     return api(undefined, 'one-80', { Labels: { [DOMAINS_LABEL]: 'a.test' }, EndpointSpec: { Ports } });
   };
   const mesh = start(withPorts(80, 90), web('one'));
-  deployFile(mesh, [withPorts(80), web('bad')]);
+  deployFile(mesh, [withPorts(80), web('bad', PAUSES)]);
   restoreBackup(mesh);
   expect(behindDomain(mesh, 'a.test')).toEqual(['api:one-80']);
 });

@@ -5,7 +5,7 @@ import type { DeployResult } from '../../../../protocol/base/contract/results.ts
 import type { Command } from '../../../../protocol/base/input.ts';
 import { runFor } from '../../../../sim/mesh/mesh.ts';
 import { infoOf } from '../releases.ts';
-import { at, begin, behind, deployFile, order, RETURNS, service, start } from './stack.ts';
+import { at, begin, behind, deployFile, on, order, PAUSES, routeAt, service, start } from './stack.ts';
 
 const SHOP = { ...service('shop:good-80', 8080, at('a.test')), Name: 't_shop' };
 
@@ -14,34 +14,63 @@ const warningsIn = (results: DeployResult[]): string[] =>
     .flatMap(({ findings = [] }) => findings.filter(({ level }) => level === 'warning'))
     .map(({ text }) => text);
 
-it.each([{}, RETURNS])(
-  'a deploy needs --yes to take what a failed service still serves, and then warns once (%j)',
-  (policy) => {
-    const mesh = start(service('web:one-80', 8080, { ...at('a.test'), ...policy }));
-    deployFile(mesh, [service('web:bad-80', 8081, { ...at('b.test'), ...policy })]);
-    expect(() => begin(mesh, [SHOP], { stack: 't' })).toThrow(/port 8080\/tcp, domain a.test.*s_web.*--yes/);
-    const results = begin(mesh, [SHOP], { stack: 't', dropsDomains: true });
-    runFor(mesh, 30_000);
-    expect(behind(mesh, 8080)).toEqual(['shop:good-80']);
-    expect(warningsIn(results)).toEqual([
-      expect.stringMatching(/takes port 8080\/tcp, domain a.test from s_web/),
-    ]);
-    expect(warningsIn(begin(mesh, [SHOP], { stack: 't' }))).toEqual([]);
-  },
-);
+it('a deploy needs --yes to take what a failed service still serves, and then warns once', () => {
+  const mesh = start(service('web:one-80', 8080, at('a.test')));
+  deployFile(mesh, [service('web:bad-80', 8081, { ...at('b.test'), ...PAUSES })]);
+  expect(() => begin(mesh, [SHOP], { stack: 't' })).toThrow(/port 8080\/tcp, domain a.test.*s_web.*--yes/);
+  const results = begin(mesh, [SHOP], { stack: 't', dropsDomains: true });
+  runFor(mesh, 30_000);
+  expect(behind(mesh, 8080)).toEqual(['shop:good-80']);
+  expect(warningsIn(results)).toEqual([
+    expect.stringMatching(/takes port 8080\/tcp, domain a.test from s_web/),
+  ]);
+  expect(warningsIn(begin(mesh, [SHOP], { stack: 't' }))).toEqual([]);
+});
 
 it('a deploy needs --yes to take what the neighbour of a failed service keeps', () => {
   const mesh = start(service('web:one-80', 8080), service('api:one-80'));
-  deployFile(mesh, [service('web:one-80', 8081), service('api:bad-80')]);
+  deployFile(mesh, [service('web:one-80', 8081), service('api:bad-80', undefined, PAUSES)]);
   expect(() => begin(mesh, [SHOP], { stack: 't' })).toThrow(/port 8080\/tcp.*s_web.*--yes/);
 });
 
-it('a deploy only warns while the update that frees the address is under way', () => {
+it.each([
+  ['an update', service('web:two-80', 8081)],
+  ['a rename that has stopped the old service', service('app:two-80', 8081, on('s_default', 'web'))],
+])('another stack gets no address that the undo of %s would need', (_, next) => {
   const mesh = start(service('web:one-80', 8080));
-  begin(mesh, [service('web:two-80', 8081)], { waits: false });
+  begin(mesh, [next]);
   runFor(mesh, 3_000);
-  expect(warningsIn(begin(mesh, [SHOP], { stack: 't' }))).toHaveLength(1);
+  expect(() => begin(mesh, [SHOP], { stack: 't' })).toThrow(/port 8080\/tcp.*s_web.*--yes/);
 });
+
+it('two commands in a row move a port within a stack', () => {
+  const mesh = start(service('web:one-80', 8080));
+  begin(mesh, [service('web:two-80')]);
+  begin(mesh, [service('edge:good-80', 8080)], { prune: false });
+  runFor(mesh, 60_000);
+  expect(behind(mesh, 8080)).toEqual(['edge:good-80']);
+});
+
+it.each([
+  [undefined, ''],
+  ['staff', '/admin'],
+])(
+  'a new path with the access rule %s leads to the route "%s" until its release has passed',
+  (rule, path) => {
+    const web = service('web:one-80', undefined, at('a.test', 'public'));
+    const mesh = start(web);
+    const value = { allow: ['192.0.2.0/24'], users: [], ask: null, headers: [] };
+    order(mesh, { command: 'putObject', type: 'access-rule', name: 'staff', value });
+    begin(mesh, [
+      web,
+      service('office:bad-80', undefined, {
+        Labels: { ...at('a.test', rule).Labels, 'shoal.host': 'a.test:80/admin' },
+      }),
+    ]);
+    runFor(mesh, 1_000);
+    expect([routeAt(mesh, 'a.test')?.path, routeAt(mesh, 'a.test')?.lock?.rule]).toEqual([path, rule]);
+  },
+);
 
 it('no warning comes after a good deploy has freed the address', () => {
   const mesh = start(service('web:one-80', 8080, at('a.test')));
@@ -51,7 +80,7 @@ it('no warning comes after a good deploy has freed the address', () => {
 
 it('no warning comes within a stack, where the old owner goes on answering', () => {
   const mesh = start(service('web:one-80', 8080));
-  deployFile(mesh, [service('web:bad-80', 8081)]);
+  deployFile(mesh, [service('web:bad-80', 8081, PAUSES)]);
   expect(warningsIn(begin(mesh, [service('edge:bad-80', 8080)], { prune: false }))).toEqual([]);
   runFor(mesh, 30_000);
   expect(behind(mesh, 8080)).toEqual(['web:one-80']);
@@ -62,7 +91,7 @@ it.each<Command>([
   { command: 'removeServices', services: ['s_web'] },
 ])('after an update has mended the new owner, the old one answers until its $command', (ending) => {
   const mesh = start(service('web:good-80', 8080));
-  deployFile(mesh, [service('app:bad-80', 8080)]);
+  deployFile(mesh, [service('app:bad-80', 8080, PAUSES)]);
   order(mesh, { command: 'update', service: 's_app', change: { image: 'app:fix-80' } });
   runFor(mesh, 30_000);
   expect(behind(mesh, 8080)).toEqual(['web:good-80']);
@@ -74,7 +103,7 @@ it.each<Command>([
 
 it('if an update makes the old owner listen elsewhere, the mended new owner answers', () => {
   const mesh = start(service('web:good-80', 8080));
-  deployFile(mesh, [service('web:good-80'), service('edge:bad-80', 8080)]);
+  deployFile(mesh, [service('web:good-80'), service('edge:bad-80', 8080, PAUSES)]);
   order(mesh, { command: 'update', service: 's_edge', change: { image: 'edge:fix-80' } });
   runFor(mesh, 30_000);
   order(mesh, { command: 'update', service: 's_web', change: { image: 'web:next-3000' } });

@@ -16,6 +16,7 @@ import {
   deployFile,
   openPorts,
   order,
+  PAUSES,
   routeAt,
   service,
   servicesIn,
@@ -23,7 +24,7 @@ import {
 } from './stack.ts';
 
 const api = (published?: number, image = 'one-80') => service(`api:${image}`, published);
-const web = (version: string) => service(`web:${version}-80`, 9000);
+const web = (version: string) => service(`web:${version}-80`, 9000, PAUSES);
 
 function afterFailure(): Mesh {
   const mesh = start(api(8080), web('one'));
@@ -76,12 +77,12 @@ it('a restore returns the old domain with its own options', () => {
   expect(servicesIn(mesh)[0]?.spec.Labels?.[PROXY_OPTIONS_LABEL]).toBe('sticky=a.test');
 });
 
-it('a backup has both ports if the deploy has worked, but its command was interrupted', () => {
+it('a backup has only the new port once the deploy has worked, although nobody has watched it', () => {
   const mesh = start(api(8080), web('one'));
   begin(mesh, [api(8081), web('two')]);
   runFor(mesh, 40_000);
   restoreBackup(mesh);
-  expect(openPorts(mesh)).toEqual([8080, 8081, 9000]);
+  expect(openPorts(mesh)).toEqual([8081, 9000]);
 });
 
 it('after a rollback of the stack nothing is kept', () => {
@@ -119,7 +120,13 @@ it('new containers are not exposed at a port that their file has closed', () => 
   deployFile(mesh, [api(undefined, 'two-80'), web('bad')], { eachLook });
 });
 
-it('a service that is updated alone closes its old port without a second request', () => {
-  const mesh = start(api(8080), web('one'));
-  expect(begin(mesh, [api(8081, 'two-80'), web('one')])[0]?.unfinished).toBeUndefined();
+it('a backup after an undo has only the old port', () => {
+  const mesh = start(api(8080), service('web:one-80', 9000));
+  expect(deployFile(mesh, [api(8081), service('web:bad-80', 9000)])).toBe(false);
+  restoreBackup(mesh);
+  expect([openPorts(mesh), behind(mesh, 8080), behind(mesh, 9000)]).toEqual([
+    [8080, 9000],
+    ['api:one-80'],
+    ['web:one-80'],
+  ]);
 });

@@ -1,11 +1,11 @@
-/** A rename is monitored like an update, and its notes never lead to an older copy (rules C28, C94, D20). */
+/** A rename is monitored like an update, and its notes never lead to an older copy (rules C28, C91, D20). */
 
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { type Mesh, runFor } from '../../../../sim/mesh/mesh.ts';
 import { db, homeOf, image, mountedIn, said } from '../../../laws/switches.ts';
 import { releaseMesh } from '../releases.ts';
-import { behind, deployFile, namesIn, order, overlayMesh, planIn, service } from './stack.ts';
+import { behind, deployFile, order, overlayMesh, service, startedIn } from './stack.ts';
 
 function checked(spec: ServiceSpec): ServiceSpec {
   spec.TaskTemplate.ContainerSpec.Healthcheck = { Test: ['CMD', 'true'] };
@@ -15,8 +15,8 @@ function checked(spec: ServiceSpec): ServiceSpec {
 const named = (name: string, tag: string, source: string) => checked(db(tag, source, { Name: `s_${name}` }));
 
 /** Deploys with `--yes`. */
-const notesOf = (mesh: Mesh, spec: ServiceSpec, waits = false): string =>
-  said(mesh, { command: 'deploy', stack: 's', prune: true, dropsDomains: true, waits, services: [spec] });
+const notesOf = (mesh: Mesh, spec: ServiceSpec): string =>
+  said(mesh, { command: 'deploy', stack: 's', prune: true, dropsDomains: true, services: [spec] });
 
 it.each([2_000, 5_000, 9_000])(
   'a rename with data fails if the new service crashes after %i ms',
@@ -24,10 +24,8 @@ it.each([2_000, 5_000, 9_000])(
     const mesh = releaseMesh(2, { image: (name) => (name === 'db:brief' ? { exitMs, exitCode: 1 } : {}) });
     deployFile(mesh, [named('db', 'good', 'data')]);
     expect(deployFile(mesh, [named('store', 'brief', 'data')])).toBe(false);
-    expect(planIn(mesh).isDue).toBe(true);
-    order(mesh, { command: 'rollbackStack', stack: 's' });
     runFor(mesh, 30_000);
-    expect([namesIn(mesh), mountedIn(mesh)]).toEqual([['s_db'], ['data']]);
+    expect([startedIn(mesh), mountedIn(mesh)]).toEqual([['s_db'], ['data']]);
   },
 );
 
@@ -64,7 +62,7 @@ const STORIES: Record<string, (mesh: Mesh, old: string, copy: string) => string>
     return copy;
   },
   'a failed rename and its rollback': (mesh, old, copy) => {
-    notesOf(mesh, named('store', 'crashes', copy), true);
+    notesOf(mesh, named('store', 'crashes', copy));
     order(mesh, { command: 'rollbackStack', stack: 's', force: true });
     runFor(mesh, 30_000);
     return old;
@@ -101,4 +99,11 @@ it.each(COPIES)('after a failed rename that kept %s, a rename to %s names the li
   const mesh = withCopy(old, copy);
   notesOf(mesh, named('store', 'crashes', old));
   expect(notesOf(mesh, named('third', 'good', copy))).toContain(`last wrote its data in ${old}`);
+});
+
+it('the second try of a rename to an older copy names the live one', () => {
+  const mesh = withCopy('old', 'new');
+  expect(deployFile(mesh, [named('store', 'missing', 'new')])).toBe(false);
+  runFor(mesh, 30_000);
+  expect(notesOf(mesh, named('store', 'good', 'new'))).toContain('last wrote its data in old');
 });

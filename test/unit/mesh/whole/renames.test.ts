@@ -7,10 +7,10 @@ import {
   begin,
   behind,
   deployFile,
-  finish,
   namesIn,
   needs,
   order,
+  PAUSES,
   reaches,
   service,
   start,
@@ -38,24 +38,23 @@ it.each<Command>([
   { command: 'removeServices', services: ['s_app'] },
 ])('the old service serves on after $command of its successor', (what) => {
   const mesh = start(service('web:good-80', 8080));
-  const results = begin(mesh, [service('app:good-80', 8080)]);
-  runFor(mesh, 10_000);
+  begin(mesh, [service('app:good-80', 8080)]);
+  runFor(mesh, 3_000);
   order(mesh, what);
-  expect(finish(mesh, results)).toBe(false);
-  runFor(mesh, 30_000);
+  runFor(mesh, 120_000);
   expect(behind(mesh, 8080)).toEqual(['web:good-80']);
 });
 
 it('the fix for a failed rename gets the port, even without --prune', () => {
   const mesh = start(service('web:good-80', 8080));
-  deployFile(mesh, [service('app:bad-80', 8080)]);
+  deployFile(mesh, [service('app:bad-80', 8080, PAUSES)]);
   expect(deployFile(mesh, [service('app:fix-80', 8080)], { prune: false })).toBe(true);
   expect([namesIn(mesh), behind(mesh, 8080)]).toEqual([['s_app'], ['app:fix-80']]);
 });
 
 it('the fix for a failed new owner gets the port, even with --only', () => {
   const mesh = start(service('web:good-80', 8080));
-  deployFile(mesh, [service('web:good-80'), service('edge:bad-80', 8080)]);
+  deployFile(mesh, [service('web:good-80'), service('edge:bad-80', 8080, PAUSES)]);
   const only = { prune: false, named: ['s_edge'], alsoInFile: ['s_web'] };
   expect(deployFile(mesh, [service('edge:fix-80', 8080)], only)).toBe(true);
   expect(behind(mesh, 8080)).toEqual(['edge:fix-80']);

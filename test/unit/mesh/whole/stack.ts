@@ -16,15 +16,7 @@ import { planStackRollback } from '../../../../protocol/control/commands/service
 import { proxyPlan } from '../../../../protocol/network/domains/proxy.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host } from '../../../../sim/machine/host.ts';
-import {
-  alive,
-  command,
-  commandOk,
-  type Mesh,
-  type MeshOptions,
-  runFor,
-  stateOf,
-} from '../../../../sim/mesh/mesh.ts';
+import { alive, commandOk, type Mesh, type MeshOptions, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { lookAt } from '../deploy-and-wait.ts';
 import { releaseMesh } from '../releases.ts';
 
@@ -58,6 +50,8 @@ export const needs = (name: string, condition = 'service_started') => ({
 export const MIGRATED = needs('migrate', 'service_completed_successfully');
 export const RETURNS = { UpdateConfig: { FailureAction: 'rollback' } } as const;
 
+export const PAUSES = { UpdateConfig: { FailureAction: 'pause' } } as const;
+
 export function order<T>(mesh: Mesh, what: Command, host = alive(mesh)[0]!): T {
   const { result } = commandOk(mesh, host, what);
   return (result?.ok ? result.data : undefined) as T;
@@ -65,18 +59,10 @@ export function order<T>(mesh: Mesh, what: Command, host = alive(mesh)[0]!): T {
 
 export type Options = Partial<DeployCommand> & { host?: Host; eachLook?: () => void };
 
-/** Sends only the first request of a deploy. */
+/** Sends a deploy, and does not wait for it. */
 export function begin(mesh: Mesh, services: ServiceSpec[], options: Options = {}): DeployResult[] {
   const { host, eachLook: _, ...more } = options;
-  return order(mesh, { command: 'deploy', stack: 's', prune: true, waits: true, services, ...more }, host);
-}
-
-/** Sends the second request. Returns false if it is refused. */
-export function finish(mesh: Mesh, [first]: DeployResult[], host = alive(mesh)[0]!): boolean {
-  if (!first?.unfinished) return true;
-  const answer = command(mesh, host, { command: 'finishDeploy', stack: 's', stamp: first.unfinished.stamp });
-  runFor(mesh, 1_500);
-  return answer.result?.ok === true;
+  return order(mesh, { command: 'deploy', stack: 's', prune: true, services, ...more }, host);
 }
 
 /** Returns true if the command exits with 0. */
@@ -86,11 +72,7 @@ export function deployFile(mesh: Mesh, services: ServiceSpec[], options: Options
   const judge = createDeployWait(pairSpecsWithResults(services, results), {});
   for (;;) {
     const { standings, isOver } = judge(mesh.world.now, lookAt(stateOf(host)));
-    const works = (name: string): boolean => standings.some((one) => one.name === name && one.isDone);
-    if (isOver) {
-      const isRefused = results[0]?.unfinished?.awaits.every(works) && !finish(mesh, results, host);
-      return !isRefused && standings.every(({ isDone }) => isDone);
-    }
+    if (isOver) return standings.every(({ isDone }) => isDone);
     runFor(mesh, 500);
     eachLook?.();
   }
@@ -171,4 +153,10 @@ export const servicesIn = (mesh: Mesh) => [...stateOf(alive(mesh)[0]!).services.
 export const namesIn = (mesh: Mesh): string[] =>
   servicesIn(mesh)
     .map(({ name }) => name)
+    .sort();
+
+/** Lists the services that no deploy or command has stopped. */
+export const startedIn = (mesh: Mesh): string[] =>
+  servicesIn(mesh)
+    .flatMap(({ name, stoppedAt }) => (stoppedAt === undefined ? name : []))
     .sort();

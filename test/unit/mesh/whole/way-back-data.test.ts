@@ -1,4 +1,4 @@
-/** No rollback is advised without saying which writes it hides (rule C92). */
+/** No rollback is advised without saying which writes it hides (rule C51). */
 
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
@@ -56,6 +56,6 @@ it.each([
 
 it('a rollback that keeps the volume loses nothing', () => {
   const mesh = start(db('good', 'old'));
-  deploy(mesh, db('bad', 'old'));
+  deploy(mesh, { ...db('bad', 'old'), UpdateConfig: { FailureAction: 'pause' } });
   expect(rollbacksIn(mesh)[0]).toMatchObject({ command: 'shoal rollback s_db', loses: null });
 });

@@ -1,19 +1,25 @@
-/** The advised rollback brings back the last release that worked (rules C51, C92). */
+/** The advised rollback brings back the last release that worked (rule C51). */
 
 import { describe, expect, it } from 'vitest';
 import { fixLines } from '../../../../cli/follow/problem-text.ts';
-import type { ServiceDeployPlan } from '../../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import type { StackRollbackPlan } from '../../../../protocol/base/contract/stacks.ts';
 import { ADDED_ROUTES_LABEL, DOMAINS_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { dryRunDeploy } from '../../../../protocol/control/commands/dry-run.ts';
+import type { Command } from '../../../../protocol/base/input.ts';
 import { fileUses } from '../../../../protocol/model/files/uses.ts';
+import { saveObject } from '../../../../protocol/model/objects/store.ts';
+import {
+  type StoredDeploy,
+  stackDeploysType,
+} from '../../../../protocol/model/objects/types/stack-deploys.ts';
+import { beginCommandWrites, writeGroup } from '../../../../protocol/model/services/write.ts';
 import { overallStatus } from '../../../../protocol/views/overview/status.ts';
 import { rollbackOffer } from '../../../../protocol/views/problems/rollback-offer.ts';
 import { stackComposeFile } from '../../../../protocol/views/queries/stacks.ts';
 import { type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { lookAt } from '../deploy-and-wait.ts';
 import { infoOf } from '../releases.ts';
+import { storeServices } from '../stored-rows.ts';
 import { content, secret } from '../users.ts';
 import {
   at,
@@ -43,12 +49,14 @@ function withSecret(spec: ServiceSpec, name = 's_password'): ServiceSpec {
 
 const secretsIn = (mesh: Mesh): string[] =>
   servicesIn(mesh).flatMap(({ spec }) => fileUses(spec).map(({ id }) => id));
+const BAD_WEB = { ContainerSpec: { Image: 'web:bad' } };
 const STACK = { type: 'stack', name: 's' };
+const PAUSES = { UpdateConfig: { FailureAction: 'pause' } } as const;
 
 it('the command and status advise the rollback of a service if the deploy has changed only that', () => {
   const db = service('db:good-5432');
   const mesh = start(db, service('web:good-80', 8080));
-  deployFile(mesh, [db, service('web:bad-80', 8081)]);
+  deployFile(mesh, [db, service('web:bad-80', 8081, PAUSES)]);
   const stopped = overallStatus(stateOf(mesh.hosts[0]!)).troubles.find(
     ({ kind }) => kind === 'update-stopped',
   );
@@ -57,9 +65,12 @@ it('the command and status advise the rollback of a service if the deploy has ch
   );
 });
 
-it.each([{}, RETURNS])(
-  'they advise that of the stack if it has changed several services, also when repeated (%j)',
-  (policy) => {
+it.each([
+  [PAUSES, STACK],
+  [{}, undefined],
+])(
+  'they advise that of the stack if several services have stayed, also when repeated (%j)',
+  (policy, advice) => {
     const file = (web: string, network: string) => [
       service('db:good-5432', undefined, on(network)),
       service(`web:${web}-80`, 8080, { ...on(network), ...policy }),
@@ -67,7 +78,7 @@ it.each([{}, RETURNS])(
     const mesh = start(...file('good', 'back'));
     for (const _ of [1, 2]) {
       deployFile(mesh, file('bad', 'other'));
-      expect(adviceFor(mesh, 's_web')).toEqual(STACK);
+      expect(adviceFor(mesh, 's_web')).toEqual(advice);
     }
     order(mesh, { command: 'rollbackStack', stack: 's' });
     runFor(mesh, 30_000);
@@ -89,19 +100,76 @@ it.each([
   deployFile(mesh, file('bad'));
   runFor(mesh, 30_000);
   const { troubles } = overallStatus(stateOf(mesh.hosts[0]!));
-  expect(troubles.map(({ kind }) => kind)).toContain('rolled-back');
+  expect(troubles.map(({ kind }) => kind)).toEqual(['rolled-back']);
   expect(troubles.flatMap(({ rollback }) => rollback ?? [])).toEqual([]);
 });
 
-it('a deploy that only moves a domain to a closed port is undone without the release before it', () => {
+it('a rollback after an undo replaces no container, and ends the problem of a new service', () => {
+  const mesh = start(service('web:one-80', 8080));
+  deployFile(mesh, [service('web:two-80', 8080), service('web2:x', undefined, { TaskTemplate: BAD_WEB })]);
+  runFor(mesh, 30_000);
+  const kinds = () => overallStatus(stateOf(mesh.hosts[0]!)).troubles.map(({ kind }) => kind);
+  const ids = () => containersOf(mesh).map(({ seen }) => seen.id);
+  const before = ids();
+  expect(kinds()).toEqual(['rolled-back']);
+  order(mesh, { command: 'rollbackStack', stack: 's' });
+  runFor(mesh, 30_000);
+  expect([kinds(), ids(), behind(mesh, 8080)]).toEqual([[], before, ['web:one-80']]);
+});
+
+it('the file of a stack is the newest one that was not undone', () => {
+  const mesh = overlayMesh();
+  const shownAfter = (text: string) => {
+    begin(mesh, [service(`web:${text}-80`, 8080)]);
+    order(mesh, { command: 'storeStackFile', stack: 's', text });
+    runFor(mesh, 40_000);
+    const { text: shown, changed } = stackComposeFile(stateOf(mesh.hosts[0]!), 's');
+    return [shown, ...changed].join();
+  };
+  const texts = ['one', 'bad2', 'bad3', 'one', 'bad4', 'five', 'bad6'];
+  expect(texts.map(shownAfter)).toEqual(['one', 'one', 'one', 'one', 'one', 'five', 'five']);
+});
+
+it('a rollback takes back the last deploy that 0.8 has stored, once', () => {
+  const mesh = overlayMesh();
+  const host = mesh.hosts[0]!;
+  for (const tag of ['one', 'two']) {
+    const services = [service(`web:${tag}-80`, 8080)];
+    const [held] = servicesIn(mesh);
+    const previous = held && { task: held.spec.TaskTemplate, hostPorts: [], number: 1 };
+    storeServices(host, { command: 'deploy', stack: 's', services }, (spec) => spec);
+    if (previous) writeGroup(stateOf(host), held.id, 'Previous', previous);
+    runFor(mesh, 40_000);
+  }
+  const { id } = servicesIn(mesh)[0]!;
+  const services = [{ id, service: 's_web', result: 'updated', changes: ['image'], versions: [1, 2] }];
+  const stored = { number: 2, at: Math.floor(stateOf(host).wall), by: 'h1', caller: null, services };
+  beginCommandWrites(stateOf(host));
+  saveObject(stateOf(host), stackDeploysType, 's', [stored as StoredDeploy]);
+  runFor(mesh, 5_000);
+  expect(behind(mesh, 8080)).toEqual(['web:two-80']);
+  for (const returns of [[{ service: 's_web', to: 1 }], []]) {
+    expect(order(mesh, { command: 'rollbackStack', stack: 's' })).toMatchObject({ returns });
+    runFor(mesh, 40_000);
+    expect(behind(mesh, 8080)).toEqual(['web:one-80']);
+  }
+});
+
+it.each<Command>([
+  { command: 'rollback', service: 's_web' },
+  { command: 'rollbackStack', stack: 's' },
+])('$command undoes the move of a domain to a closed port without the release before it', (rollback) => {
   const web = (version: string, route: string) =>
     service(`web:${version}-80`, undefined, { Labels: { [DOMAINS_LABEL]: route } });
   const mesh = start(web('one', 'a.test:80'));
   deployFile(mesh, [web('two', 'a.test:80')]);
   // Under its old name, the deploy would be refused (rule C57).
   deployFile(mesh, [web('two', 'b.test:81')]);
-  expect(rollbackOffer(stateOf(mesh.hosts[0]!), servicesIn(mesh)[0]!)).toEqual(STACK);
-  order(mesh, { command: 'rollbackStack', stack: 's' });
+  expect(rollbackOffer(stateOf(mesh.hosts[0]!), servicesIn(mesh)[0]!)).toEqual({
+    type: 'service',
+    name: 's_web',
+  });
+  order(mesh, rollback);
   runFor(mesh, 30_000);
   expect(behindDomain(mesh, 'a.test')).toEqual(['web:two-80']);
 });
@@ -112,7 +180,7 @@ it('there is nothing to roll back if the deploy has only created the failing ser
   expect(adviceFor(mesh, 's_app')).toBeUndefined();
 });
 
-it.each([{}, RETURNS])('after two failed deploys, a shared secret has one value (%j)', (policy) => {
+it.each([{}, PAUSES])('after two failed deploys, a shared secret has one value (%j)', (policy) => {
   const mesh = overlayMesh();
   const deploy = (web: string, password: string) =>
     deployFile(
@@ -127,15 +195,15 @@ it.each([{}, RETURNS])('after two failed deploys, a shared secret has one value 
   deploy('bad', 'two');
   runFor(mesh, 30_000);
   deploy('bad2', 'two');
-  expect(adviceFor(mesh, 's_web')).toEqual({ ...STACK, firstDeploy: 2 });
-  order(mesh, { command: 'rollbackStack', stack: 's', force: true });
+  expect(adviceFor(mesh, 's_web')).toEqual(policy === PAUSES ? { ...STACK, firstDeploy: 2 } : undefined);
+  if (policy === PAUSES) order(mesh, { command: 'rollbackStack', stack: 's', force: true });
   runFor(mesh, 60_000);
   expect(secretsIn(mesh)).toEqual(before);
 });
 
-describe('after a deploy that has failed for the web alone', () => {
+describe.each([{}, PAUSES])('after a deploy that has failed for the web alone (%j)', (policy) => {
   const file = (web: string, worker: string, more = {}) => [
-    service(`web:${web}-80`, 8080),
+    service(`web:${web}-80`, 8080, policy),
     service(`worker:${worker}`, undefined, more),
   ];
   function deploy(mesh: Mesh, text: string, services: ServiceSpec[]): void {
@@ -170,7 +238,7 @@ describe('after a deploy that has failed for the web alone', () => {
     deploy(mesh, 'three', file('three', 'three'));
     expect(rollBack(mesh).firstDeploy).toBeUndefined();
     expect(rollBack(mesh).returns).toEqual([]);
-    expect(imagesIn(mesh)).toEqual(['web:one-80', 'worker:two']);
+    expect(imagesIn(mesh)).toEqual(['web:one-80', policy === PAUSES ? 'worker:two' : 'worker:one']);
   });
 
   it('the rollback of a later failure stops at that repair', () => {
@@ -197,24 +265,6 @@ describe('after a deploy that has failed for the web alone', () => {
     rollBack(mesh);
     expect(imagesIn(mesh)).toEqual(['web:one-80', 'worker:own']);
   });
-});
-
-it('the dry run warns once when a shared secret changes', () => {
-  const mesh = overlayMesh();
-  const services = [withSecret(service('db:good-5432')), withSecret(service('web:good-80'))];
-  deployFile(mesh, services, { files: [content('s_password')] });
-  const warningsFor = (value: string) => {
-    const plans = dryRunDeploy(stateOf(mesh.hosts[0]!), {
-      command: 'deploy',
-      stack: 's',
-      services,
-      files: [content('s_password', value)],
-    });
-    return (plans as ServiceDeployPlan[])
-      .flatMap(({ findings = [] }) => findings)
-      .filter(({ kind }) => kind === 'shared-secret');
-  };
-  expect([warningsFor('one').length, warningsFor('two').length]).toEqual([0, 1]);
 });
 
 it('an external secret keeps its value, unless the rollback undoes only its change', () => {

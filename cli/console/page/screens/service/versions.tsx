@@ -2,11 +2,12 @@
 
 import type { ServiceInfo, ServiceVersionInfo } from '../../../../../protocol/base/contract/api.ts';
 import { imageWithShortDigest } from '../../../../../protocol/base/formats/image-name.ts';
+import { shipperText } from '../../../../base/words/shipment.ts';
 import { RestoreCommand } from '../../actions/backup-first.tsx';
 import { useVersions } from '../../actions/change.tsx';
 import { Differences } from '../../actions/differences.tsx';
 import { mesh } from '../../connection/index.ts';
-import { Age, Button, count, Failed, Loading, Section, State } from '../../parts/index.ts';
+import { Age, Button, count, DeployState, Failed, Loading, Section, Shipment } from '../../parts/index.ts';
 
 interface VersionsProps {
   service: ServiceInfo;
@@ -29,8 +30,8 @@ export function Versions({ service, onRollback }: VersionsProps) {
 }
 
 function Version({ version, service, onRollback }: VersionsProps & { version: ServiceVersionInfo }) {
-  const { number, at, by, image, changes, current, returnsTo, details } = version;
-  const failed = version.failed ?? version.updateFailure;
+  const { number, at, image, changes, current, returnsTo, details } = version;
+  const shipper = shipperText(version);
   const running = mesh.value?.tasks.filter(
     (task) => task.serviceId === service.id && task.version === number && task.state === 'running',
   );
@@ -41,18 +42,18 @@ function Version({ version, service, onRollback }: VersionsProps & { version: Se
         <div class="row">
           <h3>Version {number}</h3>
           {current && <span class="version-current">current</span>}
-          {failed !== undefined && <State tone="bad">failed</State>}
+          <DeployState shipped={version} />
         </div>
         <code class="service-text">{imageWithShortDigest(image)}</code>
-        <span class="muted">
+        <span class="muted service-text">
           {at && <Age at={at} />}
-          {by && ` on ${by}`}
+          {shipper && ` · ${shipper}`}
           {returnsTo !== undefined && ` · back to version ${returnsTo}, now numbered ${number}`}
           {running?.length ? ` · ${count(running.length, 'running task')}` : ''}
         </span>
       </div>
       <div class="version-body">
-        {failed && <p class="service-text">{failed}</p>}
+        <Shipment shipped={version} />
         <Differences differences={differences} />
         {differences.length === 0 && (
           <p class="muted">

@@ -95,6 +95,7 @@ describe('the hostname of a task with a volume', () => {
     deploy(mesh, home, withMounts('db', []));
     runFor(mesh, 20_000);
     const unplaceable = withMounts('db', [DATA]);
+    unplaceable.UpdateConfig = { FailureAction: 'pause' };
     unplaceable.TaskTemplate.Resources = { Reservations: { MemoryBytes: 2 ** 50 } };
     deploy(mesh, home, withMounts('db', [], { Image: 'db:2' }));
     runUntilTrue(mesh, 10_000, () => hostnames(mesh).length === 2);

@@ -284,17 +284,27 @@ describe('an update of a task with a volume', () => {
   });
 
   it.each([
-    ['ends soon', { exitMs: 4_000, exitCode: 1 }],
-    ['cannot be started', { refusal: 'no such program' }],
-  ])('to a version that %s brings the old one back, until another version is asked for', (_how, broken) => {
+    ['ends soon', false, { exitMs: 4_000, exitCode: 1 }],
+    ['ends soon', true, { exitMs: 4_000, exitCode: 1 }],
+    ['cannot be started', false, { refusal: 'no such program' }],
+    ['cannot be started', true, { refusal: 'no such program' }],
+  ])('to a version that %s brings the old one back for good (pause: %s)', (_how, pauses, broken) => {
     const { mesh, holder, isSafe } = withDatabase(2, (name) => (name === 'db:2' ? broken : {}));
     const images = (): string[] =>
       running(holder.engine).map(({ name }) => holder.engine.containers.get(name)!.plan.image);
-    deploy(mesh, hostOf(mesh, 1), database(1, 'db:2'));
+    deploy(
+      mesh,
+      hostOf(mesh, 1),
+      database(1, 'db:2', pauses ? { UpdateConfig: { FailureAction: 'pause' } } : {}),
+    );
     runFor(mesh, 120_000);
     expect(images()).toEqual(['db:1']);
     const [shown] = listServices(stateOf(hostOf(mesh, 1)));
-    expect(shown).toMatchObject({ update: 'paused', running: 1, message: expect.stringContaining('db:2: ') });
+    expect(shown).toMatchObject(
+      pauses
+        ? { update: 'paused', running: 1, message: expect.stringContaining('db:2: ') }
+        : { update: null, running: 1, wentBack: true, image: 'db:1' },
+    );
     const { started } = holder.engine;
     const before = started.length;
     runFor(mesh, 600_000);
