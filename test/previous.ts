@@ -14,15 +14,26 @@ export const PREVIOUS = RELEASES.at(-1)!;
 export const hasPreviousSources = (): boolean =>
   spawnSync('git', ['-C', REPO, 'cat-file', '-e', `${PREVIOUS.commit}^{commit}`]).status === 0;
 
-/** Returns the exports of these files together. Their paths begin at the project's root. */
-export function loadPrevious<Exports>(...files: string[]): Exports {
+/** Unpacks these folders of its sources into a new folder, which the caller removes. */
+export function unpackPrevious(...parts: string[]): string {
   const folder = mkdtempSync(join(tmpdir(), 'shoal-previous-'));
+  const unpack = `git archive ${PREVIOUS.commit} package.json ${parts.join(' ')} | tar -x -C "$0"`;
+  execFileSync('sh', ['-c', unpack, folder], { cwd: REPO });
+  symlinkSync(join(REPO, 'node_modules'), join(folder, 'node_modules'));
+  return folder;
+}
+
+/** Returns the exports of these files together. Their paths begin at `folder`. */
+export function loadFrom<Exports>(folder: string, ...files: string[]): Exports {
+  const load = createRequire(join(folder, 'package.json'));
+  return Object.assign({}, ...files.map((file) => load(`./${file}`)));
+}
+
+/** Like `loadFrom`, for modules of the core, which import nothing later on. */
+export function loadPrevious<Exports>(...files: string[]): Exports {
+  const folder = unpackPrevious('agent', 'protocol', 'sim');
   try {
-    const unpack = `git archive ${PREVIOUS.commit} package.json agent protocol sim | tar -x -C "$0"`;
-    execFileSync('sh', ['-c', unpack, folder], { cwd: REPO });
-    symlinkSync(join(REPO, 'node_modules'), join(folder, 'node_modules'));
-    const load = createRequire(join(folder, 'package.json'));
-    return Object.assign({}, ...files.map((file) => load(`./${file}`)));
+    return loadFrom(folder, ...files);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

@@ -12,6 +12,12 @@ export class ApiError extends Error {
     super(message);
     this.failure = failure(code, message, kind);
   }
+
+  static from({ code, message, kind, findings }: Failure): ApiError {
+    const error = new ApiError(code, message, kind);
+    if (findings) error.failure.findings = findings;
+    return error;
+  }
 }
 
 /**

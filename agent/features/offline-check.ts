@@ -97,7 +97,10 @@ function tryDeploy(state: State, deploy: DeployCommand): Checked {
   const { services } = deploy;
   const stored = storeStandIns(state, deploy);
   const tags = Object.fromEntries(tagsToResolve(state, deploy).map(({ image }) => [image, IN_REGISTRY]));
-  const tried = executeCommand(copyState(state), { ...deploy, services: services.map(forOneHost), tags });
+  const wanted = { ...deploy, services: services.map(forOneHost), tags };
+  // Only a plan lists all refusals, and only the deploy itself fails for want of consent.
+  orFail(executeCommand(copyState(state), { ...wanted, isPlan: true }));
+  const tried = executeCommand(copyState(state), wanted);
   const findings = (orFail(tried) as DeployResult[]).flatMap((result) => result.findings ?? []);
   const notes = findings.filter(({ kind }) => OF_EVERY_MESH.includes(kind)).map(({ text }) => text);
   const assumed = [

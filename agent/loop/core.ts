@@ -22,7 +22,7 @@ export function submitCommand<T>({ loop }: Core, wanted: Command): Promise<ApiAn
   return new Promise((resolve, reject) => {
     loop.command(wanted, (result) => {
       if (result.ok) resolve({ data: result.data as T, kept: result.kept });
-      else reject(new ApiError(result.failure.code, result.failure.message, result.failure.kind));
+      else reject(ApiError.from(result.failure));
     });
   });
 }

@@ -14,6 +14,7 @@ import type { RepoTestAction } from '../../protocol/control/duties/types/reposit
 import type { TestVisitAction } from '../../protocol/control/duties/types/visit.ts';
 import type { WhatIfScenario } from '../../protocol/control/whatif/scenario.ts';
 import { withConsoleLinks } from '../../protocol/network/domains/access/console.ts';
+import type { TagQuery } from '../../protocol/views/queries/tags.ts';
 import { oneLineOf } from '../base/system/error-text.ts';
 import { timeoutError, withTimeout } from '../base/waiting.ts';
 import { askCpuLoads } from '../between/calls/load.ts';
@@ -48,6 +49,7 @@ const ACTS: Record<string, Act> = {
   expiry: async (member, names: string[]) =>
     (await import('../data/expired.ts')).deleteExpiredVolumes(member, names),
   'image-check': ({ engine }, action: ImageCheckAction) => actOnImageCheck(engine, action),
+  'newer-image': async ({ engine }, query: TagQuery) => ({ ok: true, result: await engine.readTag(query) }),
   'public-dns': async (member, action: PublicDnsAction) =>
     (await import('../features/domains/zones/act.ts')).actOnPublicDns(member, action),
   repository: async (member, action: RepoTestAction, signal) =>

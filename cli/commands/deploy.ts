@@ -13,6 +13,7 @@ import { loadFiles } from '../actions/deploy/load-files.ts';
 import { type DeployOptions, deployFiles } from '../actions/deploy/steps.ts';
 import { UsageError } from '../base/failure.ts';
 import type { ProjectNames } from '../compose/names.ts';
+import { YES_HELP } from '../connection/consent.ts';
 import type { Context } from '../connection/context.ts';
 import { startGit } from '../follow/shipment.ts';
 import { withReleaseOptions } from '../follow/wait/settle.ts';
@@ -161,10 +162,7 @@ export const define: CommandModule['define'] = (command, act) => {
         'replaceCompose',
       ]),
     )
-    .option(
-      '-y, --yes',
-      'do not ask before a service or its added domains are removed, or it loses the mount of a volume or folder; go back to a volume that it has left, or to a copy that its hosts cannot use; take ports and domains that another stack keeps after a failed deploy',
-    )
+    .option('-y, --yes', YES_HELP)
     .option('--dry-run', 'show what would happen, and change nothing')
     .option(
       '--show-values',

@@ -8,6 +8,7 @@ import {
   routeText,
 } from '../../protocol/base/formats/route.ts';
 import { UsageError } from '../base/failure.ts';
+import { createConsent, YES_HELP } from '../connection/consent.ts';
 import { type Context, show } from '../connection/context.ts';
 import { untilServicesProtected } from '../follow/domains/access-rules.ts';
 import { untilServed } from '../follow/domains/wait.ts';
@@ -15,7 +16,7 @@ import { type WaitOptions, withWaitOptions } from '../follow/wait/settle.ts';
 import { type CommandModule, collect } from './command.ts';
 
 type Options = { port?: string; path?: string; access?: string; except?: string[] } & Partial<
-  Record<'http' | 'www' | 'sticky' | 'stripPath' | 'httpsTask' | 'compress', boolean>
+  Record<'http' | 'www' | 'sticky' | 'stripPath' | 'httpsTask' | 'compress' | 'yes', boolean>
 > &
   WaitOptions;
 
@@ -66,8 +67,11 @@ const expose = async (
     access,
     ...(chosen.length > 0 && { options: chosen }),
   };
-  const answer = await context.call('POST /services/:service/expose', { params: { service }, body });
-  for (const note of answer.data.notes ?? []) context.tell(`note: ${note}`);
+  const consent = createConsent(context, options.yes);
+  const answer = await consent.send((confirm) =>
+    context.call('POST /services/:service/expose', { params: { service }, query: { confirm }, body }),
+  );
+  for (const text of answer.data.notes ?? []) if (!consent.wasAsked({ text })) context.tell(`note: ${text}`);
   const has = [
     ...answer.data.routes.map((route) => `the domain ${route}`),
     ...(access === undefined ? [] : [`the access rule ${access}`]),
@@ -110,6 +114,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('--sticky', 'keep each visitor on the same replica, using a cookie')
     .option('--strip-path', 'remove the path before passing the request to a task')
     .option('--https-task', 'connect to the tasks over HTTPS, without verifying their certificate')
+    .option('--yes', YES_HELP)
     .action((service: string, words: string[], options: Options) =>
       act((context) => expose(context, service, words, options)),
     );

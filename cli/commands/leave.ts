@@ -2,7 +2,7 @@
 
 import { CommandError, EXIT } from '../base/failure.ts';
 import { oneLine } from '../base/output/output.ts';
-import { ask } from '../connection/confirm.ts';
+import { createConsent, YES_HELP } from '../connection/consent.ts';
 import { type Context, show } from '../connection/context.ts';
 import { successorNote } from '../connection/contexts/advice.ts';
 import type { CommandModule } from './command.ts';
@@ -36,29 +36,15 @@ interface Options {
 const orNothing = <T>(advice: Promise<T>): Promise<T | null> =>
   advice.catch((error) => (error instanceof CommandError ? null : Promise.reject(error)));
 
-/**
- * Returns the losses to confirm, but only at a terminal. The last host needs no question, since it refuses to
- * leave.
- */
-async function lossesToConfirm(context: Context): Promise<string[]> {
-  const { stdin, stderr } = context.io;
-  if (context.json || !stdin?.isTTY || !stderr.isTTY) return [];
-  const answer = await orNothing(context.call('GET /leave', {}));
-  return answer && !answer.data.isLast ? answer.data.losses : [];
-}
-
 async function leave(context: Context, { keep, force, yes }: Options): Promise<number> {
-  const losses = yes || force ? [] : await lossesToConfirm(context);
-  for (const loss of losses) context.tell(`warning: ${oneLine(loss)}`);
-  if (losses.length > 0 && !(await ask(context, 'causes an outage', 'Leave anyway?'))) {
-    context.tell('nothing was changed');
-    return EXIT.failed;
-  }
   const successor = context.json ? null : await orNothing(successorNote(context));
-  if (context.io.stderr.isTTY && !keep) context.tell('stopping the containers ...');
-  const envelope = await context.call('POST /leave', { body: { keep, force }, deadlineMs: DEADLINE_MS });
+  const consent = createConsent(context, yes);
+  if (context.io.stderr.isTTY && !keep) context.tell('leaving ...');
+  const envelope = await consent.send((confirm) =>
+    context.call('POST /leave', { query: { confirm }, body: { keep, force }, deadlineMs: DEADLINE_MS }),
+  );
   const { freshness } = envelope;
-  freshness.warnings = freshness.warnings.filter((warning) => !losses.includes(warning));
+  freshness.warnings = freshness.warnings.filter((text) => !consent.wasAsked({ text }));
   show(context, envelope, () => `${freshness.host} has left the mesh`);
   if (context.json) return EXIT.done;
   for (const note of envelope.data.notes ?? []) context.tell(`note: ${oneLine(note)}`);
@@ -74,9 +60,6 @@ export const define: CommandModule['define'] = (command, act) => {
       'keep the containers running; they cannot resolve names until they get another resolver',
     )
     .option('--force', 'leave even if this is the last host, which deletes the mesh')
-    .option(
-      '--yes',
-      'do not ask before a domain goes offline, data stays behind, or only workers remain (implied by --force)',
-    )
+    .option('--yes', `${YES_HELP} (implied by --force)`)
     .action((options: Options) => act((context) => leave(context, options)));
 };

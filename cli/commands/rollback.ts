@@ -5,9 +5,9 @@
 import { InvalidArgumentError } from 'commander';
 import { withGoneImages } from '../actions/services/gone-images.ts';
 import { stackNamed } from '../actions/services/stack-named.ts';
-import { CommandError, EXIT, UsageError } from '../base/failure.ts';
+import { CommandError, UsageError } from '../base/failure.ts';
 import { oneLine } from '../base/output/output.ts';
-import { ask } from '../connection/confirm.ts';
+import { createConsent, YES_HELP } from '../connection/consent.ts';
 import type { Context } from '../connection/context.ts';
 import { authorQuery } from '../follow/shipment.ts';
 import { follow, followAll, withEarlierProblems } from '../follow/wait/changes.ts';
@@ -42,18 +42,12 @@ async function rollbackStack(context: Context, stack: string, options: Options):
   const params = { stack };
   const { data: plan } = await context.call('GET /stacks/:stack/rollback', { params });
   for (const { service, to } of plan.returns) if (to !== null) await refuseGoneImage(context, service, to);
-  if (plan.asks.length > 0 && !options.yes) {
-    const loss = plan.loses ? `, and hides ${plan.loses}` : '';
-    const what = `gives ${plan.asks.join(', ')} a different image or different mounts, but does not roll back the data${loss}`;
-    if (!(await ask(context, what, `This ${what}. Continue?`))) return EXIT.failed;
-  }
-  const body = { deploy: plan.deploy.number, force: plan.asks.length > 0 };
+  const body = { deploy: plan.deploy.number };
   const waitOptions = await withEarlierProblems(context, { ...options, isQuiet: !context.json });
-  const answer = await context.call('POST /stacks/:stack/rollback', {
-    params,
-    body,
-    query: { ...releaseQuery(options), ...(await authorQuery(context.io)) },
-  });
+  const query = { ...releaseQuery(options), ...(await authorQuery(context.io)) };
+  const answer = await createConsent(context, options.yes).send((confirm) =>
+    context.call('POST /stacks/:stack/rollback', { params, body, query: { ...query, confirm } }),
+  );
   const { services, ...done } = answer.data;
   const envelope = { ...answer, data: { ...done, services: services.map(({ result }) => result) } };
   if (!context.json)
@@ -61,24 +55,6 @@ async function rollbackStack(context: Context, stack: string, options: Options):
   if (services.length > 0) return followAll(context, services, waitOptions, envelope);
   const message = `deploy ${plan.deploy.number} of ${stack} has nothing left to roll back: \`shoal history ${stack}\` lists what it changed, which you can undo by deploying the previous compose file`;
   throw new CommandError({ code: 'BAD_REQUEST', message });
-}
-
-/**
- * Asks before a rollback hides writes. A script only needs `--yes` if the service would write to another
- * copy, since no later deploy could then bring all writes back.
- */
-async function acceptsLoss(context: Context, service: string, { to, yes }: Options): Promise<boolean> {
-  const { io, json } = context;
-  const params = { service };
-  const { data: versions } = await context.call('GET /services/:service/history', { params });
-  const target = versions.find((one) => (to === undefined ? one.isRollbackTarget : one.number === to));
-  if (!target?.loses) return true;
-  const what = `hides ${target.loses}`;
-  const isAttended = !json && !io.env['CI'] && io.stdin?.isTTY && io.stderr.isTTY;
-  if (!yes && isAttended) return ask(context, what, `This ${what}. Continue?`);
-  if (!yes && target.switchesVolume) throw new UsageError(`this ${what}: add --yes to confirm`);
-  context.tell(`note: this ${what}`);
-  return true;
 }
 
 export const examples: CommandModule['examples'] = [
@@ -95,24 +71,20 @@ export const define: CommandModule['define'] = (command, act) => {
       'for a service: version number from `shoal history` (default: the version before the last change, skipping failed updates)',
       parseNumber,
     )
-    .option(
-      '--yes',
-      'do not ask before changing the mounts of a service, or the image of one with data in a stack',
-    )
+    .option('--yes', YES_HELP)
     .action((service: string, options: Options) =>
       act(async (context) => {
         const stack = await stackNamed(context, service);
         if (stack !== null) return rollbackStack(context, stack, options);
         const { to } = options;
         if (to !== undefined) await refuseGoneImage(context, service, to);
-        if (!(await acceptsLoss(context, service, options))) return EXIT.failed;
         const body = to === undefined ? {} : { to };
         const waitOptions = await withEarlierProblems(context, { ...options, isQuiet: !context.json });
-        const answer = context.call('POST /services/:service/rollback', {
-          params: { service },
-          body,
-          query: { ...releaseQuery(options), ...(await authorQuery(context.io)) },
-        });
+        const query = { ...releaseQuery(options), ...(await authorQuery(context.io)) };
+        const params = { service };
+        const answer = createConsent(context, options.yes).send((confirm) =>
+          context.call('POST /services/:service/rollback', { params, body, query: { ...query, confirm } }),
+        );
         return follow(context, answer, waitOptions);
       }),
     );

@@ -7,12 +7,7 @@ import { isSetAsideName } from '../../protocol/base/formats/standby.ts';
 import { formatBytes } from '../../protocol/base/text/bytes.ts';
 import { durationText } from '../../protocol/base/text/duration-text.ts';
 import { shortList } from '../../protocol/base/text/few-of.ts';
-import {
-  describeVolumeCopy,
-  formatUtc,
-  longPauseWarning,
-  standbyLines,
-} from '../../protocol/base/words/volume-info.ts';
+import { describeVolumeCopy, longPauseWarning, standbyLines } from '../../protocol/base/words/volume-info.ts';
 import { untilTasksRun, withRestartOptions } from '../actions/copy/restored.ts';
 import { backupVolume, type MoveOptions, moveVolume } from '../actions/copy/volume.ts';
 import { deletedText, deleteVolume, deleteVolumes } from '../actions/delete-volumes.ts';
@@ -20,7 +15,8 @@ import { type RestoreOptions, restoreAnyVolume, withBackupOptions } from '../act
 import { CommandError, EXIT } from '../base/failure.ts';
 import { since, tree } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
-import { ask, confirm } from '../connection/confirm.ts';
+import { confirm } from '../connection/confirm.ts';
+import { createConsent, YES_HELP } from '../connection/consent.ts';
 import { type Context, sayJson, show } from '../connection/context.ts';
 import { bandwidthOption } from '../follow/moving.ts';
 import { tellResults } from '../follow/results.ts';
@@ -158,11 +154,16 @@ const prune = async (context: Context, isSure: boolean): Promise<number> => {
   return kept.length > 0 ? EXIT.failed : EXIT.done;
 };
 
-const use = async (context: Context, volume: string, host: string, force?: boolean): Promise<void> => {
-  const answer = await context.call('POST /volumes/:volume/use', {
-    params: { volume },
-    body: { host, force },
-  });
+type UseOptions = { force?: boolean; yes?: boolean };
+
+const use = async (context: Context, volume: string, host: string, { force, yes }: UseOptions) => {
+  const answer = await createConsent(context, yes).send((confirm) =>
+    context.call('POST /volumes/:volume/use', {
+      params: { volume },
+      query: { confirm },
+      body: { host, force },
+    }),
+  );
   show(
     context,
     answer,
@@ -200,24 +201,12 @@ const accept = async (context: Context, volume: string, host?: string): Promise<
   if (!context.json) tellResults(context, [answer.data]);
 };
 
-const agreesToRevert = async (context: Context, volume: string): Promise<boolean> => {
-  const { aside, revert } = (await context.call('GET /volumes/:volume', { params: { volume } })).data;
-  // The agent explains why any other volume cannot be reverted to.
-  if (!aside) return true;
-  const volumes = revert?.volumes.join(', ') ?? `${aside.of} and the volumes of the same failover`;
-  const what = [`takes ${volumes} back to ${formatUtc(aside.at)}`, ...(revert?.warnings ?? [])].join('; ');
-  return ask(context, what, `This ${what}. The later writes are set aside. Continue?`);
-};
-
 type RevertOptions = Partial<WaitOptions> & { yes?: boolean };
 
 const revert = async (context: Context, volume: string, options: RevertOptions): Promise<number> => {
-  // Scripts have no terminal, and need no --yes.
-  if (!options.yes && context.io.stdin?.isTTY && !(await agreesToRevert(context, volume))) {
-    context.tell('nothing was changed');
-    return EXIT.failed;
-  }
-  const answer = await context.call('POST /volumes/:volume/revert', { params: { volume } });
+  const answer = await createConsent(context, options.yes).send((confirm) =>
+    context.call('POST /volumes/:volume/revert', { params: { volume }, query: { confirm } }),
+  );
   const { volumes, host, restarting: tasks = [] } = answer.data;
   const text = `tasks that use ${volumes.join(', ')} start on ${host}, with the data that was set aside`;
   if (!context.json) tellResults(context, [answer.data]);
@@ -307,8 +296,9 @@ export const define: CommandModule['define'] = (command, act) => {
       '--force',
       'choose it even if the constraints rule its host out, or if tasks may still write on a primary whose agent is stalled or down',
     )
-    .action((volume: string, host: string, { force }: { force?: boolean }) =>
-      act((context) => use(context, volume, host, force)),
+    .option('--yes', YES_HELP)
+    .action((volume: string, host: string, options: UseOptions) =>
+      act((context) => use(context, volume, host, options)),
     );
   onVolume(
     command,
@@ -322,7 +312,7 @@ export const define: CommandModule['define'] = (command, act) => {
       hidden: true,
     }),
   )
-    .option('--yes', 'do not ask')
+    .option('--yes', YES_HELP)
     .action((volume: string, options: RevertOptions) => act((context) => revert(context, volume, options)));
   onVolume(
     command,

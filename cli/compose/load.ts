@@ -51,6 +51,7 @@ import {
 } from './resolve/selection.ts';
 import { resolveShares } from './resolve/shares.ts';
 import { resolveStartOrder } from './resolve/start-order.ts';
+import { listVariables } from './resolve/variables.ts';
 import { resolveVolumes } from './resolve/volumes.ts';
 import { findWriters, followWriters, writersOf } from './resolve/writers.ts';
 
@@ -84,7 +85,7 @@ export interface Loaded {
   relativeMounts: RelativeMount[];
   /** Maps the local path of a relative bind mount to its path on the hosts. */
   onHost(path: string): string;
-  project: Required<ComposeFileFacts>;
+  project: Required<Omit<ComposeFileFacts, 'mayBeEmpty'>>;
   /** names of the `external` networks */
   externalNetworks: string[];
   /** the services that were left out for their profiles, by full name, each with one of its profiles */
@@ -174,6 +175,13 @@ const resolveNetworking = (project: ProjectDraft, report: Report): void => {
   applyLinks(project, report);
 };
 
+/** The project's `.env` is read only once, so what it uses is carried over. */
+const reportForReload = ({ variableUses }: Report): Report => ({
+  ...createReport(),
+  variableUses: new Map([...variableUses].filter(([key]) => key.startsWith('.'))),
+  refusesPipes: true,
+});
+
 const loadTrees = (
   trees: readonly Value[],
   choice: ProjectChoice,
@@ -232,12 +240,11 @@ const loadTrees = (
     folder,
     relativeMounts,
     onHost,
-    project: { ownStack, mayBeEmpty: [...report.mayBeEmpty] },
+    project: { ownStack, variables: listVariables(stack, chosen, report) },
     externalNetworks: externalNetworksOf(project),
     inactive: inactiveServices(project, stack),
     notes: mergeRemarks(report, notesFor(project, chosen, report.notes)),
-    reload: (more) =>
-      loadTrees(trees, choice, { ...options, ...more }, { ...createReport(), refusesPipes: true }),
+    reload: (more) => loadTrees(trees, choice, { ...options, ...more }, reportForReload(report)),
     json: () => composeJson({ stack, home, layers, chosen, written: mergedDraft(layers) }),
     merged(deployed) {
       const text = mergedFile(stack, layers, project, deployed);

@@ -42,12 +42,20 @@ export interface FileNote extends Remark {
   subject?: string;
 }
 
+export interface VariableUse {
+  /** the variables whose values make a difference */
+  set: string[];
+  unset: string[];
+  /** the filled text around the places of the unset variables */
+  around: string[];
+}
+
 export interface Report {
   problems: Remark[];
   /** things to know about accepted files: keys without effect, empty variables */
   notes: FileNote[];
-  /** variables of containers for which the files give an empty default */
-  mayBeEmpty: Set<string>;
+  /** the variables that values depend on, by the key of each value */
+  variableUses: Map<string, VariableUse[]>;
   /** services, networks and other definitions that the files describe, such as `services.web` */
   definitions: Set<string>;
   /** size of the project so far, for `read/limits.ts` */
@@ -62,7 +70,7 @@ const MAX_SHOWN = 20;
 export const createReport = (): Report => ({
   problems: [],
   notes: [],
-  mayBeEmpty: new Set(),
+  variableUses: new Map(),
   definitions: new Set(),
   size: { values: 0, characters: 0 },
 });
@@ -94,7 +102,10 @@ export const noteUnset = (report: Report, at: Position, key: string, name: strin
  * Splits `services.web.ports[0].target` into the definition and the key below it, without positions in lists.
  * Names may contain dots, so only `definitions` tells where one ends.
  */
-const split = (key: string, definitions: ReadonlySet<string>): { definition: string; below: string } => {
+export const splitKey = (
+  key: string,
+  definitions: ReadonlySet<string>,
+): { definition: string; below: string } => {
   // No name is longer than a DNS name, so the rest of a very long key is not searched.
   const ends = [...key.slice(0, 300).matchAll(/[.[]|$/g)].map(({ index }) => key.slice(0, index));
   const definition = ends.findLast((start) => definitions.has(start)) ?? '';
@@ -112,17 +123,17 @@ const split = (key: string, definitions: ReadonlySet<string>): { definition: str
  */
 export const mergeRemarks = <One extends Remark>({ definitions }: Report, remarks: readonly One[]): One[] => {
   const groups = Map.groupBy(remarks, ({ at, key, message }) => {
-    const { definition, below } = split(key, definitions);
+    const { definition, below } = splitKey(key, definitions);
     return JSON.stringify(
       definition === '' ? [at, key, message] : [definition.split('.', 1), below, message],
     );
   });
   return [...groups.values()].flatMap((group) => {
     const [first] = group;
-    const found = new Set(group.map(({ key }) => split(key, definitions).definition));
+    const found = new Set(group.map(({ key }) => splitKey(key, definitions).definition));
     if (!first || found.size < 2) return group;
     const [section = ''] = first.key.split('.', 1);
-    const { below } = split(first.key, definitions);
+    const { below } = splitKey(first.key, definitions);
     const names = [...found].map((definition) => definition.slice(section.length + 1)).join(', ');
     const key = section === 'services' && below !== '' ? below : [section, below].filter(Boolean).join('.');
     return { ...first, key, message: `${first.message} (${names})` };

@@ -3,19 +3,10 @@ import type { Finding, FindingKind, FindingLevel } from '../../protocol/base/con
 import type { DeployResult } from '../../protocol/base/contract/results.ts';
 import { oneLine } from '../base/output/output.ts';
 import type { Context } from '../connection/context.ts';
+import type { ClientNoteKind } from './note-answers.ts';
 
 /** `untyped` is a note of an answer that has no findings. */
-type ClientKind =
-  | 'dns-record'
-  | 'external-network'
-  | 'foreign-backup'
-  | 'inactive-profile'
-  | 'local-file'
-  | 'not-in-file'
-  | 'old-task'
-  | 'proxy'
-  | 'shared-context'
-  | 'untyped';
+type ClientKind = ClientNoteKind | 'untyped';
 
 /** A finding of the agent or of the client. */
 export interface AnyFinding extends Pick<Finding, 'level' | 'text'> {

@@ -107,8 +107,8 @@ export interface StaleBindMount {
 
 /** The answer of a host about the bind mounts of a deploy. */
 export interface BindMountFindings {
-  /** the file systems that the paths lie on */
-  mounts: { path: string; point: string; type: string }[];
+  /** the file systems that the paths lie on; `isFile`: the path is no folder */
+  mounts: { path: string; point: string; type: string; isFile: boolean | undefined }[];
   stale: StaleBindMount[];
 }
 

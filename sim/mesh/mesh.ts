@@ -91,6 +91,7 @@ export function createMesh(options: MeshOptions): Mesh {
     retired: new Map(),
   };
   world.outside.acts['visit'] = () => ({ ok: true, result: [] });
+  world.outside.acts['newer-image'] = () => ({ ok: true, result: null });
   world.outside.acts['standby'] = (host, action) => doStandbyAction(mesh, host, action);
   world.outside.acts['autoscale'] = (host, hosts) => askLoads(mesh, host, hosts);
   for (let i = 1; i <= options.hosts; i++) addHost(mesh);
@@ -267,6 +268,10 @@ export const serviceSpec = (
 
 export const deploy = (mesh: Mesh, host: Host, ...services: ServiceSpec[]): Answer =>
   commandOk(mesh, host, { command: 'deploy', stack: null, services });
+
+/** Like `deploy`, with `--yes`. */
+export const deployConfirmed = (mesh: Mesh, host: Host, ...services: ServiceSpec[]): Answer =>
+  commandOk(mesh, host, { command: 'deploy', stack: null, services, confirm: 'all' });
 
 export const hostNamed = (mesh: Mesh, name: string): Host | undefined =>
   mesh.hosts.find((host) => host.name === name);

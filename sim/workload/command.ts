@@ -4,6 +4,7 @@ import type { Random } from '../../protocol/base/random.ts';
 import type { Host } from '../machine/host.ts';
 import { command, hostNamed, type Mesh } from '../mesh/mesh.ts';
 import { type Action, type Args, pick } from '../run/event.ts';
+import { withConsent } from './consent.ts';
 import { withFindings } from './search.ts';
 
 /** Names that all operations share. */
@@ -26,7 +27,7 @@ export const commanding = (what: string, draw: (mesh: Mesh, random: Random) => C
 export function give(mesh: Mesh, { host: name = '', command: given }: Args): string {
   const host = hostNamed(mesh, name);
   if (!host?.agent || !given) return `${name} has no agent`;
-  command(mesh, host, withFindings(mesh, host, given));
+  command(mesh, host, withConsent(host, withFindings(mesh, host, given)));
   return `${name}: ${textOf(given)}`;
 }
 

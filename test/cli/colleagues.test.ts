@@ -183,7 +183,7 @@ describe.skipIf(withoutSshd)('a project with relative bind mounts, over ssh', ()
     expect(await run(bob, `volume use ${bob}/data h1`)).toMatch(DONE);
     for (const source of [`${bob}/data`, './data']) {
       checkOut('bob', 'blog', { db: { ...db, volumes: [`${source}:/data`] } });
-      expect(await run(bob, 'deploy --detach')).toMatch(DONE);
+      expect(await run(bob, `deploy --detach${source === './data' ? '' : ' --yes'}`)).toMatch(DONE);
     }
     expect(await sourcesIn('blog_db')).toEqual([`${bob}/data`]);
   });

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { loadCompose } from '../../cli/compose/load.ts';
-import { type FakeAgent, refuse, service, startFakeAgent } from './fake-agent.ts';
+import { type FakeAgent, refuse, service, startFakeAgent, WRITTEN } from './fake-agent.ts';
 import { shoal } from './run.ts';
 
 const REACHED = 'the agent was asked';
@@ -59,6 +59,19 @@ it.each([
   agent.answers['POST /deploy'] = agent.answers['POST /deploy/replace-compose'];
   expect((await run(line)).err.includes('./backups')).toBe(key === 'copiedPaths');
   expect(Object(agent.asked.at(-1)?.body)[key]).toEqual([folder]);
+});
+
+it('the dry run of a replacement ends with 1 if consent is missing', async () => {
+  const findings = [{ kind: 'ipv6-clients', level: 'ask', text: 'a port would lose its IPv6 clients' }];
+  const services = [{ service: 'shop_web', result: 'created', differences: [], tasks: [], findings }];
+  const data = { host: 'alpha', stopped: [], unnamed: [], services };
+  agent.answers['POST /deploy/replace-compose'] = (_, response) => {
+    response.end(`${JSON.stringify({ result: { data, freshness: agent.freshness } })}\n`);
+    return WRITTEN;
+  };
+  const line = 'deploy --replace-compose --dry-run';
+  expect(await run(line)).toMatchObject({ code: 1, err: expect.stringContaining('needs consent') });
+  expect(await run(`${line} --yes`)).toMatchObject({ code: 0 });
 });
 
 it.each([1, 2_000_000])(

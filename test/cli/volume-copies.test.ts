@@ -74,7 +74,7 @@ it('the last copy of a lost volume is kept, and the advice says how old it is', 
     expect(await shoal('volume', 'rm', 'shop_data', ...flags)).toMatch(
       /^exit 1.*would delete the only remaining data, on first/,
     );
-  expect(await shoal('volume', 'use', 'shop_data', 'first')).toMatch(
+  expect(await shoal('volume', 'use', 'shop_data', 'first', '--yes')).toMatch(
     /^exit 0.*older copy of shop_data on first/s,
   );
   await expect.poll(() => shoal('ps', 'shop_db'), POLL).toMatch(/first +running/);
@@ -89,7 +89,7 @@ it('a copy on a host that the constraints rule out is only used with --force', a
   fill(second, 'pinned_data', 'other');
   expect(await shoal('volume', 'use', 'pinned_data', 'second')).toMatch(/^exit 1.*cannot start on second/);
   expect(await shoal('ps', 'pinned_db')).toMatch(/first +running/);
-  expect(await shoal('volume', 'use', 'pinned_data', 'second', '--force')).toMatch(/^exit 0/);
+  expect(await shoal('volume', 'use', 'pinned_data', 'second', '--force', '--yes')).toMatch(/^exit 0/);
   await shoal('stack', 'rm', 'pinned');
 });
 
@@ -102,7 +102,7 @@ it('a deploy is refused for an external volume that no host has', async () => {
 it('the removal of a stack claims to delete no folder', async () => {
   const folder = join(first.dir, 'uploads');
   mkdirSync(folder);
-  await shoal('volume', 'use', folder, 'first');
+  await shoal('volume', 'use', folder, 'first', '--yes');
   expect(await deploy('site', folder)).toMatch(/^exit 0/);
   const removed = await shoal('rm', '--stack', 'site');
   expect(removed).toContain('shoal never deletes a folder');
@@ -156,5 +156,5 @@ it('a revert ends once the task runs on the data that a restore has set aside', 
   const stdin = Readable.from([Buffer.from((await on(first, 'volume', 'backup', 'wiki_data')).out)]);
   await run(['volume', 'restore', 'wiki_data'], { socket: first.socket, stdin });
   const [aside = ''] = /wiki_data-aside\S+/.exec(await shoal('volume', 'ls')) ?? [];
-  expect(await shoal('volume', 'revert', aside)).toMatch(/^exit 0.*1 task is running/s);
+  expect(await shoal('volume', 'revert', aside, '--yes')).toMatch(/^exit 0.*1 task is running/s);
 });

@@ -121,9 +121,10 @@ it('a volume moves with its task, and back again, but never over other data', as
 });
 
 it('a drained host names the tasks that stay for their data, or gives it away', async () => {
-  const drained = await on(first, 'host', 'drain', 'first', '-d');
+  const refused = await on(first, 'host', 'drain', 'first', '-d');
+  expect(refused).toMatchObject({ code: 1, err: expect.stringContaining('shop_db would be down') });
+  const drained = await on(first, 'host', 'drain', 'first', '-d', '--yes');
   expect(drained.err).toContain('shop_db stops, since its data is in shop_db on first: ');
-  expect(drained.err).toContain('warning: the service shop_db would have no task');
   expect(await on(first, 'host', 'drain', 'first', '--with-data')).toMatchObject({
     code: 0,
     err: expect.stringContaining('moved shop_db to second, with shop_db'),

@@ -31,7 +31,7 @@ interface Declared {
 }
 
 /** The parts of a compose file that refer to something outside of it. */
-interface Project {
+export interface Project {
   'x-shoal'?: { site?: string };
   services?: Record<
     string,
@@ -42,7 +42,7 @@ interface Project {
   networks?: Record<string, Declared | null>;
 }
 
-function filesOf({ services = {}, secrets, configs }: Project): string[] {
+export function filesOf({ services = {}, secrets, configs }: Project): string[] {
   const ofServices = Object.values(services).flatMap(({ env_file = [], build }) => [
     ...[env_file].flat().map((entry) => (typeof entry === 'string' ? entry : entry.path)),
     ...(build ? [join(typeof build === 'string' ? build : (build.context ?? '.'), 'Dockerfile')] : []),

@@ -21,6 +21,9 @@ let image: string;
 let info: object;
 let held: object | null;
 let engineAsked: number;
+let isPublic: boolean;
+/** manifests by their digest */
+let indexes: Record<string, object>;
 let answerEngine: (answer: ServerResponse) => unknown;
 let answerHead: (answer: ServerResponse) => unknown;
 
@@ -34,9 +37,12 @@ const engine = createServer(({ url = '' }, answer) => {
 const registry = createServer(({ url, method, headers }: IncomingMessage, answer) => {
   if (url === '/token?service=mock&scope=repository%3Ateam%2Fweb%3Apull')
     return answer
-      .writeHead(headers.authorization === `Basic ${btoa('me:pass')}` ? 200 : 401)
+      .writeHead(isPublic || headers.authorization === `Basic ${btoa('me:pass')}` ? 200 : 401)
       .end('{"token":"t"}');
-  if (method !== 'HEAD' || url !== '/v2/team/web/manifests/latest') return answer.writeHead(400).end();
+  const index = indexes[url?.replace('/v2/team/web/manifests/', '') ?? ''];
+  if (index && headers.authorization === 'Bearer t') return answer.end(JSON.stringify(index));
+  if ((method !== 'HEAD' || url !== '/v2/team/web/manifests/latest') && !index)
+    return answer.writeHead(400).end();
   if (headers.authorization === 'Bearer t') return answerHead(answer);
   const challenge = `Bearer realm="http://127.0.0.1:${port}/token",service="mock"`;
   return answer.writeHead(401, { 'www-authenticate': challenge }).end();
@@ -55,6 +61,7 @@ beforeEach(async () => {
   port = await listen(registry);
   image = `localhost:${port}/team/web`;
   [info, held, engineAsked] = [{ RegistryConfig: CONFIG }, null, 0];
+  [isPublic, indexes] = [false, {}];
   answerHead = (answer) => answer.writeHead(200, { 'docker-content-digest': NEW }).end();
   answerEngine = (answer) => answer.end(JSON.stringify({ Descriptor: { digest: NEW }, Platforms }));
 });
@@ -74,6 +81,29 @@ test('the engine is asked only about a new digest, and once', async () => {
   for (const _ of [1, 2])
     expect(await read({ image, known: OLD })).toMatchObject({ digest: NEW, platforms: ['linux/arm/v7'] });
   expect(engineAsked).toBe(1);
+});
+
+test.each([true, false])('a moved tag tells whether it needs a login: %s', async (needsLogin) => {
+  isPublic = !needsLogin;
+  const read = reader(PATIENT);
+  expect(await read({ image, known: OLD, compared: [OLD] })).toMatchObject({ needsLogin, changedSince: {} });
+  expect(await read({ image, known: NEW, compared: [NEW] })).toEqual({ digest: NEW });
+  expect(await read({ image, known: NEW, asksAccess: true })).toMatchObject({ needsLogin });
+});
+
+test('a moved tag tells for which platforms its image has changed', async () => {
+  const indexOf = (digests: Record<string, string>) => ({
+    manifests: Object.entries(digests).map(([architecture, digest]) => ({
+      digest,
+      platform: { os: 'linux', architecture },
+    })),
+  });
+  indexes[OLD] = indexOf({ amd64: 'a', arm64: 'b', ppc64le: 'c', unknown: 'd' });
+  indexes[NEW] = indexOf({ amd64: 'a', arm64: 'e', s390x: 'f', unknown: 'g' });
+  const changedSince = { [OLD]: ['linux/arm64', 'linux/ppc64le', 'linux/s390x'] };
+  expect(await reader(PATIENT)({ image, compared: [OLD] })).toMatchObject({ changedSince });
+  indexes[OLD] = { layers: [] };
+  expect(await reader(PATIENT)({ image, compared: [OLD] })).toHaveProperty('changedSince', {});
 });
 
 test('the engine decides if the HEAD request gives no digest, or may not use plain HTTP', async () => {

@@ -17,7 +17,13 @@ const named = (name: string, source: string, tag = 'mended'): ServiceSpec =>
   db(tag, source, { Name: `s_${name}` });
 
 const prune = (mesh: Mesh, services: ServiceSpec[], isConfirmed = false): string =>
-  said(mesh, { command: 'deploy', stack: 's', services, prune: true, dropsDomains: isConfirmed });
+  said(mesh, {
+    command: 'deploy',
+    stack: 's',
+    services,
+    prune: true,
+    confirm: isConfirmed ? 'all' : undefined,
+  });
 
 const REMOVALS: Command[] = [
   { command: 'removeStack', stack: 's' },
@@ -89,7 +95,7 @@ it('a rename follows its advice while both volumes may have the latest writes', 
   said(mesh, { command: 'stop', names: ['s_db'] });
   deploy(mesh, [named('db', 'new', 'crashes')]);
   expect(prune(mesh, [named('store', 'new')])).toContain('or keep old mounted');
-  expect(prune(mesh, [named('store', 'old')])).toMatch(ofKind('swapped-volume', 'old', 'new'));
+  expect(prune(mesh, [named('store', 'old')], true)).toMatch(ofKind('swapped-volume', 'old', 'new'));
   expect(mountedIn(mesh)).toEqual(['old']);
 });
 

@@ -21,6 +21,7 @@ import { containersOf, deployFile, order, reboot, service, servicesIn } from '..
 import { SEEDS } from './projects.ts';
 import {
   CASES,
+  CONFIRMED,
   db,
   deploy,
   deployConfirmed,
@@ -174,7 +175,7 @@ it.each([
   deploy(mesh, [db('good', 'old', more)]);
   homeOf(mesh, 'old').engine.volumes.set('new', 0);
   const before = containersOf(mesh);
-  expect(deployFile(mesh, [db('missing', 'new', more)])).toBe(false);
+  expect(deployFile(mesh, [db('missing', 'new', more)], CONFIRMED)).toBe(false);
   push(mesh, 'db:missing');
   expect(containersOf(mesh)).toEqual(before);
   expect(JSON.stringify(overallStatus(stateOf(mesh.hosts[0]!)))).toContain(text);
@@ -189,7 +190,7 @@ it('an update that keeps its volume, or only adds one, can be repeated once its 
   deploy(mesh, [spec]);
   push(mesh, 'db:missing');
   expect(mountedIn(mesh)).toEqual(['old']);
-  expect(deployFile(mesh, [spec])).toBe(true);
+  expect(deployFile(mesh, [spec], CONFIRMED)).toBe(true);
   expect(mountedIn(mesh)).toEqual(['old', 'up']);
 });
 

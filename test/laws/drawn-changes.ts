@@ -78,7 +78,8 @@ export function meshForChanges(seed: number) {
   const mesh = createMesh({ hosts: 2, seed, range: parseAddressRange('10.208.0.0/21') ?? undefined });
   const host = mesh.hosts[0]!;
   runFor(mesh, 10_000);
-  const informed = <C extends Command>(given: C): C => withFindings(mesh, host, given) as C;
+  const informed = <C extends Command>(given: C): C =>
+    ({ ...withFindings(mesh, host, given), confirm: 'all' }) as C;
   function give(given: Command): unknown {
     const answer = command(mesh, host, informed(given));
     runUntilTrue(mesh, 5_000, () => answer.result !== null);

@@ -16,14 +16,14 @@ const printedIn = (answer: unknown): Finding[] => findingsIn(answer).filter(({ l
 const without = (keys: string[], value: unknown): unknown =>
   JSON.parse(JSON.stringify(value, (key, inner) => (keys.includes(key) ? undefined : inner)));
 
-/** A real deploy shows the wait for a dependency as progress, so only a plan has a note on it. */
 function saidBy(answer: unknown): unknown {
-  if (!Array.isArray(answer)) return answer;
+  // Only a plan lists the refusals after the first one.
+  if (!Array.isArray(answer)) return without(['findings'], answer);
   return (answer as DeployResult[]).map(({ service, result, changes, findings = [] }) => ({
     service,
     result,
     changes,
-    findings: findings.filter(({ kind }) => kind !== 'waiting-release'),
+    findings,
   }));
 }
 
@@ -40,7 +40,7 @@ describe.each([FIRST_SEED, FIRST_SEED + 1])('with seed %i', (seed) => {
     const usual = play();
     useOtherWords();
     const other = play();
-    const words = ['text', 'notes', 'infoNotes', 'message'];
+    const words = ['text', 'notes', 'infoNotes', 'message', 'id'];
     expect(other).not.toEqual(usual);
     expect(without(words, other)).toEqual(without(words, usual));
   });

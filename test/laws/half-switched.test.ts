@@ -9,7 +9,17 @@ import { type Host, killAgent } from '../../sim/machine/host.ts';
 import { type Mesh, runFor, stateOf } from '../../sim/mesh/mesh.ts';
 import { releaseMesh } from '../unit/mesh/releases.ts';
 import { begin, reboot } from '../unit/mesh/whole/stack.ts';
-import { db, deploy, deployConfirmed, image, mountedIn, POLICIES, said, TWO_REPLICAS } from './switches.ts';
+import {
+  CONFIRMED,
+  db,
+  deploy,
+  deployConfirmed,
+  image,
+  mountedIn,
+  POLICIES,
+  said,
+  TWO_REPLICAS,
+} from './switches.ts';
 
 const MODES = [TWO_REPLICAS, { Mode: { Global: {} } }];
 const FAULTS = ['refused', 'crashes'];
@@ -20,7 +30,7 @@ function halfSwitched(more: Partial<ServiceSpec>, fault: string): Mesh {
   deploy(mesh, [db('good', 'old', more)]);
   for (const { engine } of mesh.hosts)
     for (const volume of [...engine.volumes.keys()]) engine.volumes.set(volume.replace('old', 'new'), 0);
-  begin(mesh, [db('2', 'new', more)]);
+  begin(mesh, [db('2', 'new', more)], CONFIRMED);
   const hasSwitched = ({ engine }: Host): boolean =>
     [...engine.containers.values()].some(({ plan }) => plan.image === 'db:2');
   while (!mesh.hosts.some(hasSwitched)) runFor(mesh, 100);

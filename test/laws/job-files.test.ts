@@ -4,6 +4,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { oneOffSpec } from '../../agent/features/run/spec.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import { CONFIRM_ALL } from '../../protocol/base/failures/consent.ts';
 import { IMAGE_LABEL, STACK_LABEL } from '../../protocol/base/formats/spec.ts';
 import type { Command } from '../../protocol/base/input.ts';
 import { fileUses } from '../../protocol/model/files/uses.ts';
@@ -72,8 +73,8 @@ function shop({ restart, Mode, Labels, isAwaited }: Job, kind: 'config' | 'secre
     set,
     stackDeploy,
     job: () => held('job')!,
-    deploy: (image = 'job:ok-1', text = 'first') =>
-      must(deploying('shop', services(image), { files: isExternal ? [] : [file(text)] })),
+    deploy: (image = 'job:ok-1', text = 'first', confirm?: string) =>
+      must(deploying('shop', services(image), { files: isExternal ? [] : [file(text)], confirm })),
     seenBy: (name: string) =>
       Buffer.from(readFileContent(state(), fileUses(held(name)!.spec)[0]!.id)!.bytes).toString(),
   };
@@ -91,7 +92,7 @@ describe.each(SEEDS)('with seed %i', (seed) => {
       const { generation } = job();
       set('second', isByDocker);
       expect([job().generation, seenBy('web')]).toEqual([generation, 'second']);
-      deploy();
+      deploy('job:ok-1', 'first', CONFIRM_ALL);
       expect([job().generation, seenBy('web')]).toEqual([generation, isExternal ? 'second' : 'first']);
 
       set('third');

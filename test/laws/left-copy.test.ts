@@ -6,10 +6,16 @@ import { SCHEDULE_LABEL } from '../../protocol/base/formats/labels.ts';
 import { die, running } from '../../sim/engine/engine.ts';
 import { type Mesh, runFor } from '../../sim/mesh/mesh.ts';
 import { releaseMesh } from '../unit/mesh/releases.ts';
-import { db, homeOf, image, mountedIn, onFileServer, said, TWO_REPLICAS } from './switches.ts';
+import { answerTo, db, homeOf, image, mountedIn, onFileServer, said, TWO_REPLICAS } from './switches.ts';
 
 const deploy = (mesh: Mesh, spec: ServiceSpec, isConfirmed = false): string =>
-  said(mesh, { command: 'deploy', stack: 's', prune: true, services: [spec], dropsDomains: isConfirmed });
+  said(mesh, {
+    command: 'deploy',
+    stack: 's',
+    prune: true,
+    services: [spec],
+    confirm: isConfirmed ? 'all' : undefined,
+  });
 
 const named = (name: string, source: string, tag = 'good') => db(tag, source, { Name: `s_${name}` });
 
@@ -58,7 +64,12 @@ it.each(CASES)('after %s, a file that %s the name needs consent to mount %s or %
   expect(deploy(mesh, file)).toContain(`\`shoal stop s_${name}\``);
   expect(mountedIn(mesh)).toEqual([live]);
   if (does === 'keeps') said(mesh, { command: 'stop', names: [`s_${name}`] });
-  deploy(mesh, file, does !== 'keeps');
+  const unconfirmed = answerTo(mesh, { command: 'deploy', stack: 's', prune: true, services: [file] });
+  expect([unconfirmed, mountedIn(mesh).includes(left)]).toEqual([
+    expect.stringContaining('[swapped-volume]'),
+    false,
+  ]);
+  deploy(mesh, file, true);
   expect(mountedIn(mesh)).toEqual([left]);
 });
 
@@ -67,12 +78,12 @@ it.each(['db', 'store'])('the previous file needs no consent if %s has failed on
     const mesh = onFirstCopy('old', 'new');
     said(mesh, { command: 'stop', names: ['s_db'] });
     deploy(mesh, named(name, 'new', tag));
-    deploy(mesh, named('db', 'old'));
+    answerTo(mesh, { command: 'deploy', stack: 's', prune: true, services: [named('db', 'old')] });
     expect(mountedIn(mesh), tag).toEqual(['old']);
   }
 });
 
-it('a volume that returns at its own path needs no consent', () => {
+it('a volume that returns at its own path is no outdated copy', () => {
   const mesh = releaseMesh(1, { image });
   for (const Source of ['imports', 'cache', 'imports']) {
     const spec = named('db', 'data');
@@ -89,7 +100,9 @@ it('a job may write its folders in turn', () => {
     const job = { ...named('db', folder), Name: 's_export' };
     job.TaskTemplate.ContainerSpec.Image = 'migrate:good';
     job.TaskTemplate.RestartPolicy = { Condition: 'none' };
-    expect(deploy(mesh, job)).not.toContain('[other-folder]');
+    expect(answerTo(mesh, { command: 'deploy', stack: 's', prune: true, services: [job] })).not.toContain(
+      's_export: /data',
+    );
   }
 });
 

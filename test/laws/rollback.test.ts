@@ -26,7 +26,8 @@ function shop() {
     expect(world.tell(command)).toBe('');
     runFor(world.mesh, thenMs);
   };
-  const deploy = (...services: ServiceSpec[]) => must(deploying('shop', services, { prune: true }));
+  const deploy = (...services: ServiceSpec[]) =>
+    must(deploying('shop', services, { prune: true, confirm: 'all' }));
   const stored = () => world.held('shop_web')!.spec;
   const shown = () => swarmService(world.state(), world.held('shop_web')!);
   const ofDocker = (given = shown().PreviousSpec!, isRollback = true): Command => {

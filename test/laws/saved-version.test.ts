@@ -107,7 +107,7 @@ it.each([
 ])('a backup holds the version and volumes before a failed change of the mounts: %j', (policy, update) => {
   const mesh = releaseMesh(1, { image });
   for (const spec of [withVolume(service('app:good')), { ...service('app:crashes'), ...policy }]) {
-    release(mesh, mesh.hosts[0]!, [spec], undefined, 'shop');
+    commandOk(mesh, mesh.hosts[0]!, { command: 'deploy', stack: 'shop', services: [spec], confirm: 'all' });
     runFor(mesh, 45_000);
   }
   expect(infoOf(mesh, 'app')?.update).toBe(update);

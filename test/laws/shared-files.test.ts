@@ -6,6 +6,7 @@
 
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { CONFIRM_ALL } from '../../protocol/base/failures/consent.ts';
 import type { Command } from '../../protocol/base/input.ts';
 import { newestFileVersion } from '../../protocol/model/objects/files/versions.ts';
 import { running } from '../../sim/engine/engine.ts';
@@ -48,7 +49,9 @@ async function sharing(seed: number, side = 'clients', FailureAction: 'pause' | 
         : { Configs: [{ File, ConfigName: 'key' }] };
     const specs = images.map(specOf);
     for (const spec of specs) Object.assign(spec.TaskTemplate.ContainerSpec, uses);
-    must({ command: 'deploy', stack: 'iot', services: specs, files: text ? [fileOf(text)] : [] });
+    // A deploy that brings a content replaces the one that was set by hand, which needs consent.
+    const brought = text ? { files: [fileOf(text)], confirm: CONFIRM_ALL } : { files: [] };
+    must({ command: 'deploy', stack: 'iot', services: specs, ...brought });
     runFor(mesh, 70_000);
   }
   /** Returns the refusal, or an empty string. */

@@ -6,7 +6,6 @@ import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { running } from '../../sim/engine/engine.ts';
 import { cutPower, type Host } from '../../sim/machine/host.ts';
 import { command, heal, type Mesh, runFor, split } from '../../sim/mesh/mesh.ts';
-import { withFindings } from '../../sim/workload/search.ts';
 import { told } from '../unit/mesh/findings.ts';
 import { releaseMesh } from '../unit/mesh/releases.ts';
 import { servicesIn } from '../unit/mesh/whole/stack.ts';
@@ -18,6 +17,7 @@ import {
   fill,
   homeOf,
   image,
+  meant,
   mostOfMemory,
   mountedIn,
   onFileServer,
@@ -51,7 +51,7 @@ function copy({ hosts }: Mesh, isElsewhere: boolean): void {
 
 function send(mesh: Mesh, spec: ServiceSpec) {
   const host = mesh.hosts[0]!;
-  return command(mesh, host, withFindings(mesh, host, { command: 'deploy', stack: 's', services: [spec] }));
+  return command(mesh, host, meant(mesh, { command: 'deploy', stack: 's', services: [spec] }));
 }
 
 const CASES = SEEDS.flatMap((seed) =>

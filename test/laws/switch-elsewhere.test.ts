@@ -87,7 +87,7 @@ it.each(['crashes', 'sick'])('db:%s keeps trying if the host of the old volume i
   const { mesh, fault } = beforeSwitch(db('good', 'old'));
   cutPower(homeOf(mesh, 'old'));
   runFor(mesh, 60_000);
-  deployFile(mesh, [release(tag, 'new', {})]);
+  deployFile(mesh, [release(tag, 'new', {})], CONFIRMED);
   fault.isOver = true;
   runFor(mesh, 120_000);
   expect(mountedIn(mesh)).toEqual(['new']);

@@ -112,7 +112,7 @@ const STOPPED = Object.keys(OBSTACLES).flatMap((name) =>
 it.each(STOPPED)('a stopped service gets only one of the copies if the host %s for %i s', (name, seconds) => {
   const { mesh, next, endObstacle } = beforeSwitch(name);
   said(mesh, { command: 'stop', names: ['s_db'] });
-  begin(mesh, [next]);
+  begin(mesh, [next], CONFIRMED);
   const used = new Set<string>();
   for (let second = 0; second < seconds + 120; second++) {
     if (second === seconds) endObstacle();
@@ -188,7 +188,7 @@ it('a new version that has served while the old host was down keeps the slot aft
   endObstacle();
   cutPower(homeOf(mesh, 'old'));
   runFor(mesh, 60_000);
-  begin(mesh, [next]);
+  begin(mesh, [next], CONFIRMED);
   runFor(mesh, 3_000);
   die(host.engine, running(host.engine)[0]!.name, 1);
   runFor(mesh, 300_000);

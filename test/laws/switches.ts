@@ -7,6 +7,7 @@ import type { Command } from '../../protocol/base/input.ts';
 import { hostBody } from '../../protocol/membership/verdict/view.ts';
 import type { Host } from '../../sim/machine/host.ts';
 import { command, type Mesh, runFor, stateOf } from '../../sim/mesh/mesh.ts';
+import { withConsent } from '../../sim/workload/consent.ts';
 import { withFindings } from '../../sim/workload/search.ts';
 import { told } from '../unit/mesh/findings.ts';
 import { releaseMesh } from '../unit/mesh/releases.ts';
@@ -39,8 +40,16 @@ export function onFileServer(spec: ServiceSpec): ServiceSpec {
 
 export const TWO_REPLICAS = { Mode: { Replicated: { Replicas: 2 } } };
 
+/** The operator of these stories means each switch, but does not know that a copy is outdated. */
+export function meant(mesh: Mesh, wanted: Command): Command {
+  const host = mesh.hosts[0]!;
+  return withConsent(host, withFindings(mesh, host, wanted), ({ text }) => !text.includes('would go back'));
+}
+
+export const said = (mesh: Mesh, wanted: Command): string => answerTo(mesh, meant(mesh, wanted));
+
 /** Returns the refusal or the notes. */
-export function said(mesh: Mesh, wanted: Command): string {
+export function answerTo(mesh: Mesh, wanted: Command): string {
   const host = mesh.hosts[0]!;
   const asked = command(mesh, host, withFindings(mesh, host, wanted));
   runFor(mesh, 45_000);
@@ -51,7 +60,7 @@ export const deploy = (mesh: Mesh, services: ServiceSpec[]): string =>
   said(mesh, { command: 'deploy', stack: 's', services });
 
 /** The option of `--yes`, without which a running service gets no copy on another host. */
-export const CONFIRMED = { dropsDomains: true };
+export const CONFIRMED = { confirm: 'all' };
 
 export const deployConfirmed = (mesh: Mesh, services: ServiceSpec[]): string =>
   said(mesh, { command: 'deploy', stack: 's', services, ...CONFIRMED });

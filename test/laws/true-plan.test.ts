@@ -130,8 +130,7 @@ it.each(SEEDS)(
       for (const { out, err } of [plan, real]) {
         const subjectsOf = (advice: string) =>
           (out + err).match(new RegExp(`(?<=note: )\\w+(?=.*${advice})`, 'g'));
-        const isOnlyTag = edits.includes('tag') && !edits.includes('variable');
-        expect(subjectsOf('pull_policy: missing')).toEqual(isOnlyTag ? ['shop_db'] : null);
+        expect(subjectsOf('the newer image of db:1')).toEqual(versions.tag > 0 ? ['shop_db'] : null);
         expect(subjectsOf('build context')).toEqual(edits.includes('app') ? ['shop_store'] : null);
       }
     }

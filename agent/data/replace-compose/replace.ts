@@ -4,6 +4,7 @@ import { realpath } from 'node:fs/promises';
 import type { ReplaceComposeResult } from '../../../protocol/base/contract/operations.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { Caller } from '../../../protocol/base/contract/rights.ts';
+import { refuseUnconfirmed } from '../../../protocol/base/failures/consent.ts';
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
 import { pairSpecsWithResults } from '../../../protocol/base/wait/standing.ts';
 import type { WaitLimits } from '../../../protocol/base/wait/waiting.ts';
@@ -59,6 +60,7 @@ export const replaceCompose =
         platforms: await findImagePlatforms(member, deploy, tags),
       };
       const first = await plan(member, docker, given);
+      if (!dryRun) requireConsent(first);
       for (const note of first.notes) report({ note });
       if (dryRun) return { data: resultOf(member, first, first.services) };
       report({ step: 'getting the images' });
@@ -127,6 +129,12 @@ async function plan(
   );
 }
 
+/** The deploy itself would be refused too late, since the project has stopped by then. */
+function requireConsent({ services, command }: ComposeReplacePlan): void {
+  const findings = services.flatMap((one) => one.findings ?? []);
+  orFail(refuseUnconfirmed(findings, command.confirm));
+}
+
 async function scratchOf(
   { identity }: ComposeReplaceContext,
   connection: DockerApi,
@@ -150,6 +158,7 @@ async function carryOut(
   limits: WaitLimits,
   report: OnProgress,
 ): Promise<ApiAnswer<ReplaceComposeResult>> {
+  requireConsent(planned);
   const { command: deploy, containers } = planned;
   const { journal } = member;
   const entry: ComposeJournalEntry = { stack: deploy.stack, containers, stopping: [], limits, wanted: null };

@@ -21,6 +21,7 @@ const replaceBody = deployBodyShape
     timeoutMs: z.number().positive().optional(),
     monitorMs: z.number().min(0).optional(),
     dryRun: z.boolean().default(false),
+    confirm: z.string().optional(),
   });
 
 export function readComposeReplaceRequest(body: unknown): {

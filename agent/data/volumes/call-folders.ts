@@ -3,7 +3,7 @@
  * replaced folder as the operator asks (rule D25).
  */
 import type { HostId } from '../../../protocol/base/identity.ts';
-import { flag, list, object, oneOf, text } from '../../../protocol/base/wire/shape.ts';
+import { flag, list, object, oneOf, optional, text } from '../../../protocol/base/wire/shape.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { isMountResponsive } from '../../base/system/mounts.ts';
 import { answeredOnly, hostsNotLeft } from '../../between/calls/ask-hosts.ts';
@@ -25,7 +25,7 @@ export const bindMountsCall = queryCall({
   call: 'folders',
   wanted: ofDeploy,
   answer: object({
-    mounts: list(object({ path, point: path, type: text() }), MAX_VOLUMES_PER_CALL),
+    mounts: list(object({ path, point: path, type: text(), isFile: optional(flag) }), MAX_VOLUMES_PER_CALL),
     stale: list(
       object({
         claim: text(),

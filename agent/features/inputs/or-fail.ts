@@ -4,6 +4,6 @@ import { ApiError } from '../../base/api-error.ts';
 
 /** Returns the result, or ends the request with the failure. */
 export function orFail<T>(result: T | Failure): T {
-  if (isFailure(result)) throw new ApiError(result.code, result.message, result.kind);
+  if (isFailure(result)) throw ApiError.from(result);
   return result;
 }

@@ -1,4 +1,6 @@
+import type { ConfirmOption } from '../../../protocol/base/contract/findings.ts';
 import type { DowntimeOption, RolloutOptions } from '../../../protocol/base/contract/results.ts';
+import { CONFIRM_ALL } from '../../../protocol/base/failures/consent.ts';
 import type { BackupWaiver } from '../../../protocol/base/input.ts';
 import { ApiError } from '../../base/api-error.ts';
 
@@ -22,9 +24,14 @@ function lineParam(query: URLSearchParams, name: string): string | undefined {
 export const allowDowntimeIn = (query: URLSearchParams): DowntimeOption =>
   query.get('allowDowntime') === 'true' ? { allowDowntime: true } : {};
 
+export const confirmationIn = (query: URLSearchParams): ConfirmOption => ({
+  confirm: query.get('dropsDomains') === 'true' ? CONFIRM_ALL : query.get('confirm') || undefined,
+});
+
 /** Reads how a command wants its release rolled out. */
 export const rolloutOptionsIn = (query: URLSearchParams): RolloutOptions => ({
   ...allowDowntimeIn(query),
+  ...confirmationIn(query),
   monitorMs: wholeNumberParam(query, 'monitorMs'),
   timeoutMs: wholeNumberParam(query, 'timeoutMs'),
   author: lineParam(query, 'author'),
@@ -37,6 +44,5 @@ export const backupWaiverIn = (query: URLSearchParams): BackupWaiver =>
 
 export const deployOptionsIn = (query: URLSearchParams) => ({
   backup: backupWaiverIn(query),
-  dropsDomains: query.get('dropsDomains') === 'true',
   plannedAt: wholeNumberParam(query, 'plannedAt'),
 });

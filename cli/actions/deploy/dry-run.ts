@@ -1,10 +1,11 @@
 /** `shoal deploy --dry-run`: shows what a deploy would do to services and tasks. */
 
 import type { PlannedTask, ServiceDeployPlan, SpecDifference } from '../../../protocol/base/contract/api.ts';
+import type { Finding } from '../../../protocol/base/contract/findings.ts';
 import { BUILD_CHECKSUM_LABEL, BUILT_IMAGE_ID_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { restrictedUser } from '../../../protocol/base/formats/rights.ts';
 import { describeDeferredParts } from '../../../protocol/base/words/kept.ts';
-import { CommandError, EXIT } from '../../base/failure.ts';
+import { CommandError, EXIT, messageOf } from '../../base/failure.ts';
 import { oneLine, type Style } from '../../base/output/output.ts';
 import { table } from '../../base/output/table.ts';
 import { withoutPrivate } from '../../base/words/differences.ts';
@@ -60,9 +61,12 @@ function effectLines({ effect, changeList = [] }: ServiceDeployPlan): string[] {
   return [cause && cause.text !== cause.kind ? `  ${effect.text} (${cause.text})` : `  ${effect.text}`];
 }
 
+const isQuestion = (findings: readonly Finding[], note: string): boolean =>
+  findings.some(({ level, text }) => level === 'ask' && text === note);
+
 const servicesText = (plans: readonly ServiceDeployPlan[], { showValues, filePaths }: PlanOptions): string =>
   plans
-    .flatMap(({ service, result, differences, kept, notes = [] }, at) => [
+    .flatMap(({ service, result, differences, kept, notes = [], findings = [] }, at) => [
       `${service}: ${result === 'unchanged' ? 'left alone' : result}`,
       ...effectLines(plans[at]!),
       ...differenceLines(differences, showValues),
@@ -70,7 +74,7 @@ const servicesText = (plans: readonly ServiceDeployPlan[], { showValues, filePat
         filePaths?.has(key) ? `  the content of ${filePaths.get(key)} has changed` : [],
       ),
       ...(kept ? [`  removed only once the deploy has worked: ${describeDeferredParts(kept)}`] : []),
-      ...notes.map((note) => `  note: ${note}`),
+      ...notes.map((note) => `  ${isQuestion(findings, note) ? 'needs consent' : 'note'}: ${note}`),
     ])
     .map((line) => `${/^ */.exec(line)?.[0] ?? ''}${oneLine(line)}`)
     .join('\n');
@@ -93,13 +97,35 @@ export const planText = (plans: readonly ServiceDeployPlan[], style: Style, opti
   return [...parts, 'This is a dry run: nothing was changed.'].join('\n\n');
 };
 
-/** Ends with 1 if a task would find no host, as the deploy itself would. */
+/** The error has the first refusal. This prints all that would come after it. */
+function tellOtherRefusals(context: Context, error: unknown): never {
+  for (const { level, text } of error instanceof CommandError ? (error.findings ?? []) : [])
+    if (text !== messageOf(error))
+      context.tell(`${level === 'ask' ? 'needs consent' : 'refused'}: ${oneLine(text)}`);
+  throw error;
+}
+
+/** Returns true, and says so, if a script could not make this deploy without `--yes`. */
+export function tellMissingConsent(
+  { context, options }: Deploy,
+  plans: readonly Pick<ServiceDeployPlan, 'findings'>[],
+): boolean {
+  const isAsked = plans.some(({ findings }) => findings?.some(({ level }) => level === 'ask'));
+  if (options.yes || !isAsked) return false;
+  context.tell('shoal: this deploy needs consent: a terminal asks for it, and a script needs --yes');
+  return true;
+}
+
+/** Ends with 1 if a task would find no host or `--yes` is missing, as the deploy of a script would. */
 export const showPlan = async (deploy: Deploy, body: DeployBody): Promise<number> => {
   const { context, loaded } = deploy;
   const options = { ...deploy.options, filePaths: loaded.filePaths };
-  const envelope = await context.call('POST /deploy/plan', { body, query: deployQuery(deploy) });
+  const envelope = await context
+    .call('POST /deploy/plan', { body, query: deployQuery(deploy) })
+    .catch((error) => tellOtherRefusals(context, error));
   tellFindings(context, sharedContextNotes(deploy, envelope.data));
   show(context, envelope, (plans) => planText(plans, context.style, options));
+  if (tellMissingConsent(deploy, envelope.data)) return EXIT.failed;
   const isPlaced = ({ action, to }: PlannedTask): boolean => action === 'end' || to !== null;
   return envelope.data.every(({ tasks }) => tasks.every(isPlaced)) ? EXIT.done : EXIT.failed;
 };

@@ -14,7 +14,7 @@ import { showOperation } from '../../follow/operation.ts';
 import { resultTable } from '../../follow/results.ts';
 import { awaitOutcome, endWith, releaseQuery } from '../../follow/wait/settle.ts';
 import { uploadStackFile, watchBackups } from './apply.ts';
-import { planText } from './dry-run.ts';
+import { planText, tellMissingConsent } from './dry-run.ts';
 import type { Deploy, DeployBody, DeployOptions } from './request.ts';
 
 const anonymousLines = ({ unnamed }: ReplaceComposeResult, verb: string): string[] =>
@@ -36,17 +36,18 @@ const dryText = (
     planText(data.services as ServiceDeployPlan[], context.style, options),
   ].join('\n');
 
+/** Returns the results of the services, or none if the client has detached. */
 async function showReplacement(
   context: Context,
   body: ReplaceComposeRequest,
   options: DeployOptions,
-): Promise<void> {
+): Promise<ReplaceComposeResult['services']> {
   const lines = context.operation('POST /deploy/replace-compose', { body });
   const envelope = await showOperation(context, lines, { isDetached: options.detach ?? false });
   if (!envelope) {
     if (context.json) sayJson(context, { data: [], converged: false });
     else context.say(`the replacement continues: \`shoal ps ${body.stack}\` shows its progress`);
-    return;
+    return [];
   }
   const { data } = envelope;
   const { services, ...replaced } = data;
@@ -62,6 +63,7 @@ async function showReplacement(
       'note: `docker compose down` removes the stopped containers; `docker compose up` would start a second set of containers that write to the same data',
     );
   }
+  return services;
 }
 
 /**
@@ -74,8 +76,10 @@ export async function replaceCompose(deploy: Deploy, body: DeployBody): Promise<
   const untilTried = await watchBackups(deploy);
   const { monitorMs } = releaseQuery(options);
   const request = { ...body, timeoutMs: options.timeout, monitorMs, dryRun: options.dryRun };
-  await showReplacement(context, request, options);
-  if (options.dryRun) return EXIT.done;
+  const results = await deploy.consent.send((confirm) =>
+    showReplacement(context, { ...request, confirm }, options),
+  );
+  if (options.dryRun) return tellMissingConsent(deploy, results) ? EXIT.failed : EXIT.done;
   if (options.detach) return untilDeployProtected(context, services);
   tellFindings(context, await uploadStackFile(deploy, loaded.merged(services)));
   const names = services.map(({ Name }) => Name);

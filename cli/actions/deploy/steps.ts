@@ -8,7 +8,7 @@ import { tellFindings } from '../../follow/findings.ts';
 import { apply } from './apply.ts';
 import { showPlan } from './dry-run.ts';
 import { follow } from './follow.ts';
-import { askOnce, ownFindings, plan } from './plan.ts';
+import { ownFindings, plan } from './plan.ts';
 import { replaceCompose } from './replace-compose.ts';
 import { buildForDeploy, type DeployBody, type DeployOptions, prepareDeploy } from './request.ts';
 import { withStoredFolder } from './stored-folder.ts';
@@ -18,8 +18,7 @@ export type { DeployOptions };
 /** Deploys what `loadFiles` has read, and returns the exit code. */
 export async function deployFiles(context: Context, loaded: Loaded, options: DeployOptions): Promise<number> {
   const deploy = await prepareDeploy(context, await withStoredFolder(context, loaded), options);
-  const questions = await plan(deploy);
-  await askOnce(context, questions);
+  await plan(deploy);
   const body = await buildForDeploy(deploy);
   if (options.replaceCompose) return replaceCompose(deploy, body);
   if (options.dryRun) return showPlan(deploy, body);

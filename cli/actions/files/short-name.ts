@@ -58,6 +58,6 @@ export const resolveFileName = async (context: Context, kind: Kind, name: string
 export const tellIfDeclared = (context: Context, { name, stack, declaredBy }: StoredFile): void => {
   if (stack !== null || declaredBy === undefined) return;
   context.tell(
-    `note: ${name} comes from the compose file of ${declaredBy}, so the next deploy brings that content back: change it there too, or write \`external: true\` and \`name: ${name}\``,
+    `note: ${name} comes from the compose file of ${declaredBy}, so the next deploy asks to bring that content back: change it there too, or write \`external: true\` and \`name: ${name}\``,
   );
 };

@@ -8,7 +8,7 @@ import type { ServiceInfo } from '../../../protocol/base/contract/api.ts';
 import { badRequest, CommandError } from '../../base/failure.ts';
 import type { Io } from '../../base/io.ts';
 import type { ProjectNames } from '../../compose/names.ts';
-import { isSubfolder, mayHaveProject } from '../../compose/read/default-files.ts';
+import { mayHaveProject } from '../../compose/read/default-files.ts';
 import type { Context } from '../../connection/context.ts';
 
 interface Rule {
@@ -75,18 +75,18 @@ export async function projectHere({ cwd, env }: Io): Promise<ProjectNames | null
 const shortNameIn = ({ services }: ProjectNames, name: string): string | undefined =>
   [name, name.replace(/\.[^.]+$/, '')].find((one) => services.includes(one));
 
-/** Returns none if the agent refuses or is slow, since the command itself may still work. */
-async function listServices(context: Context): Promise<ServiceInfo[]> {
+/** For a command that only reads, returns none if the agent refuses or is slow, since it may still work. */
+async function listServices(context: Context, isChange: boolean): Promise<ServiceInfo[]> {
   try {
     return (await context.call('GET /services', {})).data;
   } catch (error) {
-    if (error instanceof CommandError && error.code !== 'UNREACHABLE') return [];
+    if (!isChange && error instanceof CommandError && error.code !== 'UNREACHABLE') return [];
     throw error;
   }
 }
 
 /** What the agent takes a name for. */
-type Meaning = { what: string; stack: string | null } | 'ambiguous' | null;
+type Meaning = { what: string; name: string; stack: string | null } | 'ambiguous' | null;
 
 /**
  * Follows the order of `findService`, `findServiceOrStack` and `resolveTaskSelector`. Null: nothing, or
@@ -98,22 +98,14 @@ function meaningOf(all: readonly ServiceInfo[], name: string, short: string, { s
   const exact = all.find((one) => one.name === short);
   const isStack = stacks !== undefined && all.some(({ stack }) => stack === name);
   if (!exact && isStack && (stacks === 'first' || alike.length !== 1))
-    return { what: `the stack ${name}`, stack: name };
+    return { what: `the stack ${name}`, name, stack: name };
   if (!exact && alike.length > 1) return 'ambiguous';
   const service = exact ?? alike[0];
-  return service ? { what: `the service ${service.name}`, stack: service.stack } : null;
+  return service ? { what: `the service ${service.name}`, name: service.name, stack: service.stack } : null;
 }
 
-/**
- * Asks for confirmation before a change at a terminal. Otherwise prints a note, so that scripts keep working.
- */
-async function confirmOrTell(context: Context, surprise: string, mayAsk: boolean): Promise<void> {
-  const { io } = context;
-  if (!mayAsk || context.json || !io.stderr.isTTY || !io.stdin?.isTTY)
-    return context.tell(`note: ${surprise}`);
-  const { ask } = await import('../../connection/confirm.ts');
-  if (!(await ask(context, surprise, `${surprise}. Continue?`))) throw badRequest('nothing was changed');
-}
+const adviceFor = (meant: string, short: string): string =>
+  meant === short ? 'to change that, run the command in another folder' : `to change that, write ${meant}`;
 
 /**
  * Lets a relative path, as in `shoal volume move ./data`, mean the folder that a deploy from here would
@@ -135,13 +127,13 @@ async function settleVolumePaths({ processedArgs }: Command, open: () => Context
 }
 
 /**
- * Prefixes ambiguous short names in the command's arguments with this folder's stack, and reports names that
- * refer to another stack.
+ * Prefixes short names in the command's arguments with this folder's stack. If the stack lacks that service,
+ * the name must not change a service of another stack.
  */
 export async function resolveShortNames(command: Command, open: () => Context): Promise<void> {
   if (command.parent?.name() === 'volume') return settleVolumePaths(command, open);
   const rule = ruleOf(command);
-  const { service: ofOption, yes } = command.opts();
+  const { service: ofOption } = command.opts();
   if (!rule || (command.args.length === 0 && ofOption === undefined)) return;
   const context = open();
   const project = await projectHere(context.io);
@@ -151,15 +143,16 @@ export async function resolveShortNames(command: Command, open: () => Context): 
     const name = (rule.pattern ?? /^[^:]+$/).exec(word)?.[0] ?? '';
     const short = shortNameIn(project, name);
     if (short === undefined) return word;
-    listed ??= await listServices(context);
+    listed ??= await listServices(context, isChange);
     const meaning = meaningOf(listed, name, short, rule);
     const own = `${project.stack}_${short}`;
     const isDeployed = listed.some((one) => one.name === own && one.stack === project.stack);
-    if (meaning === 'ambiguous') return isDeployed ? `${project.stack}_${word}` : word;
-    if (meaning === null || meaning.stack === project.stack) return word;
+    if (meaning === null || (meaning !== 'ambiguous' && meaning.stack === project.stack)) return word;
+    if (isDeployed) return `${project.stack}_${word}`;
+    if (meaning === 'ambiguous') return word;
     const surprise = `${short} refers to ${meaning.what}, which is not part of this folder's stack ${project.stack}`;
-    // A file in a parent folder may have nothing to do with this command, so it must not hold up a Makefile.
-    await confirmOrTell(context, surprise, isChange && !yes && !isSubfolder(context.io.cwd));
+    if (isChange) throw badRequest(`${surprise}: ${adviceFor(meaning.name, short)}`);
+    context.tell(`note: ${surprise}`);
     return word;
   };
   for (const [at, isChange] of rule.changes.entries()) {

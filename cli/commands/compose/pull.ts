@@ -1,6 +1,6 @@
 /**
- * `shoal compose pull [SERVICE...]`: checks that the registries have the project's images. The hosts pull
- * them at the next `up`.
+ * `shoal compose pull [SERVICE...]`: finds the newest images of the project's tags. The next `up` gives them
+ * to the services, also to those with data.
  */
 import { familiarImageName } from '../../../protocol/base/formats/image-name.ts';
 import { NoDocker, runDocker } from '../../actions/build/docker.ts';
@@ -50,7 +50,6 @@ async function checkTags(
   if (pulled.length === 0) return EXIT.done;
   const envelope = await context.call('POST /deploy/tags', {
     body: { stack, services: pulled },
-    isPreview: true,
   });
   const found = envelope.data.flatMap(({ image, digest }) => (digest === null ? [] : [[image, digest]]));
   if (context.json || (found.length > 0 && !options.quiet))
@@ -62,7 +61,7 @@ async function checkTags(
 }
 
 export const pull: Subcommand = {
-  summary: 'check that the images exist; hosts pull them at the next `up`',
+  summary: 'ask for the newest images; hosts pull them at the next `up`',
   refused: { '--policy': 'set pull_policy in the compose file, or use `shoal compose up -d --pull missing`' },
   define(command, act) {
     command

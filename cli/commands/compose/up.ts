@@ -7,6 +7,7 @@ import { defaultsOf } from '../../actions/defaults.ts';
 import { deployFiles } from '../../actions/deploy/steps.ts';
 import { EXIT, UsageError } from '../../base/failure.ts';
 import type { Loaded } from '../../compose/load.ts';
+import { YES_HELP } from '../../connection/consent.ts';
 import type { Context } from '../../connection/context.ts';
 import { messageOption, startGit } from '../../follow/shipment.ts';
 import { downtimeOption } from '../../follow/wait/settle.ts';
@@ -152,10 +153,7 @@ export const up: Subcommand = {
         'run this many replicas, whatever the file says (repeatable)',
         collect,
       )
-      .option(
-        '-y, --yes',
-        'do not ask before a service or its added domains are removed, or it loses the mount of a volume or folder; go back to a volume that it has left, or to a copy that its hosts cannot use; take ports and domains that another stack keeps after a failed deploy',
-      )
+      .option('-y, --yes', YES_HELP)
       .option('--timestamps', 'print the time of each log line')
       .option('--no-log-prefix', 'omit the task and host before each log line')
       .option('--no-color', 'print the logs without colours')

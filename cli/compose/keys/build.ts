@@ -2,6 +2,7 @@
  * Reads `build` of a service. Keys without paths become flags of `docker build`, and `resolve/builds.ts`
  * resolves the others.
  */
+
 import type { BuildDraft, PathDraft, ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import {
@@ -14,6 +15,7 @@ import {
   reject,
   type Scope,
 } from '../read/values.ts';
+import { lookUpAndNote } from '../read/variable-uses.ts';
 import { readExtraHosts } from './extra-hosts.ts';
 import { readUse } from './files.ts';
 import { field, honoured, type Key, type Keys, needless, readKeys, refused } from './key.ts';
@@ -42,7 +44,7 @@ const pairs = (flag: string): Key<BuildDraft> =>
   honoured((value, draft, scope) => {
     for (const [name, text] of readPairs(value, scope) ?? []) {
       // A name without a value takes its value from the caller's environment.
-      const given = text ?? scope.lookup(name);
+      const given = text ?? lookUpAndNote(name, scope.lookup, scope.report, `${scope.key}.${name}`);
       draft.flags.set(`${flag} ${name}`, given === undefined ? [] : [flag, `${name}=${given}`]);
     }
   });

@@ -44,12 +44,12 @@ const readTime = (value: Value, scope: Scope): number | undefined =>
   readParsed(value, scope, 'a duration with its unit, such as 30s, 5m or 1h', parseMillis);
 
 const failover: Key<VolumeDraft> = honoured((value, draft, scope) => {
-  const choice = readChoice(value, scope, ['manual', 'fenced', 'auto']);
+  const choice = readChoice(value, scope, ['manual', 'auto', 'fenced', 'unfenced']);
   if (choice)
     draft.standby = {
       ...draft.standby,
       isAuto: choice !== 'manual',
-      isFenced: choice === 'fenced',
+      isFenced: choice === 'auto' || choice === 'fenced',
       at: value.at,
     };
 });

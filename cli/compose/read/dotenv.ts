@@ -2,12 +2,20 @@
  * Reads files with variables, such as the `.env` beside a compose file, with the same syntax as Docker
  * Compose.
  */
+
 import { noteUnset, problem, type Report } from '../report.ts';
 import { type Filled, InterpolationError, interpolate, type Lookup } from './interpolate.ts';
 import type { Position } from './position.ts';
+import { interpolateAndNote, lookUpAndNote } from './variable-uses.ts';
 
 /** Called for a name without `=` that has no value in the caller's environment. */
 export type OnUnset = (name: string, at: Position) => void;
+
+/** The service that reads an env file. The project's own `.env` has none. */
+export interface EnvFileUser {
+  key?: string;
+  onUnset?: OnUnset | undefined;
+}
 
 interface Reader {
   text: string;
@@ -54,11 +62,11 @@ const withoutEscapes = (text: string): string =>
  * Reads a value. Quoted values may have several lines, and only single quotes keep `$`. Other values end with
  * the line or at ` #`.
  */
-const readValue = (reader: Reader, lookup: Lookup): Filled => {
+const readValue = (reader: Reader, fill: (text: string) => Filled): Filled => {
   const isQuoted = /["']/.test(reader.text[reader.at] ?? '');
   if (!isQuoted) {
     const [value = ''] = take(reader, REST)![0].split(' #', 1);
-    return interpolate(value.trimEnd(), lookup);
+    return fill(value.trimEnd());
   }
   const quoted = take(reader, QUOTED);
   if (!quoted) throw new InterpolationError('the quote is never closed');
@@ -66,7 +74,7 @@ const readValue = (reader: Reader, lookup: Lookup): Filled => {
   const inside = quoted[0].slice(1, -1).replaceAll('\r\n', '\n');
   return quoted[0].startsWith("'")
     ? { text: inside.replaceAll("\\'", "'"), missing: [] }
-    : interpolate(withoutEscapes(inside), lookup);
+    : fill(withoutEscapes(inside));
 };
 
 /** Returns a function that finds line and column of offsets, in rising order. */
@@ -88,7 +96,7 @@ export const parseDotenv = (
   text: string,
   outer: Lookup,
   report: Report,
-  onUnset?: OnUnset,
+  { key = '', onUnset }: EnvFileUser = {},
 ): Map<string, string> => {
   const values = new Map<string, string>();
   const lookup: Lookup = (name) => outer(name) ?? values.get(name);
@@ -107,13 +115,19 @@ export const parseDotenv = (
     }
     // A name alone means the caller's value.
     if (!sign) {
-      const value = outer(name);
+      const value = lookUpAndNote(name, outer, report, `${key}.${name}`);
       if (value !== undefined) values.set(name, value);
       else onUnset?.(name, at());
       continue;
     }
     try {
-      const { text: value, missing } = readValue(reader, lookup);
+      // The caller's own value hides a line of the project's `.env`.
+      const isHidden = key === '' && outer(name) !== undefined;
+      const { text: value, missing } = readValue(reader, (written) =>
+        isHidden
+          ? interpolate(written, lookup)
+          : interpolateAndNote(written, lookup, report, `${key}.${name}`),
+      );
       values.set(name, value);
       for (const other of missing) noteUnset(report, at(), name, other);
     } catch (error) {
@@ -134,7 +148,7 @@ export const parseRaw = (
   text: string,
   outer: Lookup,
   report: Report,
-  onUnset?: OnUnset,
+  { key = '', onUnset }: EnvFileUser = {},
 ): Map<string, string> => {
   const values = new Map<string, string>();
   for (const [index, written] of text.split(/\r?\n/).entries()) {
@@ -142,7 +156,7 @@ export const parseRaw = (
     if (line === '' || line.startsWith('#')) continue;
     const equals = line.indexOf('=');
     const name = equals < 0 ? line : line.slice(0, equals);
-    const value = equals < 0 ? outer(name) : line.slice(equals + 1);
+    const value = equals < 0 ? lookUpAndNote(name, outer, report, `${key}.${name}`) : line.slice(equals + 1);
     const at = { file, line: index + 1, column: written.length - line.length + 1 };
     if (name === '' || /\s/.test(name)) problem(report, at, '', 'expected KEY=VALUE, without spaces in KEY');
     else if (value !== undefined) values.set(name, value);

@@ -1,6 +1,9 @@
 /** Replaces `$VAR`, `${VAR}` and their defaults, as the Compose specification says. */
 
-export type Lookup = (name: string) => string | undefined;
+/**
+ * `fallback` is the default that the text gives, as written. It only informs, and does not change the answer.
+ */
+export type Lookup = (name: string, fallback?: string) => string | undefined;
 
 export interface Filled {
   text: string;
@@ -79,7 +82,7 @@ const parseBraced = (inside: string): Braced => {
 
 /** The value of a variable. With a colon, an empty value counts as not set. */
 const expand = ({ name, operator, word }: Braced, lookup: Lookup, depth: number): Filled => {
-  const value = lookup(name);
+  const value = lookup(name, operator.endsWith('-') ? word : undefined);
   const isSet = value !== undefined && (!operator.startsWith(':') || value !== '');
   switch (operator.at(-1)) {
     case '-':

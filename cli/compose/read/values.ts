@@ -2,12 +2,14 @@
  * Functions that read single values. Each returns the typed value, or reports what was expected and returns
  * undefined.
  */
+
 import { didYouMean } from '../../../protocol/base/text/nearest.ts';
 import { parseNanos } from '../../base/text/duration.ts';
 import { note, noteUnset, problem, type Report, unsupported } from '../report.ts';
 import { parseBytes, parseNanoCpus } from './amount.ts';
-import { InterpolationError, interpolate, type Lookup } from './interpolate.ts';
+import { InterpolationError, type Lookup } from './interpolate.ts';
 import { type MapValue, placeIn, type ScalarValue, type Value } from './tree.ts';
+import { interpolateAndNote } from './variable-uses.ts';
 import { splitWords, WordsError } from './words.ts';
 
 export interface Scope {
@@ -65,7 +67,7 @@ const typedText = (plain: string): string | undefined =>
 /** Fills in the variables of a text, with a note for each missing one. Undefined if the syntax is wrong. */
 const fill = (value: ScalarValue, scope: Scope): string | undefined => {
   try {
-    const { text, missing } = interpolate(value.text, scope.lookup);
+    const { text, missing } = interpolateAndNote(value.text, scope.lookup, scope.report, scope.key);
     for (const name of missing) noteUnset(scope.report, value.at, scope.key, name);
     return text;
   } catch (error) {

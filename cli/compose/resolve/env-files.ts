@@ -4,6 +4,7 @@
  */
 
 import { relative } from 'node:path';
+import { ENV_FILE_MARK } from '../../../protocol/base/contract/partial-deploy.ts';
 import { templateFault } from '../../../protocol/base/formats/templates.ts';
 import { readTextFile, TextFileError } from '../../base/text/text-file.ts';
 import type { EnvFileDraft, ProjectDraft } from '../draft.ts';
@@ -12,6 +13,7 @@ import { isPipe } from '../read/files.ts';
 import type { Lookup } from '../read/interpolate.ts';
 import { countSize, MAX_FILE_BYTES } from '../read/limits.ts';
 import type { Position } from '../read/position.ts';
+import { noteUse } from '../read/variable-uses.ts';
 import { ComposeError, createReport, note, problem, type Report } from '../report.ts';
 import { absolutePath, type PathContext } from './folders.ts';
 
@@ -40,6 +42,16 @@ const readSource = (
 const orOptional = (key: string, path: string): string =>
   key.endsWith('env_file') ? `, or list it as - {path: ${path}, required: false}` : '';
 
+/** A checkout may lack an optional file like a variable, so it counts as one. */
+function noteOptionalFile(report: Report, key: string, path: string, content: string | undefined): void {
+  const name = `${ENV_FILE_MARK}${path}`;
+  noteUse(report, key, {
+    set: content?.trim() ? [name] : [],
+    unset: content === undefined ? [name] : [],
+    around: [],
+  });
+}
+
 const readPairs = (
   file: EnvFileDraft,
   key: string,
@@ -53,9 +65,11 @@ const readPairs = (
     return new Map();
   }
   const name = relative(cwd, path) || '.';
-  const text = readSource(path, name, file, key, report) ?? '';
+  const content = readSource(path, name, file, key, report);
+  if (!file.isRequired) noteOptionalFile(report, key, file.path, content);
+  const text = content ?? '';
   countSize(report.size, file.at, 0, text.length);
-  const values = (file.isRaw ? parseRaw : parseDotenv)(name, text, lookup, report, onUnset);
+  const values = (file.isRaw ? parseRaw : parseDotenv)(name, text, lookup, report, { key, onUnset });
   for (const [variable, value] of values) {
     const fault = templateFault(value);
     if (fault !== undefined) problem(report, file.at, key, `${variable} in ${name}: ${fault}`);

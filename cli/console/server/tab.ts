@@ -59,6 +59,7 @@ function parsed(text: string): ToServer | Extract<ToPage, { type: 'error' }> {
 const failureOf = (error: unknown): Failure => ({
   code: error instanceof CommandError ? error.code : 'INTERNAL',
   ...(error instanceof CommandError && error.kind && { kind: error.kind }),
+  ...(error instanceof CommandError && error.findings && { findings: error.findings }),
   message: messageOf(error),
 });
 

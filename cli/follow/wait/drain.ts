@@ -12,13 +12,12 @@ import { durationText } from '../../../protocol/base/text/duration-text.ts';
 import {
   containerCountOn,
   describeDrainRemainder,
-  drainLossLines,
   drainRemainderLines,
   isDrainComplete,
 } from '../../../protocol/base/words/moves.ts';
 import { CommandError, EXIT, unreachable } from '../../base/failure.ts';
 import { sanitizeLine } from '../../base/output/harmless.ts';
-import { ask } from '../../connection/confirm.ts';
+import { createConsent } from '../../connection/consent.ts';
 import { type Context, sayJson, show } from '../../connection/context.ts';
 import { untilOutOfDns } from '../domains/records.ts';
 import { watchMoves } from '../moving.ts';
@@ -29,27 +28,12 @@ import type { WaitOptions } from './settle.ts';
 
 export type DrainOptions = WaitOptions & { withData?: boolean; bwlimit?: number; yes?: boolean };
 
-/** Asks for confirmation before tasks lose files, but only at a terminal: a script's drain goes on. */
-async function isWanted(context: Context, host: string, withData: boolean): Promise<boolean> {
-  const { stdin, stderr } = context.io;
-  if (context.json || !stdin?.isTTY || !stderr.isTTY) return true;
-  const { id, name } = (await context.call('GET /hosts/:host', { params: { host } })).data;
-  const losses = drainLossLines((await context.call('GET /volumes', {})).data, id, withData);
-  if (losses.length === 0) return true;
-  for (const line of losses) context.tell(line);
-  return ask(context, 'leaves files behind', `Drain ${name} anyway?`);
-}
-
 /** Ctrl-C cancels the data moves. Once the host is drained, Ctrl-C only ends the wait. */
 export async function drain(
   context: Context,
   host: string,
   { withData = false, timeout, detach = false, bwlimit, yes = false }: DrainOptions,
 ): Promise<number> {
-  if (!yes && !(await isWanted(context, host, withData))) {
-    context.tell(`${host} was not drained`);
-    return EXIT.failed;
-  }
   const body = { withData, timeoutMs: detach ? 0 : timeout, bytesPerSecond: bwlimit };
   const moves = watchMoves(context);
   let drained: ApiEnvelope<HostInfo> | undefined;
@@ -61,13 +45,20 @@ export async function drain(
       show(context, answer, ({ name }) => `${name} is drained: its tasks are moving to other hosts`);
   };
   let data: DrainResult | undefined;
-  try {
-    const lines = context.operation('POST /hosts/:host/drain', { params: { host }, body });
-    ({ data } = await showOperation<DrainResult, MoveProgressLine | DrainedLine>(context, lines, {
+  const run = (confirm: string | undefined) => {
+    const lines = context.operation('POST /hosts/:host/drain', {
+      params: { host },
+      query: { confirm },
+      body,
+    });
+    return showOperation<DrainResult, MoveProgressLine | DrainedLine>(context, lines, {
       cancels: () => withData && !drained,
       onCancel: moves.onCancel,
       onLine: (line) => ('drained' in line ? noteDrained(line.drained) : moves.onLine(line)),
-    }));
+    });
+  };
+  try {
+    ({ data } = await createConsent(context, yes).send(run));
   } catch (error) {
     if (!(drained && error instanceof CommandError && error.code === 'UNREACHABLE')) throw error;
   }

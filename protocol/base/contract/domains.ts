@@ -1,6 +1,6 @@
 /** The API of domains. */
 
-import type { Finding } from './findings.ts';
+import type { ConfirmOption, Finding } from './findings.ts';
 import type { DomainOrPortHealth } from './status.ts';
 import type { DnsRecordStatus } from './zones.ts';
 
@@ -15,6 +15,7 @@ export interface DomainApiRoutes {
    * `shoal.access`. `options` are those of `shoal.proxy-options`.
    */
   'POST /services/:service/expose': {
+    query: ConfirmOption;
     body: { routes: string; access?: string; options?: string[] };
     out: { service: string; routes: string[]; notes?: string[]; findings?: Finding[] };
   };

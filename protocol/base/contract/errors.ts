@@ -1,4 +1,4 @@
-import type { GuardKind } from './findings.ts';
+import type { Finding, GuardKind } from './findings.ts';
 
 /** Every error code of the API, with its HTTP status. */
 export const ERROR_HTTP_STATUS = {
@@ -29,6 +29,8 @@ export interface Failure {
   message: string;
   /** the guard that has refused a change, or a kind that distinguishes errors with one code */
   kind?: FailureKind;
+  /** what needs a confirmation; for a plan, also everything that refuses it */
+  findings?: Finding[];
 }
 
 export const FAILURE_KINDS = [
@@ -44,5 +46,6 @@ export const FAILURE_KINDS = [
   'invite-refused',
   'already-joined',
   'backup-first',
+  'unconfirmed',
 ] as const;
 export type FailureKind = (typeof FAILURE_KINDS)[number] | GuardKind;

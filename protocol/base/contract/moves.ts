@@ -1,6 +1,7 @@
 /** The operations that move tasks and their data away from a host. */
 
 import type { ApiEnvelope } from './api.ts';
+import type { ConfirmOption } from './findings.ts';
 import type { HostInfo } from './hosts.ts';
 import type { OperationLine } from './operations.ts';
 import type { TaskInfo } from './services.ts';
@@ -32,6 +33,7 @@ export interface MoveRoutes {
    * have moved. A cancel gives up the present move; once the host is drained, it only ends the wait.
    */
   'POST /hosts/:host/drain': {
+    query: ConfirmOption;
     body: { withData?: boolean; timeoutMs?: number; bytesPerSecond?: number };
     out: OperationLine<DrainResult> | MoveProgressLine | DrainedLine;
   };

@@ -78,6 +78,8 @@ export interface ReplaceComposeRequest {
   timeoutMs?: number;
   monitorMs?: number;
   dryRun?: boolean;
+  /** as in `ConfirmOption` */
+  confirm?: string | undefined;
 }
 
 export interface ReplaceComposeResult {

@@ -46,12 +46,31 @@ export interface PartialDeploy {
 export interface ComposeFileFacts {
   /** the stack that the folder or `name:` gives */
   ownStack?: string;
-  /** variables for which the files give an empty default */
+  /** by service; without them, each variable of a container that loses its value needs consent */
+  variables?: Record<string, ServiceVariables>;
+  /** has no effect */
   mayBeEmpty?: string[];
 }
 
+/** The variables that the files use for one service. An optional env file counts as one: `env_file PATH`. */
+export interface ServiceVariables {
+  /** those whose values make a difference */
+  set: string[];
+  unset: string[];
+  /**
+   * the entries of its environment that use unset variables, each as the texts around these: `URL=db://`,
+   * `@db`
+   */
+  entries: { unset: string[]; around: string[] }[];
+}
+
+export const ENV_FILE_MARK = 'env_file ';
+
 export interface TagLookupRoutes {
-  /** Looks up the image tags that a deploy of these services would look up. Changes nothing. */
+  /**
+   * Looks up the image tags that a deploy of these services would look up. It changes no container, but the
+   * next deploy gives the digests to services with data too.
+   */
   'POST /deploy/tags': { body: { stack: string; services: ServiceSpec[] }; out: CheckedTag[] };
 }
 

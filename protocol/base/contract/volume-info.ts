@@ -108,7 +108,7 @@ export interface VolumeInfo {
     wanted: number;
     /** time between two copies; null: no more copies are made */
     everyMs: number | null;
-    failover: 'manual' | 'auto' | 'fenced';
+    failover: 'manual' | 'fenced' | 'unfenced';
     /** too few live hosts have a copy that is younger than three intervals */
     isLate: boolean;
     /** why copies are missing or old */

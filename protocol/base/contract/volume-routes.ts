@@ -1,4 +1,5 @@
 import type { LocateVolumeRequest, LocateVolumeResult } from './backup.ts';
+import type { ConfirmOption } from './findings.ts';
 import type { WithRestartingTasks } from './moves.ts';
 import type { VolumeInfo } from './volume-info.ts';
 
@@ -18,6 +19,7 @@ export interface VolumeRoutes {
    * accepts a host on which the tasks cannot start.
    */
   'POST /volumes/:volume/use': {
+    query: ConfirmOption;
     body: { host: string; isShared?: boolean; force?: boolean };
     out: VolumeInfo & { notes?: string[] };
   };
@@ -37,6 +39,7 @@ export interface VolumeRoutes {
    * data is set aside in turn.
    */
   'POST /volumes/:volume/revert': {
+    query: ConfirmOption;
     out: { volumes: string[]; host: string; notes: string[] } & WithRestartingTasks;
   };
   /**

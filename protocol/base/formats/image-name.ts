@@ -33,6 +33,9 @@ export function imageRegistry(image: string): string | null {
   return isHost ? first : null;
 }
 
+/** True for Docker's official images, such as `postgres`. Only Docker can push to a name without a slash. */
+export const isOfficialImage = (image: string): boolean => !imageRepository(image).includes('/');
+
 const MAX_NAME = 255;
 const LABEL = '[a-zA-Z0-9]([a-zA-Z0-9-]*[a-zA-Z0-9])?';
 const HOST = new RegExp(`^(${LABEL}(\\.${LABEL})*|\\[[0-9a-fA-F:]+\\])(:\\d+)?$`);

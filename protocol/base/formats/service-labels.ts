@@ -68,7 +68,7 @@ export const AUTO_UPDATE_LABEL = 'shoal.update'; // rule I1
 export const BACKUP_LABEL = 'shoal.backup'; // rule G1
 /**
  * `x-shoal: {copies: ...}` at its volumes: settings such as `shop_data:copies=1,failover=auto,every=1m`,
- * separated by `;`
+ * separated by `;`. `failover=auto` here stands for `failover: unfenced`.
  */
 export const STANDBY_LABEL = 'shoal.copies'; // rule F1
 /**

@@ -92,8 +92,9 @@ export function readStandbyLabels(
   return found;
 }
 
-export const failoverModeOf = (settings: StandbySettings | null): 'manual' | 'auto' | 'fenced' =>
-  settings?.isFenced ? 'fenced' : settings?.isAuto ? 'auto' : 'manual';
+/** Names the setting as a compose file does. What the label stores as `failover=auto` is `unfenced` there. */
+export const failoverModeOf = (settings: StandbySettings | null): 'manual' | 'fenced' | 'unfenced' =>
+  settings?.isFenced ? 'fenced' : settings?.isAuto ? 'unfenced' : 'manual';
 
 function readCopies(label: string): Map<string, StandbySettings> | string {
   const found = new Map<string, StandbySettings>();

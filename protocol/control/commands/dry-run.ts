@@ -4,11 +4,9 @@
  */
 
 import { isClaimLost } from '../../auction/claims/status.ts';
-import { taskReasonText } from '../../auction/claims/texts.ts';
 import { mayBeCreatedByTask } from '../../auction/filters/feasible.ts';
 import { isRunOnceJob, storedJobSuccess, successClaimIn } from '../../auction/jobs/once.ts';
 import { type Nomination, nominate } from '../../auction/placement/nominate.ts';
-import { waitsForReason } from '../../auction/slots/dependencies.ts';
 import type { SlotView } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
 import { slotViewsOf } from '../../auction/updates/watch.ts';
@@ -63,17 +61,16 @@ export function dryRunDeploy(
   if (state.commands.readOnly !== null) return readOnlyRefusal(state.commands);
   const after = copyState(state);
   after.foundLacks = lacks;
-  const results = executeCommand(after, withAssumedBackup(command)) as DeployResult[] | Failure;
+  const results = executeCommand(after, withAssumedBackup({ ...command, isPlan: true })) as
+    | DeployResult[]
+    | Failure;
   if (isFailure(results)) return results;
-  const waits = new Map<string, string>();
   const kept = new Map(
     results.map(({ id }) => [id, oldReleasePartsField(after, readService(after.table, id))]),
   );
   for (const { id, result } of results) {
     const next = nextReleaseOf(after.table, id);
-    const [first] = next?.spec ? next.awaits : [];
     if (next) applyPendingRelease(after, id, next);
-    if (first) waits.set(id, taskReasonText(state, waitsForReason(first)));
     const service = result === 'removed' ? undefined : readService(after.table, id);
     if (service) after.services.set(id, service);
     else after.services.delete(id);
@@ -91,9 +88,7 @@ export function dryRunDeploy(
   return results.map(({ deploy: _, ...result }) => {
     const planned = tasks.get(result.id) ?? [];
     const service = after.services.get(result.id);
-    const wait = waits.get(result.id);
     addNextRunNote(after, result);
-    if (wait) addNotes(result, 'waiting-release', [`the new version of ${result.service} is ${wait}`]);
     if (service) addNotes(result, 'unchecked-host', uncheckedNotes(state, service, planned, lacks));
     return {
       ...result,

@@ -32,6 +32,7 @@ const WAITS_FOR_UPGRADE: { [Of in Name]: Answer<Of> } = {
   rollback: WAITS,
   rollbackStack: WAITS,
   storeStackFile: WAITS,
+  notePull: WAITS,
   expose: WAITS,
   editFile: WAITS,
   createNetwork: WAITS,

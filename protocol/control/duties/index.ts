@@ -12,6 +12,7 @@ import { drillDuty } from './types/drill.ts';
 import { drillCleanupDuty } from './types/drill-remains.ts';
 import { stackExpiryDuty } from './types/expiry.ts';
 import { imageCheckDuty } from './types/image-check.ts';
+import { newerImageDuty } from './types/newer-image.ts';
 import { publicDnsDuty } from './types/public-dns.ts';
 import { repoTestDuty } from './types/repository.ts';
 import { spareCapacityDuty } from './types/room.ts';
@@ -23,6 +24,7 @@ export const DUTIES: AnyDuty[] = [
   deliveryDuty,
   spareCapacityDuty,
   imageCheckDuty,
+  newerImageDuty,
   repoTestDuty,
   backupDuty,
   drillDuty,

@@ -29,14 +29,14 @@ export function orphanedAddedDomains({
 
 export const addedDomainLossGuard: ChangeGuard = (_, change) => {
   const successor = change.services.find(({ held }) => !held)?.spec.Name;
-  if (successor === undefined || change.isConfirmed) return [];
+  if (successor === undefined) return [];
   return orphanedAddedDomains(change).map(({ service, domains }) => {
     const routes = routesOf(service.spec).filter((route) => domains.includes(routeKey(route)));
     const access = accessRuleText(service.spec);
     const rule = access === undefined ? '' : ` and \`${DOMAIN_ACCESS_LABEL}: ${access}\``;
     return failure(
       'BAD_SPEC',
-      `${domains.join(', ')} would go offline with ${service.name}: write \`${DOMAINS_LABEL}: ${routesLabel(routes)}\`${rule} under the deploy.labels of its successor, such as ${successor}, or pass --yes to remove them`,
+      `${domains.join(', ')} would go offline with ${service.name}: write \`${DOMAINS_LABEL}: ${routesLabel(routes)}\`${rule} under the deploy.labels of its successor, such as ${successor}, to keep them`,
     );
   });
 };

@@ -19,22 +19,20 @@ import {
 } from '../../views/queries/fallback-data.ts';
 import { hasFailedUpdate } from '../../views/queries/update-outcome.ts';
 import { type Change, type ChangeGuard, type ChangeStep, faultsPerService } from './change.ts';
-import { leftCopyGuard } from './left-copy.ts';
-import { servicesLeavingFile, swappedVolumeGuard } from './other-folder.ts';
+import { emptyVolumeGuard, servicesLeavingFile } from './other-folder.ts';
 import { stepsBeforeReturn } from './return-steps.ts';
 
 export const dataInUseGuard: ChangeGuard = (state, change) => [
   ...faultsPerService(change, (step) => staleCopyFault(state, change, step)),
   ...faultsPerService(change, (step) => staleRenameFaults(state, change, step)),
-  ...leftCopyGuard(state, change),
-  ...swappedVolumeGuard(state, {
+  ...emptyVolumeGuard(state, {
     ...change,
     services: change.services.flatMap((step) => stepsFromVersionsInUse(state, step)),
   }),
 ];
 
 /** Returns the step as it looks from each version that runs. */
-export const stepsFromVersionsInUse = (state: State, step: ChangeStep): ChangeStep[] =>
+const stepsFromVersionsInUse = (state: State, step: ChangeStep): ChangeStep[] =>
   step.held ? versionsInUse(state, step.held).map((held) => ({ ...step, held })) : [step];
 
 /** True if this step starts the containers of its specification, or tries them again. */

@@ -24,7 +24,7 @@ import { versionsInUse } from '../../views/queries/fallback-data.ts';
 import type { Change, ChangeGuard } from './change.ts';
 import { faultsPerService, untouchedServices } from './change.ts';
 
-export const swappedVolumeGuard: ChangeGuard = (state, change) =>
+export const emptyVolumeGuard: ChangeGuard = (state, change) =>
   faultsPerService(change, ({ held: own, spec }) => {
     // A one-off command would create the empty volume, and the next deploy would then accept it.
     const held = own ?? serviceNamed(state, spec.Labels?.[ONE_OFF_LABEL] ?? '');
@@ -144,8 +144,8 @@ function swapFault(
     if (filled.length === 1 && filled[0] === home) return null;
     return `${where}. Use that path, or run \`shoal stop ${stack ?? spec.Name}\` first so that no write is lost, then copy the folder, run \`shoal volume use ${source} ${host}\` and deploy again`;
   }
-  // A Docker client swaps mounts explicitly, and a volume that exists was created by an operator. Both get
-  // only a note.
+  // A Docker client swaps mounts explicitly, and a volume that exists was created by an operator. Both only
+  // need consent.
   const holders = isBindPath(source) ? filled : volumes.found[source];
   const isMeant = change.origin === 'docker' || holders?.length !== 0;
   if (isMeant || volumeSources(spec).includes(old)) return null;

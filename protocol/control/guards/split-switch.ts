@@ -32,7 +32,6 @@ import { type Change, type ChangeGuard, faultsPerService } from './change.ts';
 import { refreshAdvice, type SwitchToCopies } from './task-volumes.ts';
 
 export const splitSwitchGuard: ChangeGuard = (state, change) => {
-  if (change.isConfirmed) return [];
   return faultsPerService(change, ({ held, spec, part }) =>
     held && !part ? splitSwitchFault(state, change, held, spec) : null,
   );
@@ -59,8 +58,7 @@ function splitSwitchFault(state: State, change: Change, held: Service, spec: Ser
   const task = `${taskName(state, id)} on ${hostName(state, origin)}`;
   const steps = stopAdvice(change, held, refreshAdvice(state, change, planned));
   const advice = describeObstacle(state, obstacle, steps);
-  const consent = change.origin === 'file' ? '; or pass --yes to risk those writes' : '';
-  return `${task} could go on writing the old copy after the switch, since ${advice}${consent}`;
+  return `${task} could go on writing the old copy after the switch, since ${advice}`;
 }
 
 export function findSwitchObstacle(

@@ -24,16 +24,9 @@ import {
 /** An undo passes no guard, so the old owner must be able to count on its addresses. */
 export const takeoverGuard: ChangeGuard = (state, change) =>
   faultsPerService(change, (step) =>
-    (change.isConfirmed ? [] : takenFromOldOwners(state, change, step)).map(
-      ({ old, parts }) =>
-        `it would take ${parts} from ${old.name}, which keeps that because its last deploy has not worked: wait for that, choose another address, or deploy a file with --yes to take it anyway`,
-    ),
-  );
-
-export const confirmedTakeoverGuard: ChangeGuard = (state, change) =>
-  faultsPerService(change, (step) =>
     takenFromOldOwners(state, change, step).map(
-      ({ old, parts }) => `it takes ${parts} from ${old.name}, whose last deploy has not worked`,
+      ({ old, parts }) =>
+        `it would take ${parts} from ${old.name}, which keeps that because its last deploy has not worked: wait for that, or choose another address`,
     ),
   );
 

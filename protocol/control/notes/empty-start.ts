@@ -11,22 +11,16 @@ import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
 import { isDrillStack } from '../../base/words/clones.ts';
 import { hostName, sortedNames } from '../../membership/verdict/view.ts';
-import { fileMountPlans } from '../../model/files/uses.ts';
-import { isAbsent } from '../../model/services/deferred.ts';
-import { serviceNamed, stackServices } from '../../model/services/find.ts';
 import { specImage } from '../../model/services/image.ts';
 import { isGlobal, isOneOff, type Service, shortName } from '../../model/services/read.ts';
 import { volumeExists, volumeHome } from '../../model/volumes/home.ts';
 import { servicesUsingVolume, sourcesByTarget, volumeSources } from '../../model/volumes/of-slot.ts';
-import { lastWrittenBy, removedFolders, writtenMountsOf } from '../../model/volumes/removed-folders.ts';
 import { hostsWithData, type VolumeFindings } from '../../model/volumes/search.ts';
-import { replacesPruned } from '../../model/volumes/successors.ts';
-import { hasFailedEarly } from '../../views/queries/failing.ts';
-import { safeguardsOf, versionsInUse } from '../../views/queries/fallback-data.ts';
+import { versionsInUse } from '../../views/queries/fallback-data.ts';
 import { listVolumes } from '../../views/queries/volumes.ts';
-import { type Change, type ChangeStep, specsAfterChange } from '../guards/change.ts';
-import { keepVolumeAdvice, renamedFrom } from '../guards/other-folder.ts';
-import { describeTaskVolumes } from '../guards/task-volumes.ts';
+import type { Change, ChangeStep } from '../guards/change.ts';
+import { keepVolumeAdvice } from '../guards/other-folder.ts';
+import { dataBeforeRemoval, isFresh } from '../guards/swapped-volume.ts';
 
 /** Tells of each new volume whose data may exist under another name. */
 export function emptyStartNotes(state: State, { held, spec }: ChangeStep, change: Change): string[] {
@@ -43,92 +37,6 @@ export function emptyStartNotes(state: State, { held, spec }: ChangeStep, change
       : `${spec.Name}: ${source} is new and starts empty, ${dataElsewhere(former)}`;
   });
 }
-
-function dataBeforeRemoval(state: State, spec: ServiceSpec, change: Change) {
-  if (change.expiresMs) return [];
-  // A record that has passed to a present service says nothing about what that service writes now.
-  return lastWrittenBy(removedFolders(state), spec, specsAfterChange(state, change)).filter(
-    ({ service, path }) => !serviceNamed(state, service) && !change.facts?.volumes?.vacated?.includes(path),
-  );
-}
-
-function mountTargets({ TaskTemplate }: ServiceSpec): string[] {
-  const mounts = (TaskTemplate.ContainerSpec['Mounts'] ?? []) as { Target: string }[];
-  return mounts.map(({ Target }) => cleanPath(Target));
-}
-
-/** Tells of each path at which the service loses a volume or folder, and gets nothing in its place. */
-export function lostMountNotes(state: State, { held, spec }: ChangeStep): string[] {
-  if (!held) return [];
-  const covered = [...mountTargets(spec), ...fileMountPlans(spec).map(({ target }) => cleanPath(target))];
-  return [...sourcesByTarget(held.spec)]
-    .filter(([target, old]) => !covered.includes(cleanPath(target)) && volumeExists(state, old))
-    .map(
-      ([target, old]) =>
-        `${spec.Name} no longer mounts ${old} at ${target}, so it finds none of those files there. They are not deleted`,
-    );
-}
-
-/**
- * Tells of each path at which a service gets another volume in place of one with data. `emptyStartNotes` has
- * the new volumes.
- */
-export function swappedVolumeNotes(state: State, { held, spec }: ChangeStep, change: Change): string[] {
-  if (!held) return leftDataNotes(state, spec, change);
-  const { facts } = change;
-  // A deploy has stopped it, so the service that runs in its place has the present data.
-  const left = isAbsent(held) ? leftDataNotes(state, spec, change) : [];
-  if (left.length > 0) return left;
-  const before = sourcesByTarget(held.spec);
-  return [...sourcesByTarget(spec)].flatMap(([target, source]) => {
-    const old = before.get(target);
-    if (old === undefined || old === source || isFresh(source, facts?.volumes) || !volumeExists(state, old))
-      return [];
-    const stays = (one: string): boolean =>
-      safeguardsOf(spec, old).includes(one) ||
-      (one !== 'standby' && safeguardsOf(spec, source).includes(one));
-    const ended = safeguardsOf(held.spec, old).filter((one) => !stays(one));
-    const loss = ended.length > 0 ? `, which loses its ${ended.join(' and ')} even if the update fails` : '';
-    const [left, mounted] = [
-      describeTaskVolumes(state, change, { spec: held.spec, source: old }),
-      describeTaskVolumes(state, change, { spec, source }),
-    ];
-    return `${spec.Name}: ${target} now mounts ${mounted}. Its previous data, with all writes that you have not copied, is kept in ${left}${loss}`;
-  });
-}
-
-/** Like `swappedVolumeNotes`, for a service that was renamed, or removed before. */
-function leftDataNotes(state: State, spec: ServiceSpec, change: Change): string[] {
-  const hasGivenWay = (one: Service): boolean =>
-    isAbsent(one) &&
-    stackServices(state, one.stack ?? '').some((other) => !isAbsent(other) && replacesPruned(other, one));
-  const renamed = renamedFrom(state, change, spec)
-    .filter((one) => !hasGivenWay(one))
-    .flatMap((one) => writtenMountsOf(one.spec).map((mount) => ({ ...mount, service: one.name })));
-  const former = renamed.length > 0 ? renamed : dataBeforeRemoval(state, spec, change);
-  return writtenMountsOf(spec)
-    .filter(({ path }) => !isFresh(path, change.facts?.volumes))
-    .flatMap(({ path, target }) =>
-      former
-        .filter((old) => old.target === target && old.path !== path && volumeExists(state, old.path))
-        .map((old) =>
-          hasFailedToLeave(state, old.service, path)
-            ? `${spec.Name}: ${target} mounts ${path} again. Anything that ${old.service} wrote before it failed stays in ${old.path}`
-            : `${spec.Name}: ${target} mounts ${path}, but ${old.service} last wrote its data in ${old.path}. Unless you have copied that since, ${keepVolumeAdvice(old.path)}`,
-        ),
-    );
-}
-
-/** True if this service has failed early, and the one that it replaced had its data at this path. */
-function hasFailedToLeave(state: State, name: string, path: string): boolean {
-  const service = serviceNamed(state, name);
-  const isInherited = removedFolders(state).some((one) => one.service === name && one.path === path);
-  return service !== undefined && isInherited && hasFailedEarly(state, service);
-}
-
-/** True if the search has found no files for a volume that has no home yet. */
-const isFresh = (source: string, findings: VolumeFindings | undefined): boolean =>
-  findings?.found[source] !== undefined && hostsWithData(findings, source).length === 0;
 
 interface NewMount {
   spec: ServiceSpec;

@@ -6,8 +6,6 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { StaleBindMount } from '../../base/engine.ts';
 import { isNetworkFileSystem } from '../../base/formats/folder.ts';
-import type { HostId } from '../../base/identity.ts';
-import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { sortedNames } from '../../membership/verdict/view.ts';
 import { bindDeviceOf } from '../../model/services/options/mounts.ts';
@@ -15,9 +13,9 @@ import { hasJobMode, isGlobal, isOneOff, replicasOf } from '../../model/services
 import { sharedFoldersOf } from '../../model/services/shared-folders.ts';
 import { bindMountPlansOf, unlistedDataPaths } from '../../model/volumes/folders.ts';
 import { volumeDrivers } from '../../model/volumes/of-slot.ts';
-import { claimsOfOrigin } from '../../rows/records/table.ts';
 import type { ChangeStep } from '../guards/change.ts';
 import { type OriginAndFacts, STALE_MOUNT_TEXTS, staleBindMountsOf } from '../guards/folders.ts';
+import { uncheckedHostsOf } from '../guards/unchecked-folders.ts';
 
 export const reportedMountsAt = ({ facts }: OriginAndFacts, path: string) =>
   (facts?.volumes?.folders ?? []).flatMap(({ mounts }) => mounts.filter((mount) => mount.path === path));
@@ -83,18 +81,10 @@ export function unlistedDataPathNotes(_state: State, spec: ServiceSpec): string[
   );
 }
 
-export function uncheckedFolderNotes(
-  state: State,
-  { held, spec }: ChangeStep,
-  source: OriginAndFacts,
-): string[] {
-  const runsOn = (host: HostId): boolean =>
-    claimsOfOrigin(state.table, host).some(
-      ({ row, body }) => slotService(row.id) === held?.id && body.container !== null,
-    );
-  const silent =
-    bindMountPlansOf(spec).length > 0 ? (source.facts?.volumes?.unjudged?.filter(runsOn) ?? []) : [];
-  return sortedNames(state, silent).map(
+export function uncheckedFolderNotes(state: State, step: ChangeStep, source: OriginAndFacts): string[] {
+  const { spec } = step;
+  const silent = bindMountPlansOf(spec).length > 0 ? uncheckedHostsOf(state, step, source) : [];
+  return silent.map(
     (host) =>
       `${spec.Name}: ${host} did not answer, so shoal could not check whether its bind mounts were replaced`,
   );

@@ -1,11 +1,7 @@
-/** Says when the image of a service has failed before, or does not suit all its hosts. */
+/** Says when the image of a service does not suit all its hosts, or is not the newest. */
 
-import { digestOf, imageWithShortDigest } from '../../base/formats/image-name.ts';
 import { runsOneOfPlatforms } from '../../base/formats/platform.ts';
 import type { State } from '../../base/state.ts';
-import { readImageCheck } from '../../model/autoupdate/checks.ts';
-import { whyDigestRefused } from '../../model/autoupdate/refused.ts';
-import { autoUpdateSets, serviceImage } from '../../model/autoupdate/sets.ts';
 import { containerOptions } from '../../model/services/options/index.ts';
 import { storedPlatforms } from '../../model/services/platforms.ts';
 import { isGlobal } from '../../model/services/read.ts';
@@ -16,20 +12,6 @@ import {
   pinnedImageOf,
 } from '../../views/queries/platforms.ts';
 import type { Change, ChangeStep } from '../guards/change.ts';
-
-/** Warns that a deploy gives a service the digest that automatic updates have refused. */
-export function refusedDigestNotes(state: State, { held, spec }: ChangeStep): string[] {
-  const image = serviceImage({ spec });
-  if (!held || image === serviceImage(held)) return [];
-  const set = autoUpdateSets(state).find(({ members }) => members.includes(held));
-  const last = set && readImageCheck(state, set.tag)?.memory;
-  const refusal = last?.digest === digestOf(image) && whyDigestRefused(state, held, last.digest, last);
-  if (!refusal) return [];
-  const fate = refusal.hasFailed ? 'has failed before' : 'was rolled back before';
-  return [
-    `${spec.Name} will run ${imageWithShortDigest(image)}, which ${fate}: a deploy with \`--pull missing\` keeps the current image`,
-  ];
-}
 
 export function platformNotes(state: State, step: ChangeStep, { facts }: Pick<Change, 'facts'>): string[] {
   const { held, spec } = step;
@@ -43,4 +25,17 @@ export function platformNotes(state: State, step: ChangeStep, { facts }: Pick<Ch
   return [
     `${spec.Name} has no task on ${joinHostNames(unfit)}, since its image is only for ${platforms.join(', ')}`,
   ];
+}
+
+export function keptImageNotes(
+  _state: State,
+  { spec }: ChangeStep,
+  { facts }: Pick<Change, 'facts'>,
+): string[] {
+  return (facts?.movedTags ?? [])
+    .filter(({ service, verdict }) => service === spec.Name && verdict === 'kept')
+    .map(
+      ({ image }) =>
+        `${spec.Name} does not get the newer image of ${image} unasked: \`--pull always\` takes it`,
+    );
 }

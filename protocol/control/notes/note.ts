@@ -5,7 +5,6 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
 import { readService, type Service } from '../../model/services/read.ts';
 import type { Change, ChangeStep } from '../guards/change.ts';
-import { stepsFromVersionsInUse } from '../guards/data-in-use.ts';
 
 /**
  * When a note is computed: before the change, once its rows are written, or once a deploy has also chosen the
@@ -28,14 +27,6 @@ export const perStep =
   (notesOf: (state: State, step: StepWithResult, change: Change) => string[]): NoteFinder =>
   (state, change) =>
     change.services.flatMap((step, at) => notesOf(state, step, change).map((text) => ({ text, at })));
-
-/** Like `perStep`, but `held` is the service in a version that runs (rule D20). */
-export const perVersionInUse = (
-  notesOf: (state: State, step: ChangeStep, change: Change) => string[],
-): NoteFinder =>
-  perStep((state, step, change) =>
-    stepsFromVersionsInUse(state, step).flatMap((one) => notesOf(state, one, change)),
-  );
 
 export const perSpec = (notesOf: (state: State, spec: ServiceSpec) => string[]): NoteFinder =>
   perStep((state, { spec }) => notesOf(state, spec));

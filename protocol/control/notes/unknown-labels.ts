@@ -1,38 +1,11 @@
-/**
- * Names the labels `shoal.*` that shoal does not know. They are stored like any other label, and have no
- * effect.
- */
+/** Names the labels `shoal.*` that have no effect. */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { allLabelKeys } from '../../base/formats/access.ts';
-import * as labels from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
-import { nearestName } from '../../base/text/nearest.ts';
-import { rawMountsOf } from '../../model/services/options/mesh-socket.ts';
+import { unknownLabelsOf } from '../../model/services/unknown-labels.ts';
 
-const { DOMAINS_LABEL, LABEL_PREFIX } = labels;
-const KNOWN: string[] = Object.values(labels).filter((label) => !label.endsWith('.'));
-
-/** The common prefix is left out of the comparison, since it would make all short labels look alike. */
-const wordOf = (label: string): string => label.slice(LABEL_PREFIX.length);
-
-/** `domain` is the natural guess, since the command is `shoal domain`. */
-const LABEL_OF_WORD = new Map([
-  ['domain', DOMAINS_LABEL],
-  ['hostname', DOMAINS_LABEL],
-  ...KNOWN.map((label) => [wordOf(label), label] as const),
-]);
-
-export function unknownLabelNotes(_state: State, spec: ServiceSpec): string[] {
-  const ofVolumes = rawMountsOf(spec).flatMap((mount) =>
-    mount.Type === 'volume' ? Object.keys(mount.VolumeOptions?.Labels ?? {}) : [],
-  );
-  const unknown = [...allLabelKeys(spec), ...ofVolumes].filter(
-    (key) => key.toLowerCase().startsWith(LABEL_PREFIX) && !KNOWN.includes(key),
-  );
-  return unknown.map((key) => {
-    const word = nearestName(wordOf(key), LABEL_OF_WORD.keys());
-    const advice = word ? `did you mean ${LABEL_OF_WORD.get(word)}?` : 'remove it, or give it another prefix';
+export const unknownLabelNotes = (_state: State, spec: ServiceSpec): string[] =>
+  unknownLabelsOf(spec).map(({ key, meant }) => {
+    const advice = meant ? `did you mean ${meant}?` : 'remove it, or give it another prefix';
     return `${spec.Name}: shoal does not know the label ${key}, so it has no effect; ${advice}`;
   });
-}

@@ -9,8 +9,16 @@ export const OBJECT_GROUP = 'Object';
 
 export const NETWORK_GROUP = 'Network';
 
-/** Groups of one version of a file. Pieces of the content are numbered from `Piece.0`. */
-export const FILE_GROUPS = { about: 'File', details: 'Details', piece: 'Piece.' } as const;
+/**
+ * Groups of one version of a file. Pieces of the content are numbered from `Piece.0`. `adopted` says that a
+ * compose file has sent the content of a version without a stack.
+ */
+export const FILE_GROUPS = {
+  about: 'File',
+  details: 'Details',
+  adopted: 'Adopted',
+  piece: 'Piece.',
+} as const;
 
 /** the key of sealed content, for each host that may read it */
 export const OBJECT_KEYS_GROUP = 'Keys';

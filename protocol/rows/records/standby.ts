@@ -40,7 +40,7 @@ const held = object({
   takenAt: time,
   /** the most writes that a failover gives up; null: all since `takenAt` */
   lostMs: nullable(integer()),
-  /** for `failover: auto` while the primary is failed: why the volume has not failed over to this host */
+  /** for automatic failover while the primary is failed: why the volume has not failed over to this host */
   waits: nullable(text(MAX_STANDBY_TEXT)),
   /** with `waits`: the failover only needs time; a stored row may lack it */
   isDue: optional(flag),

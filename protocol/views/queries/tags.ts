@@ -4,24 +4,35 @@ import { runningClaims } from '../../auction/slots/slots.ts';
 import type { PullChoice, ServiceSpec } from '../../base/contract/spec.ts';
 import { digestOf, imageNameFault, imageRegistry, imageRepository } from '../../base/formats/image-name.ts';
 import { ONE_OFF_LABEL, PULL_POLICY_LABEL } from '../../base/formats/labels.ts';
+import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { Command } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
 import { asksForAutoUpdates } from '../../model/autoupdate/sets.ts';
 import { checkStoredSpec } from '../../model/services/check.ts';
 import { findService, isFailure, serviceNamed } from '../../model/services/find.ts';
 import { isImageOfTag, isImmutableImage, specImage } from '../../model/services/image.ts';
+import { latestImageOf } from '../../model/services/newer-image.ts';
 import { hasBuiltImage } from '../../model/services/options/built.ts';
-import type { Service } from '../../model/services/read.ts';
+import { isOneOff, type Service } from '../../model/services/read.ts';
 import { hasRegistryDigest } from '../../rows/records/claim.ts';
+import type { FileTag } from './moved-tags.ts';
+import { digestsToCompare, tagWishOf } from './moved-tags.ts';
+
+export interface FoundTag {
+  digest: string;
+  /** those of the registry's image, such as `linux/amd64` and `linux/arm/v7`; absent if unknown */
+  platforms?: string[];
+  /** for each digest of `compared` that could be read, the platforms whose image is another one now */
+  changedSince?: Record<string, string[]>;
+  /** the registry refuses the image without a login; absent if unknown */
+  needsLogin?: boolean | undefined;
+}
 
 /**
- * The digest of a tag, or why there is none. `platforms`: those of the registry's image, such as
- * `linux/amd64` and `linux/arm/v7`; absent if unknown. `isLocal`: the host that asked has the image, but not
- * from a registry.
- * `isPresent`: it has the image, from wherever.
+ * The digest of a tag, or why there is none. `isLocal`: the host that asked has the image, but not from a
+ * registry. `isPresent`: it has the image, from wherever.
  */
-export type TagLookup =
-  { digest: string; platforms?: string[] } | { why: string; isLocal: boolean; isPresent?: boolean };
+export type TagLookup = FoundTag | { why: string; isLocal: boolean; isPresent?: boolean };
 
 /** findings by image name, as written in the command */
 export type TagLookups = Record<string, TagLookup>;
@@ -35,6 +46,10 @@ export interface TagQuery {
    * here
    */
   need?: 'always' | 'unlessLocal';
+  /** If the tag has moved away from one of these digests, the answer has `changedSince` and `needsLogin`. */
+  compared?: string[];
+  /** asks for `needsLogin` in any case */
+  asksAccess?: boolean;
 }
 
 /** A tag that a command gives to a service. */
@@ -50,13 +65,32 @@ export interface ImageTagUse {
 /** Lists the tags that must be looked up before this command. Only deploys and new images need that. */
 export function tagsToResolve(state: State, command: Command): TagQuery[] {
   const uses = imageTagUsesIn(state, command);
-  return [...new Set(uses.map(({ image }) => image))].map((image) =>
-    queryOf(
-      state,
-      image,
-      uses.filter((use) => use.image === image),
-    ),
-  );
+  const ofFile = fileTagsIn(state, command);
+  return [...Map.groupBy(uses, ({ image }) => image)].map(([image, same]) => {
+    const compared = digestsToCompare(state, ofFile, image);
+    return { ...queryOf(state, image, same), ...(compared.length > 0 && { compared }) };
+  });
+}
+
+/**
+ * Lists all tags that a file gives. A service without a lookup of its own gets that of another with its tag.
+ */
+export function fileTagsIn(state: State, command: Command): FileTag[] {
+  if (command.command !== 'deploy' || command.edit || command.exact) return [];
+  return command.services.flatMap((candidate) => {
+    const checked = checkStoredSpec(candidate);
+    if ('why' in checked) return [];
+    const { spec } = checked;
+    const image = specImage(spec);
+    if (isImmutableImage(image) || hasBuiltImage(spec)) return [];
+    const former = digestSourceService(state, spec);
+    const isSame = former && !hasBuiltImage(former.spec) && isImageOfTag(latestImageOf(former), image);
+    const stack = command.stack ?? spec.Labels?.[STACK_LABEL] ?? null;
+    const source = isSame ? former : undefined;
+    // Automatic updates choose the image of a service, and so that of its one-off commands.
+    const inherited = source && isOneOff({ spec }) && asksForAutoUpdates(source) ? 'keep' : undefined;
+    return { spec, image, stack, source, wish: tagWishOf(spec, command.pull) ?? inherited };
+  });
 }
 
 /** Makes the query for a client of Docker's API, which does not say for which service it asks. */

@@ -33,6 +33,7 @@ import { healthCheckAdvice } from '../queries/check-advice.ts';
 import { fallbackUsersOf } from '../queries/fallback-data.ts';
 import { listVolumes } from '../queries/volumes.ts';
 import { autoFailoverOffRisk, unfencedVolumes, volumesInFirstSync } from './failover.ts';
+import { newerImageRisk, noPullPolicyRisk } from './images.ts';
 import { sshKeyExpiryRisk } from './key-expires.ts';
 import { unintendedPublicPaths } from './open-paths.ts';
 import { scatteredDataRisk } from './scattered-data.ts';
@@ -113,6 +114,8 @@ export const RISKS: Record<string, Kind> = {
     fix: 'deploy: {replicas: 2}',
   },
   'single-image': imageOnOneHostRisk,
+  'newer-image': newerImageRisk,
+  'no-pull-policy': noPullPolicyRisk,
   'outdated-copy': {
     subjects: (state, services) =>
       services

@@ -1,4 +1,5 @@
 /** Turns a specification of a Docker client into the stored form. `shown-spec.ts` goes the other way. */
+
 import { jobKeepsOldConfigs } from '../../auction/jobs/job-files.ts';
 import type { Failure } from '../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
@@ -26,6 +27,7 @@ import { fileDetailsOf } from '../../model/objects/files/details.ts';
 import { newestFileVersion } from '../../model/objects/files/versions.ts';
 import { isVipMode } from '../../model/services/addresses.ts';
 import { attachmentsOf } from '../../model/services/attachments.ts';
+import { describeSpecChanges } from '../../model/services/changes.ts';
 import { checkSpec } from '../../model/services/check.ts';
 import {
   autoAssignedPortsOf,
@@ -34,6 +36,7 @@ import {
 } from '../../model/services/chosen-ports.ts';
 import { isFailure, serviceNamed } from '../../model/services/find.ts';
 import { asksRestartAlways, hasJobMode, isPlainObject, portsOf } from '../../model/services/parts.ts';
+import { withUnsentSettings } from '../../model/services/unsent.ts';
 import { canonicalText } from './go-json.ts';
 import { BUILT_IN_NETWORKS, findSwarmNetwork } from './networks.ts';
 import { keepNewerFields } from './newer-keys.ts';
@@ -144,9 +147,10 @@ const PARTS: Record<string, (state: State, spec: ServiceSpec) => unknown> = {
 export function mergeDockerClientSpec(
   state: State,
   held: ServiceSpec,
-  given: ServiceSpec,
+  sent: ServiceSpec,
   api: number,
 ): ServiceSpec {
+  const given = withSettingsOfShoal(state, held, sent);
   const ContainerSpec = keepNewerFields(
     given.TaskTemplate.ContainerSpec,
     held.TaskTemplate.ContainerSpec,
@@ -165,7 +169,7 @@ export function mergeDockerClientSpec(
   const kept = Object.fromEntries(same.map(([key]) => [key, held[key]]));
   const chosen = 'EndpointSpec' in kept ? autoAssignedPortsOf(held) : [];
   const merged = { ...spec, ...kept, ...(echoesCount(state, given) && held.Mode && { Mode: held.Mode }) };
-  const edited = isOfFile(given) ? withStackFiles(state, merged) : merged;
+  const edited = isOfStackDeploy(given) ? withStackFiles(state, merged) : merged;
   return chosen.length > 0 ? withPorts(edited, portsOf(held), chosen) : edited;
 }
 
@@ -175,11 +179,12 @@ export function mergeDockerClientSpec(
  */
 const echoesCount = (state: State, given: ServiceSpec): boolean =>
   given.Labels?.[AUTOSCALE_LABEL] !== undefined &&
-  !isOfFile(given) &&
+  !isOfStackDeploy(given) &&
   given.Mode?.Replicated !== undefined &&
   given.Mode.Replicated.Replicas === serviceNamed(state, given.Name)?.autoscale?.count;
 
-const isOfFile = ({ Labels, TaskTemplate }: ServiceSpec): boolean =>
+/** True for a specification of `docker stack deploy`. Other clients send back what they have read. */
+export const isOfStackDeploy = ({ Labels, TaskTemplate }: ServiceSpec): boolean =>
   Labels?.[IMAGE_LABEL] !== undefined && TaskTemplate['Runtime'] === undefined;
 
 /**
@@ -215,7 +220,7 @@ const UNSAID = [
  * them: its file may have them under `x-shoal` (rule A2).
  */
 export function unsaidSettingLabels(held: ServiceSpec, given: ServiceSpec): string[] {
-  if (!isOfFile(given)) return [];
+  if (!isOfStackDeploy(given)) return [];
   const said = Object.keys(given.Labels ?? {});
   // A file that has the label for standbys has all their settings.
   if (said.includes(STANDBY_LABEL)) said.push(FENCED_LABEL, MAX_SYNC_PAUSE_LABEL);
@@ -224,11 +229,22 @@ export function unsaidSettingLabels(held: ServiceSpec, given: ServiceSpec): stri
   );
 }
 
+function withSettingsOfShoal(state: State, held: ServiceSpec, given: ServiceSpec): ServiceSpec {
+  const service = isOfStackDeploy(given) ? serviceNamed(state, held.Name) : undefined;
+  return service ? withUnsentSettings(state, service, given) : given;
+}
+
+/** Names the settings of `shoal deploy` that stay, since `docker stack deploy` cannot send them. */
+export const keptSettingWords = (state: State, held: ServiceSpec, given: ServiceSpec): string[] =>
+  describeSpecChanges(given, withSettingsOfShoal(state, held, given));
+
 function withUnsaidLabels(held: ServiceSpec, given: ServiceSpec): ServiceSpec {
   const unsaid = [...UNSAID, ...unsaidSettingLabels(held, given)];
   if (!asksRestartAlways(given)) unsaid.push(DONE_ON_EXIT_LABEL);
   const kept = Object.entries(held.Labels ?? {}).filter(([key]) => unsaid.includes(key));
-  return isOfFile(given) ? { ...given, Labels: { ...Object.fromEntries(kept), ...given.Labels } } : given;
+  return isOfStackDeploy(given)
+    ? { ...given, Labels: { ...Object.fromEntries(kept), ...given.Labels } }
+    : given;
 }
 
 /**

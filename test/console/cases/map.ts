@@ -53,6 +53,21 @@ export function cases(bed: () => Bed): void {
     expect(await seriousFindings(page)).toEqual([]);
   });
 
+  test('a drain that takes a service down waits for a second confirmation', async () => {
+    const { page, shoal } = bed();
+    await page.getByRole('button', { name: 'Drain', exact: true }).click();
+    const dialog = page.getByRole('dialog');
+    await dialog.getByText('If h3 were drained').waitFor();
+    await dialog.getByRole('button', { name: 'Drain', exact: true }).click();
+    await dialog.getByText('atlas_web would be down').waitFor();
+    expect(await shoal('host', 'ls')).not.toContain('drain');
+    await dialog.getByRole('button', { name: 'Drain anyway' }).click();
+    await page.getByText('h3 has no tasks left', { exact: true }).waitFor();
+    await page.getByRole('button', { name: 'Activate', exact: true }).click();
+    await dialog.getByRole('button', { name: 'Activate' }).click();
+    await expect.poll(() => shoal('ps', 'atlas_web')).toMatch(/atlas_web\.1 +h3 +running/);
+  });
+
   test('a host is paused, drained and activated, each after a confirmation', async () => {
     const { page, shoal } = bed();
     await shoal('host', 'label', 'h2', 'atlas=yes');

@@ -16,7 +16,7 @@ services:
   wiki: { image: x, command: sleep 1000, volumes: ["pages:/data"] }
 volumes:
   pages: {}
-  rows: { x-shoal: { copies: 1, failover: auto, after: 1h } }
+  rows: { x-shoal: { copies: 1, failover: unfenced, after: 1h } }
   files: { x-shoal: { backup: { to: /mnt/backups, schedule: "0 0 29 2 *", password: pass } } }
   keys: {}
 secrets: { pass: { content: hush } }

@@ -75,10 +75,10 @@ export const labels = (): Blocks => [
     max_pause:
       'The [longest pause](../guides/volumes.md#keep-pauses-short-on-large-volumes) of its tasks for a standby copy. Default: `2s`.',
     failover:
-      '`fenced`: shoal [fails over automatically](../guides/standby-copies.md#fail-over-automatically) when the primary has failed, and pauses a primary that is cut off. `auto`: the same without the pause, so both sides of a partition may accept writes. Default: `manual`.',
-    after: 'For `fenced` and `auto`: how long the primary must have been down. Default: `2m`.',
+      '`fenced` or `auto`: shoal [fails over automatically](../guides/standby-copies.md#fail-over-automatically) when the primary has failed, and pauses a primary that is cut off. `unfenced`: the same without the pause, so both sides of a partition may accept writes. Default: `manual`.',
+    after: 'For automatic failover: how long the primary must have been down. Default: `2m`.',
     max_age:
-      'For `fenced` and `auto`: shoal does not fail over to a standby older than this. Default: `5m`, or three times `every` if that is more.',
+      'For automatic failover: shoal does not fail over to a standby older than this. Default: `5m`, or three times `every` if that is more.',
   }),
   '## x-shoal of a bind mount',
   rows('setting', 'meaning', {

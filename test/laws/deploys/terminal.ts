@@ -52,7 +52,7 @@ function followVirtualTime({ world }: Mesh): void {
 }
 
 /** Simulated hosts take no calls from each other, and their containers write no logs. */
-function memberOf(host: Host) {
+export function memberOf(host: Host) {
   let { loop } = host.agent!;
   const loopNow = () => (loop = host.agent?.loop ?? loop);
   return {
@@ -67,7 +67,7 @@ function memberOf(host: Host) {
 }
 
 /** Serves the API of each host until the test ends. `dir` is for the user's files. */
-export async function openTerminal(mesh: Mesh) {
+export async function openTerminal(mesh: Mesh, partsOf = memberOf) {
   const dir = realpathSync(mkdtempSync(join(tmpdir(), 'shoal-deploys-')));
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
   othersWork = countWork();
@@ -75,7 +75,7 @@ export async function openTerminal(mesh: Mesh) {
   onTestFinished(endMesh);
   // No proxy runs, so no command may wait for one or look up its names.
   vi.spyOn(API_HANDLERS, 'GET /domains').mockResolvedValue({ data: [] });
-  const served = await Promise.all(mesh.hosts.map((host) => serve({ host, member: memberOf(host) }, dir)));
+  const served = await Promise.all(mesh.hosts.map((host) => serve({ host, member: partsOf(host) }, dir)));
   return { dir, sockets: served.map(({ socket }) => socket) };
 }
 

@@ -95,7 +95,7 @@ export function deployFile(mesh: Mesh, host: Host, file: StackFile, pass: (ms: n
   const { agent } = host;
   const services = specsOf(file);
   const files = [content('s_password', file.password)];
-  const deploy: Command = { command: 'deploy', stack: STACK, services, files, prune: true };
+  const deploy: Command = { command: 'deploy', stack: STACK, services, files, prune: true, confirm: 'all' };
   const results = order(mesh, host, deploy) as DeployResult[];
   const judge = createDeployWait(pairSpecsWithResults(services, results), {});
   const endAt = mesh.world.now + MAX_DEPLOY_MS;

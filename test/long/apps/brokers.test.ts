@@ -115,7 +115,7 @@ describe.skipIf(!available().ok)('Redis with Sentinel, and RabbitMQ', () => {
 
   it('come through a drain', async () => {
     const host = `h${await hostOf(BROKER)}`;
-    await tell(bed.host(1), 'host', 'drain', host);
+    await tell(bed.host(1), 'host', 'drain', host, '--yes');
     await tell(bed.host(1), 'host', 'activate', host);
     await expectWhole();
   });

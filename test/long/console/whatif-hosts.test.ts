@@ -113,7 +113,7 @@ describe.skipIf(!available().ok)('whatif on three hosts', () => {
   it('foresees a drain', async () => {
     await bed.raise(2);
     await untilAllRun();
-    const drain = () => tell(bed.host(1), 'host', 'drain', '-d', 'h2');
+    const drain = () => tell(bed.host(1), 'host', 'drain', '-d', 'h2', '--yes');
     const isOther = (line: string): boolean => !line.startsWith('shop_web');
     expect((await compare('--drain', drain)).filter(isOther)).toEqual(OUTCOMES.filter(isOther));
   });

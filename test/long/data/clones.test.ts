@@ -300,7 +300,7 @@ describe.skipIf(!available().ok)('clones and drills', { timeout: 2 * WAIT_MS }, 
         { from, host: bed.host(1).name },
       ]);
     }
-    await must('volume', 'use', 'orders', bed.host(1).name);
+    await must('volume', 'use', 'orders', bed.host(1).name, '--yes');
     await postgresOn(bed).check([{ id: -1, atMs: 0 }]);
   });
 });

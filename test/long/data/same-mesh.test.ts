@@ -216,7 +216,7 @@ describe.skipIf(!available().ok)('a restore in the same mesh', () => {
     const asides = (await volumesAt(bed.host(1))).filter(({ aside }) => aside?.kind === 'restore');
     expect(asides.map(({ aside }) => aside?.of)).toEqual(['blog_data', 'blog_data']);
     const newer = asides.toSorted((a, b) => Date.parse(a.aside!.at) - Date.parse(b.aside!.at)).at(-1)!;
-    await shoal('volume', 'revert', newer.name);
+    await shoal('volume', 'revert', newer.name, '--yes');
     await expect.poll(() => inside('cat /data/note'), { timeout: HEAL_MS }).toBe('fourth');
     await untilRenewed();
   });

@@ -1,4 +1,5 @@
-// Two standbys of a task with two volumes and `failover: auto`. Each test goes on where the last has ended.
+// Two standbys of a task with two volumes and `failover: unfenced`. Each test goes on where the last has
+// ended.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -27,7 +28,10 @@ const FILE = JSON.stringify({
     },
   },
   volumes: {
-    data: { labels: { tier: 'gold' }, 'x-shoal': { copies: 2, every: '2s', failover: 'auto', after: '10s' } },
+    data: {
+      labels: { tier: 'gold' },
+      'x-shoal': { copies: 2, every: '2s', failover: 'unfenced', after: '10s' },
+    },
     logs: null,
   },
 });

@@ -113,7 +113,7 @@ describe.skipIf(!available().ok)('PostgreSQL with failover: fenced', () => {
     await expect
       .poll(async () => (await bed.docker(host, 'images', '-q', 'postgres:15')).stdout, WAIT)
       .not.toBe('');
-    await tell(bed.host(1), 'volume', 'revert', aside);
+    await tell(bed.host(1), 'volume', 'revert', aside, '--yes');
     await expect.poll(() => pg().place(), WAIT).toBe(host);
     await pg().check(rows);
     await until('the present data is set aside', HEAL_MS, async () =>

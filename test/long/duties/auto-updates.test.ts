@@ -2,8 +2,10 @@
  * More cases of automatic updates in virtual time: other update policies, failed migrations and checks,
  * rollbacks.
  */
+
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { CONFIRM_ALL } from '../../../protocol/base/failures/consent.ts';
 import {
   AUTO_UPDATE_LABEL,
   DEPENDS_ON_LABEL,
@@ -14,8 +16,9 @@ import { listProblems } from '../../../protocol/views/problems/index.ts';
 import { listServices } from '../../../protocol/views/queries/services.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { die } from '../../../sim/engine/hands.ts';
-import { commandOk, heal, runFor, split } from '../../../sim/mesh/mesh.ts';
-import { app, digest, service, shop, stack } from '../../unit/mesh/following.ts';
+import { command, commandOk, heal, runFor, split } from '../../../sim/mesh/mesh.ts';
+import { told } from '../../unit/mesh/findings.ts';
+import { app, deployOf, digest, service, shop, stack } from '../../unit/mesh/following.ts';
 import { hostOf } from '../../unit/mesh/scenario.ts';
 
 describe('a check', () => {
@@ -130,7 +133,7 @@ describe('a release', () => {
 });
 
 describe('an operator', () => {
-  it('takes a digest back for good, and is warned when a deploy brings it again', () => {
+  it('takes a digest back for good, and must confirm a deploy that brings it again', () => {
     const { mesh, registry, info, settled, deploy, rests } = shop([app()]);
     registry.has = '2';
     deploy([app()], '2');
@@ -148,12 +151,11 @@ describe('an operator', () => {
     settled('11');
     rests();
     expect(info()).toMatchObject({ state: 'refused', message: 'shop_app was switched away from this image' });
-    expect(deploy([app()], '2')[0]?.findings).toContainEqual(
-      expect.objectContaining({
-        kind: 'refused-image',
-        text: expect.stringMatching(/rolled back.*--pull missing/),
-      }),
-    );
+    const again = deployOf([app()], '2');
+    const refused = command(mesh, hostOf(mesh, 1), again);
+    rests();
+    expect(told(refused.result)).toMatch(/rolled back.*--pull missing/);
+    commandOk(mesh, hostOf(mesh, 1), { ...again, confirm: CONFIRM_ALL });
     settled('22');
   });
 

@@ -370,7 +370,7 @@ describe.skipIf(!ready.ok)('the overlay network of two hosts', () => {
   });
 
   it('leaves no trace on a host that left the mesh once no container uses it, and reaches one that joins', async () => {
-    await tell(bed.host(2), 'leave', '--keep');
+    await tell(bed.host(2), 'leave', '--keep', '--yes');
     expect(await traces(bed, 2)).not.toEqual([]);
     const kept = ok(await bed.docker(2, 'ps', '--quiet', '--filter', 'label=shoal.claim'));
     ok(await bed.docker(2, 'rm', '--force', ...kept.split('\n')));

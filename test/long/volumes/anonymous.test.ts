@@ -284,10 +284,10 @@ describe.skipIf(!ready.ok)('anonymous volumes', () => {
     });
     expect(declined).toMatchObject({
       code: 1,
-      err: expect.stringMatching(/queue_files.* an empty \/files.*anyway\?/s),
+      err: expect.stringMatching(/queue_files.* an empty \/files.*Continue\?/s),
     });
     expect(await next('queue_redis')).toEqual(redis);
-    const drained = await scene.cli(bed.host(1), 'host', 'drain', host);
+    const drained = await scene.cli(bed.host(1), 'host', 'drain', host, '--yes');
     expect(drained).toMatchObject({ code: 0 });
     expect(drained.out + drained.err).toContain('queue_redis.1 stops');
     expect(await running(bed, 'queue_redis')).toEqual([]);

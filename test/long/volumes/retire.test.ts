@@ -159,11 +159,12 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('a shop on one server', 
     expect(drained).toMatchObject({ code: 0, stderr: warning });
     await moreWrites();
     const leave = advised(await typed('shoal host rm h1'), 'leave');
-    expect(await typed(leave, 'n\n')).toMatchObject({ code: 1, stdout: warning });
+    expect(await typed(leave, 'n\n')).toMatchObject({ code: 1, stdout: expect.stringContaining(DOMAIN) });
     await moreWrites();
 
-    // A script leaves despite the warning, so the domain is a problem until its record is corrected.
-    const left = await typed(leave);
+    // The domain is a problem until its record is corrected.
+    expect(await typed(leave)).toMatchObject({ code: 1 });
+    const left = await typed(`${leave} --yes`);
     expect(left).toMatchObject({ code: 0, stderr: warning });
     ok(await typed(advised(left, 'context add')));
     const cause = expect.stringContaining(first);

@@ -54,7 +54,7 @@ const DEPLOYS = fc.record({
   caller: fc.constantFrom('agrees', 'agrees', 'declines', 'declines', 'script', 'CI', '--yes', '--json'),
 });
 
-it('a deploy asks at most once, before any build, and only a person who loses a mount', async () => {
+it('a deploy asks at most once, before any build, and a script that loses a mount needs --yes', async () => {
   function fileOf(unmounted: string[], keys: object = {}) {
     const mounts = (name: string) => (unmounted.includes(name) ? [] : [`${name}:/data`]);
     const services = NAMES.map((name) => [name, { image: 'x', volumes: mounts(name), ...keys }]);
@@ -73,7 +73,7 @@ it('a deploy asks at most once, before any build, and only a person who loses a 
       env: caller === 'CI' ? { CI: 'true' } : {},
     });
     const asks = !isFaulty && unmounted.length > 0 && ['agrees', 'declines'].includes(caller);
-    const goesOn = !isFaulty && !(asks && caller === 'declines');
+    const goesOn = !isFaulty && (unmounted.length === 0 || ['agrees', '--yes'].includes(caller));
     const steps = [asks && QUESTION, goesOn && builds && BUILDING].filter(Boolean);
     expect(err.match(/\[y\/N\]|^BUILDING|(?<=\] )BUILDING/gm) ?? [], err).toEqual(steps);
     expect(code, err).toBe(goesOn && !builds ? 0 : 1);
@@ -127,15 +127,14 @@ it('warns once of a second copy of a deployed project, and does not ask', async 
   });
 });
 
-it.each([
-  [{ KEY: `\${KEY:-}` }, 0],
-  [[`KEY=\${KEY-}`], 0],
-  [{ KEY: '$KEY' }, 1],
-])('an emptied variable in %j gives %i findings', async (environment, count) => {
-  await deploy('empty', web({ environment }), [], { env: { KEY: 'hush' } });
-  const emptied = await deploy('empty', web({ environment }), ['--json'], { env: { KEY: '' } });
-  expect(findingsOf(emptied)).toHaveLength(count);
-});
+it.each([[{ KEY: `\${KEY:-}` }], [[`KEY=\${KEY-}`]], [{ KEY: '$KEY' }]])(
+  'a variable in %j that is emptied on purpose gives no finding',
+  async (environment) => {
+    await deploy('empty', web({ environment }), [], { env: { KEY: 'hush' } });
+    const emptied = await deploy('empty', web({ environment }), ['--json'], { env: { KEY: '' } });
+    expect([emptied.code, findingsOf(emptied)]).toEqual([0, []]);
+  },
+);
 
 it('notes a new external network that nothing else has, and refuses it if a name is near', async () => {
   const joining = (folder: string, name: string, ...flags: string[]) =>

@@ -13,7 +13,7 @@ afterAll(endMesh);
 
 const run = (line: string) => shoal(line.split(' '), { socket: host.socket });
 
-function deploy(stack: string, image: string, volume: string, ...more: string[]) {
+function deploy(stack: string, image: string, volume: string, { more = [] as string[], yes = false } = {}) {
   const file = join(host.dir, `${stack}.yml`);
   const web = {
     image,
@@ -22,7 +22,7 @@ function deploy(stack: string, image: string, volume: string, ...more: string[])
     labels: image.startsWith('bad') ? { exit: '1' } : {},
   };
   writeFileSync(file, JSON.stringify({ services: { web }, volumes: { a: {}, b: {} } }));
-  return run(`deploy -f ${file} ${stack}`);
+  return run(`deploy -f ${file} ${stack}${yes ? ' --yes' : ''}`);
 }
 
 it('says that a deploy was undone, and a rollback after it changes nothing', async () => {
@@ -64,14 +64,14 @@ it.each([
   ['desk', 'bad:1', 'printed'],
 ])('a failed retry leaves %s down with %s, until the %s rollback', async (stack, image, which) => {
   const name = `${stack}_web`;
-  await deploy(stack, 'good', 'a', 'b:/copy');
-  await deploy(stack, 'good', 'a');
-  await deploy(stack, 'bad:1', 'b');
-  const advice = (await deploy(stack, image, 'b')).err;
+  await deploy(stack, 'good', 'a', { more: ['b:/copy'] });
+  await deploy(stack, 'good', 'a', { yes: true });
+  await deploy(stack, 'bad:1', 'b', { yes: true });
+  const advice = (await deploy(stack, image, 'b', { yes: true })).err;
   await run(`stop ${name}`);
   const isForced = advice.includes('--force');
   if (isForced) await run(`update --force ${name}`);
-  const failed = await (isForced ? run(`start ${name}`) : deploy(stack, image, 'b'));
+  const failed = await (isForced ? run(`start ${name}`) : deploy(stack, image, 'b', { yes: true }));
   expect((await run(`ps ${name}`)).out).not.toContain('good');
   expect.soft(advice).toContain(`may stay down until you run \`shoal rollback ${name}\``);
   expect.soft(failed.err).toContain(`${name} is down`);

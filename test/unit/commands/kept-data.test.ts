@@ -10,7 +10,7 @@ import { endMesh, startMesh } from './mesh.ts';
 
 afterEach(endMesh);
 
-it('a deploy that drops a mount asks at a terminal, and gives a script a note', async () => {
+it('a deploy that drops a mount asks at a terminal, and refuses a script', async () => {
   const host = await startMesh();
   function deploy(names: string[], typed?: string, ...flags: string[]) {
     const file = join(host.dir, 'desk.yml');
@@ -29,18 +29,18 @@ it('a deploy that drops a mount asks at a terminal, and gives a script a note', 
   expect(await deploy(['a', 'b', 'c'], '')).toMatchObject({ code: 0 });
   expect(await deploy(['a', 'b'], '\n')).toMatchObject({
     code: 1,
-    err: expect.stringMatching(/desk_web no longer mounts desk_c.*Continue.*nothing was changed/),
+    err: expect.stringMatching(/desk_web would no longer mount desk_c.*Continue.*nothing was changed/),
   });
   expect(await deploy(['a', 'b'])).toMatchObject({
-    code: 0,
-    err: expect.stringContaining('note: desk_web no longer mounts desk_c'),
+    code: 1,
+    err: expect.stringMatching(/^shoal: desk_web would no longer mount desk_c.*add --yes to confirm\n$/),
   });
-  expect((await deploy(['a', 'b:/typo'], '\n')).err).toMatch(/desk_b at \/b.*nothing was changed/);
+  expect((await deploy(['a', 'b:/typo'], '\n')).err).toMatch(/desk_b at \/b.*nothing was changed/s);
   expect(await deploy(['a'], 'y\n')).toMatchObject({ code: 0 });
   expect(await deploy([], '', '--yes')).toMatchObject({ code: 0 });
 });
 
-it('a deploy or rollback to another volume asks at a terminal, and a script needs --yes to go back', async () => {
+it('a deploy or rollback to another volume asks at a terminal, and a script needs --yes', async () => {
   const host = await startMesh();
   function run(words: string[], typed?: string) {
     const stdin = Object.assign(new PassThrough().end(typed), { isTTY: true });
@@ -54,19 +54,17 @@ it('a deploy or rollback to another volume asks at a terminal, and a script need
   }
   await deploy(['a:/data', 'b:/copy']);
   expect((await deploy(['b:/data', 'b:/copy'], '\n')).err).toMatch(/kept in desk_a.*nothing was changed/);
-  expect(await deploy(['b:/data'])).toMatchObject({ code: 0 });
+  expect(await deploy(['b:/data'], 'y\n')).toMatchObject({ code: 0 });
   expect(await run(['rollback', 'desk_web'], '')).toMatchObject({ code: 0 });
   const asked = { code: 1, err: expect.stringMatching(/hides the writes to desk_a.*Continue/) };
   expect(await run(['rollback', 'desk_web', '--to', '2'], '\n')).toMatchObject(asked);
   expect(await run(['rollback', 'desk_web'], '\n')).toMatchObject(asked);
-  expect(await run(['rollback', 'desk_web'])).toMatchObject({
-    code: 0,
-    err: expect.stringContaining('note: this hides the writes to desk_a'),
-  });
-  expect(await deploy(['a:/data'])).toMatchObject({ code: 1, err: expect.stringContaining('pass --yes') });
+  expect(await run(['rollback', 'desk_web'])).toMatchObject({ code: 1 });
+  expect(await run(['rollback', 'desk_web'], 'y\n')).toMatchObject({ code: 0 });
+  expect(await deploy(['a:/data'])).toMatchObject({ code: 1, err: expect.stringContaining('add --yes') });
   expect(await run(['deploy', '-f', join(host.dir, 'desk.yml'), 'desk', '--yes'])).toMatchObject({ code: 0 });
   const refused = {
-    code: 2,
+    code: 1,
     err: expect.stringMatching(/^shoal: .*writes to desk_a.*add --yes to confirm\n$/),
   };
   expect(await run(['rollback', 'desk_web'])).toMatchObject(refused);

@@ -20,7 +20,7 @@ import type { Host } from '../../../sim/machine/host.ts';
 import { after } from '../../../sim/world/world.ts';
 import { usersFlags } from '../../cli/user-socket.ts';
 import { type Container, endContainer } from '../procedures/fakes/engine.ts';
-import { createBed, type Machine, play } from '../procedures/mesh.ts';
+import { type Bed, createBed, type Machine, play } from '../procedures/mesh.ts';
 
 export interface VirtualHost {
   name: string;
@@ -91,7 +91,7 @@ export async function serve({ host: simulated, member: parts }: Served, root: st
 /**
  * Makes a mesh of `h1`, `h2` and so on, and returns `h1`. The clocks follow its virtual time until `endMesh`.
  */
-export async function startMesh(hosts = 1): Promise<VirtualHost> {
+export async function startMesh(hosts = 1): Promise<VirtualHost & { bed: Bed }> {
   const root = realpathSync(mkdtempSync(join(tmpdir(), 'shoal-virtual-')));
   const bed = createBed(root, { hosts });
   bed.onStart = (machine, container) => {
@@ -126,7 +126,7 @@ export async function startMesh(hosts = 1): Promise<VirtualHost> {
     for (const clock of clocks) clock.mockRestore();
     rmSync(root, { recursive: true, force: true });
   });
-  return serve(bed.machines.get('h1')!, root);
+  return { ...(await serve(bed.machines.get('h1')!, root)), bed };
 }
 
 export async function endMesh(): Promise<void> {

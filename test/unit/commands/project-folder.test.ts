@@ -72,44 +72,43 @@ describe('a short name that several stacks have', () => {
       });
   });
 
-  it('keeps its meaning if it names its stack, or is the name of a stack', async () => {
+  it('keeps its meaning if it names its stack, but not if it is the name of another stack', async () => {
     expect(await inFolder(shop, 'inspect db.blog')).toMatchObject({
       out: expect.stringContaining('blog_db'),
       err: '',
     });
     const wiki = project('wiki', { blog: {} });
     await inFolder(wiki, 'deploy -d');
-    const { out, err } = await inFolder(wiki, 'inspect blog');
-    expect(out).toMatch(/^type: stack/);
-    expect(err).toContain('note: blog refers to the stack blog');
+    expect(await inFolder(wiki, 'stop -d blog')).toMatchObject({
+      out: expect.stringContaining('wiki_blog'),
+      err: '',
+    });
   });
 });
 
 describe('a name of the file that leads to another stack', () => {
   const surprise = "cache refers to the service shop_cache, which is not part of this folder's stack staging";
 
-  it('gets a note in a script, and in a command that only reads', async () => {
+  it('gets a note in a command that only reads', async () => {
     const noted = { code: 0, err: `note: ${surprise}\n` };
-    expect(await inFolder(staging, 'scale -d cache=0')).toMatchObject(noted);
     expect(await inFolder(staging, 'inspect cache', typing(''))).toMatchObject(noted);
     expect(await inFolder(staging, 'scale -d shop_cache=0', typing(''))).toMatchObject({ code: 0, err: '' });
     expect(await inFolder(shop, 'scale -d cache=0', typing(''))).toMatchObject({ code: 0, err: '' });
   });
 
-  it('gets only a note in a subfolder, even at a terminal', async () => {
-    const cwd = mkdtempSync(join(staging, 'sub-'));
-    const { code, err } = await inFolder(cwd, 'scale -d cache=0', typing(''));
-    expect([code, err]).toEqual([0, `note: ${surprise}\n`]);
-  });
-
-  it('is changed at a terminal only after a yes', async () => {
-    for (const line of ['service rm cache', 'exec cache true', 'run cache true', 'cp compose.yaml cache:/'])
-      for (const answer of ['\n', ''])
-        expect(await inFolder(staging, line, typing(answer))).toMatchObject({
-          code: 1,
-          err: `${surprise}. Continue? [y/N] shoal: nothing was changed\n`,
-        });
-    expect((await inFolder(staging, 'service rm cache', typing('y\n'))).out).toContain('removed shop_cache');
+  it('is an error in a command that changes it, also in a subfolder and at a terminal', async () => {
+    const refused = { code: 1, err: `shoal: ${surprise}: to change that, write shop_cache\n` };
+    const lines = [
+      'stop cache',
+      'service rm cache',
+      'exec cache true',
+      'run cache true',
+      'cp compose.yaml cache:/',
+    ];
+    for (const line of [...lines, 'rollback cache --yes'])
+      for (const cwd of [staging, mkdtempSync(join(staging, 'sub-'))])
+        for (const around of [{}, typing('y\n')])
+          expect(await inFolder(cwd, line, around)).toMatchObject(refused);
   });
 });
 
@@ -173,11 +172,15 @@ it('a deploy tells a service of an inactive profile from one that has left the f
   );
 });
 
-it('a deploy that takes the value from a variable says so, and still succeeds', async () => {
+it('a deploy that lacks a variable needs consent, unless the variable is empty on purpose', async () => {
   const cwd = project('ci', { web: { environment: ['KEY=$KEY', 'NEVER', 'SAME=1', 'TOKEN'] } });
   await inFolder(cwd, 'deploy -d', { env: { KEY: 'hush', TOKEN: 'hush' } });
-  const note = 'note: ci_web loses its values for KEY, TOKEN: ';
-  expect((await inFolder(cwd, 'deploy --dry-run')).out).toContain(note);
-  expect(await inFolder(cwd, 'deploy -d')).toMatchObject({ code: 0, err: expect.stringContaining(note) });
-  expect((await inFolder(cwd, 'deploy -d')).err).not.toContain('loses');
+  const loss = 'ci_web would lose its value for KEY, TOKEN, which are not set here';
+  const plan = await inFolder(cwd, 'deploy --dry-run');
+  expect(plan.out + plan.err).toContain(loss);
+  const refused = await inFolder(cwd, 'deploy -d');
+  expect([refused.code > 0, refused.err]).toEqual([true, expect.stringContaining(loss)]);
+  expect(await inFolder(cwd, 'deploy -d', { env: { KEY: '', TOKEN: 'hush' } })).toMatchObject({ code: 0 });
+  expect(await inFolder(cwd, 'deploy -d --yes')).toMatchObject({ code: 0 });
+  expect((await inFolder(cwd, 'deploy -d')).err).not.toContain('would lose');
 });

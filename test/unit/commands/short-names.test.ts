@@ -25,7 +25,8 @@ function project(stack: string, kind: string, name: string, source: object = { f
   );
   return cwd;
 }
-const deploy = (cwd: string) => shoal(['deploy', '-d'], { socket: host.socket, cwd });
+const deploy = (cwd: string, ...flags: string[]) =>
+  shoal(['deploy', '-d', ...flags], { socket: host.socket, cwd });
 const set = (kind: string, words: string[], text: string, cwd = '/') =>
   shoal([kind, 'set', '-d', ...words], {
     socket: host.socket,
@@ -40,21 +41,24 @@ const sizes = async (kind: string): Promise<Record<string, number>> => {
 };
 
 it.each(['secret', 'config'])(
-  "a short name sets the stack's %s, until a deploy that says so",
+  "a short name sets the stack's %s, until a deploy that is confirmed",
   async (kind) => {
     const cwd = project(kind, kind, 'pw');
     expect((await deploy(cwd)).err).not.toContain('by hand');
     for (const text of ['newer', 'newest']) {
       const { code, out, err } = await set(kind, ['pw'], text);
       expect([code, out]).toEqual([0, expect.stringContaining(`${kind} ${kind}_pw is stored`)]);
-      expect(err).toContain(`${kind}_pw comes from the compose file of ${kind}, so the next deploy brings`);
+      expect(err).toContain(`${kind}_pw comes from the compose file of ${kind}, so the next deploy asks`);
       expect(await sizes(kind)).toEqual({ [`${kind}_pw`]: text.length });
     }
-    expect((await deploy(cwd)).err).toContain(
-      `${kind} ${kind}_pw was set manually, and this deploy replaces it`,
-    );
+    expect(await deploy(cwd)).toMatchObject({
+      code: 1,
+      err: expect.stringContaining(`${kind} ${kind}_pw was set manually`),
+    });
+    expect(await sizes(kind)).toEqual({ [`${kind}_pw`]: 'newest'.length });
+    expect((await deploy(cwd, '--yes')).code).toBe(0);
     expect(await sizes(kind)).toEqual({ [`${kind}_pw`]: 3 });
-    expect((await deploy(cwd)).err).not.toContain('by hand');
+    expect((await deploy(cwd)).code).toBe(0);
   },
 );
 

@@ -116,7 +116,10 @@ it.each(TAKEN)('%s: a deploy of it from an empty folder changes nothing', (name)
   };
   const { text, ...options } = readStructure(name);
   const first = load(text, options);
-  for (const { kind, name: file } of first.services.flatMap(fileUses))
+  const external = first.services
+    .flatMap(fileUses)
+    .filter((use) => !first.files.some((one) => one.kind === use.kind && one.name === use.name));
+  for (const { kind, name: file } of external)
     executeCommand(state, {
       command: 'setFile',
       file: decodeFileInput({ kind, name: file, content: 'YQ==' }),

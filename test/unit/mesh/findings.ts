@@ -16,6 +16,7 @@ export function told(answer: unknown): string {
   function linesOf(value: unknown): string[] {
     if (typeof value !== 'object' || value === null) return [];
     const { kind, level, text, code, message } = Object(value);
+    if (kind === 'unconfirmed') return Object(value).findings.flatMap(linesOf);
     if (code && message) return [kind ? `[${kind}] ${message}` : message];
     return level && text ? [`[${kind}] ${text}`] : Object.values(value).flatMap(linesOf);
   }

@@ -31,6 +31,14 @@ export interface Asked {
   cancel: (() => void) | null;
 }
 
+/** These orders name their harm, and the operator of these tests says yes to their question. */
+const MEANT: Order['route'][] = [
+  'POST /volumes/:volume/use',
+  'POST /volumes/:volume/revert',
+  'POST /hosts/:host/drain',
+  'POST /services/:service/rollback',
+];
+
 export function ask(
   { life, member, host }: Machine,
   { route, params = {}, query, body, user }: Order,
@@ -39,7 +47,8 @@ export function ask(
   const asked: Asked = { end: () => end ?? (life.isDead ? 'lost' : null), said: [], cancel: null };
   const caller = { name: null, right: user?.role ?? 'admin', user };
   const own = { name: host.name, member, keyFiles: () => null };
-  const request = { host: own, params, body, caller, query: new URLSearchParams(query) };
+  const search = new URLSearchParams({ ...(MEANT.includes(route) && { confirm: 'all' }), ...query });
+  const request = { host: own, params, body, caller, query: search };
   async function hear(written: object): Promise<void> {
     const line = written as OperationLine<unknown>;
     if (life.isDead) return;

@@ -90,7 +90,7 @@ it.each([
   ["the mesh's", undefined],
 ])('asks before a removed stack returns to its data without the backup of %s setting', async (_, own) => {
   const { release, order } = await releasingMesh(1);
-  const warning = 'crm starts on its existing data without the backup';
+  const warning = 'crm would start on its existing data without the backup';
   const questions = async (wanted: Order) => {
     const results = await order<DeployResult[]>(wanted.route, wanted.body);
     return results.flatMap(({ findings = [] }) => findings).filter(({ level }) => level === 'ask');
@@ -99,14 +99,13 @@ it.each([
   expect((await release(deployOf('v1', own))).said).not.toContain(warning);
   expect(await questions(planOf(deployOf('v2', own)))).toEqual([]);
   await release({ route: 'DELETE /stacks/:stack', params: { stack: 'crm' } });
-  expect(await questions(planOf(deployOf('v2', own)))).toMatchObject([{ kind: 'release-backup' }]);
+  expect(await questions(planOf(deployOf('v2', own)))).toMatchObject([{ kind: 'skipped-backup' }]);
   expect(await questions(planOf(deployOf('v2', {})))).toEqual([]);
   expect((await release(skipping(planOf(deployOf('v2', own))))).said).not.toContain(warning);
-  // A refusal would keep the stack down, since a deployer cannot skip the backup.
-  expect(await release(deployOf('v2', own))).toMatchObject({
-    end: 'done',
-    said: expect.stringContaining(warning),
-  });
+  const said = expect.stringContaining(warning);
+  expect(await release(deployOf('v2', own))).toMatchObject({ end: 'failed', said });
+  const confirmed = { ...deployOf('v2', own), query: { confirm: 'all' } };
+  expect(await release(confirmed)).toMatchObject({ end: 'done', said });
 });
 
 it('names the former address if the release moves the backups', async () => {

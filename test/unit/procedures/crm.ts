@@ -73,7 +73,7 @@ export async function newMesh(hosts: number, options: Partial<MeshOptions> = {})
   const live = () => [...bed.machines.values()].filter(({ life }) => !life.isDead);
   const homeOf = (volume: string) => live().find(({ docker }) => hasVolume(docker, volume))!;
   async function order<T = RestoredMesh>(route: Order['route'], body?: object, params = {}): Promise<T> {
-    const data = await carryOut<T>(bed, live()[0]!, { route, body, params });
+    const data = await carryOut<T>(bed, live()[0]!, { route, body, params, query: { confirm: 'all' } });
     await play(bed, 15_000);
     return data;
   }

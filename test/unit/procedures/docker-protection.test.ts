@@ -54,6 +54,20 @@ describe('`docker stack deploy` of a file with `x-shoal`', () => {
     expect(shown(mesh, 'crm_mail').Labels).toMatchObject(STANDBY);
   });
 
+  it('refuses a file that drops a mount, and names the edit that may', async () => {
+    const { mesh } = await deployed();
+    const withFiles = mail({}, ['crm_mail', 'crm_files']);
+    expect(await stackDeploy(mesh, withFiles)).toMatchObject({ end: 'done' });
+    expect(await stackDeploy(mesh, mail())).toEqual({
+      end: 'failed',
+      said: expect.stringMatching(/no longer mount crm_files.*docker service update crm_mail.*--mount-rm/),
+    });
+    const edited = structuredClone(shown(mesh, 'crm_mail'));
+    edited.TaskTemplate.ContainerSpec.Mounts = mail().TaskTemplate.ContainerSpec.Mounts;
+    expect(await sendByDocker(mesh.bed, edited)).toMatchObject({ end: 'done' });
+    expect(await stackDeploy(mesh, mail())).toMatchObject({ end: 'done' });
+  });
+
   it('prints a command that ends what it has kept', async () => {
     const { mesh, standby } = await deployed();
     for (const spec of [mail(), web()]) {
@@ -70,7 +84,10 @@ describe('`docker stack deploy` of a file with `x-shoal`', () => {
 
   it('takes the standby of a label in the file as a whole', async () => {
     const { mesh } = await deployed();
-    expect(await stackDeploy(mesh, mail({ [STANDBY_LABEL]: 'crm_mail:copies=1' }))).toMatchObject({
+    const unfenced = mail({ [STANDBY_LABEL]: 'crm_mail:copies=1' });
+    expect((await stackDeploy(mesh, unfenced)).said).toContain('would no longer fail over');
+    await sendByDocker(mesh.bed, withSpecLabels(shown(mesh, 'crm_mail'), { [FENCED_LABEL]: undefined }));
+    expect(await stackDeploy(mesh, unfenced)).toMatchObject({
       end: 'done',
     });
     expect(shown(mesh, 'crm_mail').Labels).not.toHaveProperty([FENCED_LABEL]);

@@ -82,7 +82,13 @@ async function choose({ bed, pick, home, others, passed }: Scene): Promise<void>
   if (trouble === 'outage') pullPlug(bed, former);
   if (trouble === 'partition') split(bed.mesh, [former.host], rest);
   await play(bed, 15_000);
-  commandOk(bed.mesh, pick(rest), { command: 'useVolume', volume, host: next.host.name, isThere: true });
+  commandOk(bed.mesh, pick(rest), {
+    command: 'useVolume',
+    volume,
+    host: next.host.name,
+    isThere: true,
+    confirm: 'all',
+  });
   if (trouble === 'outage') boot(former.host);
   heal(bed.mesh);
   await play(bed, 30_000);

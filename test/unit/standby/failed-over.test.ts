@@ -93,7 +93,7 @@ it('the removal of the former primary advises no restore of its set-aside data',
 it('one command goes back to all volumes of the former primary, and sets the present data aside', () => {
   const { mesh, other, primary, standbyHost, aside } = partitioned(FENCED);
   const [former, present] = [writesIn(primary.engine, aside), writesIn(standbyHost.engine, 'data')];
-  commandOk(mesh, other, { command: 'revertVolume', volume: aside });
+  commandOk(mesh, other, { command: 'revertVolume', volume: aside, confirm: 'all' });
   runFor(mesh, 30_000);
   expect(writerNames(mesh)).toEqual([primary.name]);
   expect(hasAll(writesIn(primary.engine, 'data'), former)).toBe(true);

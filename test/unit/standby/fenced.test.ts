@@ -75,7 +75,13 @@ describe('a primary that is cut off', () => {
     runFor(mesh, 20_000);
     restart(primary);
     runUntilTrue(mesh, 30_000, () => stateOf(primary).local.isReady && stateOf(primary).local.work.size > 0);
-    commandOk(mesh, primary, { command: 'useVolume', volume: 'data', host: primary.name, isThere: true });
+    commandOk(mesh, primary, {
+      command: 'useVolume',
+      volume: 'data',
+      host: primary.name,
+      isThere: true,
+      confirm: 'all',
+    });
     runFor(mesh, 15_000);
     expect([taskAt(primary)?.state, primary.engine.started.length]).toEqual(['running', 1]);
   });
@@ -85,7 +91,8 @@ describe('a primary that is cut off', () => {
     const seen: string[] = [];
     split(mesh, [primary], [standbyHost, other]);
     watch(mesh, 40_000, seen);
-    deploy(mesh, primary, database(AUTO));
+    const services = [database(AUTO)];
+    commandOk(mesh, primary, { command: 'deploy', stack: null, services, confirm: 'all' });
     watch(mesh, 10_000, seen);
     commandOk(mesh, primary, { command: 'removeServices', services: ['db'] });
     watch(mesh, 10_000, seen);
@@ -126,7 +133,13 @@ it('a lone survivor stays frozen until it is chosen, and is fenced again once th
   expect(unfencedPrimaryWarning(stateOf(primary), 'data', primary.id)).toEqual([
     expect.stringContaining('both hosts accept writes'),
   ]);
-  commandOk(mesh, primary, { command: 'useVolume', volume: 'data', host: primary.name, isThere: true });
+  commandOk(mesh, primary, {
+    command: 'useVolume',
+    volume: 'data',
+    host: primary.name,
+    isThere: true,
+    confirm: 'all',
+  });
   runFor(mesh, 3_000);
   restart(primary);
   expect(watch(mesh, 60_000)).toEqual([primary.name]);

@@ -123,7 +123,7 @@ it('advises set-aside data rather than an empty start, and that command works', 
   expect(lostHomeAdvice(stateOf(primary), 'data', standbyHost.id)).toContain(
     `\`shoal volume revert ${aside}\``,
   );
-  commandOk(mesh, primary, { command: 'revertVolume', volume: aside });
+  commandOk(mesh, primary, { command: 'revertVolume', volume: aside, confirm: 'all' });
   runFor(mesh, 30_000);
   expect(running(primary.engine)).toHaveLength(1);
 });

@@ -232,7 +232,11 @@ describe('an undo that loses a migration', () => {
 
   it('is over once the newer data is back', () => {
     const { mesh, standbyHost } = undone();
-    commandOk(mesh, standbyHost, { command: 'revertVolume', volume: asideOn(standbyHost).at(-1)! });
+    commandOk(mesh, standbyHost, {
+      command: 'revertVolume',
+      volume: asideOn(standbyHost).at(-1)!,
+      confirm: 'all',
+    });
     expect(reported(standbyHost)).toEqual([]);
   });
 });
@@ -262,7 +266,7 @@ it('repeats nothing after an undo', () => {
   failOver();
   boot(primary);
   runFor(mesh, 30_000);
-  commandOk(mesh, standbyHost, { command: 'revertVolume', volume: asideOn(primary)[0]! });
+  commandOk(mesh, standbyHost, { command: 'revertVolume', volume: asideOn(primary)[0]!, confirm: 'all' });
   runFor(mesh, 40_000);
   expect(jobStarts()).toEqual(['m_migrate', 'm_seed']);
   expect(told(standbyHost)).toEqual({ ...NONE, named: expect.arrayContaining(['m_migrate']) });

@@ -7,6 +7,7 @@ import { caseSummary } from '../../../cli/base/words/whatif-words.ts';
 import { listRisks } from '../../../protocol/views/risks/index.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import { commandOk, deploy, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
+import { starts } from '../mesh/scenario.ts';
 import { ask } from '../whatif/compare.ts';
 import { AUTO, database, FENCED, story, writerNames } from './story.ts';
 
@@ -15,14 +16,17 @@ const ENDED = 'automatic failover and fencing are now off for data, logs';
 const risksAt = (host: Host) =>
   listRisks(stateOf(host)).filter(({ kind }) => kind === 'unfenced' || kind === 'no-failover');
 
-it('lists `failover: auto` as a risk until it is fenced', () => {
+it('lists `failover: unfenced` as a risk until it is fenced, which restarts nothing', () => {
   const { mesh, primary } = story(3, AUTO);
   expect(risksAt(primary)).toMatchObject([
     { kind: 'unfenced', subjects: ['data', 'logs'], fix: 'failover: fenced' },
   ]);
+  const before = starts(mesh);
   deploy(mesh, primary, database(FENCED));
   runFor(mesh, 1_000);
   expect(risksAt(primary)).toEqual([]);
+  runFor(mesh, 60_000);
+  expect([starts(mesh), writerNames(mesh)]).toEqual([before, [primary.name]]);
 });
 
 it.each(['is removed', 'leaves'])('says that failover ends when the third host %s', (how) => {

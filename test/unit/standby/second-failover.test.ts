@@ -58,7 +58,7 @@ it('is refused if one volume of the set has just been reverted', () => {
     runFor(mesh, 20_000);
   }
   const logs = setAsideVolumes(stateOf(primary)).find(({ of, host }) => of === 'logs' && host === third.id);
-  commandOk(mesh, primary, { command: 'revertVolume', volume: logs!.name });
+  commandOk(mesh, primary, { command: 'revertVolume', volume: logs!.name, confirm: 'all' });
   expect(() => commandOk(mesh, primary, failOver(second.name))).toThrow('the present data of logs');
 });
 

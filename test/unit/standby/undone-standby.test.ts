@@ -16,7 +16,7 @@ function afterUndo() {
   boot(primary);
   runFor(mesh, 30_000);
   const [aside] = setAsideVolumes(stateOf(primary));
-  commandOk(mesh, standbyHost, { command: 'revertVolume', volume: aside!.name });
+  commandOk(mesh, standbyHost, { command: 'revertVolume', volume: aside!.name, confirm: 'all' });
   return { mesh, primary, second: standbyHost };
 }
 

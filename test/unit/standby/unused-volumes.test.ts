@@ -27,7 +27,13 @@ it('a copy keeps its date when the volume moves on or is restored', () => {
   expect(dateAfterMove(second, third)).toBe(date);
   const dates = () => volumeInfo(stateOf(third), 'data').copies.map(({ unusedSince }) => unusedSince);
   const before = dates();
-  commandOk(mesh, third, { command: 'useVolume', volume: 'data', host: third.id, isThere: true });
+  commandOk(mesh, third, {
+    command: 'useVolume',
+    volume: 'data',
+    host: third.id,
+    isThere: true,
+    confirm: 'all',
+  });
   expect(dates()).toEqual(before);
 });
 

@@ -110,7 +110,9 @@ async function findFolders(
   const mounts: BindMountFindings['mounts'] = [];
   for (const path of paths) {
     const found = (await isMountResponsive(path)) && identifyPath(path);
-    if (found) mounts.push({ path, point: found.point, type: found.type });
+    if (!found) continue;
+    const isFile = tryOr(false, () => !statSync(path).isDirectory());
+    mounts.push({ path, point: found.point, type: found.type, isFile });
   }
   return { mounts, stale };
 }

@@ -17,8 +17,8 @@ export interface RegistryRequestOptions {
   isInsecure: boolean;
   resolve(host: string): Promise<ResolvedAddress[]>;
   signal: AbortSignal;
-  onConnect(): void;
-  onAnswer(): void;
+  onConnect?(): void;
+  onAnswer?(): void;
 }
 
 interface Answer {
@@ -47,25 +47,44 @@ export const registryServerOf = (image: string): string =>
  * is not reached.
  */
 export async function fetchTagDigest(image: string, visit: RegistryRequestOptions): Promise<string> {
-  const { fromImage, tag } = repositoryAndTag(familiarImageName(image));
-  const registry = imageRegistry(fromImage);
-  const hubPath = fromImage.includes('/') ? fromImage : `library/${fromImage}`;
-  const path = registry === null ? hubPath : fromImage.slice(registry.length + 1);
-  const url = new URL(`https://${registryServerOf(image)}/v2/${path}/manifests/${tag}`);
-  const head = (more = {}) => send(url, visit, { method: 'HEAD', headers: { accept: MANIFESTS, ...more } });
-  let answer = await head().catch((error) => {
-    if (!visit.isInsecure || visit.signal.aborted) throw error;
-    url.href = `http://${registryServerOf(image)}${url.pathname}`;
-    return head();
-  });
-  visit.onAnswer();
-  if (answer.status === 401) {
-    const authorization = await authorize(answer.headers['www-authenticate'] ?? '', path, visit);
-    if (authorization) answer = await head({ authorization });
-  }
+  const answer = await askManifest('HEAD', image, repositoryAndTag(familiarImageName(image)).tag, visit);
   const digest = String(answer.headers['docker-content-digest']);
   if (answer.status === 200 && /^sha256:[0-9a-f]{64}$/.test(digest)) return digest;
   throw refusal(answer);
+}
+
+/** Returns the manifest of a digest in the image's repository, and throws like `fetchTagDigest`. */
+export async function fetchManifest(
+  image: string,
+  digest: string,
+  visit: RegistryRequestOptions,
+): Promise<unknown> {
+  const answer = await askManifest('GET', image, digest, visit);
+  if (answer.status !== 200) throw refusal(answer);
+  return JSON.parse(answer.body);
+}
+
+async function askManifest(
+  method: 'HEAD' | 'GET',
+  image: string,
+  reference: string,
+  visit: RegistryRequestOptions,
+): Promise<Answer> {
+  const { fromImage } = repositoryAndTag(familiarImageName(image));
+  const registry = imageRegistry(fromImage);
+  const hubPath = fromImage.includes('/') ? fromImage : `library/${fromImage}`;
+  const path = registry === null ? hubPath : fromImage.slice(registry.length + 1);
+  const url = new URL(`https://${registryServerOf(image)}/v2/${path}/manifests/${reference}`);
+  const ask = (more = {}) => send(url, visit, { method, headers: { accept: MANIFESTS, ...more } });
+  const answer = await ask().catch((error) => {
+    if (!visit.isInsecure || visit.signal.aborted) throw error;
+    url.href = `http://${registryServerOf(image)}${url.pathname}`;
+    return ask();
+  });
+  visit.onAnswer?.();
+  if (answer.status !== 401) return answer;
+  const authorization = await authorize(answer.headers['www-authenticate'] ?? '', path, visit);
+  return authorization ? ask({ authorization }) : answer;
 }
 
 const REFUSALS: Readonly<Record<number, string>> = {
@@ -129,7 +148,7 @@ function send(
   const how = { agent: false, lookup, rejectUnauthorized: !visit.isInsecure, signal: visit.signal };
   return new Promise((resolve, reject) => {
     (url.protocol === 'http:' ? httpRequest : httpsRequest)(url, { ...options, ...how })
-      .on('socket', (socket) => socket.once('connect', visit.onConnect))
+      .on('socket', (socket) => socket.once('connect', () => visit.onConnect?.()))
       .on('error', reject)
       .on('response', (response) => {
         const { statusCode: status = 0, headers } = response;

@@ -35,7 +35,7 @@ export async function lookUpRegistryImage(
 }
 
 /** An index lists its attestations under the platform `unknown/unknown`. */
-function platformsIn(listed: unknown): string[] {
+export function platformsIn(listed: unknown): string[] {
   const names = (Array.isArray(listed) ? listed : [])
     .map((platform) => ['os', 'architecture', 'variant'].map((key) => stringField(platform, key)))
     .filter(([os, arch]) => os && arch && arch !== 'unknown')

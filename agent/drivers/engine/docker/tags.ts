@@ -20,6 +20,7 @@ import {
   retryWithoutLogin,
 } from './registry-login.ts';
 import { createRegistryRouter, type RegistryRouter } from './registry-route.ts';
+import { createTagComparer } from './tag-changes.ts';
 
 /**
  * Where this host's image of a tag came from. `untold`: unknown, as the containerd image store does not
@@ -71,6 +72,7 @@ export function createTagResolver(
   const routes = createRegistryRouter(connection, timing.tagMs);
   const memory = { ahead: new Map(), restsUntil: new Map(), described: new Map() };
   const reader: Reader = { connection, timing, routes, ...memory };
+  const compare = createTagComparer(connection, routes, timing.tagLongMs);
 
   return async (query, login) => {
     const { image, need, known } = query;
@@ -85,9 +87,11 @@ export function createTagResolver(
         : findRegistryLogin(image, logins);
     try {
       if (!isNeeded && mayBeLocal(origin) && isResting(reader, server)) throw new DockerFailed(RESTING);
-      const asked = search().then((found) => retryWithoutLogin(found, (one) => ask(reader, lookup, one)));
+      const searched = search();
+      const asked = searched.then((found) => retryWithoutLogin(found, (one) => ask(reader, lookup, one)));
       const found = await inTime(reader, lookup, asked);
-      return found.digest === known ? { digest: known } : found;
+      const changes = await compare(query, found.digest, await searched);
+      return { ...(found.digest === known ? { digest: known } : found), ...changes };
     } catch (error) {
       // A registry that refuses the engine would refuse the pull too.
       if (lookup.digest && !isNeeded) return { digest: lookup.digest };

@@ -44,6 +44,7 @@ import {
   readState,
   runAuthorizedCommand,
 } from '../../requests/handler.ts';
+import { confirmationIn } from '../../requests/query.ts';
 
 const pem = z
   .string()
@@ -126,7 +127,13 @@ export const domainEndpoints = {
   },
   'POST /services/:service/expose': (request) => {
     const [service, given] = [request.params['service'] ?? '', validateBody(exposeBody, request.body)];
-    return runAuthorizedCommand(request, { ...given, command: 'expose', service, routes: routesIn(given) });
+    return runAuthorizedCommand(request, {
+      ...given,
+      ...confirmationIn(request.query),
+      command: 'expose',
+      service,
+      routes: routesIn(given),
+    });
   },
   'POST /unexpose': (request) =>
     runAuthorizedCommand(request, {

@@ -49,6 +49,7 @@ import {
   runAuthorizedCommand,
   withFreshness,
 } from '../../requests/handler.ts';
+import { requireDrainConsent } from './host-consent.ts';
 import { bandwidthLimitShape, type MoveParts, runVolumeMove } from './move-volume.ts';
 import { listTasks } from './tasks.ts';
 
@@ -83,6 +84,7 @@ export function beginHostDrain(
         ? null
         : failure('TIMED_OUT', `${name} is not empty yet: ${describeDrainRemainder(data)}`),
     async run(report, cancelled) {
+      await requireDrainConsent(request, id, withData);
       if (withData)
         await prefixed(
           `${name} was not drained`,

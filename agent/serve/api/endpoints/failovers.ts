@@ -1,6 +1,8 @@
 /** Endpoints that fail a stack over, and keep or undo that. */
+
 import { z } from 'zod';
 import type { FailoverPlan } from '../../../../protocol/base/contract/failovers.ts';
+import { CONFIRM_ALL } from '../../../../protocol/base/failures/consent.ts';
 import {
   planKeepFailover,
   planUndoFailover,
@@ -72,7 +74,14 @@ async function start(
   for (const { volume, host, isResume } of steps) {
     // The volume may be there already: a failover takes along all volumes that were copied in the same pause.
     const isThere = readState(request, (state) => volumeHome(state, volume) === host);
-    if (isResume) last = await runAuthorizedCommand(request, { command: 'useVolume', volume, host, isThere });
+    if (isResume)
+      last = await runAuthorizedCommand(request, {
+        command: 'useVolume',
+        volume,
+        host,
+        isThere,
+        confirm: CONFIRM_ALL,
+      });
     else if (!isThere)
       last = await failOverByHand(memberOf(request), {
         command: 'takeOver',

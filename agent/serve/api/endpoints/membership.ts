@@ -2,9 +2,9 @@
 
 import { z } from 'zod';
 import { SITE_NAME_PATTERN, SITE_NAME_SYNTAX } from '../../../../protocol/base/formats/site-name.ts';
-import { onlyWorkersWarnings } from '../../../../protocol/control/commands/hosts/leave.ts';
-import { describeDataLeftBehind } from '../../../../protocol/control/commands/volumes/retire.ts';
+import { leaveLosses } from '../../../../protocol/control/commands/hosts/questions.ts';
 import { liveHosts } from '../../../../protocol/membership/verdict/view.ts';
+import type { WhatIfContext } from '../../../data/standby/whatif.ts';
 import { offlineDomainWarnings } from '../../../features/domains/retiring.ts';
 import { validateBody } from '../../../features/inputs/body.ts';
 import {
@@ -14,6 +14,7 @@ import {
   readState,
   runAuthorizedCommand,
 } from '../../requests/handler.ts';
+import { requireLeaveConsent } from './host-consent.ts';
 
 const entryBody = z.strictObject({
   publicAddress: z.ipv4().optional(),
@@ -23,12 +24,13 @@ const initBody = entryBody.extend({ encrypt: z.boolean().optional() });
 const joinBody = entryBody.extend({ invite: z.string(), force: z.boolean().optional() });
 const leaveBody = z.strictObject({ keep: z.boolean().optional(), force: z.boolean().optional() });
 
-async function checkLeave(request: ApiRequest): Promise<{ losses: string[]; warnings: string[] }> {
+async function checkLeave(request: ApiRequest) {
   const self = readState(request, (state) => state.self);
-  const ofRoles = readState(request, onlyWorkersWarnings);
   const { offline, warnings } = await offlineDomainWarnings(memberOf(request), [self]);
-  const ofData = readState(request, (state) => describeDataLeftBehind(state, self));
-  return { losses: [...offline, ...ofRoles, ...ofData], warnings: [...warnings, ...ofRoles, ...ofData] };
+  const losses = readState(request, (state) => leaveLosses(state, offline)).map(({ text }) => text);
+  // The warnings about domains already cover those that go offline.
+  const others = losses.filter((text) => !offline.includes(text));
+  return { offline, losses, warnings: [...warnings, ...others] };
 }
 
 export const membershipEndpoints = {
@@ -47,7 +49,10 @@ export const membershipEndpoints = {
   },
   'POST /leave': async (request) => {
     const { keep = false, force = false } = validateBody(leaveBody, request.body ?? {});
-    const warnings = request.host.member ? (await checkLeave(request)).warnings : [];
+    const { offline = [], warnings = [] } = request.host.member ? await checkLeave(request) : {};
+    // The core refuses the last host, whatever it confirms.
+    if (request.host.member && !force && readState(request, liveHosts).length > 1)
+      await requireLeaveConsent(request, offline);
     const farewell = () => runAuthorizedCommand<{ left: true }>(request, { command: 'leave', force });
     // `leave` returns null if the host has already left. That counts as success.
     const answer = await request.host.leave(keep, farewell);
@@ -55,4 +60,4 @@ export const membershipEndpoints = {
       ? { ...answer, warnings: [...(answer.warnings ?? []), ...warnings] }
       : { data: { left: true } };
   },
-} satisfies Partial<ApiHandlers>;
+} satisfies Partial<ApiHandlers<WhatIfContext>>;

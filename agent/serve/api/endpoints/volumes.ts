@@ -41,6 +41,7 @@ import {
   readState,
   runAuthorizedCommand,
 } from '../../requests/handler.ts';
+import { confirmationIn } from '../../requests/query.ts';
 import { failoverEndpoints } from './failovers.ts';
 
 export type VolumeParts = StandbyContext & PartialMovesContext;
@@ -125,7 +126,7 @@ export const volumeEndpoints = {
         `${unfit}: choose another copy, or add --force and then change the service or that host`,
       );
     if (unfit) notes.push(unfit);
-    const chosen = { command: 'useVolume', volume, host, isThere } as const;
+    const chosen = { command: 'useVolume', volume, host, isThere, ...confirmationIn(request.query) } as const;
     return decide(request, { ...chosen, ...(isShared !== undefined && { isShared }) }, notes);
   },
   'POST /volumes/:volume/forget': (request) =>
@@ -156,7 +157,11 @@ export const volumeEndpoints = {
     if (copies.some(({ isUsed, isMissing }) => isUsed && isMissing))
       throw new ApiError('NOT_FOUND', `${name} is missing on its host: is its disk mounted?`);
     const restarting = readState(request, (state) => tasksFollowingVolumes(state, revert?.volumes ?? []));
-    const answer = await runAuthorizedCommand<Reverted>(request, { command: 'revertVolume', volume: name });
+    const answer = await runAuthorizedCommand<Reverted>(request, {
+      command: 'revertVolume',
+      volume: name,
+      ...confirmationIn(request.query),
+    });
     return { ...answer, data: { ...answer.data, restarting } };
   },
 } satisfies Partial<ApiHandlers<VolumeParts>>;

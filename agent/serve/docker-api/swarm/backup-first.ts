@@ -9,6 +9,7 @@ import { appendToError } from '../../../between/operations/operation.ts';
 import { awaitBackups } from '../../requests/await-backups.ts';
 import { readState, runAuthorizedCommand } from '../../requests/handler.ts';
 import type { DockerRequest } from '../handler.ts';
+import { withDockerAdvice } from './consent.ts';
 import { swarmCommand, toSwarmError } from './core.ts';
 
 export async function deployAfterBackup(
@@ -19,7 +20,7 @@ export async function deployAfterBackup(
     return (await runAuthorizedCommand<[DeployResult]>(request, wanted)).data;
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    if (error.failure.kind !== 'backup-first') throw toSwarmError(error.failure);
+    if (error.failure.kind !== 'backup-first') throw toSwarmError(withDockerAdvice(error.failure, wanted));
   }
   await backUp(request, wanted.services[0]?.Labels?.[STACK_LABEL] ?? '');
   return swarmCommand(request, wanted);

@@ -3,6 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import type { DeployResult } from '../../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
+import { CONFIRM_ALL } from '../../../../protocol/base/failures/consent.ts';
 import { digestOf, familiarImageName, withoutDigest } from '../../../../protocol/base/formats/image-name.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { anonymousMountNote } from '../../../../protocol/base/words/anonymous-note.ts';
@@ -14,6 +15,8 @@ import type { Service } from '../../../../protocol/model/services/read.ts';
 import { isServiceOverwritten } from '../../../../protocol/model/services/rows.ts';
 import { SERVICE_BODY_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
 import {
+  isOfStackDeploy,
+  keptSettingWords,
   mergeDockerClientSpec,
   parseDockerClientSpec,
   unsaidSettingLabels,
@@ -53,11 +56,8 @@ async function serviceBody(request: DockerRequest) {
 async function create(request: DockerRequest): Promise<DockerReply> {
   const { body: given, warnings } = await serviceBody(request);
   const body = { Name: `service-${randomBytes(4).toString('hex')}`, ...given };
-  const { id, findings } = await store(
-    request,
-    readSwarm(request, (state) => parseDockerClientSpec(state, body)),
-    'new',
-  );
+  const spec = readSwarm(request, (state) => parseDockerClientSpec(state, body));
+  const { id, findings } = await store(request, spec, 'new', { isOfFile: isOfStackDeploy(spec) });
   const Warnings = [...warnings, ...warningsOf(findings)];
   return { status: 201, body: { ID: id, ...(Warnings.length > 0 && { Warnings }) } };
 }
@@ -75,17 +75,19 @@ async function update(request: DockerRequest): Promise<DockerReply> {
   const isRollback = rollback === 'previous';
   if (!isRollback && rollback !== 'none')
     throw new DockerError(400, `unrecognized rollback option ${rollback}: write previous`);
-  const { spec, kept } = isRollback
-    ? { spec: previousSpec(request, held), kept: [] }
+  const { spec, kept, isOfFile } = isRollback
+    ? { spec: previousSpec(request, held), kept: [], isOfFile: false }
     : changedSpec(request, held, body);
   const edit = { id: held.id, version, isRollback };
   const asksRegistry = !isRollback && dropsDigest(held.spec, spec);
-  const { changed, findings } = await store(request, spec, edit, asksRegistry).catch((error) => {
-    // A kept label may name a volume that the file no longer has.
-    if (error instanceof DockerError && error.status === 400)
-      error.message = [error.message, ...kept].join('; ');
-    throw error;
-  });
+  const { changed, findings } = await store(request, spec, edit, { asksRegistry, isOfFile }).catch(
+    (error) => {
+      // A kept label may name a volume that the file no longer has.
+      if (error instanceof DockerError && error.status === 400)
+        error.message = [error.message, ...kept].join('; ');
+      throw error;
+    },
+  );
   // The neighbours have confirmed the change. A neighbour may have accepted a later change meanwhile, and the
   // client must be told.
   if (readSwarm(request, (state) => isServiceOverwritten(state, held.id, changed)))
@@ -107,12 +109,22 @@ function previousSpec(request: DockerRequest, held: Service): ServiceSpec {
   );
 }
 
-/** `kept`: a note about the labels that stay although the client has not sent them. */
+/** `kept`: notes about the settings that stay although the client has not sent them. */
 function changedSpec(request: DockerRequest, held: Service, body: Record<string, unknown>) {
   const given = readSwarm(request, (state) => parseDockerClientSpec(state, { Name: held.name, ...body }));
   if (given.Name !== held.name) throw new DockerError(501, 'renaming services is not supported');
   const spec = readSwarm(request, (state) => mergeDockerClientSpec(state, held.spec, given, request.version));
-  return { spec, kept: keptLabelNotes(held.name, unsaidSettingLabels(held.spec, given)) };
+  const settings = readSwarm(request, (state) => keptSettingWords(state, held.spec, given));
+  const labels = unsaidSettingLabels(held.spec, given);
+  const kept = [...keptSettingNotes(held.name, settings), ...keptLabelNotes(held.name, labels)];
+  return { spec, kept, isOfFile: isOfStackDeploy(given) };
+}
+
+function keptSettingNotes(service: string, settings: string[]): string[] {
+  if (settings.length === 0) return [];
+  return [
+    `${service} keeps the settings of \`shoal deploy\` that Docker's client cannot send (${settings.join(', ')}): to change or remove one, deploy your file with \`shoal deploy\``,
+  ];
 }
 
 function keptLabelNotes(service: string, keys: string[]): string[] {
@@ -133,18 +145,27 @@ async function store(
   request: DockerRequest,
   spec: ServiceSpec,
   edit: ServiceEditBase,
-  asksRegistry = false,
+  { asksRegistry = false, isOfFile = false } = {},
 ): Promise<DeployResult> {
   const member = requireSwarmMember(request);
   const files = registryLoginFiles(request, specImage(spec));
-  const wanted = { command: 'deploy', stack: null, services: [spec], files, edit } satisfies Command;
+  // The guards treat a compose file differently from a command, although Docker's client tells nothing about
+  // it.
+  const project = isOfFile && edit !== 'new' ? {} : undefined;
+  const wanted = { command: 'deploy', stack: null, services: [spec], files, edit, project } satisfies Command;
   const failed = edit === 'new' || edit.isRollback ? undefined : takeFailedTagLookup(member, specImage(spec));
   const [volumes, tags] = await Promise.all([
     gatherVolumeFindings(member, wanted),
     failed ?? (asksRegistry ? resolveImageTags(member, wanted, registryLoginIn(request)) : {}),
   ]);
   const platforms = await findImagePlatforms(member, wanted, tags);
-  const [stored] = await deployAfterBackup(request, { ...wanted, volumes, tags, platforms });
+  const [stored] = await deployAfterBackup(request, {
+    ...wanted,
+    ...(!isOfFile && { confirm: CONFIRM_ALL }),
+    volumes,
+    tags,
+    platforms,
+  });
   const [result = stored] = await withAnonymousVolumeNotes(member, [spec], [stored], anonymousMountNote);
   return result;
 }

@@ -1,5 +1,7 @@
 /** Returns a service to any of its former versions. */
+
 import { useState } from 'preact/hooks';
+import type { ConfirmOption } from '../../../../protocol/base/contract/findings.ts';
 import { imageWithShortDigest } from '../../../../protocol/base/formats/image-name.ts';
 import { isImageGone } from '../../../base/words/images.ts';
 import { call } from '../connection/index.ts';
@@ -30,10 +32,10 @@ export function Rollback({ service, to, onClose }: ActionProps & { to?: number |
     chosen?.details &&
     change.update &&
     rollbackEffects(change.subject, chosen.details.replacement, change.update);
-  const run = async () => {
+  const run = async (query: ConfirmOption) => {
     const body = { to: chosen!.number, version };
     await runRelease(id, `Roll ${name} back to version ${body.to}`, () =>
-      call('POST /services/:service/rollback', { params: { service: id }, body }),
+      call('POST /services/:service/rollback', { params: { service: id }, query, body }),
     );
   };
   return (

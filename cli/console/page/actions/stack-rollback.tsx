@@ -1,4 +1,5 @@
 /** Takes back the last deploy of a stack. */
+import type { ConfirmOption } from '../../../../protocol/base/contract/findings.ts';
 import { call, mesh } from '../connection/index.ts';
 import { Age, Confirm, Facts, Failed, Loading, listed, Notice, useCall } from '../parts/index.ts';
 import { earlierProblems, followAll } from './outcomes.ts';
@@ -7,12 +8,13 @@ export function StackRollback({ stack, onClose }: { stack: string; onClose: () =
   const params = { stack };
   const { data: plan, error, reload } = useCall('GET /stacks/:stack/rollback', { params });
   const isRisky = Boolean(plan?.asks.length);
-  const run = async () => {
+  const run = async (query: ConfirmOption) => {
     const services = mesh.value?.services.filter((one) => one.stack === stack) ?? [];
     const scope = await earlierProblems(services.map(({ id }) => id));
     const answer = await call('POST /stacks/:stack/rollback', {
       params,
-      body: { deploy: plan?.deploy.number, force: isRisky },
+      query,
+      body: { deploy: plan?.deploy.number, force: isRisky && !plan?.loses },
     });
     followAll(`stack:${stack}`, `Roll back ${stack}`, answer, answer.data.services, scope);
   };

@@ -1,6 +1,8 @@
 /** Modal dialogs, and the confirmation that comes before every change. */
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import type { Failure } from '../../../../protocol/base/contract/errors.ts';
+import type { ConfirmOption, Finding } from '../../../../protocol/base/contract/findings.ts';
 import { Button } from './button.tsx';
 import { Command, Sentence } from './command.tsx';
 import { Notice } from './state.tsx';
@@ -47,37 +49,51 @@ interface ConfirmProps extends DialogProps {
   verb: string;
   /** the command that does the same */
   command: string[] | string;
-  run: () => Promise<unknown>;
+  /** `query` confirms the findings that the dialog shows */
+  run: (query: ConfirmOption) => Promise<unknown>;
   isDanger?: boolean;
   isReady?: boolean;
 }
 
 /**
  * The children say what will happen. The dialog closes once `run` has succeeded, and else shows its error.
+ * If the agent wants consent, the dialog shows what it has found, and the next click confirms just that.
  */
 export function Confirm({ verb, command, run, isDanger, isReady = true, children, ...dialog }: ConfirmProps) {
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState('');
+  const [findings, setFindings] = useState<Finding[]>([]);
   const submit = async (event: Event) => {
     event.preventDefault();
     setBusy(true);
     setError('');
     try {
-      await run();
+      await run(findings.length > 0 ? { confirm: findings.map(({ id }) => id).join(',') } : {});
       dialog.onClose();
     } catch (failure) {
-      setError(messageOf(failure));
+      const { kind, findings: more = [] }: Partial<Failure> = Object(failure);
+      if (kind === 'unconfirmed') setFindings([...findings, ...more]);
+      else setError(messageOf(failure));
       setBusy(false);
     }
   };
   return (
     <Dialog {...dialog}>
-      <form onSubmit={submit}>
+      <form onSubmit={submit} onChange={() => setFindings([])}>
         {children}
         <div class="field">
           <small>Equivalent command</small>
           <Command words={command} />
         </div>
+        {findings.length > 0 && (
+          <Notice tone="warn">
+            {findings.map(({ id, text }) => (
+              <p key={id}>
+                <Sentence text={text} />
+              </p>
+            ))}
+          </Notice>
+        )}
         {error && (
           <Notice tone="bad">
             <Sentence text={error} />
@@ -85,8 +101,13 @@ export function Confirm({ verb, command, run, isDanger, isReady = true, children
         )}
         <footer>
           <Button onClick={dialog.onClose}>Cancel</Button>
-          <Button type="submit" kind={isDanger ? 'danger' : 'primary'} changes disabled={isBusy || !isReady}>
-            {verb}
+          <Button
+            type="submit"
+            kind={isDanger || findings.length > 0 ? 'danger' : 'primary'}
+            changes
+            disabled={isBusy || !isReady}
+          >
+            {findings.length > 0 ? `${verb} anyway` : verb}
           </Button>
         </footer>
       </form>

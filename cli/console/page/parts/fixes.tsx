@@ -2,6 +2,7 @@
 
 import { useState } from 'preact/hooks';
 import type { FailoverSubcommand } from '../../../../protocol/base/contract/failovers.ts';
+import type { ConfirmOption } from '../../../../protocol/base/contract/findings.ts';
 import type { OperationLine } from '../../../../protocol/base/contract/operations.ts';
 import type { Fix, FixRequest } from '../../../../protocol/base/contract/problems.ts';
 import { describeFixEffect, mergeFixLists } from '../../../../protocol/base/words/fixes.ts';
@@ -30,9 +31,9 @@ const VERBS: Record<FixRequest['route'], string> = {
 };
 
 /** Resolves once the request has been carried out. The agent has paired the route with its input. */
-function send({ route, ...input }: FixRequest): Promise<unknown> {
+function send({ route, ...input }: FixRequest, query: ConfirmOption): Promise<unknown> {
   if (route !== 'POST /stacks/:stack/restore' && route !== 'POST /volumes/:volume/restore')
-    return call(route, input as never);
+    return call(route, { ...input, query } as never);
   return new Promise((resolve, reject) => {
     stream(route, input as never, {
       line(line: OperationLine<object>) {
@@ -60,7 +61,7 @@ function RequestButton({ fix, request }: { fix: Fix; request: FixRequest }) {
           title={verb}
           verb={verb}
           command={fix.command ?? ''}
-          run={() => send(request)}
+          run={(query) => send(request, query)}
           isDanger={fix.loses !== null}
           onClose={() => setOpen(false)}
         >

@@ -5,7 +5,7 @@ import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { DONE_ON_EXIT_LABEL, RUN_ONCE_LABEL, RUN_POLICY_LABEL } from '../../../base/formats/labels.ts';
 import { restrictedUser } from '../../../base/formats/rights.ts';
 import { DATA_RESET_PATTERN } from '../../../base/formats/word-lists.ts';
-import type { DeployCommand } from '../../../base/input.ts';
+import type { Command, DeployCommand } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { asksRestartAlways } from '../../../model/services/parts.ts';
 import { type Service, shortName } from '../../../model/services/read.ts';
@@ -25,7 +25,11 @@ function seemsToReset(action: string): boolean {
   return DATA_RESET_PATTERN.test(action) || DATA_RESET_PATTERN.test(words);
 }
 
-export function isDeployerBarred(state: State, command: DeployCommand, held: Service | undefined): boolean {
+export function isDeployerBarred(
+  state: State,
+  command: Pick<Command, 'user'>,
+  held: Service | undefined,
+): boolean {
   const user = restrictedUser(command.user);
   return Boolean(user && held && whyAdminOnly(state, user, held));
 }

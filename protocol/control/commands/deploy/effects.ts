@@ -1,19 +1,14 @@
 /** Says which jobs a deploy runs again and which services with data it restarts, and why (rule C52). */
 
-import { pullPolicyOf } from '../../../auction/images/pull.ts';
-import { runningClaims } from '../../../auction/slots/slots.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import { RUN_POLICY_LABEL } from '../../../base/formats/labels.ts';
 import { isStoppedAndRemoved } from '../../../base/formats/stop.ts';
 import type { DeployCommand } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { groupsChangeGeneration } from '../../../base/wait/standing.ts';
-import { sameValue } from '../../../base/wire/same.ts';
-import { isImageOfTag, isImmutableImage, specImage, withImage } from '../../../model/services/image.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { hasFailedTask, rerunOrRestartEffect } from '../../change/renewal.ts';
 import type { ChangeStep } from '../../guards/change.ts';
-import { addNotes } from '../../notes/findings.ts';
 import { decideRerun } from './defaults.ts';
 import { needsRemount } from './live-folders.ts';
 
@@ -41,15 +36,6 @@ function whyRenewed(
     : 'the files in its bind mount may have changed';
 }
 
-/** True if `pull_policy: missing` would have kept the containers. */
-function isOnlyMovedTag(state: State, held: Service, { spec, writtenImage }: ChangeStep): boolean {
-  const former = specImage(held.spec);
-  if (!writtenImage || !isImageOfTag(former, writtenImage) || former === specImage(spec)) return false;
-  if (isImmutableImage(writtenImage) || (pullPolicyOf(spec) ?? 'always') !== 'always') return false;
-  if (!isImmutableImage(former) && runningClaims(state, held).length === 0) return false;
-  return sameValue(withImage(spec, former).TaskTemplate, held.spec.TaskTemplate);
-}
-
 /**
  * Call this before the change is written. The function that it returns takes the results, which begin with
  * those of `steps`.
@@ -59,8 +45,7 @@ export function prepareDeployEffects(state: State, command: DeployCommand, steps
     const { held, spec } = step;
     const kind = held && rerunOrRestartEffect(state, held, spec);
     if (!held || !kind) return {};
-    const hasMoved = kind === 'restart' && !isAskedFor(command, held) && isOnlyMovedTag(state, held, step);
-    return { kind, why: whyRenewed(state, command, held, step), movedTag: hasMoved && step.writtenImage };
+    return { kind, why: whyRenewed(state, command, held, step) };
   });
   return (results: readonly DeployResult[]): void => {
     for (const [at, result] of results.entries()) {
@@ -71,10 +56,6 @@ export function prepareDeployEffects(state: State, command: DeployCommand, steps
       const kind = own ? own.kind : rerunOrRestartEffect(state, held);
       if (!kind) continue;
       result.effect = { kind, text: own?.why ? `${WORDS[kind]}, since ${own.why}` : WORDS[kind] };
-      if (!own?.movedTag) continue;
-      addNotes(result, 'moved-tag', [
-        `${result.service} has data, and restarts only because the tag ${own.movedTag} points to a new image: write \`pull_policy: missing\` to keep its image until you deploy with \`--pull always\``,
-      ]);
     }
   };
 }

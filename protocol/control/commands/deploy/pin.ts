@@ -3,13 +3,14 @@
  * Otherwise hosts would run different releases once the tag moves.
  */
 
-import { runningClaims } from '../../../auction/slots/slots.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { familiarImageName, withoutDigest } from '../../../base/formats/image-name.ts';
 import type { State } from '../../../base/state.ts';
 import { sameValue } from '../../../base/wire/same.ts';
 import { isImageOfTag, isImmutableImage, specImage, withImage } from '../../../model/services/image.ts';
 import type { Service } from '../../../model/services/read.ts';
+import type { MovedTag } from '../../../views/queries/moved-tags.ts';
+import { runsDigest } from '../../../views/queries/moved-tags.ts';
 import { digestSourceService, type TagLookups } from '../../../views/queries/tags.ts';
 
 interface Settled {
@@ -25,17 +26,19 @@ interface Settled {
 
 /**
  * Adds the digest of its tag to a specification. If the tag was not looked up, the service keeps its present
- * digest.
+ * digest. `moved` says that it does not follow its tag.
  */
 export function pinImageDigest(
   state: State,
   held: Service | undefined,
   spec: ServiceSpec,
   findings: TagLookups,
+  moved?: MovedTag,
 ): Settled {
   const image = specImage(spec);
   if (isImmutableImage(image)) return { spec, pin: null, note: null };
-  const finding = Object.hasOwn(findings, image) ? findings[image] : undefined;
+  const found = Object.hasOwn(findings, image) ? findings[image] : undefined;
+  const finding = moved ? moved.digest && { digest: moved.digest } : found;
   const source = held ?? digestSourceService(state, spec);
   const former = source && isImageOfTag(specImage(source.spec), image) ? specImage(source.spec) : null;
   if (!finding || !('digest' in finding)) {
@@ -60,16 +63,4 @@ function noteOf(
   const tag = familiarImageName(withoutDigest(image));
   if (isImmutableImage(image)) return `${Name} keeps its current version of ${tag} (${why})`;
   return isLocal ? null : `${Name}: each host runs whichever version of ${tag} it has or can pull (${why})`;
-}
-
-/** True if all containers of the service run this digest; null if some hosts do not report their image. */
-function runsDigest(state: State, service: Service, digest: string): boolean | null {
-  const running = runningClaims(state, service).map(({ body }) => body);
-  // An image that was loaded from a file has no digest, but the same id.
-  const ids = new Set(running.flatMap((body) => (body.digests?.includes(digest) ? [body.imageId] : [])));
-  const isOf = running.map(({ imageId, digests }) =>
-    imageId === undefined ? null : digests?.includes(digest) || imageId === digest || ids.has(imageId),
-  );
-  if (isOf.length === 0 || isOf.includes(false)) return false;
-  return isOf.includes(null) ? null : true;
 }

@@ -4,10 +4,12 @@
  */
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
+import { STACK_LABEL } from '../../../base/formats/spec.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { sameValue } from '../../../base/wire/same.ts';
 import { fileChangedAt, fileDetailsOf, writeFileDetails } from '../../../model/objects/files/details.ts';
+import { adoptFileVersion } from '../../../model/objects/files/manual.ts';
 import { newestFileVersion } from '../../../model/objects/files/versions.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import { rowSizeFault } from '../../../rows/records/write.ts';
@@ -37,6 +39,8 @@ export function editConfigOrSecret(
     return failure('BAD_REQUEST', `${kind} ${name} is empty: give it Data of 1 byte or more`);
   const details = fileDetailsOf(table, id);
   writeFileDetails(state, id, { ...details, labels });
+  // `docker stack deploy` sends the content of its compose file with this label.
+  if (bytes && STACK_LABEL in labels) adoptFileVersion(state, id);
   if (id === held?.id && !sameValue(labels, details.labels)) recordConfigSecretEvent(state, held, 'updated');
   return null;
 }

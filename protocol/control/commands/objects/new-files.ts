@@ -13,6 +13,7 @@ import {
   type StoredFileContent,
   writeFileVersion,
 } from '../../../model/objects/files/content.ts';
+import { adoptFileVersion, replacesManualContent } from '../../../model/objects/files/manual.ts';
 import { unusedFileVersions } from '../../../model/objects/files/needed.ts';
 import {
   allFileVersions,
@@ -33,6 +34,8 @@ export interface PreparedFileVersions {
   /** by kind and name */
   ids: ReadonlyMap<string, string>;
   has(kind: FileKind, name: string): boolean;
+  /** True if the new content would replace a value that only a command has set. */
+  replacesManual(kind: FileKind, name: string): boolean;
   write(): void;
 }
 
@@ -62,9 +65,12 @@ export function prepareFileVersions(
   return {
     ids,
     has: (kind, name) => ids.has(fileKey({ kind, name })),
+    replacesManual: (kind, name) =>
+      contents.some((one) => one.kind === kind && one.name === name && replacesManualContent(state, one)),
     write() {
       for (const { id } of ended ?? []) removeService(state, id);
       for (const { id, content } of added) writeFileVersion(state, id, content, stack);
+      if (stack !== null) for (const id of ids.values()) adoptFileVersion(state, id);
     },
   };
 }

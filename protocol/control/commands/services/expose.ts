@@ -35,7 +35,6 @@ import { applyChange } from '../../change/apply.ts';
 import { newlyPublicDomain } from '../../guards/access-rules.ts';
 import type { Change } from '../../guards/change.ts';
 import { newlyPublicPaths } from '../../guards/opened-paths.ts';
-import { pathBypassNotes } from '../../notes/domains.ts';
 import { findingSubject, type NoteFields, noteFindings, toNoteFields } from '../../notes/findings.ts';
 import { openedPathNotes } from '../../users/opened-path-notes.ts';
 import { withDefaultRoutePort } from '../deploy/default-port.ts';
@@ -137,7 +136,6 @@ export function exposeService(
       'access-rules',
     );
   const opened = openedPathNotes(state, newlyPublicPaths(state, change), false);
-  const bypassed = pathBypassNotes(state, change);
   const applied = applyChange(state, change);
   if (isFailure(applied)) return applied;
   const note = `the compose file also sets a domain for ${service.name}: write \`${DOMAIN_ACCESS_LABEL}: ${access}\` there too, so that the domain is private wherever you deploy that file`;
@@ -148,7 +146,6 @@ export function exposeService(
   const findings = [
     ...opened,
     ...noteFindings('found-port', subject, ofPort),
-    ...noteFindings('open-path', subject, bypassed),
     ...noteFindings('rule-not-in-file', subject, isOfFile ? [note] : []),
     ...noteFindings('still-private', subject, stillProtectedNotes(state, spec, access)),
   ];

@@ -8,6 +8,8 @@ import { doesFenceHold, writeFailovers } from '../../../auction/standby/fail-ove
 import { recordVolumeRewinds } from '../../../auction/standby/older-data.ts';
 import { volumeSetOf } from '../../../auction/standby/sets.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
+import type { ConfirmOption } from '../../../base/contract/findings.ts';
+import { question, refuseUnconfirmed } from '../../../base/failures/consent.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { State } from '../../../base/state.ts';
 import { formatUtc, saveBeforeDeleteAdvice } from '../../../base/words/volume-info.ts';
@@ -45,6 +47,7 @@ import { volumeRowId } from '../../../rows/records/volume.ts';
 import { writeRow } from '../../../rows/records/write.ts';
 import { lostJobWorkWarnings } from '../../../views/queries/lost-jobs.ts';
 import { requestFreshBackups } from './renew-backups.ts';
+import { reachableHome } from './volumes.ts';
 
 /** `name`: a volume that has failed over or lost writes, or the set-aside volume of its former primary. */
 export function acceptVolumeFailover(state: State, name: string): { notes: string[] } | Failure {
@@ -98,7 +101,7 @@ export function whyNotRevertible(
  */
 export function revertToSetAside(
   state: State,
-  name: string,
+  { volume: name, confirm }: { volume: string } & ConfirmOption,
 ): { volumes: string[]; host: string; notes: string[] } | Failure {
   const first = setAsideVolumeNamed(state, name);
   if (!first || first.isGone) {
@@ -116,15 +119,22 @@ export function revertToSetAside(
   const all = volumesSetAsideWith(state, first);
   const [why] = all.flatMap((one) => whyNotRevertible(state, all, one) ?? []);
   if (why !== undefined) return failure('BUSY', why);
-  const notes = [
-    `the data with the writes since ${formatUtc(first.at)} is now set aside as a separate volume, which \`shoal volume ls\` shows`,
+  const warnings = [
     ...new Set(all.flatMap(({ of, host }) => handoverWarnings(state, [of], host))),
     ...partialRevertWarnings(state, all),
     ...lostJobWorkWarnings(state, all.map(setAsideOriginAndTime)),
   ];
   const volumes = all.map(({ of }) => of).sort();
-  const refusal = refuseTwoWriters(state, all);
+  const since = formatUtc(first.at);
+  const loss = [`this takes ${volumes.join(', ')} back to ${since}`, ...warnings].join('; ');
+  const asked = question('older-data', { type: 'volume', name }, `${loss}. The later writes are set aside`);
+  const isLive = volumes.some((volume) => reachableHome(state, volume) !== null);
+  const refusal = refuseTwoWriters(state, all) ?? refuseUnconfirmed(isLive ? [asked] : [], confirm);
   if (refusal) return refusal;
+  const notes = [
+    `the data with the writes since ${since} is now set aside as a separate volume, which \`shoal volume ls\` shows`,
+    ...warnings,
+  ];
   const byHost = Map.groupBy(all, ({ host }) => host);
   for (const ofHost of byHost.values()) failOverWith(state, ofHost);
   return { volumes, host: [...byHost.keys()].map((host) => hostName(state, host)).join(' and '), notes };

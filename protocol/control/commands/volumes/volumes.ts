@@ -4,12 +4,15 @@ import { whyUnfitAsStandby } from '../../../auction/standby/choose.ts';
 import { recordLostJobWork } from '../../../auction/standby/older-data.ts';
 import { volumeSetOf } from '../../../auction/standby/sets.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
+import type { Finding } from '../../../base/contract/findings.ts';
+import { question, refuseUnconfirmed } from '../../../base/failures/consent.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
+import { shellQuote } from '../../../base/text/shell-word.ts';
 import { saveBeforeDeleteAdvice } from '../../../base/words/volume-info.ts';
-import { hostName, hostState } from '../../../membership/verdict/view.ts';
+import { hostArgument, hostName, hostState } from '../../../membership/verdict/view.ts';
 import { findHost, isFailure, notFound } from '../../../model/services/find.ts';
 import { closeAbandonedWrites, recordAbandonedCopy } from '../../../model/volumes/abandoned.ts';
 import { fallbackCopyHost, hostArgForCopy, isHostGone } from '../../../model/volumes/advice.ts';
@@ -20,6 +23,7 @@ import {
   giveUpCopy,
   homeWithData,
   mayCopyHaveDiverged,
+  volumeExists,
   volumeHome,
   writeHome,
   writeSharedFlag,
@@ -49,7 +53,7 @@ export function refuseAnonymousVolume(state: State, volume: string): Failure | n
 /** Makes one host's copy the volume that tasks use. Other copies stay as they are. */
 export function useVolumeCopy(
   state: State,
-  { volume, host: name, isThere, isShared, isImplied }: CommandOf<'useVolume'>,
+  { volume, host: name, isThere, isShared, isImplied, confirm }: CommandOf<'useVolume'>,
 ): Failure | null {
   const host = findHost(state, name);
   if (isFailure(host)) return host;
@@ -69,6 +73,8 @@ export function useVolumeCopy(
       'UNREACHABLE',
       `${hostName(state, host)} does not answer, and is not known to have ${volume}`,
     );
+  const refusal = isImplied ? null : refuseUnconfirmed(switchQuestions(state, volume, host), confirm);
+  if (refusal) return refusal;
   if (!isImplied) closeAbandonedWrites(state, volume, host);
   if (volumeHome(state, volume) !== host) {
     closeFailoversOf(state, [volume]);
@@ -79,6 +85,24 @@ export function useVolumeCopy(
   writeHome(state, volume, host, true, { isByOperator: true });
   if (isShared !== undefined) writeSharedFlag(state, volume, isShared);
   return null;
+}
+
+/** Returns the host of the data that tasks use, unless it is lost. Leaving a lost copy is a recovery. */
+export function reachableHome(state: State, volume: string): HostId | null {
+  const home = volumeExists(state, volume) ? volumeHome(state, volume) : null;
+  // A removed host is no peer any more, so its state is unknown too.
+  if (home === null || isHostGone(state, home)) return null;
+  return ['alive', 'suspect', 'unknown'].includes(hostState(state, home)) ? home : null;
+}
+
+function switchQuestions(state: State, volume: string, next: HostId): Finding[] {
+  const home = reachableHome(state, volume);
+  // All hosts find the same files on a file server.
+  if (home === null || home === next || isRemoteVolume(state, volume)) return [];
+  const [from, to] = [hostName(state, home), hostName(state, next)];
+  const move = `\`shoal volume move ${shellQuote(volume)} --to ${hostArgument(state, next)}\``;
+  const text = `the data of ${volume} is on ${from}, and the copy on ${to} may lack its latest writes: ${move} takes them along`;
+  return [question('older-data', { type: 'volume', name: volume }, text)];
 }
 
 /**

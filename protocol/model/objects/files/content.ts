@@ -44,7 +44,12 @@ export function writeFileVersion(
   if (before) copyFileDetails(state, before.id, id);
   const formerStack = stack === null ? declaringStack(state.table, kind, name) : undefined;
   const about = { kind, name, stack, bytes: bytes.length, pieces, isFolder };
-  write(FILE_GROUPS.about, { ...about, ...(formerStack !== undefined && { formerStack }) });
+  const isByCommand = stack === null && (kind === 'config' || kind === 'secret');
+  write(FILE_GROUPS.about, {
+    ...about,
+    ...(formerStack !== undefined && { formerStack }),
+    ...(isByCommand && { isByCommand }),
+  });
   if (key) writeObjectKeys(state, id, key, objectReadersOf(state, FILES_API_TYPES[kind], id), exposedTo);
   for (let at = 0; at < pieces; at++) {
     const piece = bytes.slice(at * FILE_PIECE_BYTES, (at + 1) * FILE_PIECE_BYTES);

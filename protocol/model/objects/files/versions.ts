@@ -19,6 +19,8 @@ const shape = object({
   stack: nullable(text(100)),
   /** the stack of an earlier version, if a command has set this one */
   formerStack: optional(text(100)),
+  /** only from 0.9: true for a config or secret without a stack */
+  isByCommand: optional(flag),
   // A reader allocates all bytes at once, so no member may declare more than the pieces can hold.
   bytes: integer(0, MAX_PIECES * FILE_PIECE_BYTES),
   pieces: integer(0, MAX_PIECES),

@@ -10,6 +10,12 @@ const check: Validator<string> = (value, path) => {
   throw new ShapeError(`${path}: expected ADDRESS:PORT:PORT/tcp, with commas between several`);
 };
 
+export const readPortAddresses = (value: string): { address: string; port: string; target: string }[] =>
+  value.split(',').map((one) => {
+    const [, six, four = '', port = '', target = ''] = FORM.exec(one) ?? [];
+    return { address: six ?? four, port, target };
+  });
+
 /**
  * Opens published ports at some addresses of the host only. `EndpointSpec.Ports` lists these ports too, and
  * the engine opens none that it does not list.
@@ -19,10 +25,8 @@ export const portAddressesOption: SpecOption<string> = {
   check,
   toDocker: (value) => {
     const PortBindings: Record<string, { HostIp: string; HostPort: string }[]> = {};
-    for (const one of value.split(',')) {
-      const [, six, four = '', HostPort = '', target = ''] = FORM.exec(one) ?? [];
-      PortBindings[target] = [...(PortBindings[target] ?? []), { HostIp: six ?? four, HostPort }];
-    }
+    for (const { address, port, target } of readPortAddresses(value))
+      PortBindings[target] = [...(PortBindings[target] ?? []), { HostIp: address, HostPort: port }];
     return { HostConfig: { PortBindings } };
   },
   name: 'port_address',

@@ -108,7 +108,7 @@ export const DIFFERENCES: readonly Difference[] = [
     allows: isReplacedForFiles,
   },
   {
-    says: '`up` uses newer images unless you pass `--pull missing`, because `pull` only checks that they exist.',
+    says: '`up` uses newer images without a `pull`, unless you pass `--pull missing` or the service [has data](guides/images.md#pull-from-a-registry).',
     scripts: ['moved-tag'],
     allows: (seen) => has(seen.earlier.at(-1) ?? seen, '--pull missing') && is(seen, 'started', '', 'new'),
   },

@@ -64,7 +64,7 @@ describe('a deploy beside a folder that has changed', () => {
 });
 
 describe('a shared folder', () => {
-  const mounts = [{ path: PATH, point: '/srv/nas', type: 'nfs4' }];
+  const mounts = [{ path: PATH, point: '/srv/nas', type: 'nfs4', isFile: false }];
 
   it('is proposed for a file server, and refused with a wrong label', () => {
     const mesh = readyMesh(1);

@@ -215,7 +215,7 @@ describe('a drill', () => {
     give({ command: 'removeServices', services: ['shop_queue'] });
     const other = { ...user('cache', excluding('shop_cache')), Name: 'other_cache' };
     give({ command: 'deploy', stack: 'other', services: [other] });
-    give({ command: 'deploy', stack: 'shop', services: [DB, user('cache', {})] });
+    give({ command: 'deploy', stack: 'shop', services: [DB, user('cache', {})], confirm: 'all' });
     runFor(mesh, 10_000);
     expect(plan({})).toMatchObject(refusal('shop_cache cannot be copied: it has no backup and no standby'));
   });

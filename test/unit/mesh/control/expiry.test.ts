@@ -95,7 +95,10 @@ it('each deploy renews the time, with or without the flag', () => {
 
 it.each<[string, Command[]]>([
   ['never', [preview({ expiresMs: null })]],
-  ['the restore of a volume', [{ command: 'useVolume', volume: 'pr-1_data', host: 'h1', isThere: true }]],
+  [
+    'the restore of a volume',
+    [{ command: 'useVolume', volume: 'pr-1_data', host: 'h1', isThere: true, confirm: 'all' }],
+  ],
   ['a restore or clone', [preview({ exact: true })]],
   ['a new stack of that name', [{ command: 'removeStack', stack: 'pr-1' }, preview()]],
 ])('%s drops the expiry', (_, steps) => {

@@ -43,7 +43,7 @@ it.each([
   ['the same checkout', OLD, './data', 'filled', {}],
   ['a path in full', OWN, OWN, 'empty', {}],
   ['another folder of the project', '/srv/ann/code/fresh', './fresh', 'empty', {}],
-  ['a project that was moved with its data', OWN, './data', 'filled', {}],
+  ['a project that was moved with its data', OWN, './data', 'filled', { confirm: 'all' }],
   ['another stack', OWN, './data', 'empty', { stack: 'preview' }],
   ['a stack that expires', OWN, './data', 'empty', { expiresMs: 3_600_000 }],
 ] as const)('accepts %s', (_, path, written, content, more) => {
@@ -57,7 +57,7 @@ it('accepts a folder that an operator has chosen, and keeps to it after the next
   disks.put(OWN, ['h2'], 'filled');
   expect(from(OWN)).toContain(OLD);
   expect(tell({ command: 'useVolume', volume: OWN, host: 'h2', isThere: true })).toBe('');
-  expect(from(OWN)).toBe('');
+  expect(from(OWN, './data', { confirm: 'all' })).toBe('');
   tell(REMOVALS[0]!);
   expect(from(OLD)).toContain(`data is in ${OWN} on h2`);
   expect(from(OWN)).toBe('');

@@ -28,12 +28,13 @@ import { ofKind, told } from '../findings.ts';
 import { atRest, readyMesh } from '../scenario.ts';
 
 const SETTINGS = { to: '/mnt/b', schedule: '*/20 * * * * *', password: 'shop_pass' };
+const DATA = { Type: 'volume', Source: 'shop_data', Target: '/data' };
 
 const db = (settings: Partial<BackupSettings> = {}): ServiceSpec => ({
   Name: 'shop_db',
   Labels: { [BACKUP_LABEL]: JSON.stringify([{ ...SETTINGS, ...settings }]) },
   TaskTemplate: {
-    ContainerSpec: { Image: 'db', Mounts: [{ Type: 'volume', Source: 'shop_data', Target: '/data' }] },
+    ContainerSpec: { Image: 'db', Mounts: [DATA] },
   },
   Mode: { Replicated: { Replicas: 2 } },
 });
@@ -155,7 +156,8 @@ describe('backups on a schedule', () => {
     const { info, give } = shop();
     const spec = db();
     const paths = ['/etc/letsencrypt', '/etc/localtime', '/var/run/docker.sock'];
-    const Mounts = paths.map((Source) => ({ Type: 'bind', Source, Target: Source }));
+    const binds = paths.map((Source) => ({ Type: 'bind', Source, Target: Source }));
+    const Mounts = [DATA, ...binds];
     give(deployOf({ ...spec, TaskTemplate: { ContainerSpec: { Image: 'db', Mounts } } }));
     expect(info().leftOut).toEqual([
       { name: '/etc/letsencrypt', why: expect.stringContaining('system path') },

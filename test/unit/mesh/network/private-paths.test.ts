@@ -5,6 +5,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { diagnoseSignInService } from '../../../../agent/features/domains/visit.ts';
+import { CONFIRM_ALL } from '../../../../protocol/base/failures/consent.ts';
 import { accessRuleText, domainAccessLabelOf } from '../../../../protocol/base/formats/access.ts';
 import { DEPENDS_ON_LABEL, PROXY_OPTIONS_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { readDomainRoutes } from '../../../../protocol/base/formats/route.ts';
@@ -85,7 +86,7 @@ it.each([1, 2, 3])('no change opens a path without a word, a refusal or a note (
   expect(openings).toBeGreaterThan(3);
 });
 
-it('a second name that bypasses a private path is named, and `only` closes it', () => {
+it('a second name that bypasses a private path needs consent, and `only` closes it', () => {
   const { tell, answer, risks, state } = withStaff();
   tell(shop('a.test', 'public', OFFICE));
   expect(risks()).toEqual([]);
@@ -93,7 +94,9 @@ it('a second name that bypasses a private path is named, and `only` closes it', 
   expect(answer({ command: 'expose', service: 'shop_web', routes })).toMatch(/"open-path".*b\.test\/admin/);
   const second = shop('a.test, b.test, www.a.test -> a.test', 'public', OFFICE);
   expect(answer(second)).toMatch(/"open-path".*b\.test\/admin.*staff, only \/admin/);
-  expect([tell(second), risks()]).toEqual(['', ['b.test/admin']]);
+  expect(JSON.parse(answer(second))).toMatchObject({ kind: 'unconfirmed' });
+  expect([tell(second), risks()]).toEqual([expect.stringMatching(ofKind('open-path', 'b.test/admin')), []]);
+  expect([tell({ ...second, confirm: CONFIRM_ALL }), risks()]).toEqual(['', ['b.test/admin']]);
   expect([tell(shop('a.test, b.test, b.test/admin', 'public', OFFICE)), risks()]).toEqual(['', []]);
   expect(tell(shop('a.test, b.test', 'staff, only /admn'))).toMatch(ofKind('access-rules', 'a.test/admin'));
   expect([tell(shop('a.test, b.test', ONLY)), risks()]).toEqual(['', []]);
@@ -191,22 +194,24 @@ it.each([
   [undefined, ONLY],
 ])('a release that waits opens no path of the running one, which has %s', (before, meanwhile) => {
   const { tell, held, mesh } = withStaff();
-  function release(Image: string, access?: string) {
+  function release(Image: string, access?: string, more = {}) {
     const { Labels } = withSpecLabels(site('shop_web', 'a.test', access), {
       [DEPENDS_ON_LABEL]: 'shop_db:service_healthy',
     });
-    return tell(deploying('shop', [spec('shop_db', { Image }), spec('shop_web', { Image }, { Labels })]));
+    const specs = [spec('shop_db', { Image }), spec('shop_web', { Image }, { Labels })];
+    return tell(deploying('shop', specs, more));
   }
   expect(release('web:1', before)).toBe('');
   runFor(mesh, 30_000);
-  release('web:slow-20', ONLY);
+  if (before) expect(release('web:slow-20', ONLY)).toMatch(ofKind('ended-protection', 'shop_web'));
+  expect(release('web:slow-20', ONLY, before ? { confirm: CONFIRM_ALL } : {})).toBe('');
   expect(held('shop_web')?.next?.spec).toBeDefined();
   expect(accessRuleText(held('shop_web')!.spec)).toBe(meanwhile);
   runUntilTrue(mesh, 90_000, () => !held('shop_web')?.next?.spec);
   expect(accessRuleText(held('shop_web')!.spec)).toBe(ONLY);
 });
 
-it('`only` does not silence the note on the protection of Traefik', () => {
+it('`only` does not silence the question about the protection of Traefik', () => {
   const labels = { 'traefik.http.middlewares.a.basicauth.users': 'a:b' };
   const web = withSpecLabels(site('shop_web', 'a.test', ONLY), labels);
   expect(withStaff().answer(deploying('shop', [web]))).toContain('"ignored-protection"');

@@ -21,7 +21,6 @@ import {
   split,
   stateOf,
 } from '../../../../sim/mesh/mesh.ts';
-import { finding } from '../findings.ts';
 import { AFTER_MIGRATION, imagesOf, infoOf, release, releaseMesh, service, shop } from '../releases.ts';
 import { hostOf } from '../scenario.ts';
 
@@ -199,7 +198,6 @@ it('a dry run shows the release that would wait', () => {
   expect(plans).toMatchObject([
     {
       tasks: [{ action: 'replace' }, { action: 'replace' }],
-      findings: [finding('waiting-release', 'migrate')],
     },
     {},
   ]);

@@ -24,6 +24,7 @@ import {
   routeAt,
   service,
   start,
+  YES,
 } from './stack.ts';
 
 it('the old port and domain answer during a good deploy, and are gone when it returns', () => {
@@ -71,7 +72,7 @@ it.each([{}, PAUSES])(
 it.each([{}, PAUSES])('an old domain keeps the rule that a failed file has dropped (%j)', (policy) => {
   const mesh = startWithRule(service('web:good-80', undefined, { ...at('a.test', 'staff'), ...policy }));
   const next = service('web:bad-80', undefined, { ...at('b.test', 'public'), ...policy });
-  deployChecking(mesh, [next], () => expect(routeAt(mesh, 'a.test')?.lock?.rule).toBe('staff'));
+  deployChecking(mesh, [next], () => expect(routeAt(mesh, 'a.test')?.lock?.rule).toBe('staff'), YES);
 });
 
 it('a failed release that publishes a port does not expose the old tasks', () => {
@@ -97,7 +98,7 @@ const SHOP = { ...service('shop:good-80', 8080), Name: 't_shop' };
 it.each(['two', 'bad'])('a script moves a port to another stack, beside the release %s', (version) => {
   const mesh = start(service('web:one-80', 8080, RETURNS));
   begin(mesh, [service(`web:${version}-80`, 8081, RETURNS)]);
-  begin(mesh, [SHOP], { stack: 't', dropsDomains: true });
+  begin(mesh, [SHOP], { stack: 't', confirm: 'all' });
   runFor(mesh, 60_000);
   expect(behind(mesh, 8080)).toEqual(['shop:good-80']);
 });
@@ -105,7 +106,7 @@ it.each(['two', 'bad'])('a script moves a port to another stack, beside the rele
 it('an undo and a later update leave a port with the stack that has it by now', () => {
   const mesh = start(service('web:one-80', 8080));
   begin(mesh, [service('web:bad-80', 8081)]);
-  begin(mesh, [SHOP], { stack: 't', dropsDomains: true });
+  begin(mesh, [SHOP], { stack: 't', confirm: 'all' });
   runFor(mesh, 60_000);
   order(mesh, { command: 'update', service: 's_web', change: { image: 'web:fix-80' } });
   runFor(mesh, 60_000);
@@ -204,14 +205,14 @@ it('a good release that drops the rule opens no old task, and is public when its
   const eachLook = () => {
     if (!routeAt(mesh, 'a.test')?.lock) expect(behindDomain(mesh, 'a.test')).not.toContain('web:one-80');
   };
-  expect(deployFile(mesh, [{ ...PUBLIC, ...three }], { eachLook })).toBe(true);
+  expect(deployFile(mesh, [{ ...PUBLIC, ...three }], { ...YES, eachLook })).toBe(true);
   expect(routeAt(mesh, 'a.test')?.lock).toBeUndefined();
 });
 
 it('a file that only drops the rule applies at once, and a later failure does not bring it back', () => {
   const mesh = startWithRule(service('web:one-80', undefined, at('a.test', 'staff')));
   deployFile(mesh, [service('web:two-80', undefined, at('a.test', 'staff'))]);
-  begin(mesh, [PUBLIC]);
+  begin(mesh, [PUBLIC], YES);
   const check = () => expect(routeAt(mesh, 'a.test')?.lock).toBeUndefined();
   check();
   deployChecking(mesh, [service('web:bad-80', undefined, at('b.test', 'public'))], check);
@@ -223,11 +224,11 @@ it.each(['a rollback', 'nothing'])(
   'after a failed release and %s, the working file drops the rule at once',
   (between) => {
     const mesh = startWithRule(service('web:two-80', undefined, at('a.test', 'staff')));
-    deployFile(mesh, [service('web:bad-80', undefined, at('a.test', 'public'))]);
+    deployFile(mesh, [service('web:bad-80', undefined, at('a.test', 'public'))], YES);
     if (between === 'a rollback') order(mesh, { command: 'rollback', service: 's_web' });
     runFor(mesh, 10_000);
     expect(routeAt(mesh, 'a.test')?.lock?.rule).toBe('staff');
-    expect(deployFile(mesh, [PUBLIC])).toBe(true);
+    expect(deployFile(mesh, [PUBLIC], YES)).toBe(true);
     expect(routeAt(mesh, 'a.test')?.lock).toBeUndefined();
   },
 );
@@ -262,7 +263,7 @@ it.each([
   const value = { allow: ['192.0.2.0/24'], users: [], ask: null, headers: [] };
   order(mesh, { command: 'putObject', type: 'access-rule', name: 'staff', value });
   deployFile(mesh, file('web:one-80', 'staff'));
-  begin(mesh, file('web:two-80', 'public'));
+  begin(mesh, file('web:two-80', 'public'), YES);
   runFor(mesh, 5_000);
   crashing.clear();
   runFor(mesh, 60_000);

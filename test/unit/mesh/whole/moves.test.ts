@@ -14,16 +14,13 @@ const warningsIn = (results: DeployResult[]): string[] =>
     .flatMap(({ findings = [] }) => findings.filter(({ level }) => level === 'warning'))
     .map(({ text }) => text);
 
-it('a deploy needs --yes to take what a failed service still serves, and then warns once', () => {
+it('a deploy needs --yes to take what a failed service still serves', () => {
   const mesh = start(service('web:one-80', 8080, at('a.test')));
   deployFile(mesh, [service('web:bad-80', 8081, { ...at('b.test'), ...PAUSES })]);
   expect(() => begin(mesh, [SHOP], { stack: 't' })).toThrow(/port 8080\/tcp, domain a.test.*s_web.*--yes/);
-  const results = begin(mesh, [SHOP], { stack: 't', dropsDomains: true });
+  begin(mesh, [SHOP], { stack: 't', confirm: 'all' });
   runFor(mesh, 30_000);
   expect(behind(mesh, 8080)).toEqual(['shop:good-80']);
-  expect(warningsIn(results)).toEqual([
-    expect.stringMatching(/takes port 8080\/tcp, domain a.test from s_web/),
-  ]);
   expect(warningsIn(begin(mesh, [SHOP], { stack: 't' }))).toEqual([]);
 });
 

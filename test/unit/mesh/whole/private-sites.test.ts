@@ -20,6 +20,7 @@ import {
   RETURNS,
   routeAt,
   service,
+  YES,
 } from './stack.ts';
 
 function attach(mesh: Mesh, name: string, rule = 'staff'): void {
@@ -73,7 +74,7 @@ it('an automatic rollback opens no port round a rule that its name has got meanw
 
 it('a rule that still protects an old release is neither removed nor joined by a second password', () => {
   const mesh = startWithRules(web('one', 'a.test', 'guests'));
-  deployFile(mesh, [web('bad', 'a.test', 'public')]);
+  deployFile(mesh, [web('bad', 'a.test', 'public')], YES);
   const state = stateOf(mesh.hosts[0]!);
   expect(removeRuleCommand(state, 'guests')).toMatchObject({ message: expect.stringContaining('s_web') });
   expect(setAccessRuleCommands(state, { name: 'staff', domains: ['a.test'] })).toMatchObject({

@@ -52,6 +52,8 @@ export const RETURNS = { UpdateConfig: { FailureAction: 'rollback' } } as const;
 
 export const PAUSES = { UpdateConfig: { FailureAction: 'pause' } } as const;
 
+export const YES = { confirm: 'all' } as const;
+
 export function order<T>(mesh: Mesh, what: Command, host = alive(mesh)[0]!): T {
   const { result } = commandOk(mesh, host, what);
   return (result?.ok ? result.data : undefined) as T;
@@ -86,8 +88,13 @@ export function start(...services: ServiceSpec[]): Mesh {
 }
 
 /** Checks twice a second, during the command and for half a minute after it. */
-export function deployChecking(mesh: Mesh, services: ServiceSpec[], eachLook: () => void): boolean {
-  const isGood = deployFile(mesh, services, { eachLook });
+export function deployChecking(
+  mesh: Mesh,
+  services: ServiceSpec[],
+  eachLook: () => void,
+  options: Options = {},
+): boolean {
+  const isGood = deployFile(mesh, services, { ...options, eachLook });
   for (let looks = 0; looks < 60; looks++) {
     runFor(mesh, 500);
     eachLook();

@@ -21,6 +21,7 @@ import {
   service,
   start,
   startedIn,
+  YES,
 } from './stack.ts';
 
 function withData(spec: ServiceSpec, name: string, Source = 'data'): ServiceSpec {
@@ -45,7 +46,7 @@ const bad = (name: string, domain: string, rule?: string, source?: string) =>
 describe.each(['an undo', 'a rollback'])('after %s', (way) => {
   function fail(mesh: Mesh, ...file: ServiceSpec[]): void {
     const isUndone = way === 'an undo';
-    expect(deployFile(mesh, isUndone ? file : file.map((one) => ({ ...one, ...PAUSES })))).toBe(false);
+    expect(deployFile(mesh, isUndone ? file : file.map((one) => ({ ...one, ...PAUSES })), YES)).toBe(false);
     if (!isUndone) order(mesh, { command: 'rollbackStack', stack: 's', force: true });
     runFor(mesh, 30_000);
     expect(startedIn(mesh)).toEqual(['s_web']);
@@ -161,7 +162,7 @@ it('a service that has kept serving after a failed rename returns if the next re
 it('the old service returns without a port that another stack has taken', () => {
   const mesh = start(web(undefined, 8080));
   begin(mesh, [bad('site', 'a.test')]);
-  begin(mesh, [service('shop:good-80', 8080, { Name: 't_shop' })], { stack: 't', dropsDomains: true });
+  begin(mesh, [service('shop:good-80', 8080, { Name: 't_shop' })], { stack: 't', confirm: 'all' });
   runFor(mesh, 120_000);
   expect([behindDomain(mesh, 'a.test'), behind(mesh, 8080)]).toEqual([['app:good-80'], ['shop:good-80']]);
 });

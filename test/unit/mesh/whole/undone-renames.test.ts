@@ -17,7 +17,7 @@ import {
   runFor,
   stateOf,
 } from '../../../../sim/mesh/mesh.ts';
-import { db, homeOf, image, mountedIn } from '../../../laws/switches.ts';
+import { CONFIRMED, db, homeOf, image, mountedIn } from '../../../laws/switches.ts';
 import { releaseMesh } from '../releases.ts';
 import { CI, content, deploying, secret, spec, usersMesh, volume } from '../users.ts';
 import {
@@ -170,7 +170,11 @@ it('a successor stays if it has worked for a minute before it begins to crash', 
   );
   homeOf(mesh, 'old').engine.volumes.set('new', 0);
   const Healthcheck = { Test: ['CMD', 'true'], StartPeriod: 300e9 };
-  begin(mesh, [named('store', 'next', 'new'), withContainer(service('web:slow'), { Healthcheck })]);
+  begin(
+    mesh,
+    [named('store', 'next', 'new'), withContainer(service('web:slow'), { Healthcheck })],
+    CONFIRMED,
+  );
   runFor(mesh, 60_000);
   isBroken = true;
   const { engine } = homeOf(mesh, 'new');
@@ -183,7 +187,7 @@ it('a successor stays if it has worked for a minute before it begins to crash', 
 it('the volume of a successor that has never started holds no undo back', () => {
   const mesh = started();
   homeOf(mesh, 'data').engine.volumes.set('new', 0);
-  deployFile(mesh, [named('store', 'missing', 'new')]);
+  deployFile(mesh, [named('store', 'missing', 'new')], CONFIRMED);
   expectReturn(mesh);
 });
 

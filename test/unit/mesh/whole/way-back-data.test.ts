@@ -14,7 +14,7 @@ function db(tag: string, Source: string): ServiceSpec {
 }
 
 function deploy(mesh: Mesh, ...services: ServiceSpec[]): void {
-  deployFile(mesh, services);
+  deployFile(mesh, services, { confirm: 'all' });
   runFor(mesh, 60_000);
 }
 
@@ -30,7 +30,7 @@ it('an old version with another volume is not offered', () => {
   order(mesh, { command: 'setAvailability', host: host.id, availability: 'drain' });
   runFor(mesh, 300_000);
   deploy(mesh, db('two', 'new'));
-  order(mesh, { command: 'rollback', service: 's_db' });
+  order(mesh, { command: 'rollback', service: 's_db', confirm: 'all' });
   runFor(mesh, 300_000);
   expect(rollbacksIn(mesh)).toEqual([]);
 });

@@ -302,7 +302,7 @@ it('a rename is refused until the file names the added domains, or the user agre
   const check = () => expect(behindDomain(mesh, 'a.test')).not.toEqual([]);
   expect(deployChecking(mesh, renamed(at('a.test')), check)).toBe(true);
   expect(behindDomain(mesh, 'a.test')).toEqual(['api:good-80']);
-  expect(deployFile(startExposed(), renamed(), { dropsDomains: true })).toBe(true);
+  expect(deployFile(startExposed(), renamed(), { confirm: 'all' })).toBe(true);
 });
 
 it('without a successor, a prune only names the added domains', () => {

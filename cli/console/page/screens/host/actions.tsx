@@ -72,7 +72,7 @@ function ConfirmDrain({ host: { id, name }, onClose }: Asked) {
       isDanger
       isWide
       command={['shoal', 'host', 'drain', name, ...(withData ? ['--with-data'] : []), ...limitFlags(limit)]}
-      run={() => drain(name, withData, limit)}
+      run={(query) => drain(name, withData, limit, query)}
       onClose={onClose}
     >
       <p>The tasks of {name} move to other hosts, and it accepts no new ones until you activate it.</p>

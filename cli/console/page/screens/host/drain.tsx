@@ -1,5 +1,7 @@
 /** Follows a drain that this tab has begun. The agent carries it on if the tab is closed. */
+
 import { signal } from '@preact/signals';
+import type { ConfirmOption } from '../../../../../protocol/base/contract/findings.ts';
 import type { OperationInfo } from '../../../../../protocol/base/contract/operations.ts';
 import { call, stream } from '../../connection/index.ts';
 import { Button, messageOf, Notice, Sentence, type Tone } from '../../parts/index.ts';
@@ -38,7 +40,7 @@ export const forgetDrain = (host: string): void => update(host, null);
 export const isDraining = (host: string): boolean => drains.value.get(host)?.tone === 'busy';
 
 /** Resolves once the agent has begun the drain, and fails if it refuses. */
-export const drain = (host: string, withData: boolean, limit: number): Promise<void> =>
+export const drain = (host: string, withData: boolean, limit: number, query: ConfirmOption): Promise<void> =>
   new Promise((begun, refused) => {
     forgetDrain(host);
     const tell = (text: string) => update(host, { told: [...(drains.value.get(host)?.told ?? []), text] });
@@ -46,12 +48,12 @@ export const drain = (host: string, withData: boolean, limit: number): Promise<v
       update(host, { tone, title, now: [], operation: undefined });
     stream(
       'POST /hosts/:host/drain',
-      { params: { host }, body: { withData, ...limitBody(limit) } },
+      { params: { host }, query, body: { withData, ...limitBody(limit) } },
       {
         line(line) {
+          if ('operation' in line) return update(host, { operation: withData ? line.operation : undefined });
           begun();
-          if ('operation' in line) update(host, { operation: withData ? line.operation : undefined });
-          else if ('drained' in line) update(host, { operation: undefined });
+          if ('drained' in line) update(host, { operation: undefined });
           else if ('progress' in line) update(host, { now: line.progress });
           else if ('error' in line) finish('bad', line.error.message);
           else if (!('result' in line)) tell(Object.values(line).join(' '));
@@ -59,8 +61,11 @@ export const drain = (host: string, withData: boolean, limit: number): Promise<v
           else finish('ok', `${host} has no tasks left`);
         },
         end(error) {
-          if (isDraining(host)) finish('bad', error?.message ?? 'The drain ended without a result');
-          else refused(error);
+          if (Object(error).kind === 'unconfirmed') forgetDrain(host);
+          if (isDraining(host)) {
+            begun();
+            finish('bad', error?.message ?? 'The drain ended without a result');
+          } else refused(error);
         },
       },
     );

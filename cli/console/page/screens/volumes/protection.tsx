@@ -59,7 +59,7 @@ export function FailoverState({ volume, protection }: ProtectionProps) {
   const off = riskOf(protection, 'no-failover');
   if (off || homeState(volume) === 'left' || standby.failover === 'manual')
     return <State tone={toneOf(off)}>manual only</State>;
-  if (standby.failover === 'auto')
+  if (standby.failover === 'unfenced')
     return <State tone={toneOf(riskOf(protection, 'unfenced'))}>automatic, not fenced</State>;
   return <State tone={standby.isLate ? 'warn' : 'ok'}>automatic, fenced</State>;
 }

@@ -26,7 +26,13 @@ function meshWith(seed: number, mounts: object[]) {
   next.engine.images.clear();
   next.engine.trouble.registryDown = true;
   const use = ({ name }: Host) =>
-    commandOk(mesh, others[0]!, { command: 'useVolume', volume: 'data', host: name, isThere: true });
+    commandOk(mesh, others[0]!, {
+      command: 'useVolume',
+      volume: 'data',
+      host: name,
+      isThere: true,
+      confirm: 'all',
+    });
   return { mesh, first, next, others, use };
 }
 

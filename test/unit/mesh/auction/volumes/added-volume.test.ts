@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { DEFAULT_TUNABLES } from '../../../../../protocol/base/config.ts';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
 import { running } from '../../../../../sim/engine/engine.ts';
-import { deploy, type Mesh, runFor, serviceSpec } from '../../../../../sim/mesh/mesh.ts';
+import { deploy, deployConfirmed, type Mesh, runFor, serviceSpec } from '../../../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from '../../scenario.ts';
 
 const Mounts = [{ Type: 'volume', Source: 'files', Target: '/data' }];
@@ -24,7 +24,7 @@ function meshWithDataLeftBehind(): Mesh {
   });
   deploy(mesh, hostOf(mesh, 1), web({ ContainerSpec: { Image: 'web:1', Mounts }, Placement: on('==h1') }));
   runFor(mesh, 20_000);
-  deploy(mesh, hostOf(mesh, 1), web({ ContainerSpec: { Image: 'web:2' }, Placement: on('!=h1') }));
+  deployConfirmed(mesh, hostOf(mesh, 1), web({ ContainerSpec: { Image: 'web:2' }, Placement: on('!=h1') }));
   runFor(mesh, 40_000);
   expect(containersOf(mesh)).toEqual([expect.stringMatching(/^h[2-4] /)]);
   return mesh;

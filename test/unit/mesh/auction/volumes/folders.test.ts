@@ -131,7 +131,13 @@ it('a deploy from another checkout gets no other folder in place of the one with
   const deployOther = (found: string[]): unknown => {
     const volumes = { found: { [other]: found }, silent: [] };
     const services = [using([{ Source: other }])];
-    const asked = command(mesh, second, { command: 'deploy', stack: null, services, volumes });
+    const asked = command(mesh, second, {
+      command: 'deploy',
+      stack: null,
+      services,
+      volumes,
+      confirm: 'all',
+    });
     runFor(mesh, 1_000);
     return asked.result;
   };

@@ -98,15 +98,18 @@ it('a new stack is not advised to mount the volume of a drill, or an unused one 
   expect(deployed(mesh, 'pr1', db('pr1_db', 'pr1_data'))).toContain('"notes":[]');
 });
 
-it('a swap of two volumes that exist says so, also by a rollback', () => {
+it('a swap of two volumes that exist needs consent, also by a rollback', () => {
   const mesh = readyMesh(1);
   deployed(mesh, 'shop', db('shop_db', 'old'));
   hostOf(mesh, 1).engine.volumes.set('new', 0);
   expect(deployed(mesh, 'shop', db('shop_db', 'new'))).toMatch(
     ofKind('swapped-volume', '/data', 'new', 'in old'),
   );
+  said(mesh, { command: 'deploy', stack: 'shop', services: [db('shop_db', 'new')], confirm: 'all' });
   atRest(mesh, 30_000);
-  expect(said(mesh, { command: 'rollback', service: 'shop_db' })).toMatch(/swapped-volume.* in new/);
+  expect(said(mesh, { command: 'rollback', service: 'shop_db' })).toMatch(
+    /"ok":false.*swapped-volume.* to new/,
+  );
 });
 
 it('the advice on a lost volume names the older copy, and no command that deletes it', () => {
@@ -115,7 +118,7 @@ it('the advice on a lost volume names the older copy, and no command that delete
   second.engine.volumes.set('data', 0);
   deployed(mesh, 's', db('s_db', 'data'));
   third.engine.volumes.set('data', 0);
-  said(mesh, { command: 'useVolume', volume: 'data', host: 'h3', isThere: true });
+  said(mesh, { command: 'useVolume', volume: 'data', host: 'h3', isThere: true, confirm: 'all' });
   atRest(mesh, 30_000);
   cutPower(third);
   third.engine.volumes.clear();

@@ -25,6 +25,7 @@ import {
   command,
   commandOk,
   deploy,
+  deployConfirmed,
   heal,
   type Mesh,
   runFor,
@@ -88,7 +89,7 @@ describe('a standby', () => {
       copies: [{ host: standbyHost.name, stage: 'current', takenAt: null }],
     });
     expect(refusalOf(mesh, other, failOver(standbyHost))).toContain(`${primary.name} is alive`);
-    deploy(mesh, other, db(null));
+    deployConfirmed(mesh, other, db(null));
     runUntilTrue(mesh, 10_000, () => standbyHost.engine.standbys.size === 0);
     expect(primary.engine.started).toHaveLength(1);
   });
@@ -148,7 +149,7 @@ describe('a standby whose primary has another folder', () => {
   it('stays while that folder is empty, and is set aside instead of deleted', () => {
     const { mesh, primary, standbyHost } = withNewFolder('empty');
     expect(asideOn(standbyHost)).toEqual([]);
-    deploy(mesh, primary, db(null));
+    deployConfirmed(mesh, primary, db(null));
     runUntilTrue(mesh, 10_000, () => asideOn(standbyHost).length === 2);
   });
 });
@@ -205,7 +206,13 @@ describe('a failover by command', () => {
     runFor(mesh, 8_000);
     commandOk(mesh, other, failOver(standbyHost));
     runsOn(mesh, standbyHost);
-    commandOk(mesh, primary, { command: 'useVolume', volume: 'data', host: primary.name, isThere: true });
+    commandOk(mesh, primary, {
+      command: 'useVolume',
+      volume: 'data',
+      host: primary.name,
+      isThere: true,
+      confirm: 'all',
+    });
     expect(runners(mesh)).toHaveLength(2);
     heal(mesh);
     atRest(mesh, 40_000);
@@ -226,7 +233,13 @@ describe('a failover by command', () => {
       `the standby copy of data failed: no standby of data; to go back to the previous data, run \`shoal volume use data ${primary.name}\` and`,
     );
     for (const volume of ['data', 'logs'])
-      commandOk(mesh, other, { command: 'useVolume', volume, host: primary.name, isThere: true });
+      commandOk(mesh, other, {
+        command: 'useVolume',
+        volume,
+        host: primary.name,
+        isThere: true,
+        confirm: 'all',
+      });
     runsOn(mesh, primary);
   });
 
@@ -243,7 +256,7 @@ describe('a failover by command', () => {
   });
 });
 
-describe('failover: auto', () => {
+describe('failover: unfenced', () => {
   it('fails over once the primary has been failed for `after`, but not for a reboot', () => {
     const { mesh, primary, standbyHost, other } = story(3, AUTO);
     cutPower(primary);

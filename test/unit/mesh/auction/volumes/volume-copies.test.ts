@@ -38,7 +38,7 @@ it('the task moves to the copy that an operator names', () => {
   const [other] = others;
   other!.engine.volumes.set('data', 0);
   const wanted = { command: 'useVolume', volume: 'data', host: other!.name, isThere: true } as const;
-  expect(ask(mesh, other!, wanted)).toMatchObject({ ok: true });
+  expect(ask(mesh, other!, { ...wanted, confirm: 'all' })).toMatchObject({ ok: true });
   expect(listVolumes(stateOf(other!))).toMatchObject([{ host: other!.name }]);
   atRest(mesh, 30_000);
   expect(hostsThatRun(mesh)).toEqual([other!.name]);

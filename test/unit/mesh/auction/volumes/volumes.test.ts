@@ -230,7 +230,13 @@ it('a task waits for the data of a removed host, until an operator names the hos
   joined.engine.volumes = new Map(holder.engine.volumes);
   runFor(mesh, 30_000);
   expect(tasks(mesh, holder)).toBe(0);
-  commandOk(mesh, other, { command: 'useVolume', volume: 'data', host: joined.name, isThere: true });
+  commandOk(mesh, other, {
+    command: 'useVolume',
+    volume: 'data',
+    host: joined.name,
+    isThere: true,
+    confirm: 'all',
+  });
   atRest(mesh, 20_000);
   expect(running(joined.engine)).toHaveLength(1);
   isSafe();

@@ -1,0 +1,155 @@
+/** A service loses no variable merely because this checkout lacks it, and no other deploy needs consent. */
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of compose files
+import * as fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { decodeFileInput } from '../../agent/features/inputs/file-input.ts';
+import type { DeployCommand } from '../../protocol/base/input.ts';
+import { command, runFor, stateOf } from '../../sim/mesh/mesh.ts';
+import { load, type Options } from '../unit/compose/load-text.ts';
+import { hostOf, readyMesh } from '../unit/mesh/scenario.ts';
+
+type Checkout = Pick<Options, 'env' | 'beside'>;
+
+function oneStack() {
+  const mesh = readyMesh(1, {
+    image: (name) => (name.startsWith('bad') ? { exitMs: 100, exitCode: 1 } : {}),
+  });
+  const host = hostOf(mesh, 1);
+  /** Returns the text of the refusal, or null. */
+  function deploy(file: string, checkout: Checkout, more: Partial<DeployCommand> = {}): string | null {
+    const { services, project, files } = load(file, { ...checkout, isUnprintable: true });
+    const stored = files.map(decodeFileInput);
+    const answer = command(mesh, host, {
+      command: 'deploy',
+      stack: 'st',
+      services,
+      project,
+      files: stored,
+      ...more,
+    });
+    runFor(mesh, 2_000);
+    if (answer.result?.ok) return null;
+    expect(answer.result?.failure.kind).toBe('unconfirmed');
+    return answer.result?.failure.message ?? '';
+  }
+  const specs = () => [...stateOf(host).services.values()].map(({ spec }) => spec);
+  return { mesh, deploy, specs };
+}
+
+const web = (keys: string, top = '', image = 'web'): string =>
+  `{services: {web: {image: "${image}", ${keys}}, other: {image: other}}, ${top}}`;
+
+/** The ways in which the variable KEY reaches a service. */
+const USES: Record<string, { file: (image: string) => string; beside?: Record<string, string> }> = {
+  value: { file: (image) => web('environment: {A: "${KEY}"}', '', image) },
+  list: { file: (image) => web('environment: ["A=$KEY"]', '', image) },
+  name: { file: (image) => web('environment: [KEY]', '', image) },
+  default: { file: (image) => web('environment: {A: "${KEY:-example}"}', '', image) },
+  url: { file: (image) => web('environment: {A: "db://me:${KEY}@db/shop"}', '', image) },
+  'env file': { file: (image) => web('env_file: a.env', '', image), beside: { 'a.env': 'A=x${KEY}' } },
+  'name in an env file': { file: (image) => web('env_file: a.env', '', image), beside: { 'a.env': 'KEY' } },
+  command: { file: (image) => web('command: "serve --key=${KEY}"', '', image) },
+  label: { file: (image) => web('deploy: {labels: {a: "${KEY:-none}"}}', '', image) },
+  config: { file: (image) => web('configs: [c]', 'configs: {c: {content: "key=${KEY}"}}', image) },
+  '.env': { file: (image) => web('environment: [URL]', '', image), beside: { '.env': 'URL=db://${KEY}@db' } },
+};
+
+it('a deploy needs consent exactly if it lacks a variable that the running version had', async () => {
+  const step = fc.record({
+    value: fc.constantFrom(undefined, undefined, '', 'one', 'two'),
+    image: fc.constantFrom('web:1', 'web:2'),
+    confirm: fc.constantFrom(undefined, undefined, 'all'),
+  });
+  const uses = fc.constantFrom(...Object.values(USES));
+  const law = fc.property(uses, fc.array(step, { minLength: 2, maxLength: 5 }), ({ file, beside }, steps) => {
+    const { deploy, specs } = oneStack();
+    let running: string | undefined;
+    for (const { value, image, confirm } of steps) {
+      const before = specs();
+      const refusal = deploy(
+        file(image),
+        { env: value === undefined ? {} : { KEY: value }, beside },
+        { confirm },
+      );
+      const isLoss = Boolean(running) && value === undefined && !confirm;
+      expect(refusal).toEqual(isLoss ? expect.stringMatching(/^st_web .*KEY.*`KEY=`/) : null);
+      if (isLoss) expect(specs()).toEqual(before);
+      else running = value;
+    }
+  });
+  await fc.assert(law, { numRuns: 60 });
+}, 120_000);
+
+const SET = { env: { KEY: 'hush' } };
+const OPTIONAL = web('env_file: [{path: a.env, required: false}]');
+const WITH_FILE = { beside: { 'a.env': 'A=1' } };
+
+describe.each([
+  ['this release', {}],
+  ['0.8, which stored no names', { project: undefined }],
+])('after a deploy of %s', (_, first) => {
+  const inEnvironment = ['value', 'list', 'name', 'default', 'url', 'env file', 'name in an env file'];
+
+  it.each(inEnvironment)(
+    'the same checkout changes nothing, and one without the variable asks: %s',
+    (name) => {
+      const { file, beside } = USES[name]!;
+      const [same, other] = [oneStack(), oneStack()];
+      for (const { deploy } of [same, other]) deploy(file('web'), { ...SET, beside }, first);
+      const before = same.specs();
+      expect([same.deploy(file('web'), { ...SET, beside }), same.specs()]).toEqual([null, before]);
+      expect(other.deploy(file('web'), { beside })).toMatch(/^(?!.*hush)st_web .*KEY/);
+    },
+  );
+
+  it('an optional env file that is missing asks, and an empty one does not', () => {
+    const { deploy } = oneStack();
+    deploy(OPTIONAL, WITH_FILE, first);
+    expect(deploy(OPTIONAL, {})).toMatch(/^st_web .*a\.env/);
+    expect(deploy(OPTIONAL, { beside: { 'a.env': '' } })).toBeNull();
+    expect(deploy(OPTIONAL, {})).toBeNull();
+  });
+
+  it.each<[string, string, Checkout, string]>([
+    ['was never set', 'environment: {A: "x${KEY}"}', {}, 'environment: {A: "y${KEY}", B: "${B:-1}"}'],
+    ['has left the file', 'environment: {A: "${KEY}"}', SET, 'environment: {B: b}'],
+    ['is now written out', 'environment: {A: "${KEY}"}', SET, 'environment: {A: ""}'],
+    ['had its default', 'environment: {A: "${KEY:-hush}"}', SET, 'environment: {A: "${KEY:-hush}", B: b}'],
+    ['became its default', 'environment: {A: "${KEY}"}', SET, 'environment: {A: "${KEY:-hush}"}'],
+  ])('a variable that %s needs no consent', (_, keys, checkout, edited) => {
+    const { deploy } = oneStack();
+    deploy(web(keys), checkout, first);
+    expect(deploy(web(edited), {})).toBeNull();
+  });
+
+  it('a value that has moved from the file into a variable is not emptied', () => {
+    const { deploy } = oneStack();
+    deploy(web('environment: {A: hush}'), {}, first);
+    expect(deploy(web('environment: {A: "${KEY}"}'), {})).toContain('KEY');
+  });
+});
+
+it('an edited default needs no consent', () => {
+  const { deploy } = oneStack();
+  deploy(web('environment: {A: "${KEY:-1}"}'), {});
+  expect(deploy(web('environment: {A: "${KEY:-2}"}'), {})).toBeNull();
+});
+
+it('a deploy that was undone has not given its variable up', () => {
+  const { mesh, deploy, specs } = oneStack();
+  const { file } = USES['command']!;
+  deploy(file('web'), SET);
+  runFor(mesh, 60_000);
+  const before = specs();
+  deploy(file('bad'), { env: { KEY: '' } });
+  runFor(mesh, 120_000);
+  expect(specs()).toEqual(before);
+  expect(deploy(file('web'), {})).toContain('KEY');
+});
+
+it('a client that does not list its variables cannot empty one unasked', () => {
+  const { deploy } = oneStack();
+  const { file } = USES['value']!;
+  deploy(file('web'), SET);
+  expect(deploy(file('web'), {}, { project: {} })).toMatch(/^st_web .* A\b/);
+});
