@@ -92,7 +92,7 @@ it.each(['crashes', 'missing'])('the old volume stays in use after the undo of a
 it('a switch without replicas frees the old volume once a task has worked', () => {
   const none = { Mode: { Replicated: { Replicas: 0 } } };
   const mesh = released(db('good', 'old'), db('good', 'old', none));
-  expect(deployFile(mesh, [db('mended', 'new', none)])).toBe(true);
+  expect(deployFile(mesh, [db('mended', 'new', none)], { confirm: 'all' })).toBe(true);
   expect(oldVolume(mesh).services).toEqual(['s_db']);
   said(mesh, scale(1));
   expect(mountedIn(mesh)).toEqual(['new']);

@@ -55,19 +55,22 @@ it.each([true, false])('refuses a service that is renamed together with its volu
   );
 });
 
-it('refuses a database that loses its mount, unless its data folder moves too', () => {
+it('refuses a database that loses its mount, and only asks if its data folder moves too', () => {
   const mesh = readyMesh(1);
   deployed(mesh, [db('db', [volume('data'), volume('logs', '/logs')])]);
   const moved = [volume('data', '/var/lib/mariadb')];
   for (const mounts of [[], [volume()], moved])
     expect(deployed(mesh, [db('db', mounts)])).toMatch(ofKind('other-folder', 'data', '/var/lib/mysql'));
-  expect(deployed(mesh, [db('db', moved, { Args: ['--datadir=/var/lib/mariadb'] })])).toBe('ok');
+  expect(deployed(mesh, [db('db', moved, { Args: ['--datadir=/var/lib/mariadb'] })])).toMatch(
+    ofKind('lost-mount', 'data'),
+  );
 });
 
 it('accepts another spelling of the path, and a helper that gives up the mount of the database', () => {
   const mesh = readyMesh(1);
   deployed(mesh, [db('db', [volume('data')]), db('dump', [volume('data')])]);
-  expect(deployed(mesh, [db('db', [volume('data')]), db('dump', [])])).toBe('ok');
+  const services = [db('db', [volume('data')]), db('dump', [])];
+  commandOk(mesh, mesh.hosts[0]!, { command: 'deploy', stack: 'desk', services, confirm: 'all' });
   expect(deployed(mesh, [db('db', [volume('data', '/var/lib/mysql/')])])).toBe('ok');
   expect(deployed(mesh, [db('db', [])])).toContain('no longer mounted');
 });
@@ -102,7 +105,7 @@ function failedOverAlone() {
   // Without `copies`, no new standby follows.
   const services = [web, placed(withStandbys('db', ['data'], null), '!=h3')];
   runFor(mesh, 10_000);
-  commandOk(mesh, standbyHost, { command: 'deploy', stack: 'desk', services });
+  commandOk(mesh, standbyHost, { command: 'deploy', stack: 'desk', services, confirm: 'all' });
   boot(primary);
   runFor(mesh, 30_000);
   return { mesh, primary, standbyHost, aside: setAsideVolumes(stateOf(primary))[0]!.name };
