@@ -41,7 +41,7 @@ it.each(SEEDS)('a deployer can return, and gains nothing that no admin gave: see
   const { mesh, tell, tried, state } = usersMesh(1);
   const roots = seed % 2 === 0 ? [VPN] : [];
   const release = (name: string, things: Grant[]) =>
-    deploying('shop', [serviceWith(name, things), ...roots], { prune: true });
+    deploying('shop', [serviceWith(name, things), ...roots], { prune: true, confirm: 'all' });
   const present = () => {
     const service = stackServices(state(), 'shop').find(
       ({ name, deferred }) => name !== VPN.Name && !deferred?.pruned,
