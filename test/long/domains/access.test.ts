@@ -216,7 +216,8 @@ describe.skipIf(!ready.ok)('an access rule', () => {
         '--header',
         'remote-user',
       );
-      await deploy(bed, 1, 'admin', stack('staff, except /api/health'));
+      // In the second round, this opens a path that the first one has closed.
+      await deploy(bed, 1, 'admin', stack('staff, except /api/health'), '--yes');
       expect(await statuses('/stranger', { cookie: 'in', 'x-forwarded-for': '192.0.2.1' })).toEqual([
         403, 403,
       ]);
