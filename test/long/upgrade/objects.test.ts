@@ -1,3 +1,6 @@
+// Invites, secrets, networks, certificates and events between today's agent and one of release 0.8, and
+// objects of a type that only a later release has (rules O1, T10). The agents run on loopback, and their
+// tasks are processes. Each test goes on where the last has ended.
 import type { ChildProcess } from 'node:child_process';
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -36,6 +39,7 @@ secrets: { key: { external: true } }
 const FIX = 'shoal host upgrade released';
 
 const WEBHOOK = `import { object, text } from '../../../base/wire/shape.ts';
+import { type ObjectType, PLAIN_NAME_RULE, SEALED_FOR_OPERATORS } from '../type.ts';
 
 export const webhookType: ObjectType<{ url: string }> = {
   type: 'webhook',
