@@ -92,6 +92,8 @@ export async function formReleasedMesh(bed: Bed, launch: Partial<AgentLaunch> = 
 
 /** Gives a host today's agent, and waits until the mesh has it back. */
 export async function upgradeHost(bed: Bed, index: number, launch: Partial<AgentLaunch> = {}): Promise<void> {
+  // A checkout bundles its sources at its first start, which must not prolong the upgrade.
+  await must([join(REPO, 'cli/shoal'), '--version'], { timeoutMs: PACK_MS });
   await bed.stopAgent(index);
   await bed.startAgent(index, launch);
   await untilAllHaveRelease(bed, index);

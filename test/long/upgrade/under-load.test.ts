@@ -114,8 +114,6 @@ describe.skipIf(!ready.ok)('the shop on two hosts of 0.8', () => {
     store = await startS3(bed);
     await Promise.all([prepareImages(bed), prepareResticImages(bed)]);
     await formReleasedMesh(bed);
-    // A checkout bundles its sources at its first start, which must not prolong the upgrade.
-    ok(await bed.exec(1, [TODAY, 'version']));
     shop = copyExample(bed, 'shop');
     writeFileSync(join(shop.folder, 'backup-keys'), store.credentials);
     writeFileSync(join(shop.folder, 'compose.override.yml'), protection(store.to));
