@@ -116,13 +116,16 @@ describe.skipIf(!ready.ok)('two hosts and a laptop', () => {
     );
   });
 
-  it("sets a stack's secret by its short name, until the next deploy", async () => {
+  it("sets a stack's secret by its short name, until a deploy is confirmed", async () => {
     const { run, deploy, inTask } = await project('sec', { 'pw.txt': 'old' });
-    const again = () => deploy({ secrets: ['pw'] }, { secrets: { pw: { file: 'pw.txt' } } });
+    const again = (...flags: string[]) =>
+      deploy({ secrets: ['pw'] }, { secrets: { pw: { file: 'pw.txt' } } }, ...flags);
     expect(await again()).toMatchObject({ code: 0 });
     expect(await run(['secret', 'set', 'pw'], Buffer.from('new'))).toMatchObject({ code: 0 });
     expect(await inTask('cat', '/run/secrets/pw')).toBe('new');
-    expect(await again()).toMatchObject({ code: 0 });
+    expect(await again()).toMatchObject({ code: 1, err: expect.stringContaining('sec_pw') });
+    expect(await inTask('cat', '/run/secrets/pw')).toBe('new');
+    expect(await again('--yes')).toMatchObject({ code: 0 });
     expect(await inTask('cat', '/run/secrets/pw')).toBe('old');
   });
 });
