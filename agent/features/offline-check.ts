@@ -89,7 +89,6 @@ const OF_EVERY_MESH: FindingKind[] = [
   'socket-access',
   'unlikely-port',
   'ignored-protection',
-  'replica-volumes',
   'open-port',
 ];
 

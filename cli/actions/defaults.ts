@@ -34,11 +34,6 @@ export const DEFAULTS = {
       shoal: false,
       compose: true,
     },
-    letsFinish: {
-      what: "Doesn't restart a service without `restart` or a `deploy` section after it exits with code 0. Later deploys of either kind keep that, until the file asks for restarts.",
-      shoal: false,
-      compose: true,
-    },
     mountsFolders: {
       what: 'Mounts a read-only project path itself instead of its copy, on the host where you run the command.',
       shoal: false,

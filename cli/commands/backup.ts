@@ -31,7 +31,7 @@ const backup = async (context: Context, [file, ...more]: readonly string[], keys
   for (const { name, unnamed = [] } of data.services)
     for (const path of unnamed)
       context.tell(
-        `note: ${name} keeps ${path} in an anonymous volume, so a restored service starts empty and does not wait for its data: mount a named volume there`,
+        `note: ${name} keeps ${path} in an anonymous volume, so a service that is restored from this file starts empty: \`shoal backups set\` saves that volume too`,
       );
   if (file !== undefined && data.services.some(({ spec }) => spec.Labels?.[STACK_LABEL] === file))
     context.tell(

@@ -21,7 +21,7 @@ export const examples: CommandModule['examples'] = [
   ['shoal logs -f shop_web', 'follow all tasks of a service'],
   ['shoal logs shop_web.2 shop_db', 'show one task and another service'],
   ['shoal logs shop', 'show a whole stack'],
-  ['shoal logs --previous shop_web', 'show tasks that have exited, such as after a crash'],
+  ['shoal logs --previous shop_web', 'show the previous run, such as after a crash'],
   ['shoal logs --grep timeout shop', 'search a stack, including its previous versions'],
   ['shoal logs --host h2', 'show all tasks on a host'],
   ['shoal logs --since 10m -n 100 shop_web', 'show at most 100 lines of each task, from the last 10 minutes'],
@@ -32,7 +32,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .argument('[names...]', NAMES_HELP)
     .option('--host <host>', 'only tasks on this host')
     .option('-f, --follow', 'keep printing new lines, including those of new tasks')
-    .option('-p, --previous', 'only exited tasks: the last one of each replica on each host');
+    .option('-p, --previous', 'only the last run that has ended, of each replica on each host');
   withLogOptions(command, 'each task').action((names: string[], options: LogOptions) =>
     act((context) => print(context, names, options)),
   );

@@ -47,7 +47,6 @@ import {
   projectSubset,
   type Selection,
   selectServices,
-  volumesSharedWithOthers,
 } from './resolve/selection.ts';
 import { resolveShares } from './resolve/shares.ts';
 import { resolveStartOrder } from './resolve/start-order.ts';
@@ -67,8 +66,6 @@ export interface Loaded {
   named: string[];
   /** full names of the files' other services, with those of inactive profiles */
   alsoInFile: string[];
-  /** volumes that both a chosen service and a service of `alsoInFile` mount */
-  sharedVolumes: string[];
   /** content of the configs and secrets that the chosen services use */
   files: FileInput[];
   /**
@@ -232,7 +229,6 @@ const loadTrees = (
     withoutDeploy,
     named: (options.only ?? []).map((name) => `${stack}_${name}`),
     alsoInFile: otherNames(project, chosen).map((name) => `${stack}_${name}`),
-    sharedVolumes: volumesSharedWithOthers(project, chosen, stack),
     files: contents,
     ...pathsOfFiles(part, stack),
     builds,

@@ -37,9 +37,18 @@ export type EngineOp =
    * done.
    * `keep`: do not remove the container, so that its output can still be read; `changed` then reports how it
    * ended;
-   * `kill`: it is frozen, and must not run for another moment
+   * `kill`: it is frozen, and must not run for another moment;
+   * `unneeded`: volumes that the image has filled, and that go with the container if they are still untouched
    */
-  | { op: 'stop'; name: string; claim: ClaimId; graceMs: number; keep?: boolean; kill?: boolean }
+  | {
+      op: 'stop';
+      name: string;
+      claim: ClaimId;
+      graceMs: number;
+      keep?: boolean;
+      kill?: boolean;
+      unneeded?: string[];
+    }
   /**
    * freeze or thaw a container, whatever else is under way; no answer, and the engine retries until it is
    * done (rule F8)
@@ -124,6 +133,10 @@ export interface AnonymousVolume {
   holds?: 'nothing' | 'files' | 'aof' | undefined;
   /** Redis or Valkey has its snapshot here, or will write it here when it stops */
   hasRdb?: boolean | undefined;
+  /** the container's image has filled it, so it is kept only once a task has written there too */
+  isSeeded?: boolean | undefined;
+  /** in a plan: only the image with this id takes it over, since a tag may have moved */
+  onlyImage?: string | undefined;
 }
 
 export interface AnonymousVolumePlan {

@@ -1,6 +1,7 @@
 import { specifiedSlots } from '../../protocol/auction/slots/slots.ts';
 import { slotIndex } from '../../protocol/base/slot.ts';
 import { isoText } from '../../protocol/base/time.ts';
+import { presentHosts } from '../../protocol/membership/verdict/view.ts';
 import { scheduledRuns } from '../../protocol/model/schedules/runs.ts';
 import { ticksAround } from '../../protocol/model/schedules/ticks.ts';
 import { isGlobal } from '../../protocol/model/services/read.ts';
@@ -26,6 +27,8 @@ export const lastTickRun: Check = {
       if (!schedule) return [];
       const runs = scheduledRuns(state, service, state.wall);
       if (runs.some(({ result }) => result === 'running')) return `${name} is running`;
+      // Hosts that stay away may be the majority (rule J12).
+      if (2 * alive(mesh).length < presentHosts(state).length) return [];
       const tick = ticksAround(state.calendar, schedule, state.wall).latest;
       return specifiedSlots(state, service)
         .filter((slot) => tick > updatedAt && isAdmitted(state, service, slot) && !isBeyondHelp(mesh, slot))

@@ -5,6 +5,7 @@ import { JOINED_CONTAINERS_LABEL } from '../../protocol/base/formats/labels.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import { isAnonymousMount } from '../../protocol/model/services/options/mounts.ts';
 import { isScratchPath } from '../../protocol/model/volumes/anonymous.ts';
+import { declaredAsData } from '../../protocol/model/volumes/anonymous-data.ts';
 import { whenAwake } from './calls.ts';
 import { observe } from './driver.ts';
 import { about, type Container, type EngineModel, imageOf } from './model.ts';
@@ -45,6 +46,8 @@ export function create(engine: EngineModel, plan: ContainerPlan): Container {
     ...(plan.labels[JOINED_CONTAINERS_LABEL] && { joined: plan.labels[JOINED_CONTAINERS_LABEL] }),
   };
   const container = { plan, seen, run: 1, isSick: false, isPaused: false, failedFirst: false };
+  for (const { volume } of seen.unnamed ?? [])
+    if (!engine.volumes.has(volume)) engine.volumes.set(volume, engine.world.now());
   engine.containers.set(name, container);
   return container;
 }
@@ -58,11 +61,11 @@ const livePathsOf = ({ inodes }: EngineModel, { files = [] }: ContainerPlan) =>
 function anonymousOf({ name, options, unnamed: plan }: ContainerPlan): Pick<ObservedContainer, 'unnamed'> {
   const mounts = options.HostConfig?.['Mounts'];
   const anonymous = (Array.isArray(mounts) ? mounts : []).filter(isAnonymousMount).map(
-    ({ Target: path }, at) =>
-      plan?.inherited.find((one) => one.path === path) ?? {
-        path,
+    (mount, at) =>
+      plan?.inherited.find(({ path }) => path === mount.Target) ?? {
+        path: mount.Target,
         volume: `${name}.${at}`,
-        isKept: plan?.mayKeep === true && !isScratchPath(path),
+        isKept: plan?.mayKeep === true && (declaredAsData(mount) ?? !isScratchPath(mount.Target)),
       },
   );
   return anonymous.length > 0 ? { unnamed: anonymous } : {};
@@ -111,6 +114,7 @@ export function launch(engine: EngineModel, container: Container): void {
   const { plan } = container;
   const serial = ++engine.created;
   const address = plan.attach?.address ?? `172.17.${serial >> 8}.${serial & 255}`;
+  const stale = container.seen.state === 'exited' ? imageOf(engine, plan.image).whenReused : null;
   container.run += 1;
   container.sharedAddress = sharedAddressOf(engine, plan);
   container.seen = {
@@ -128,9 +132,16 @@ export function launch(engine: EngineModel, container: Container): void {
   const { exitMs, exitCode, isOutOfMemory } = imageOf(engine, plan.image);
   if (exitMs !== null)
     later(engine, container, exitMs, () => end(engine, container, exitCode, isOutOfMemory));
+  if (typeof stale === 'number')
+    later(engine, container, REFUSAL_MS, () => end(engine, container, stale, false));
+  if (stale === 'hangs') container.isSick = true;
   probe(engine, container);
-  openPorts(engine, container);
+  if (stale === null) openPorts(engine, container);
+  else if (imageOf(engine, plan.image).listens) container.seen.listening = [];
 }
+
+/** A program takes this long to find a stale pid file. */
+const REFUSAL_MS = 100;
 
 function openPorts(engine: EngineModel, container: Container): void {
   const opened = imageOf(engine, container.plan.image).listens;

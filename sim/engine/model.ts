@@ -27,6 +27,8 @@ export interface ImageModel {
   /** time until the container ends by itself with `exitCode`; null: it runs for ever */
   exitMs: Millis | null;
   exitCode: number;
+  /** what a container does when it is started again, as beside a stale pid file: an exit code, or `hangs` */
+  whenReused: number | 'hangs' | null;
   /** whether it ends because it runs out of memory */
   isOutOfMemory: boolean;
   /** the container's last line of output; null: it writes nothing */
@@ -166,6 +168,7 @@ const IMAGE: ImageModel = {
   probe: 'exit code 1',
   exitMs: null,
   exitCode: 0,
+  whenReused: null,
   isOutOfMemory: false,
   lastLine: null,
   stopMs: 100,

@@ -1,4 +1,4 @@
-/** Deploys services that write to volumes. Each replica has its own volume; `mail` and `spool` share one. */
+/** Deploys services that write to volumes. Only the replicas of `shards` have a volume each. */
 
 import { viewSlot } from '../../protocol/auction/slots/slots.ts';
 import { randomBelow, randomFraction } from '../../protocol/base/random.ts';
@@ -10,6 +10,7 @@ import { BROKEN, IMAGES } from './images.ts';
 
 const SERVICES = [
   { name: 'shop', volume: 'orders', most: 3 },
+  { name: 'shards', volume: 'shard{{.Task.Slot}}', most: 3 },
   { name: 'mail', volume: 'letters', most: 1 },
   { name: 'spool', volume: 'letters', most: 1 },
 ];

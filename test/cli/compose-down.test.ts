@@ -101,7 +101,10 @@ it('deletes only its own volumes, after a confirmation, and also after an earlie
     'blog',
     {
       db,
-      web: service({ volumes: ['files:/files'], deploy: { replicas: 2 } }),
+      web: service({
+        volumes: ['files:/files'],
+        deploy: { replicas: 2, placement: { max_replicas_per_node: 1 } },
+      }),
       mail: service({ profiles: ['mail'], volumes: ['spool:/spool'] }),
     },
     { data: {}, files: {}, spool: {}, theirs: { external: true } },

@@ -3,7 +3,6 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import type { PartialDeploy } from '../../protocol/base/contract/partial-deploy.ts';
 import { stoppedMessage } from '../../protocol/base/words/stopped.ts';
 import { type FakeAgent, refuse, service, startFakeAgent } from './fake-agent.ts';
 import { shoal } from './run.ts';
@@ -31,16 +30,6 @@ function run(line: string, profiles: string[] = []) {
   writeFileSync(join(cwd, 'compose.yaml'), JSON.stringify(file));
   return shoal(line.split(' '), { socket: agent.socket, cwd, env: { HOME: cwd } });
 }
-
-it.each([
-  ['compose up -d a', [], ['shop_u']],
-  ['compose up -d', ['tools'], ['shop_u']],
-  ['compose up -d', [], undefined],
-])('`%s` with a reader in the profiles %j tells the agent to share %j', async (line, profiles, shared) => {
-  expect(await run(line, profiles)).toMatchObject({ code: 0 });
-  const sent = agent.asked.find(({ path }) => path === '/deploy')?.body as PartialDeploy;
-  expect(sent.sharedVolumes).toEqual(shared);
-});
 
 it.each([
   ['dump.rdb a:/u/dump.rdb', "'cat > PATH' < FILE"],

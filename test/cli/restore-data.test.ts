@@ -83,7 +83,7 @@ beforeAll(async () => {
   await deploy(first, 'k', {
     services: {
       db: writer('data', { secrets: ['password'], ...onHost('second') }),
-      shards: writer('shard', { deploy: { replicas: 2 } }),
+      shards: writer('shard', { deploy: { replicas: 2, placement: { max_replicas_per_node: 1 } } }),
       files: writer('./uploads'),
       early: writer('early', onHost('first')),
       each: writer('each', { deploy: { mode: 'global' } }),

@@ -4,11 +4,11 @@ import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { overallStatus } from '../../protocol/views/overview/status.ts';
 import { listProblems } from '../../protocol/views/problems/index.ts';
-import { running } from '../../sim/engine/engine.ts';
+import { die, running } from '../../sim/engine/engine.ts';
 import { type Host, killAgent } from '../../sim/machine/host.ts';
 import { type Mesh, runFor, stateOf } from '../../sim/mesh/mesh.ts';
 import { releaseMesh } from '../unit/mesh/releases.ts';
-import { begin, reboot } from '../unit/mesh/whole/stack.ts';
+import { begin, containersOf, reboot } from '../unit/mesh/whole/stack.ts';
 import {
   CONFIRMED,
   db,
@@ -19,6 +19,7 @@ import {
   POLICIES,
   said,
   TWO_REPLICAS,
+  withOwnVolumes,
 } from './switches.ts';
 
 const MODES = [TWO_REPLICAS, { Mode: { Global: {} } }];
@@ -27,6 +28,7 @@ const FAULTS = ['refused', 'crashes'];
 /** The first task switches to `new`. Then the other host begins to have this fault with the new image. */
 function halfSwitched(more: Partial<ServiceSpec>, fault: string): Mesh {
   const mesh = releaseMesh(2, { image });
+  if (more.Mode === TWO_REPLICAS.Mode) withOwnVolumes(mesh);
   deploy(mesh, [db('good', 'old', more)]);
   for (const { engine } of mesh.hosts)
     for (const volume of [...engine.volumes.keys()]) engine.volumes.set(volume.replace('old', 'new'), 0);
@@ -106,7 +108,7 @@ it.each(CASES)('each task returns to its copy after a reboot and after a stop: %
 
 /** Two replicas run on `old`, and their host has the copies. */
 function beforeSwitch(): Mesh {
-  const mesh = releaseMesh(1, { image });
+  const mesh = withOwnVolumes(releaseMesh(1, { image }));
   deploy(mesh, [db('good', 'old', TWO_REPLICAS)]);
   for (const volume of ['new', 'new.2']) mesh.hosts[0]!.engine.volumes.set(volume, 0);
   return mesh;
@@ -129,4 +131,56 @@ it.each(FAULTS)('a replica that the failed release adds has not switched: %s', (
   expect(deploy(mesh, [db('3', 'new', three)])).toContain('old may have later writes');
   expect(deploy(mesh, [db('good', 'old', TWO_REPLICAS)])).not.toContain('shoal stop');
   expect(mountedIn(mesh).sort()).toEqual(['old', 'old.2']);
+});
+
+/** Two replicas share `old`. In a confirmed switch the first gets `new`, and the second has this fault. */
+function halfSwitchedShared(more: Partial<ServiceSpec>, fault: string): Mesh {
+  const mesh = releaseMesh(1, { image });
+  const { engine } = mesh.hosts[0]!;
+  deploy(mesh, [db('good', 'old', more)]);
+  engine.volumes.set('new', 0);
+  begin(mesh, [db('2', 'new', more)], CONFIRMED);
+  while (!mountedIn(mesh).includes('new')) runFor(mesh, 100);
+  engine.world = { ...engine.world, image: (name) => image(name.replace(':2', `:${fault}`)) };
+  runFor(mesh, 120_000);
+  return mesh;
+}
+
+const SHARED_CASES = CASES.filter(([, { Mode }]) => Mode === TWO_REPLICAS.Mode);
+
+it.each(SHARED_CASES)('no way out hides the writes to either shared volume: %s, %j', (fault, more) => {
+  const mesh = halfSwitchedShared(more, fault);
+  const status = JSON.stringify(listProblems(stateOf(mesh.hosts[0]!)));
+  expect(status).toContain('the writes to new');
+  expect(status).toContain('some of its data is still in old');
+  const retry = deploy(mesh, [db('3', 'new', more)]);
+  expect(retry).toContain('save any writes that are only in new');
+  expect(retry).toMatch(/bring new up to date from old, and keep what s_db\.\d has written to new/);
+  const back = deploy(mesh, [db('good', 'old', more)]);
+  expect(back).toContain('lacks the later writes to new');
+  expect(back).toMatch(/bring old up to date from new, and keep what s_db\.\d has written to old/);
+  expect(retry + back).not.toContain('already there');
+  expect(mountedIn(mesh).sort()).toEqual(['new', 'old']);
+  said(mesh, { command: 'stop', names: ['s_db'] });
+  deploy(mesh, [db('3', 'new', more)]);
+  expect(mountedIn(mesh)).toEqual(['new', 'new']);
+});
+
+it.each(SHARED_CASES)('after a stop, no replica leaves the shared copy alone: %s, %j', (fault, more) => {
+  const mesh = releaseMesh(1, { image });
+  const { engine } = mesh.hosts[0]!;
+  deploy(mesh, [db('good', 'old', more)]);
+  said(mesh, { command: 'stop', names: ['s_db'] });
+  engine.volumes.set('new', 0);
+  begin(mesh, [db('2', 'new', more)], CONFIRMED);
+  while (containersOf(mesh).length < 2) runFor(mesh, 100);
+  engine.world = { ...engine.world, image: (name) => image(name.replace(':2', `:${fault}`)) };
+  die(engine, running(engine)[1]!.name, 1);
+  for (let second = 0; second < 200; second++) {
+    runFor(mesh, 1_000);
+    expect(mountedIn(mesh)).not.toContain('old');
+  }
+  expect(deploy(mesh, [db('good', 'old', more)])).toContain('`shoal stop s_db`');
+  expect(mountedIn(mesh)).toContain('new');
+  expect(mountedIn(mesh)).not.toContain('old');
 });

@@ -61,7 +61,7 @@ function shop(seed: number, container = {}) {
 }
 
 describe.each(SEEDS)('with seed %i', (seed) => {
-  it('only `update --force` and the removal of its stack repeat a job with `runs: once`', async () => {
+  it('only `update --force` and a removal without data repeat a job with `runs: once`', async () => {
     const { must, deploy, deployWithoutItsHost, removeAndRestore, expectRuns } = shop(
       seed,
       seed % 2 ? {} : { Mounts: [volume('data')] },
@@ -79,7 +79,8 @@ describe.each(SEEDS)('with seed %i', (seed) => {
       ['scale to 0', 0, () => deployAfter({ command: 'scale', service: 'job', replicas: 0 })],
       ['restore', 0, removeAndRestore],
       ['force', 1, () => must({ command: 'update', service: 'job', change: { force: true } })],
-      ['removal', 1, () => deployAfter({ command: 'removeStack', stack: 'shop' })],
+      // The success stays with the job's volume, if it has one.
+      ['removal', seed % 2, () => deployAfter({ command: 'removeStack', stack: 'shop' })],
     ];
     deploy('job:fail-1');
     deploy();

@@ -120,11 +120,11 @@ const STEPS: Record<string, Step> = {
   },
   crash: (_, one) => {
     die(one.host.engine, one.name, 1);
-    return [one];
+    return [];
   },
   'exit with 0 after a stop signal': (_, one) => {
     stopByHand(one.host.engine, one.name);
-    return [one];
+    return [];
   },
 };
 

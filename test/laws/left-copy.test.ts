@@ -113,8 +113,8 @@ it.each([
   const mesh = releaseMesh(1, { image });
   deploy(mesh, file('old'));
   mesh.hosts[0]!.engine.volumes.set('new1', 0);
-  deploy(mesh, file('new'));
-  expect(deploy(mesh, file('old'))).toContain('`shoal stop s_db`');
+  deploy(mesh, file('new'), true);
+  expect(deploy(mesh, file('old'))).toMatch(/would go back.*`shoal stop s_db`/);
   expect(mountedIn(mesh).join()).toMatch(/^(new1|new,new)$/);
 });
 
@@ -128,7 +128,7 @@ it('the way back needs consent also if one replica has ended', () => {
   }
   deploy(mesh, file('old'));
   for (const volume of ['new', 'new.2']) engine.volumes.set(volume, 0);
-  deploy(mesh, file('new'));
+  deploy(mesh, file('new'), true);
   die(engine, running(engine)[0]!.name, 0);
   runFor(mesh, 30_000);
   expect(deploy(mesh, file('old'))).toContain('`shoal stop s_db`');
@@ -141,6 +141,10 @@ it.each([
   ['has on another host', ['new'], 'new, new.2 up to date from old, old.2'],
 ])('the advice names the copy that each replica %s', (how, steps, names) => {
   const mesh = releaseMesh(2, { image });
+  // The limit gives each replica a volume, which it keeps afterwards.
+  const apart = db('good', 'old', TWO_REPLICAS);
+  apart.TaskTemplate.Placement = { MaxReplicas: 1 };
+  deploy(mesh, apart);
   deploy(mesh, db('good', 'old', TWO_REPLICAS));
   const homes = [homeOf(mesh, 'old'), homeOf(mesh, 'old.2')];
   if (how === 'has on another host') homes.reverse();

@@ -2,12 +2,16 @@
 
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import { volumeSources } from '../../protocol/model/volumes/of-slot.ts';
 import { releaseMesh } from '../unit/mesh/releases.ts';
 import { db, deploy, image, onFileServer, TWO_REPLICAS } from './switches.ts';
 
 /** Deploys the files in turn, and returns the last answer. The host gets the `copies` after the first one. */
 function lastAnswer([first, ...later]: ServiceSpec[], copies: string[]): string | undefined {
   const mesh = releaseMesh(1, { image });
+  // Replicas that have their own volumes keep them (rule D9).
+  for (const source of volumeSources(first!))
+    for (const volume of [source, `${source}.2`]) mesh.hosts[0]!.engine.volumes.set(volume, 0);
   deploy(mesh, [first!]);
   for (const volume of copies) mesh.hosts[0]!.engine.volumes.set(volume, 0);
   return later.map((spec) => deploy(mesh, [spec])).at(-1);

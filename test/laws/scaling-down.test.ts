@@ -34,7 +34,9 @@ const SHAPES = {
     spec.TaskTemplate.Placement = { MaxReplicas: 1 };
   },
   data: (spec) => {
-    spec.TaskTemplate.ContainerSpec.Mounts = [{ Type: 'volume', Source: 'data', Target: '/data' }];
+    spec.TaskTemplate.ContainerSpec.Mounts = [
+      { Type: 'volume', Source: 'data{{.Task.Slot}}', Target: '/data' },
+    ];
   },
   port: (spec) => {
     spec.EndpointSpec = { Ports: [{ TargetPort: 80, PublishedPort: 8080, PublishMode: 'host' }] };

@@ -24,6 +24,7 @@ import {
   POLICIES,
   said,
   TWO_REPLICAS,
+  withOwnVolumes,
 } from './switches.ts';
 
 const MODES = {
@@ -64,6 +65,7 @@ it.each(CASES)(
     const [mode, obstacle, seed] = given;
     const { policy, hosts, splitsAfterMs } = await draw(story, seed);
     const mesh = releaseMesh(hosts, { image, seed });
+    if (mode === 'replicated') withOwnVolumes(mesh);
     const more = { ...policy, ...MODES[mode as keyof typeof MODES] } as Partial<ServiceSpec>;
     deploy(mesh, [db('good', 'old', more)]);
     const before = mountedIn(mesh);
@@ -204,7 +206,7 @@ it.each([
 });
 
 it('a switch to a file server needs room for all replicas that stay', () => {
-  const mesh = releaseMesh(2, { image });
+  const mesh = withOwnVolumes(releaseMesh(2, { image }));
   deploy(mesh, [db('good', 'old', TWO_REPLICAS)]);
   const last = homeOf(mesh, 'old.2');
   fill(mesh, last);
@@ -228,7 +230,7 @@ it('a copy may be mounted above the volume that it replaces', () => {
 });
 
 it.each([0, 1])('no stop is advised if the host of the copy %i is full', (full) => {
-  const mesh = releaseMesh(4, { image });
+  const mesh = withOwnVolumes(releaseMesh(4, { image }));
   deploy(mesh, [db('good', 'old', TWO_REPLICAS)]);
   const others = mesh.hosts.filter((host) => hasOld(host).length === 0);
   for (const [at, volume] of ['new', 'new.2'].entries()) others[at]!.engine.volumes.set(volume, 0);
@@ -270,7 +272,7 @@ const LIMITS: Record<string, (mesh: Mesh) => Partial<ServiceSpec['TaskTemplate']
 const CROWDED = Object.keys(LIMITS).flatMap((limit) => [0, 1, 2].map((at) => [limit, at] as const));
 
 it.each(CROWDED)('no stop is advised if a limit of %s keeps host %i from taking both copies', (limit, at) => {
-  const mesh = releaseMesh(3, { image });
+  const mesh = withOwnVolumes(releaseMesh(3, { image }));
   const [first, next] = [db('good', 'old', TWO_REPLICAS), db('2', 'new', TWO_REPLICAS)];
   for (const { TaskTemplate } of [first, next]) Object.assign(TaskTemplate, LIMITS[limit]!(mesh));
   deploy(mesh, [first]);
@@ -279,4 +281,93 @@ it.each(CROWDED)('no stop is advised if a limit of %s keeps host %i from taking 
   expect(refusal).toContain('cannot run the new version');
   expect(refusal).not.toContain('shoal stop');
   expect(mountedIn(mesh).sort()).toEqual(['old', 'old.2']);
+});
+
+const replicas = (Replicas: number) => ({ Mode: { Replicated: { Replicas } } });
+
+/** Fails if tasks write both copies at any look. */
+function runOnOneCopy(mesh: Mesh, seconds: number): void {
+  for (let look = 0; look < seconds * 5; look++) {
+    runFor(mesh, 200);
+    expect([...new Set(mountedIn(mesh))].join()).not.toContain(',');
+  }
+}
+
+const SHARED = {
+  volume: { from: 2, to: 2 },
+  'volume, and become more': { from: 1, to: 3 },
+  'volume, and become fewer': { from: 3, to: 1 },
+  'file server': { from: 2, to: 2 },
+  folder: { from: 2, to: 2 },
+};
+const SHARED_CASES = SEEDS.flatMap((seed) =>
+  Object.entries(SHARED).map(([kind, counts], at) => [kind, seed * 10 + at, counts] as const),
+);
+
+it.each(SHARED_CASES)('replicas that share a %s switch together, seed %i', async (kind, seed, counts) => {
+  const { policy, hosts } = await draw(story, seed);
+  const mesh = releaseMesh(hosts, { image, seed });
+  function file(tag: string, source: string, count: number): ServiceSpec {
+    const spec = db(tag, source, { ...policy, ...replicas(count) } as Partial<ServiceSpec>);
+    return kind === 'file server' ? onFileServer(spec) : spec;
+  }
+  const old = kind === 'folder' ? '/srv/old' : 'old';
+  deploy(mesh, [file('good', old, counts.from)]);
+  homeOf(mesh, old).engine.volumes.set('new', 0);
+  const first = send(mesh, file('2', 'new', counts.to));
+  runOnOneCopy(mesh, 30);
+  expect(told(first.result)).toContain(`\`shoal stop s_db\`, bring new up to date from ${old},`);
+  expect(mountedIn(mesh)).toEqual(Array(counts.from).fill(old));
+  said(mesh, { command: 'stop', names: ['s_db'] });
+  send(mesh, file('2', 'new', counts.to));
+  runOnOneCopy(mesh, 30);
+  expect(mountedIn(mesh)).toEqual(Array(counts.to).fill('new'));
+});
+
+const FAILURES = Object.entries(POLICIES).flatMap(([name, policy]) =>
+  ['crashes', 'refused', 'missing'].map((fault) => [name, fault, policy] as const),
+);
+
+it.each(FAILURES)('replicas keep to one shared copy if an update that %s has the fault %s', (...given) => {
+  const [, fault, policy] = given;
+  const mesh = releaseMesh(1, { image });
+  const { engine } = mesh.hosts[0]!;
+  deploy(mesh, [db('good', 'old', { ...policy, ...replicas(3) })]);
+  said(mesh, { command: 'stop', names: ['s_db'] });
+  engine.volumes.set('new', 0);
+  const sent = send(mesh, db(fault, 'new', { ...policy, ...replicas(3) }));
+  runOnOneCopy(mesh, 90);
+  expect(sent.result?.ok).toBe(true);
+  engine.world = { ...engine.world, image: () => image('good') };
+  runOnOneCopy(mesh, 120);
+});
+
+it.each(FAILURES)(
+  'an added replica shares the copy in use if an update that %s had the fault %s',
+  (...given) => {
+    const [, fault, policy] = given;
+    const mesh = releaseMesh(1, { image });
+    const { engine } = mesh.hosts[0]!;
+    deploy(mesh, [db('good', 'old', policy)]);
+    engine.volumes.set('new', 0);
+    deploy(mesh, [db(fault, 'new', policy)]);
+    engine.world = { ...engine.world, image: () => image('good') };
+    command(mesh, mesh.hosts[0]!, { command: 'scale', service: 's_db', replicas: 2 });
+    runOnOneCopy(mesh, 60);
+    expect(mountedIn(mesh)).toEqual(['old', 'old']);
+  },
+);
+
+it('replicas that share a volume need no stop for a new image, or for a volume that they only read', () => {
+  const mesh = releaseMesh(1, { image });
+  function file(tag: string, assets: string): ServiceSpec {
+    const spec = db(tag, 'old', TWO_REPLICAS);
+    const read = { Type: 'volume', Source: assets, Target: '/assets', ReadOnly: true };
+    spec.TaskTemplate.ContainerSpec.Mounts = [spec.TaskTemplate.ContainerSpec.Mounts, read].flat();
+    return spec;
+  }
+  for (const volume of ['v1', 'v2']) mesh.hosts[0]!.engine.volumes.set(volume, 0);
+  deploy(mesh, [file('good', 'v1')]);
+  deploy(mesh, [file('2', 'v2')]);
+  expect(mountedIn(mesh).sort()).toEqual(['old', 'old', 'v2', 'v2']);
 });

@@ -40,6 +40,13 @@ export function onFileServer(spec: ServiceSpec): ServiceSpec {
 
 export const TWO_REPLICAS = { Mode: { Replicated: { Replicas: 2 } } };
 
+/** Gives two replicas a volume each, as under 0.8. They keep those, and get their own copies (rule D9). */
+export function withOwnVolumes(mesh: Mesh): Mesh {
+  for (const [at, volume] of ['old', 'old.2'].entries())
+    mesh.hosts[at % mesh.hosts.length]!.engine.volumes.set(volume, 0);
+  return mesh;
+}
+
 /** The operator of these stories means each switch, but does not know that a copy is outdated. */
 export function meant(mesh: Mesh, wanted: Command): Command {
   const host = mesh.hosts[0]!;

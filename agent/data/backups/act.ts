@@ -4,12 +4,27 @@
  */
 
 import type { HostId } from '../../../protocol/base/identity.ts';
+import type { State } from '../../../protocol/base/state.ts';
 import type { ActionOutcome } from '../../../protocol/control/duties/duty.ts';
 import type { BackupAction, BackupResult } from '../../../protocol/control/duties/types/backup.ts';
+import { anonymousVolumeForBackup } from '../../../protocol/model/volumes/anonymous-restore.ts';
 import { volumeHostnames } from '../../../protocol/model/volumes/hostnames.ts';
-import { type BackupPart, backupParts } from '../../../protocol/views/backups/contents.ts';
-import { type BackupPlan, backupPlans, checkedRepositoryOf } from '../../../protocol/views/backups/plans.ts';
+import {
+  type AbsentVolume,
+  absentVolumes,
+  type BackupPart,
+  backupContents,
+  backupParts,
+  unsavedVolume,
+} from '../../../protocol/views/backups/contents.ts';
+import {
+  type BackupPlan,
+  backupPlans,
+  checkedRepositoryOf,
+  stackPlansInMeshRepo,
+} from '../../../protocol/views/backups/plans.ts';
 import { repositoryTestStatus } from '../../../protocol/views/backups/repository-test.ts';
+import { backupStatus } from '../../../protocol/views/backups/status.ts';
 import { isLastBackupSuperseded } from '../../../protocol/views/backups/superseded.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { askBackupStep, missingRepoError, repoInitCommand } from './ask.ts';
@@ -82,6 +97,55 @@ async function save(
   return askBackupStep(member, host, { ...common, volumes, commands, step: 'volumes' }, signal);
 }
 
+/**
+ * Opens the repository on all hosts, and returns the host that is to finish the backup. A folder as the
+ * repository lies on the host of the named volumes, whichever host has the duty.
+ */
+async function openAll(work: Try, parts: readonly BackupPart[]): Promise<HostId> {
+  const named = parts.filter(({ isAnonymous }) => !isAnonymous);
+  if (named[0]) await open(work, named[0].host);
+  const [answers] = await Promise.all([
+    Promise.allSettled(parts.map(({ host }) => open(work, host))),
+    Promise.allSettled(parts.map(({ standby }) => standby && open(work, standby.host))),
+    ...named.map(({ host }) => open(work, host)),
+  ]);
+  const first = named[0] ?? parts.find((_, at) => answers[at]?.status === 'fulfilled');
+  const host = first?.host ?? work.member.identity.host;
+  await open(work, host);
+  return host;
+}
+
+/** Saves all parts. One that has only anonymous volumes, which may be a cache, is absent if it fails. */
+async function saveAll(work: Try, parts: readonly BackupPart[]) {
+  const failed: AbsentVolume[] = [];
+  async function savePart(part: BackupPart): Promise<VolumeBackupResult[]> {
+    try {
+      await open(work, part.host);
+      return [await save(work, part)];
+    } catch (error) {
+      if (!part.isAnonymous || work.signal.aborted) throw error;
+      for (const name of part.volumes)
+        failed.push(work.member.loop.read((state) => unsavedVolume(state, name, firstLineOf(error))));
+      return [];
+    }
+  }
+  return { saved: (await Promise.all(parts.map(savePart))).flat(), failed };
+}
+
+/** The failure of a stack's last try may be that of a part with anonymous volumes. */
+function hasAbsentVolumes(state: State, plan: BackupPlan): boolean {
+  if (plan.kind !== 'mesh') return absentVolumes(state, plan).length > 0;
+  const mayLackAnonymous = (one: BackupPlan): boolean =>
+    backupStatus(state, one).error !== null &&
+    backupContents(state, one).volumes.some(({ unnamed }) => unnamed);
+  return stackPlansInMeshRepo(state).some((one) => hasAbsentVolumes(state, one) || mayLackAnonymous(one));
+}
+
+const factsOf = (state: State, volume: string) => ({
+  hostnames: volumeHostnames(state, volume),
+  anonymous: anonymousVolumeForBackup(state, volume),
+});
+
 async function backUp(
   member: BackupContext,
   { name, at, isScheduled, release }: BackupAction,
@@ -93,35 +157,39 @@ async function backUp(
   );
   const repository = orThrow(read((state) => checkedRepositoryOf(state, plan)));
   const parts = orThrow(read((state) => backupParts(state, plan)));
+  const away = read((state) => absentVolumes(state, plan));
+  // A deployer cannot skip the backup before a release, and a missing anonymous volume may be only a cache.
+  const isMissed = ({ unnamed }: AbsentVolume): boolean => release === undefined || !unnamed;
+  const awaited = away.find(isMissed);
+  if (awaited && (release !== undefined || parts.length === 0)) throw new Error(awaited.why);
   const common = { repository, run: { name, kind: plan.kind, at, mesh: member.identity.mesh } };
   const trialError = read((state) => repositoryTestStatus(state, plan).error);
   const work: Try = { member, common, signal, opened: new Map(), trialError };
-  // A folder as the repository lies on the host of the data, whichever host has the duty.
-  const first = parts[0]?.host ?? member.identity.host;
-  await open(work, first);
-  await Promise.all([
-    ...parts.map(({ host }) => open(work, host)),
-    Promise.allSettled(parts.map(({ standby }) => standby && open(work, standby.host))),
-  ]);
+  const first = await openAll(work, parts);
   const definition = await describe(member, plan);
-  const saved = await Promise.all(parts.map((part) => save(work, part)));
+  const { saved, failed } = await saveAll(work, parts);
+  const absent = [...away, ...failed];
+  const missed = absent.find(isMissed);
+  if (missed && saved.length === 0) throw new Error(missed.why);
   const volumes = saved
     .flatMap((part) => part.volumes)
-    .map((one) => ({ ...one, hostnames: read((state) => volumeHostnames(state, one.name)) }));
+    .map((one) => ({ ...one, ...read((state) => factsOf(state, one.name)) }));
   // Deleting locks the repository, so the mesh's own backup deletes the old backups of all its stacks at
   // once.
   const deletes = isScheduled && (plan.kind === 'mesh' || !plan.isOfMesh);
-  const keep = deletes ? plan.settings.keep : undefined;
+  // An earlier backup may be the last one that has an absent volume.
+  const isWhole = failed.length === 0 && !read((state) => hasAbsentVolumes(state, plan));
+  const keep = deletes && isWhole ? plan.settings.keep : undefined;
   const supersedes = read((state) => isLastBackupSuperseded(state, plan));
   const isBeforeRelease = release === undefined ? undefined : true;
-  const result = await askBackupStep(
-    member,
-    first,
-    { ...common, ...definition, step: 'finish', volumes, keep, supersedes, isBeforeRelease },
-    signal,
-  );
+  const contents = { ...definition, volumes, absent: absent.map((one) => one.name) };
+  const finish = { ...common, ...contents, step: 'finish', keep, supersedes, isBeforeRelease } as const;
+  const result = await askBackupStep(member, first, finish, signal);
+  if (missed) throw new Error(`${missed.why}; the other volumes are saved`);
+  const [gap] = release === undefined ? read((state) => backupContents(state, plan).gaps) : [];
   return {
     ...result,
+    gap,
     pauseMs: Math.max(0, ...saved.map(({ pauseMs }) => pauseMs)),
     bytes: volumes.reduce((sum, { bytes }) => sum + bytes, result.bytes),
     addedBytes: saved.reduce((sum, { addedBytes }) => sum + addedBytes, result.addedBytes),

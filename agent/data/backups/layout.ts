@@ -35,6 +35,9 @@ export const manifestVolumeShape = z.object({
   bytes: z.number(),
   isFile: z.boolean().optional(),
   hostnames: hostnamesShape.optional(),
+  anonymous: z
+    .object({ task: z.string().max(180), path: z.string(), seededBy: z.string().optional() })
+    .optional(),
 });
 
 const manifest = z.object({
@@ -44,6 +47,8 @@ const manifest = z.object({
   /** the start, in Unix ms */
   at: z.number(),
   volumes: z.array(manifestVolumeShape),
+  /** the volumes that it lacks since their hosts were away; a restore takes them from earlier backups */
+  absent: z.array(z.string()).optional(),
   images: z.array(z.object({ ...saved, image: z.string() })),
   /** the definition of a stack; null otherwise */
   stack: z.unknown(),

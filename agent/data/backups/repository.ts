@@ -122,6 +122,7 @@ export async function finishBackup(
     kind: run.kind,
     at: run.at,
     volumes,
+    absent: request.absent,
     stack,
     mesh,
     images: images.map(({ image, snapshot, path }) => ({ image, snapshot, path })),

@@ -71,6 +71,7 @@ export const backupStepShape = z.discriminatedUnion('step', [
     ...common,
     step: z.literal('finish'),
     volumes: z.array(manifestVolumeShape),
+    absent: z.array(z.string()).optional(),
     images: z.array(z.string()),
     stack: z.unknown(),
     mesh: z.unknown().optional(),

@@ -1,8 +1,8 @@
 /** Removes what a clone or a drill has made (rule Q5). */
 
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
+import { isLostHost } from '../../../protocol/membership/verdict/lost.ts';
 import { clonedFrom } from '../../../protocol/model/services/options/clone.ts';
-import { isLostHost } from '../../../protocol/model/volumes/standbys.ts';
 import { serviceTasks } from '../../../protocol/views/queries/tasks.ts';
 import { listVolumes, volumeInfo } from '../../../protocol/views/queries/volumes.ts';
 import { ApiError } from '../../base/api-error.ts';

@@ -47,7 +47,8 @@ export interface SavedStack {
 export const currentHosts = async (routes: LocalApi) =>
   (await routes.call('GET /hosts')).data.filter(({ state }) => state !== 'left');
 
-export function readSavedStack(manifest: BackupManifest): SavedStack {
+/** `borrowedAt`: the time of data from an earlier backup, which lacks the work of later jobs. */
+export function readSavedStack(manifest: BackupManifest, borrowedAt = Number.POSITIVE_INFINITY): SavedStack {
   const { data } = definitionShape.safeParse(manifest.stack);
   if (!data)
     throw new ApiError(
@@ -63,7 +64,20 @@ export function readSavedStack(manifest: BackupManifest): SavedStack {
     }),
     ...known.filter(({ name }) => !saved.includes(name)),
   ];
-  return { stack: manifest.name, stored: { ...rest, volumes }, saved, isEncrypted, expires, failing };
+  const services = rest.services.map((service) => {
+    const own = manifest.volumes.filter(({ anonymous }) => anonymous?.task.startsWith(`${service.name}.`));
+    const empty = service.unnamed?.filter((path) => own.every(({ anonymous }) => anonymous?.path !== path));
+    const succeededAt = (service.succeededAt ?? 0) > borrowedAt ? undefined : service.succeededAt;
+    return { ...service, succeededAt, unnamed: empty?.length ? empty : undefined };
+  });
+  return {
+    stack: manifest.name,
+    stored: { ...rest, services, volumes },
+    saved,
+    isEncrypted,
+    expires,
+    failing,
+  };
 }
 
 export function mapSavedSpecs(

@@ -76,6 +76,9 @@ export async function fillVolume(
     isShared,
     isImplied: true,
   });
+  const { anonymous } = saved;
+  if (anonymous && volume === saved.name)
+    await submitCommand(member, { command: 'assignVolume', volume, anonymous });
   // A new volume beside the original, as that of a clone, has no past to record.
   if (
     volume === saved.name ||

@@ -107,7 +107,8 @@ export async function findMeshBackup(
       );
     found.notes.push(...chosen.notes.map((note) => `${name}: ${note}`));
     const backup = { repository, isOfMesh: hasMeshBackup(list), manifest: chosen.manifest };
-    if (kind === 'stack') found.stacks.push({ ...backup, definition: readSavedStack(chosen.manifest) });
+    if (kind === 'stack')
+      found.stacks.push({ ...backup, definition: readSavedStack(chosen.manifest, chosen.borrowedAt) });
     else found.volumes.push(backup);
   }
   for (const subject of subjects) {

@@ -4,6 +4,7 @@ import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
 import type { BackupSelector } from '../../../protocol/base/contract/recover.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { whyBackupsPaused } from '../../../protocol/model/objects/mesh-backup.ts';
+import { presentVolumeFor } from '../../../protocol/model/volumes/anonymous-restore.ts';
 import { isVolumeOfSource, servicesUsingVolume } from '../../../protocol/model/volumes/of-slot.ts';
 import { dataRewindsOf, isDiscardedByRewind } from '../../../protocol/model/volumes/rewinds.ts';
 import {
@@ -55,7 +56,9 @@ interface Chosen {
   manifest: BackupManifest;
   notes: string[];
   /** the volumes that come from an earlier backup than the rest, with the start of that backup */
-  earlier?: { name: string; at: number }[];
+  earlier?: { name: string; at: number; wasAbsent?: boolean }[];
+  /** the time of the oldest data that comes from an earlier backup */
+  borrowedAt?: number;
   /** set if this backup is superseded: the start of the one before it, which lacks a volume that is in use */
   lackingAt?: number;
 }
@@ -65,7 +68,7 @@ interface Chosen {
  * Only the manifest has the time of each volume. `of`: the only volume that counts. Without `atMs`,
  * superseded backups of a volume are chosen last, but before backups that lack it (rule G12).
  */
-export async function chooseBackup<One extends ResticSnapshot & { repository: ResticRepo }>(
+async function readChosenBackup<One extends ResticSnapshot & { repository: ResticRepo }>(
   member: RestoreContext,
   all: readonly One[],
   { atMs = Number.POSITIVE_INFINITY, from, of }: BackupSelector & { of?: string },
@@ -82,7 +85,7 @@ export async function chooseBackup<One extends ResticSnapshot & { repository: Re
   for (const one of inTime.reverse()) {
     const manifest = await readBackupManifest(member, one.repository, one.id, signal);
     const volumes = manifest.volumes.filter(({ name }) => name === (of ?? name));
-    if (skipped && of !== undefined && volumes.length === 0) continue;
+    if (of !== undefined && volumes.length === 0 && (skipped || manifest.absent?.includes(of))) continue;
     if (skipped && of === undefined && lacksMountedVolume(member, manifest, skipped.manifest))
       return { ...skipped, ...(await withEarlier(member, skipped, latestOf)), lackingAt: one.at };
     if (floorToSecond(one.at) !== atMs && floorToSecond(newestDataTime({ at: one.at, volumes })) > atMs)
@@ -100,6 +103,41 @@ export async function chooseBackup<One extends ResticSnapshot & { repository: Re
       return { ...one, ...(await withEarlier(member, chosen, latestOf)) };
   }
   return skipped ? { ...skipped, notes: [SUPERSEDED] } : null;
+}
+
+/**
+ * Like `readChosenBackup`. A stack's backup also gets its absent volumes from earlier ones, and the names
+ * that its tasks' anonymous volumes have now.
+ */
+export async function chooseBackup<One extends ResticSnapshot & { repository: ResticRepo }>(
+  member: RestoreContext,
+  all: readonly One[],
+  selector: BackupSelector & { of?: string },
+  signal: AbortSignal,
+): Promise<(One & Chosen) | null> {
+  const chosen = await readChosenBackup(member, all, selector, signal);
+  if (!chosen || selector.of !== undefined) return chosen;
+  const { manifest, notes } = chosen;
+  const before = all.filter(({ at }) => at < chosen.at);
+  const earlier = [...(chosen.earlier ?? [])];
+  const borrowed = manifest.volumes.filter(({ name }) => earlier.some((one) => one.name === name));
+  for (const name of manifest.absent ?? []) {
+    const lender = await readChosenBackup(member, before, { from: selector.from, of: name }, signal);
+    const saved = lender?.manifest.volumes.find((one) => one.name === name);
+    if (lender && saved) {
+      manifest.volumes.push(saved);
+      borrowed.push(saved);
+      if (!saved.anonymous) earlier.push({ name, at: lender.at, wasAbsent: true });
+    }
+    const fate = saved ? `its latest backup is from ${toIsoSecond(saved.takenAt)}` : 'no backup has it';
+    notes.push(`${name}: ${fate}, since its host could not save it for this backup`);
+  }
+  for (const volume of manifest.volumes) {
+    const { anonymous } = volume;
+    if (anonymous)
+      volume.name = member.loop.read((state) => presentVolumeFor(state, anonymous)) ?? volume.name;
+  }
+  return { ...chosen, earlier, borrowedAt: Math.min(...borrowed.map(({ takenAt }) => takenAt)) };
 }
 
 export const isSupersededBackup = ({ loop }: RestoreContext, { name, takenAt }: ManifestVolume): boolean =>
@@ -235,8 +273,9 @@ export async function findStackBackup(
   );
   if (!chosen) throw noBackup(subject, repository.to, all, own);
   const foreign = own.findLast(({ mesh, at }) => mesh !== chosen.mesh && at <= chosen.at);
-  const { manifest, notes, earlier, lackingAt } = chosen;
-  return { repository, isOfMesh: hasMeshBackup(all), foreign, manifest, notes, earlier, lackingAt };
+  const { manifest, notes, earlier, borrowedAt, lackingAt } = chosen;
+  const isOfMesh = hasMeshBackup(all);
+  return { repository, isOfMesh, foreign, manifest, notes, earlier, borrowedAt, lackingAt };
 }
 
 /** Lists the backups that other meshes have made of a stack or volume in its repository, the oldest first. */

@@ -85,7 +85,7 @@ export function beginStackRestore(
       const found = await findStackBackup(member, stack, options, cancelled).catch((error) => {
         throw cancelled.aborted ? appendToError(error, `${stack} is unchanged`) : error;
       });
-      const definition = readSavedStack(found.manifest);
+      const definition = readSavedStack(found.manifest, found.borrowedAt);
       definition.stored = withRenamedHosts(definition.stored, options.hosts, await currentHosts(routes));
       if (
         member.loop.read(backupPausesOf).some(({ answersAt }) => answersAt !== null) &&
@@ -152,6 +152,11 @@ function refuseMixed({ earlier = [], lackingAt, manifest, definition: { stack, s
   if (own.length === 0) return;
   const names = own.map(({ name }) => name).join(', ');
   const oldest = Math.min(...own.map(({ at }) => at));
+  if (own.some(({ wasAbsent }) => wasAbsent))
+    throw new ApiError(
+      'BAD_REQUEST',
+      `this backup of ${stack} lacks ${names}, whose earlier data may not fit its release: ${command(oldest)} takes the whole stack back that far, and \`shoal volume restore\` restores a single volume`,
+    );
   throw new ApiError(
     'BAD_REQUEST',
     `no backup is the latest for all of ${stack}, since only ${names} went back in time: ${command(oldest)} takes the other volumes back that far too, ${command(manifest.at)} brings the replaced data back, and \`shoal volume restore\` restores a single volume`,
@@ -190,7 +195,7 @@ async function completeStack(work: StackWork, backup: Found, supplies: VolumeBac
     return { steps, items: [...images, ...(replaced ?? items)], notes, services };
   } catch (error) {
     if (filled.length === 0) throw error;
-    const at = backup.earlier?.length ? 'latest' : toIsoSecond(manifest.at);
+    const at = backup.earlier?.some(({ wasAbsent }) => !wasAbsent) ? 'latest' : toIsoSecond(manifest.at);
     const flags = `${work.resume || work.overwrite ? '' : '--keep-data '}--at ${at}`;
     throw appendToError(
       error,

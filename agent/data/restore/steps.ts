@@ -77,7 +77,7 @@ export const volumeBackupsOf = (
 ): VolumeBackup[] =>
   manifest.volumes.map((saved) => {
     const { hostName = saved.host, isShared } = known?.find(({ name }) => name === saved.name) ?? {};
-    return { name: saved.name, hostName, isShared, repository, isOfMesh, saved };
+    return { name: saved.name, anonymous: saved.anonymous, hostName, isShared, repository, isOfMesh, saved };
   });
 
 /**
@@ -164,6 +164,9 @@ export async function restoreVolumes(
         isShared,
         isImplied: true,
       });
+    const { anonymous } = step.saved;
+    if (anonymous && step.action === 'keep')
+      await submitCommand(member, { command: 'assignVolume', volume, anonymous });
   }
   return notes;
 }

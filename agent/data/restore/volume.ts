@@ -4,7 +4,6 @@ import { z } from 'zod';
 import type { BackupSelector, RestoredVolume } from '../../../protocol/base/contract/recover.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { RestoreDecision } from '../../../protocol/control/commands/volumes/refill.ts';
-import { refuseAnonymousVolume } from '../../../protocol/control/commands/volumes/volumes.ts';
 import { findHost } from '../../../protocol/model/services/find.ts';
 import { refuseHandover } from '../../../protocol/model/volumes/handover.ts';
 import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
@@ -46,12 +45,7 @@ export function beginVolumeRestore(
   const original = request.params['volume'] ?? '';
   const volume = as ?? original;
   refuseOnWorker(member);
-  const given = orFail(
-    member.loop.read(
-      (state) =>
-        refuseAnonymousVolume(state, volume) ?? (named === undefined ? undefined : findHost(state, named)),
-    ),
-  );
+  const given = named === undefined ? undefined : orFail(member.loop.read((state) => findHost(state, named)));
   return {
     title: `restore ${volume} from its backup`,
     isCancellable: true,

@@ -2,7 +2,6 @@ import type { Readable } from 'node:stream';
 import type {
   BindMountFindings,
   BindMountPlan,
-  ContainerOptions,
   EngineEvent,
   EngineOp,
   HostRequirement,
@@ -223,11 +222,6 @@ export interface Engine {
     /** False if the agent runs in a container, and this existing path is only that container's. */
     isOnHost(path: string): Promise<boolean>;
   };
-  /**
-   * Tells for each path at which a container would get an anonymous volume whether that outlives updates.
-   * Empty if the image is not here.
-   */
-  unnamedPaths?(image: string, options: ContainerOptions): Promise<Map<string, boolean>>;
   /** Lists the requirements that this host does not meet. Absent: the engine runs no tasks. */
   lacks?(requirements: readonly HostRequirement[]): Promise<HostRequirement[]>;
   /** Faults of the engine's installation, one line each, for `shoal doctor`. */

@@ -8,7 +8,6 @@ import { settledWithin } from '../../base/waiting.ts';
 import { BindMountLedger } from './bind-mount-ledger.ts';
 import { createAttachGate } from './callers.ts';
 import type { Engine, EngineSetup } from './contract.ts';
-import { anonymousVolumePaths } from './docker/anonymous.ts';
 import { checkRegistryLogin } from './docker/check-login.ts';
 import { connectDocker, type DockerApi, type DockerTarget } from './docker/connection.ts';
 import { dockerCopy, findContainerForCopy } from './docker/copy.ts';
@@ -153,8 +152,6 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     ...dockerImageMethods(connection, timing),
     ...measurements(base, log),
     volumes: (names, isMeasured, keys) => listDockerVolumes(starter, names, isMeasured, keys),
-    unnamedPaths: (image, options) =>
-      anonymousVolumePaths({ connection, owner, callMs: timing.callMs }, image, options),
     writers: (names) => listVolumeWriters(connection, names, timing.callMs),
     removeVolume: (name) => removeDockerVolume(starter, name),
     folders: dockerBindMounts(starter),

@@ -66,6 +66,8 @@ const PULLS = { width: 3, releaseAfterMs: 60_000 };
  * soon after it starts. Later the regular inventory shows their content.
  */
 const FILLED_MS = [1_000, 4_000, 15_000];
+/** Until its host has seen the first file of an anonymous volume, a task may start elsewhere without it. */
+const FIRST_FILE_MS = 3_000;
 
 interface OperationContext {
   driver: EngineDriver;
@@ -124,6 +126,10 @@ export function createEngineOpRunner(
     observing: new Map(),
     latest: new Map(),
   };
+  const looks = setInterval(() => {
+    if (driver.outage() === null) for (const name of events.withEmptyVolume()) void observe(context, name);
+  }, FIRST_FILE_MS).unref();
+  closing.addEventListener('abort', () => clearInterval(looks));
   return {
     perform: (op) => void performOne(context, op),
     observe: (name, started) => void observe(context, name, started),

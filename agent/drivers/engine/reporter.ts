@@ -17,6 +17,8 @@ export interface EngineEventReporter {
   runs(name: string, id: string): boolean;
   /** whether the last report of that name says that its health check has no verdict yet */
   isStarting(name: string): boolean;
+  /** names the running containers with a kept anonymous volume that was empty in their last report */
+  withEmptyVolume(): string[];
   /** reports that no container has this name, unless that is known */
   vanished(name: string): void;
   /** reports an event that is not about an existing container */
@@ -101,6 +103,13 @@ export function createEngineEventReporter(report: (event: EngineEvent) => void):
       return last?.id === id && last.state === 'running';
     },
     isStarting: (name) => told.get(name)?.container.health === 'starting',
+    withEmptyVolume: () =>
+      [...told].flatMap(([name, { container }]) =>
+        container.state === 'running' &&
+        container.unnamed?.some((one) => one.isKept && one.holds === 'nothing')
+          ? name
+          : [],
+      ),
     vanished: (name) =>
       inOrder(() => {
         const last = told.get(name);

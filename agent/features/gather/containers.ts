@@ -13,6 +13,7 @@ import { stoppedMessage } from '../../../protocol/base/words/stopped.ts';
 import { findService, isFailure } from '../../../protocol/model/services/find.ts';
 import { isStopped, type Service } from '../../../protocol/model/services/read.ts';
 import { entriesOf } from '../../../protocol/rows/records/table.ts';
+import type { RunPeriod } from '../../../protocol/views/queries/container-runs.ts';
 import { serviceTasks } from '../../../protocol/views/queries/tasks.ts';
 
 export interface TaskContainer {
@@ -29,6 +30,8 @@ export interface TaskContainer {
   sinceMs: number;
   /** true if it belongs to the latest release of its service */
   isLatest: boolean;
+  /** the only part of its log that is wanted */
+  run?: RunPeriod;
 }
 
 export function serviceContainers(state: State, service: Service): TaskContainer[] {

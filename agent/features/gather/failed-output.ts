@@ -6,6 +6,7 @@ import { splitClaimId } from '../../../protocol/base/slot.ts';
 import { elideMiddle } from '../../../protocol/base/text/shorten.ts';
 import { flag, integer, list, object, optional, text } from '../../../protocol/base/wire/shape.ts';
 import { hostName, hostState, knownHosts } from '../../../protocol/membership/verdict/view.ts';
+import { isAfterRun, lastEndedRun } from '../../../protocol/views/queries/container-runs.ts';
 import { BLAME, ownFailedContainer } from '../../../protocol/views/queries/failed-container.ts';
 import { withTimeout } from '../../base/waiting.ts';
 import { type AskContext, answeredOnly } from '../../between/calls/ask-hosts.ts';
@@ -20,6 +21,7 @@ export interface FailedOutputContext extends AskContext {
 }
 
 const MAX_LINES = 20;
+const MAX_LINES_OF_TWO_RUNS = 1_000;
 const MAX_CHARACTERS = 1_000;
 /** The command has its result already, so a slow host only costs it these lines. */
 const ASK_MS = 3_000;
@@ -33,9 +35,14 @@ async function ownFailedOutput({ loop, engine }: Parts, { service, ...query }: W
   const found = loop.read((state) => ownFailedContainer(state, service, query));
   const mask = found && loop.read((state) => maskOfClaim(state, found.container.claim));
   if (!found || !mask) return { task: '', lines: [], blame: BLAME.none };
-  const { name, claim } = found.container;
-  const pieces = engine.logs(name, { follow: false, tail: MAX_LINES, signal: AbortSignal.timeout(ASK_MS) });
-  const read = await Array.fromAsync(joinLogPieces(pieces));
+  const { name, claim, state: shown } = found.container;
+  // A container that has crashed may run again by now.
+  const isOfPresentRun = shown === 'exited' || found.blame !== BLAME.crashed;
+  const run = loop.read((state) => lastEndedRun(state, state.self, name, isOfPresentRun));
+  const tail = isOfPresentRun ? MAX_LINES : MAX_LINES_OF_TWO_RUNS;
+  const options = { follow: false, tail, sinceMs: run?.sinceMs, signal: AbortSignal.timeout(ASK_MS) };
+  const all = await Array.fromAsync(joinLogPieces(engine.logs(name, options)));
+  const read = all.filter(({ at }) => !isAfterRun(run, Date.parse(at)));
   const lines = read.slice(-MAX_LINES).map(({ line }) => elideMiddle(mask(plainText(line)), MAX_CHARACTERS));
   return { task: loop.read((state) => taskName(state, splitClaimId(claim).slot)), lines, blame: found.blame };
 }

@@ -5,9 +5,11 @@
 
 import type { LogLine } from '../../../protocol/base/contract/api.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
+import type { State } from '../../../protocol/base/state.ts';
 import { isoText } from '../../../protocol/base/time.ts';
 import { firstRunSince, isJobRunOver } from '../../../protocol/base/words/job-words.ts';
 import { MAX_RETAINED_PER_SLOT } from '../../../protocol/reconcile/containers/kept.ts';
+import { lastEndedRun } from '../../../protocol/views/queries/container-runs.ts';
 import { haveAllTasksFinished } from '../../../protocol/views/queries/ended.ts';
 import { jobInfo } from '../../../protocol/views/queries/jobs.ts';
 import { delay } from '../../base/waiting.ts';
@@ -120,8 +122,15 @@ function sourcesOf({ member, serviceId, query, ended }: Following): TaskContaine
       .filter(({ task }) => query.slot === null || task === `${service.name}.${query.slot}`)
       .filter(({ hostId }) => query.hostId === null || hostId === query.hostId)
       .filter(({ taskId }) => query.taskId === undefined || taskId === query.taskId)
+      .map((source) => (query.previous ? asLastEndedRun(state, source) : source))
       .filter((source, _, others) => !query.previous || isLastEnded(source, others));
   });
+}
+
+/** Narrows a container that was started again down to its last run that has ended. */
+function asLastEndedRun(state: State, source: TaskContainer): TaskContainer {
+  const run = lastEndedRun(state, source.hostId, source.container, hasContainerEnded(source));
+  return run ? { ...source, run, state: 'finished', sinceMs: run.untilMs ?? source.sinceMs } : source;
 }
 
 const isLastEnded = (source: TaskContainer, all: readonly TaskContainer[]): boolean =>
@@ -175,7 +184,8 @@ function logsOfTasks(
 ): AsyncIterable<LogLine>[] {
   return byTask(sources).flatMap((containers) => {
     const logs = containers.map((source) => reader.read(source));
-    return tail === undefined || logs.length === 1 ? logs : [lastLines(mergeLogs(logs), tail)];
+    const isCut = logs.length === 1 && containers[0]?.run?.untilMs === undefined;
+    return tail === undefined || isCut ? logs : [lastLines(mergeLogs(logs), tail)];
   });
 }
 

@@ -5,6 +5,7 @@
 
 import type { LogLine, TaskState } from '../../../protocol/base/contract/api.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
+import { isAfterRun } from '../../../protocol/views/queries/container-runs.ts';
 import { errorText } from '../../base/system/error-text.ts';
 import type { AskContext } from '../../between/calls/ask-hosts.ts';
 import { LogReadFailed, remoteLogs } from '../../between/calls/logs.ts';
@@ -29,7 +30,7 @@ export interface LogQuery {
   follow: boolean;
   /** following ends once all tasks have ended for good and all their output was read */
   untilEnd: boolean;
-  /** read only tasks that have ended */
+  /** read only the last run of each task that has ended */
   previous: boolean;
   /** read only containers of the latest release */
   latest?: boolean;
@@ -74,6 +75,8 @@ interface Progress {
   /** true if the lines have timestamps, so that reading can resume from a timestamp */
   resumable: boolean;
   notBefore: number;
+  /** the container's last change at the last read; a later one may be the end of another run */
+  changedMs: number;
   /** true once an error of this log was reported */
   failed: boolean;
 }
@@ -113,6 +116,7 @@ export function createLogReader(member: LogsContext, query: LogQuery, signal: Ab
     if (!progress.resumable) return;
     progress.isReading = true;
     progress.isWhole = false;
+    progress.changedMs = source.sinceMs;
     try {
       yield* unread(source, progress, tail);
       progress.isWhole = true;
@@ -133,6 +137,7 @@ export function createLogReader(member: LogsContext, query: LogQuery, signal: Ab
     const { at: resumedAt, ofStamp } = progress;
     let skip = ofStamp;
     for await (const { at, ...line } of joinLogPieces(linesOf(source, rangeOf(source, progress, tail)))) {
+      if (source.run && isAfterRun(source.run, Date.parse(at))) return;
       if (at < resumedAt) continue;
       if (at === resumedAt && skip > 0) {
         skip -= 1;
@@ -164,8 +169,15 @@ export function createLogReader(member: LogsContext, query: LogQuery, signal: Ab
    * Chooses the range to read: the rest of an interrupted log, the whole log of a container that started
    * while following, else the requested range.
    */
-  function rangeOf({ sinceMs: changedMs }: TaskContainer, { at }: Progress, tail: number | undefined): Range {
+  function rangeOf(
+    { sinceMs: changedMs, run }: TaskContainer,
+    { at }: Progress,
+    tail: number | undefined,
+  ): Range {
     if (at !== '') return { tail: undefined, sinceMs: Date.parse(at) };
+    // The engine's last lines would be those of a later run.
+    if (run)
+      return { tail: run.untilMs ? undefined : tail, sinceMs: Math.max(run.sinceMs, query.sinceMs ?? 0) };
     const isNew = query.follow && changedMs > beganMs - CLOCKS_MS && Date.now() - beganMs > BEGINNING_MS;
     return { tail: isNew ? undefined : tail, sinceMs: query.sinceMs };
   }
@@ -196,7 +208,8 @@ export function createLogReader(member: LogsContext, query: LogQuery, signal: Ab
     const progress = read.get(containerId);
     if (!progress) return true;
     if (progress.isReading || !progress.resumable || performance.now() < progress.notBefore) return false;
-    const isUnfinished = hasContainerEnded(source) && !progress.isWhole && !progress.failed;
+    const isRead = progress.isWhole && progress.changedMs === source.sinceMs;
+    const isUnfinished = hasContainerEnded(source) && !isRead && !progress.failed;
     if (!isUnfinished && !GOES_ON.has(state)) return false;
     return hostId === member.identity.host || isHostExpectedUp(member, hostId);
   }
@@ -221,6 +234,7 @@ const newProgress = (): Progress => ({
   isWhole: false,
   resumable: true,
   notBefore: 0,
+  changedMs: 0,
   failed: false,
 });
 

@@ -61,12 +61,11 @@ export function createUsageMeter(
       containerUsageFigures(before?.counters.get(id), counters.get(id), tookMs, nowMs);
     const autoscaled = running.filter(({ isAutoscaled }) => isAutoscaled);
     const cpu: Record<string, CpuRate> = {};
-    for (const { id } of before ? autoscaled : []) {
+    for (const { id } of before ? running : []) {
       const [cpuMille] = figuresOfContainer(id);
       if (typeof cpuMille === 'number') cpu[id] = { cpuMille, upMs: nowMs - counters.get(id)!.startedMs };
     }
-    if (counters.size > 0)
-      loop.post({ kind: 'used', bytes: memoryById(counters), ...(autoscaled.length > 0 && { cpu }) });
+    if (counters.size > 0) loop.post({ kind: 'used', bytes: memoryById(counters), cpu });
     if (!before) return null;
     const rate = (key: keyof DeviceTraffic) =>
       sumOrNull(

@@ -7,7 +7,7 @@ import { loadObject } from '../../../protocol/model/objects/store.ts';
 import { backupRequestType } from '../../../protocol/model/objects/types/backup-request.ts';
 import { backupInfo } from '../../../protocol/views/backups/info.ts';
 import { type BackupPlan, backupPlans } from '../../../protocol/views/backups/plans.ts';
-import { backupStatus } from '../../../protocol/views/backups/status.ts';
+import { backupGapError, backupStatus } from '../../../protocol/views/backups/status.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { delay } from '../../base/waiting.ts';
 import type { AskContext } from '../../between/calls/ask-hosts.ts';
@@ -28,9 +28,13 @@ function outcomeOf(
   const plan = backupPlans(state).find((one) => one.name === name && one.id === id);
   if (!plan) throw new ApiError('CANCELLED', `the repository of ${name} was changed meanwhile: try again`);
   refusePausedBackup(state, plan);
-  const { memory, error, tries, isRunning } = backupStatus(state, plan);
-  if (!memory || memory.asked !== loadObject(state, backupRequestType, name)?.id)
+  const status = backupStatus(state, plan);
+  const { memory, error, tries, isRunning } = status;
+  const request = loadObject(state, backupRequestType, name);
+  if (!memory || memory.asked !== request?.id)
     return { progress: `${name}: ${isRunning ? 'waiting for the running backup' : 'starting'}` };
+  const gap = request?.isForRelease ? null : backupGapError(status);
+  if (memory.begun === null && gap !== null) return { failure: `the backup of ${name} failed: ${gap}` };
   if (memory.begun === null) return { info: backupInfo(state, plan) };
   if (memory.begun === tries) return { progress: `${name}: running` };
   return { failure: `the backup of ${name} failed, and will be tried again: ${error}` };

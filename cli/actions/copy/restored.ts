@@ -62,7 +62,7 @@ export async function untilTasksRun(
 }
 
 /**
- * Returns the tasks that do not run after `timeoutMs`. A container from before the restore does not count.
+ * Returns the tasks that do not run after `timeoutMs`. A run from before the restore does not count.
  */
 const untilRestarted = (
   context: Context,
@@ -84,7 +84,7 @@ const untilRestarted = (
       const limitMs = timeoutMs ?? DEFAULT_WAIT_TIMEOUT_MS + startMs;
       progress.show(silence ? [`waiting for the agent: ${silence}`] : late.map(taskLine));
       const now = performance.now();
-      const ids = up.map(({ containerId }) => containerId).join();
+      const ids = up.map(({ containerId, resumed }) => `${containerId} ${resumed?.turn}`).join();
       if (ids !== steady.ids) steady = { ids, since: now };
       const isUp = up.length === before.length;
       if (isUp && (up.length === 0 || now - steady.since >= STEADY_MS))
@@ -97,9 +97,12 @@ const untilRestarted = (
 const isSame = (task: TaskInfo, { serviceId, slot }: RestartedTask): boolean =>
   task.serviceId === serviceId && task.slot === slot;
 
+const isLaterRun = ({ containerId, resumed }: TaskInfo, before: RestartedTask): boolean =>
+  containerId !== before.containerId || (resumed?.turn ?? 0) > (before.turn ?? Number.POSITIVE_INFINITY);
+
 const runsAnew = (task: TaskInfo, before: RestartedTask): boolean =>
   isSame(task, before) &&
-  (task.state === 'finished' || (task.state === 'running' && task.containerId !== before.containerId));
+  (task.state === 'finished' || (task.state === 'running' && isLaterRun(task, before)));
 
 /** Formats a task as one line of the progress display. */
 const taskLine = ({ name, host, state, message }: TaskInfo): string =>

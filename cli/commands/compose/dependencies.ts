@@ -49,9 +49,9 @@ export async function startIdle(
   // Start both the stopped and the missing services before waiting for either, since they may depend on each
   // other.
   const started = stopped.length > 0 ? await context.call('POST /start', { body: { names: stopped } }) : null;
-  const { mountsFolders, letsFinish } = defaultsOf('compose', 'deploy');
+  const { mountsFolders } = defaultsOf('compose', 'deploy');
   const code = missing
-    ? await deployFiles(context, missing, { ...options, mountsFolders, letsFinish, skipsDomains: true })
+    ? await deployFiles(context, missing, { ...options, mountsFolders, skipsDomains: true })
     : EXIT.done;
   return code === EXIT.done && started ? followAll(context, started.data, {}, started) : code;
 }

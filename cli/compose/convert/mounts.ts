@@ -8,6 +8,7 @@ import {
   SELINUX_LABEL,
   SHARED_FOLDERS_LABEL,
   SHARED_VOLUME_LABEL,
+  VOLUME_DATA_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
 import { isDockerSocketPath } from '../../../protocol/base/formats/socket.ts';
 import { standbyLabels } from '../../../protocol/base/formats/standby.ts';
@@ -76,11 +77,16 @@ export const socketMounts = ({ readsSocket, volumes = [] }: ServiceDraft): objec
 
 export const convertMount = (
   stack: string,
-  { type, source, target, readOnly, options }: MountDraft,
+  { type, source, target, readOnly, options, isData }: MountDraft,
   declared: ProjectDraft['volumes'],
   sharesAll: boolean,
 ): object => {
-  const all = { ...options, ...(type === 'volume' && volumeOptions(declared?.get(source), sharesAll)) };
+  const isDeclared = type === 'volume' && source === '' && isData !== undefined;
+  const all = {
+    ...options,
+    ...(type === 'volume' && volumeOptions(declared?.get(source), sharesAll)),
+    ...(isDeclared && { Labels: { [VOLUME_DATA_LABEL]: String(isData) } }),
+  };
   return {
     Type: type,
     ...(type === 'volume' && source !== '' && { Source: volumeName(stack, source, declared) }),

@@ -149,9 +149,9 @@ const sourceFault = (type: MountDraft['type'], source: string | undefined): stri
 
 /** Returns one line about a mount that cannot be marked as data, or undefined. */
 function dataFault({ isData, type, source = '', readOnly, isShared }: Long): string | undefined {
-  if (!isData) return undefined;
+  if (!isData || (type !== 'bind' && type !== 'tmpfs' && source === '')) return undefined;
   if (type !== 'bind' || readOnly || isShared)
-    return 'remove `data: true`: it is only for a writable bind mount that is not shared';
+    return 'remove `data: true`: it is only for a volume without a source, or a writable bind mount that is not shared';
   const isOfHost = isBindPath(source) && isSystemPath(source) && !isSystemDataPath(source);
   return isOfHost ? `remove \`data: true\`: each host needs its own ${source}` : undefined;
 }

@@ -2,6 +2,7 @@
 import { calendar } from '../../../agent/base/system/calendar.ts';
 import { type BackupSettings, KEEP_RULES } from '../../../protocol/base/contract/backups.ts';
 import { repositoryKind } from '../../../protocol/base/formats/backups.ts';
+import { cleanPath } from '../../../protocol/base/formats/folder.ts';
 import { BACKUP_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { volumeName } from '../convert/mounts.ts';
 import type { BackupDraft, FileUseDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
@@ -80,6 +81,18 @@ function sharedOf(
   };
 }
 
+/** Reads `SERVICE:PATH` with the service's short or full name, and returns it with the full one. */
+function anonymousVolumeName(
+  stack: string,
+  { services, unchosen }: ProjectDraft,
+  text: string,
+): string | undefined {
+  const [, given, path = ''] = /^([^:/]+):(\/.*)$/.exec(text) ?? [];
+  const names = [...services.keys(), ...(unchosen?.keys() ?? [])];
+  const service = names.find((name) => name === given) ?? names.find((name) => `${stack}_${name}` === given);
+  return service && `${stack}_${service}:${cleanPath(path)}`;
+}
+
 /** Returns the uses of secrets. `volume`: its key in the file; undefined for the backup of the stack. */
 function resolveOne(
   stack: string,
@@ -107,11 +120,12 @@ function resolveOne(
   for (const name of exclude ?? [])
     if (
       !project.volumes?.has(name) &&
+      !anonymousVolumeName(stack, project, name) &&
       !services.some(([, one]) => mountsOf(one).some(({ source }) => source === name))
     )
       refuse(
         'exclude',
-        `'${name}' is neither a volume in this file nor the absolute path of a writable bind mount`,
+        `'${name}' is neither a volume in this file, nor the absolute path of a writable bind mount, nor SERVICE:PATH for an anonymous volume`,
       );
   const uses: FileUseDraft[] = [];
   const shared = sharedOf(stack, project, draft, uses, refuse);
@@ -126,7 +140,7 @@ function resolveOne(
     const settings: BackupSettings = {
       volume: volume && nameOf(volume),
       ...shared,
-      exclude: exclude?.map(nameOf),
+      exclude: exclude?.map((one) => anonymousVolumeName(stack, project, one) ?? nameOf(one)),
       before: before.get(name),
       after: after.get(name),
     };

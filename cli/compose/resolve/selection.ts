@@ -2,7 +2,6 @@
 
 import { familiarImageName } from '../../../protocol/base/formats/image-name.ts';
 import { didYouMean } from '../../../protocol/base/text/nearest.ts';
-import { volumeName } from '../convert/mounts.ts';
 import type { ProjectDraft, ServiceDraft } from '../draft.ts';
 import type { Position } from '../read/position.ts';
 import { type FileNote, problem, type Report } from '../report.ts';
@@ -86,23 +85,4 @@ export function notesFor(
 ): FileNote[] {
   const others = otherNames(project, chosen).filter((name) => project.services.has(name));
   return notes.filter(({ key }) => !others.some((name) => key.startsWith(`services.${name}.`)));
-}
-
-/**
- * Names the volumes that a chosen service shares with one that is left out, also with one of an inactive
- * profile.
- */
-export function volumesSharedWithOthers(
-  project: ProjectDraft,
-  chosen: ReadonlyMap<string, ServiceDraft>,
-  stack: string,
-): string[] {
-  const mountedBy = ({ volumes = [] }: ServiceDraft): string[] =>
-    volumes
-      .filter(({ type, source }) => type === 'volume' && source !== '')
-      .map(({ source }) => volumeName(stack, source, project.volumes));
-  const all = [...project.services, ...(project.unchosenDrafts ?? [])];
-  const ofOthers = all.flatMap(([name, draft]) => (chosen.has(name) ? [] : mountedBy(draft)));
-  const ofChosen = new Set([...chosen.values()].flatMap(mountedBy));
-  return [...ofChosen].filter((name) => ofOthers.includes(name));
 }

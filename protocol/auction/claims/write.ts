@@ -39,6 +39,7 @@ const FACTS: (keyof Claim)[] = [
   'returnsTo',
   'placed',
   'oomAt',
+  'setAside',
 ];
 const NO_FACTS = Object.fromEntries(FACTS.map((key) => [key, undefined]));
 

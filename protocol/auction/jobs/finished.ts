@@ -12,12 +12,14 @@ import { rendezvousHostFor } from '../../membership/verdict/responsible.ts';
 import { hostBody, hostName, isDrained, liveHosts } from '../../membership/verdict/view.ts';
 import { containerJoins } from '../../model/services/options/joins.ts';
 import { isStopped, type Service } from '../../model/services/read.ts';
+import type { ClaimBody } from '../../rows/records/claim.ts';
 import { CLAIM_PHASE, CLAIM_WITHOUT_CONTAINER } from '../../rows/records/claim.ts';
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
 import { writeClaim } from '../claims/write.ts';
 import { isWantedGeneration, wantedVersionClaims } from '../slots/rollout-rows.ts';
 import { isSlotDesired, isSlotSpecified, type SlotView, viewSlot } from '../slots/slots.ts';
 import { unfinishedFormerRun } from './former-runs.ts';
+import { interruptedClaim } from './interrupted.ts';
 import { isRunOnceJob, storedJobSuccess, successClaimIn } from './once.ts';
 
 /**
@@ -56,7 +58,12 @@ export function finishedJobRecord(state: State, service: Service, slot: Slot): C
  */
 export function keepJobFinished(state: State, service: Service, view: SlotView): boolean {
   const finished = finishedJobRecord(state, service, view.slot);
-  if (!finished) return keepStoredSuccess(state, service, view.slot) || awaitsFormerRun(state, service);
+  if (!finished)
+    return (
+      keepStoredSuccess(state, service, view.slot) ||
+      failInterruptedTask(state, service, view) ||
+      awaitsFormerRun(state, service)
+    );
   const { origin, group } = finished.row;
   const isWanted = isWantedGeneration(state, service, view.slot, group);
   // A drained host keeps its own record, which counts again once it is active.
@@ -85,6 +92,27 @@ function keepStoredSuccess(state: State, job: Service, slot: Slot): boolean {
   if (!stored) return false;
   if (!isDrained(state, state.self) && takesTurn(state, slot, stored.host))
     writeJobSuccessClaim(state, job, slot, stored.endedAt);
+  return true;
+}
+
+/**
+ * Returns true if the slot's task was lost and must not restart. Records its failure if it is this host's
+ * turn. If the task was only cut off from this host, its own claim wins later, since it has the lower term.
+ */
+function failInterruptedTask(state: State, service: Service, view: SlotView): boolean {
+  const lost = interruptedClaim(state, service, view);
+  if (!lost) return false;
+  if (isDrained(state, state.self) || !takesTurn(state, view.slot, jobRecordSuccessor(state, view.slot)))
+    return true;
+  const body: ClaimBody = {
+    ...lost.body,
+    run: CLAIM_PHASE.healthy,
+    finished: true,
+    endedAt: Math.floor(state.wall),
+    exitCode: -1,
+    reason: { kind: 'container-lost' },
+  };
+  takeOverRecord(state, view, { row: lost.row, body });
   return true;
 }
 

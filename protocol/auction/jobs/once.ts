@@ -11,6 +11,7 @@ import { writeGroup } from '../../model/services/write.ts';
 import { claimEndedAt, hasClaimSucceeded } from '../../model/volumes/repeat.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
+import { wantedVersionClaims } from '../slots/rollout-rows.ts';
 import { specifiedSlots } from '../slots/slots.ts';
 
 /**
@@ -53,6 +54,16 @@ export function runOnceSucceededAt(state: State, job: Service, spec = job.spec):
   const successes = slots.flatMap((slot) => successClaimIn(state, job, slot) ?? []);
   if (slots.length === 0 || successes.length < slots.length)
     return storedJobSuccess(state, job, spec)?.endedAt;
+  return Math.floor(Math.max(...successes.map(({ body }) => claimEndedAt(body))));
+}
+
+/** Returns when the wanted version of any job succeeded in all its slots, or the success of `runs: once`. */
+export function jobSucceededAt(state: State, job: Service): number | undefined {
+  if (isRunOnceJob(job.spec)) return runOnceSucceededAt(state, job);
+  const successes = job.slots.flatMap(
+    (slot) => wantedVersionClaims(state, job, slot).find(({ body }) => hasClaimSucceeded(body)) ?? [],
+  );
+  if (successes.length === 0 || successes.length < job.slots.length) return undefined;
   return Math.floor(Math.max(...successes.map(({ body }) => claimEndedAt(body))));
 }
 

@@ -103,6 +103,8 @@ export function bidBody(state: State, service: Service, view: SlotView, nominati
     usedBytes: held?.usedBytes,
     excludesCache: held?.excludesCache,
     kept: held?.kept,
+    restarted: held?.kept && held.restarted,
+    setAside: held?.kept && held.setAside,
     image: service.spec.TaskTemplate.ContainerSpec.Image,
     ...CLAIM_WITHOUT_CONTAINER,
     since: state.wall,

@@ -4,7 +4,7 @@ import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
-import { inheritedAnonymousVolumes } from '../../model/volumes/anonymous.ts';
+import { inheritedAnonymousVolumes } from '../../model/volumes/inherited.ts';
 import { hasVolumes } from '../../model/volumes/of-slot.ts';
 import { eligibleHosts, emptyCandidate } from '../candidates/candidates.ts';
 import type { ClaimEntry } from '../claims/order.ts';

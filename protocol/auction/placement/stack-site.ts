@@ -12,7 +12,6 @@ import { presentHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { colocatedServices, colocationLeader } from '../../model/services/groups.ts';
 import { isGlobal, isOneOff, type Service } from '../../model/services/read.ts';
-import { anonymousDatabaseVolumes } from '../../model/volumes/anonymous.ts';
 import { homesOnOtherHosts, lastFailoverStamp, volumeHome } from '../../model/volumes/home.ts';
 import { hasVolumes, slotVolumes } from '../../model/volumes/of-slot.ts';
 import { quorumPeerServices } from '../candidates/anti-affinity.ts';
@@ -95,7 +94,6 @@ export function stackVolumeSites(state: State, service: Service): VolumeSite[] {
         volume: name,
         host: volumeHome(state, name),
       })),
-      ...anonymousDatabaseVolumes(state, slot),
     ]);
     if (homes.length > 0 && named !== null && !suitsSite(state, member, named)) return [];
     return homes.flatMap(({ volume, host }) =>

@@ -91,7 +91,7 @@ export function whyCannotRunVolumeTasks(
   const [found] = candidatesOf(state, ({ row }) => isMoved(row.id)).filter((one) => one.host === host);
   const candidate: Candidate = {
     ...(found ?? emptyCandidate(state, host)),
-    // All named volumes move, and an anonymous volume does not keep a task from following them (rule D19).
+    // All data moves, and an untouched anonymous volume does not keep a task from following it (rule D19).
     dataElsewhere: () => null,
     leaderElsewhere: () => null,
   };

@@ -3,7 +3,7 @@ import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Service } from '../../model/services/read.ts';
 import { orderDependsOnListening } from '../../model/services/update-policy.ts';
-import { inheritsAnonymousVolumes } from '../../model/volumes/anonymous.ts';
+import { inheritsAnonymousVolumes } from '../../model/volumes/inherited.ts';
 import { replacementOf, type TaskReplacement } from '../../model/volumes/replacement.ts';
 import { hasWon } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';

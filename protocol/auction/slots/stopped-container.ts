@@ -8,6 +8,7 @@ import type { Service } from '../../model/services/read.ts';
 import {
   CLAIM_WITHOUT_CONTAINER,
   type ClaimBody,
+  isClaimActive,
   isReleased,
   MAX_CLAIM_TERM,
 } from '../../rows/records/claim.ts';
@@ -53,7 +54,12 @@ export function stoppedContainerClaim(state: State, service: Service, slot: Slot
  */
 export function dropStoppedRecords(state: State, service: Service, { slot, holder }: SlotView): void {
   for (const entry of entriesOf(state.table, 'claim', slot)) {
-    if (!entry.body.kept || entry.row.origin !== state.self) continue;
+    if (entry.row.origin !== state.self) continue;
+    // A task that is between two starts needs its container, whatever its version.
+    if (!entry.body.kept || isClaimActive(entry.body)) {
+      forgetRemovedContainers(state, entry);
+      continue;
+    }
     const stop = service.spec.Labels?.[STOPPED_LABEL] ?? STOP_MODES.kept;
     const isWanted = stop === STOP_MODES.kept && !service.schedule && isSlotSpecified(state, service, slot);
     const runsElsewhere = holder?.body.container && holder.row.origin !== state.self;
@@ -62,4 +68,11 @@ export function dropStoppedRecords(state: State, service: Service, { slot, holde
     else if (!isWanted || runsElsewhere || stoppedContainerClaim(state, service, slot) !== entry)
       updateClaim(state, entry, { kept: undefined });
   }
+}
+
+/** Takes the containers that a person has removed from those that the claim has set aside. */
+function forgetRemovedContainers(state: State, entry: ClaimEntry): void {
+  const { hasInventory, containers } = state.local;
+  const left = entry.body.setAside?.filter((name) => !hasInventory || containers.has(name));
+  if (left) updateClaim(state, entry, { setAside: left.length > 0 ? left : undefined });
 }

@@ -7,20 +7,22 @@ import type { HostId } from '../../base/identity.ts';
 import type { Command } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
+import { isLostHost } from '../../membership/verdict/lost.ts';
 import { emitEvent } from '../../membership/verdict/mesh-event.ts';
 import { hostArgument, hostBody, hostName, hostState, liveHosts } from '../../membership/verdict/view.ts';
 import { findHost, isFailure } from '../../model/services/find.ts';
 import { isStopped } from '../../model/services/read.ts';
 import { forgetVolumeAdvice, isHostGone } from '../../model/volumes/advice.ts';
-import { anonymousDatabaseVolumes } from '../../model/volumes/anonymous.ts';
+import { holdsDatabase } from '../../model/volumes/anonymous.ts';
 import { recordFailover } from '../../model/volumes/aside.ts';
 import { failoverArgOfVolume, failoverCommand } from '../../model/volumes/failover-name.ts';
 import { fenceSuccessors, isFencedAgainst } from '../../model/volumes/fenced.ts';
 import { handoverWriteRisk, whyTwoWriters, writingServiceOf } from '../../model/volumes/handover.ts';
 import { lastFailoverStamp, volumeExists, volumeHome, writeHome } from '../../model/volumes/home.ts';
-import { isLostHost, lostWritesText, standbysOf } from '../../model/volumes/standbys.ts';
+import { lostWritesText, standbysOf } from '../../model/volumes/standbys.ts';
 import { writeFailover } from '../../model/volumes/volume-failover.ts';
 import { whyCannotRunVolumeTasks } from '../placement/volume-users.ts';
+import { anonymousDataOfSet, giveUpAnonymousData } from './give-up.ts';
 import { haveOtherLeasesExpired } from './lease.ts';
 import { orderJobReruns } from './repeat-jobs.ts';
 import { isTaskHealthyOn, primaryCopyOf, type VolumeSet, volumeSetOf } from './sets.ts';
@@ -50,6 +52,7 @@ export function failOver(
   const from = primary === null ? null : hostName(state, primary);
   const fate =
     primary === null || isHostGone(state, primary) ? null : handoverWriteRisk(state, volume, host).text;
+  const emptied = primary === null ? [] : giveUpAnonymousData(state, set, primary);
   for (const one of away) if (!taken.includes(one)) writeHome(state, one, host, false);
   writeFailovers(
     state,
@@ -74,6 +77,7 @@ export function failOver(
   const notes = [
     `${taken.join(', ')} ${taken.length > 1 ? 'fail' : 'fails'} over to the standby copy on ${hostName(state, host)}, which ${loss}`,
     ...new Set(standbys.flatMap(({ fault }) => fault ?? [])),
+    ...emptied,
   ];
   return { notes: fate === null ? notes : [...notes, fate] };
 }
@@ -239,9 +243,7 @@ export function whyNoFailover(state: State, set: VolumeSet, volume: string, host
     if (home === null || home === host || !volumeExists(state, one) || hasStandby(state, one, host)) continue;
     return `the tasks that use ${volume} also need ${one}, and ${hostName(state, host)} has no standby copy of it: \`shoal volume forget ${one} --host ${hostArgument(state, home)}\` lets that volume start empty`;
   }
-  const [database] = set.users
-    .flatMap(({ slot }) => anonymousDatabaseVolumes(state, slot))
-    .filter((one) => one.host !== host);
+  const database = anonymousDataOfSet(state, set).find((one) => one.host !== host && holdsDatabase(one));
   if (database)
     return `${database.task} keeps its database in ${database.path}, which is an anonymous volume and has no standby: ${forgetVolumeAdvice(state, database.volume, database.host)}`;
   return whyCannotRunVolumeTasks(state, host, set.users);

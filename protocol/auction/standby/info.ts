@@ -3,15 +3,10 @@
 import type { StandbyInfo } from '../../base/contract/standby.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
+import { isLostHost } from '../../membership/verdict/lost.ts';
 import { hostName, hostState, liveHosts } from '../../membership/verdict/view.ts';
 import { isHostGone } from '../../model/volumes/advice.ts';
-import {
-  isLostHost,
-  type KnownStandby,
-  standbyPlan,
-  standbyRow,
-  standbysOf,
-} from '../../model/volumes/standbys.ts';
+import { type KnownStandby, standbyPlan, standbyRow, standbysOf } from '../../model/volumes/standbys.ts';
 import type { StandbyPlan } from '../../rows/records/standby.ts';
 import { whyTooFewStandbys } from './choose.ts';
 import {

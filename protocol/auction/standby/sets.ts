@@ -13,7 +13,7 @@ import { lacksAgentOrEngine } from '../../membership/verdict/endpoints.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { copiesOf, copyHostsOf, volumeHome } from '../../model/volumes/home.ts';
 import { isOnEachHost } from '../../model/volumes/known.ts';
-import { slotVolumes } from '../../model/volumes/of-slot.ts';
+import { anonymousUseOf, slotVolumes } from '../../model/volumes/of-slot.ts';
 import { isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { claimStatus } from '../claims/status.ts';
@@ -63,7 +63,9 @@ const joined = (a: StandbySettings, b: StandbySettings): StandbySettings => {
 };
 
 export function volumeSetOf(state: State, volume: string, specOf = ({ spec }: Service) => spec): VolumeSet {
-  const users = tasksTiedToVolume(state, volume);
+  // Anonymous volumes have no standbys (rule D19).
+  const isNamed = (name: string): boolean => anonymousUseOf(state, name) === undefined;
+  const users = isNamed(volume) ? tasksTiedToVolume(state, volume) : [];
   const mounted = users.flatMap(({ service, slot }) =>
     slotVolumes(state, service, slot).map((one) => ({
       ...one,
@@ -72,7 +74,7 @@ export function volumeSetOf(state: State, volume: string, specOf = ({ spec }: Se
   );
   const isFixed = (name: string): boolean =>
     isBindPath(name) || isOnEachHost(state, name) || mounted.some((one) => one.name === name && one.how.made);
-  const names = [...new Set([volume, ...users.flatMap((user) => user.names)])].sort();
+  const names = [...new Set([volume, ...users.flatMap((user) => user.names).filter(isNamed)])].sort();
   const asked = mounted.flatMap((one) => one.asked ?? []);
   return {
     users,

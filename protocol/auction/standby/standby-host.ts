@@ -2,15 +2,17 @@
  * The standby host's part: decides which syncs may change a standby and when it is no longer needed, and
  * reports its age.
  */
+
 import type { LocalStandby } from '../../base/contract/standby.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { MAX_DATE_MS, type Millis } from '../../base/time.ts';
 import { clockOffset, heardClocks } from '../../membership/verdict/clocks.ts';
+import { isLostHost } from '../../membership/verdict/lost.ts';
 import { hostName, hostState, liveHosts } from '../../membership/verdict/view.ts';
 import { copiesOf, volumeHome } from '../../model/volumes/home.ts';
 import { latestHomeRow } from '../../model/volumes/home-row.ts';
-import { isLostHost, standbyPlan, standbyRow, standbysOf } from '../../model/volumes/standbys.ts';
+import { standbyPlan, standbyRow, standbysOf } from '../../model/volumes/standbys.ts';
 import type { StandbyRecord } from '../../rows/records/standby.ts';
 import { pullStandbyImages } from './images.ts';
 import { isTaskHealthyOn, primaryCopyOf, standbyLateAfterMs, volumeLineage, volumeSetOf } from './sets.ts';

@@ -4,7 +4,7 @@ import { UNHEALTHY_POLICY_LABEL } from '../../base/formats/labels.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Service } from '../../model/services/read.ts';
-import { inheritedAnonymousVolumes } from '../../model/volumes/anonymous.ts';
+import { inheritedAnonymousVolumes } from '../../model/volumes/inherited.ts';
 import { writesData } from '../../model/volumes/of-slot.ts';
 import { isClaimStarting } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';

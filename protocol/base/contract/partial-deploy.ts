@@ -7,11 +7,6 @@ export interface PartialDeploy {
   /** services of the file that are not sent: they stay as they are, also with `prune` */
   alsoInFile?: string[];
   /**
-   * volumes that are also mounted by services that are not sent: replicas share them, unless they already
-   * have their own
-   */
-  sharedVolumes?: string[];
-  /**
    * the services that the user has named; the others that are sent are their dependencies, and keep their
    * digests
    */

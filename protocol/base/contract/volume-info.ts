@@ -33,7 +33,7 @@ export interface VolumeRecoveryOption {
 }
 
 /**
- * A named volume. Each replica of a service has one of its own: `shop_data`, `shop_data.2` ... A writable
+ * A named volume. Replicas that have their own are `shop_data`, `shop_data.2` and so on. A writable
  * bind mount counts as a volume too, named by its path.
  */
 export interface VolumeInfo {
@@ -49,10 +49,9 @@ export interface VolumeInfo {
   isRemote: boolean;
   /**
    * Only for an anonymous volume. `isFormer`: its task has gone on without it, so `prune` deletes it;
-   * `isDatabase`: its task waits for it;
-   * `losesFiles`: it has files, and a drain would not keep its task on their host for them.
+   * `isDatabase`: a task has written to it, so it counts like a named volume.
    */
-  unnamed?: { task: string; path: string; isFormer: boolean; isDatabase?: true; losesFiles?: true };
+  unnamed?: { task: string; path: string; isFormer: boolean; isDatabase?: true };
   /**
    * Only for a set-aside volume: the data of the former `owner` of the volume `of`, a `copy` that a move had
    * left, a `standby`, or the files that a `restore` has replaced. It has the writes up to the ISO time `at`.

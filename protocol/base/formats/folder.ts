@@ -20,7 +20,9 @@ export const isKernelOrSocketPath = (path: string): boolean =>
 export const isSystemDataPath = (path: string): boolean =>
   isSystemPath(path) &&
   !isKernelOrSocketPath(path) &&
-  !/^\/(?:var\/lib\/(?:docker|containerd)|etc\/(?:localtime|timezone))(?:\/|$)/.test(path);
+  !/^\/(?:var\/lib\/(?:docker|containerd)|(?:usr\/)?lib\/modules|etc\/(?:localtime|timezone))(?:\/|$)/.test(
+    path,
+  );
 
 /**
  * True for paths such as `/library`, which `isSystemPath` matches only because its pattern also covers

@@ -85,6 +85,8 @@ export const MESH_DOCKER_SOCKET_LABEL = 'shoal.mesh-socket';
 
 /** label of a volume, for `x-shoal: {same_host: true}` */
 export const SAME_HOST_LABEL = 'shoal.same-host';
+/** label of an anonymous volume, for `x-shoal: {data: true}` or `false` at its mount */
+export const VOLUME_DATA_LABEL = 'shoal.data';
 /** label of a volume, for `x-shoal: {shared: true}` */
 export const SHARED_VOLUME_LABEL = 'shoal.shared';
 /** driver option of a network attachment, for `internal: true` */
@@ -119,7 +121,10 @@ export const CLAIM_LABEL = 'shoal.claim';
 export const CONTAINER_NAME_LABEL = 'shoal.container';
 /** `true` if `volumes_from` gives it an anonymous volume that outlives updates */
 export const BORROWS_VOLUME_LABEL = 'shoal.borrows-data';
-/** the paths of its anonymous volumes, as JSON: `true` for those that outlive updates */
+/**
+ * the paths of its anonymous volumes, as JSON: `true` for those that outlive updates, `null` for those that
+ * do not, and `false` if that depends on what its task writes
+ */
 export const ANONYMOUS_VOLUMES_LABEL = 'shoal.unnamed';
 /** the files and folders that its bind mounts led to at its start, as JSON */
 export const MOUNTED_FOLDERS_LABEL = 'shoal.folders';

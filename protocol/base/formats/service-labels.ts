@@ -41,7 +41,7 @@ export const RUN_ONCE_LABEL = 'shoal.once'; // rule C67
 /** `x-shoal: {runs: ...}`: `once`, `changed` or `always` */
 export const RUN_POLICY_LABEL = 'shoal.runs'; // rule C67
 /**
- * written by `shoal compose up` for a service without `restart` or `deploy`: a task that exits with code 0
+ * written by the deploy of a file for a service without `restart` or `deploy`: a task that exits with code 0
  * has finished
  */
 export const DONE_ON_EXIT_LABEL = 'shoal.finishes'; // rule C67

@@ -63,38 +63,17 @@ export const drainRemainderLines = (left: DrainRemainder, host: string): string[
   ),
 ];
 
+/** An untouched anonymous volume stays behind. */
+const tiesTasks = ({ isRemote, unnamed }: VolumeInfo): boolean =>
+  !isRemote && (!unnamed || unnamed.isDatabase === true);
+
 /** Returns the volumes that bind tasks to this host. */
 export const volumesUsedOn = (volumes: readonly VolumeInfo[], host: string): VolumeInfo[] =>
-  volumes.filter(({ hostId, usedBy, isRemote }) => hostId === host && usedBy.length > 0 && !isRemote);
+  volumesMovedByDrain(volumes, host).filter(({ usedBy }) => usedBy.length > 0);
 
 /** Returns the volumes that a drain with data takes along, also those of services that are scaled to 0. */
 export const volumesMovedByDrain = (volumes: readonly VolumeInfo[], host: string): VolumeInfo[] =>
-  volumes.filter((one) => one.hostId === host && one.services.length > 0 && !one.isRemote && !one.unnamed);
-
-/**
- * Returns a line for each anonymous volume among these: either its task loses the files on another host, or
- * it stops because it cannot move.
- */
-export const anonymousDataLines = (volumes: readonly VolumeInfo[]): string[] =>
-  volumes.flatMap(({ name, host, unnamed }) =>
-    unnamed?.isDatabase
-      ? `${unnamed.task} stops, since its data is in an anonymous volume on ${host}: to move it, mount \`data:${unnamed.path}\` and write \`data: {external: true, name: ${name}}\` under volumes, then run \`shoal deploy --detach\` and \`shoal host drain ${host} --with-data\``
-      : unnamed
-        ? `${unnamed.task} starts with an empty ${unnamed.path} if it moves to another host: its files stay in volume ${name} on ${host}`
-        : [],
-  );
-
-/**
- * Names the files that tasks would lose in a drain of this host. A task with a named volume stays, unless the
- * drain moves data.
- */
-export function drainLossLines(volumes: readonly VolumeInfo[], host: string, withData: boolean): string[] {
-  const used = volumesUsedOn(volumes, host);
-  const staying = withData ? [] : used.flatMap(({ unnamed, usedBy }) => (unnamed ? [] : usedBy));
-  return anonymousDataLines(
-    used.filter(({ unnamed, usedBy }) => unnamed?.losesFiles && !usedBy.some((one) => staying.includes(one))),
-  );
-}
+  volumes.filter((one) => one.hostId === host && one.services.length > 0 && tiesTasks(one));
 
 /**
  * Names the tasks that wait until the host is active again, and what would move them. `isHeld` is true for a
@@ -105,13 +84,12 @@ export function pinnedTaskLines(
   { id, name: host }: HostInfo,
   isHeld: (volume: string) => boolean,
 ): string[] {
-  const used = volumesUsedOn(volumes, id);
-  const staying = used.filter(({ unnamed }) => !unnamed);
-  const lines = staying.map(({ name, usedBy }) => {
+  const staying = volumesUsedOn(volumes, id);
+  const lines = staying.map(({ name, usedBy, unnamed }) => {
     const advice = isHeld(name)
       ? 'it cannot move while an update to other volumes has not succeeded'
       : `\`shoal volume move ${shellQuote(name)} --to HOST\` moves it`;
-    return `${usedBy.join(', ')} stops, since its data is in ${name} on ${host}: ${advice}`;
+    return `${usedBy.join(', ')} stops, since its data is in ${unnamed?.path ?? name} on ${host}: ${advice}`;
   });
   const drain = `\`shoal host drain ${host} --with-data\``;
   if (staying.some(({ name }) => isHeld(name)))
@@ -119,7 +97,7 @@ export function pinnedTaskLines(
       `to move the data, run \`shoal host activate ${host}\`, roll back or deploy a working release, and then run ${drain}`,
     );
   else if (staying.length > 0) lines.push(`${drain} moves all of them`);
-  return [...anonymousDataLines(used), ...lines];
+  return lines;
 }
 
 /**

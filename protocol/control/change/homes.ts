@@ -11,7 +11,6 @@ import { tasksTiedToVolume, whyCannotRunVolumeTasks } from '../../auction/placem
 import { specifiedSlots, viewSlot } from '../../auction/slots/slots.ts';
 import { taskGroupHost } from '../../auction/slots/together.ts';
 import { storeServiceWithDependencies } from '../../auction/start-order/dependency-status.ts';
-import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { isBindPath } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
@@ -23,7 +22,6 @@ import { followedWriterFolders } from '../../model/services/read-folders.ts';
 import { isServiceOrObjectRow } from '../../model/services/rows.ts';
 import { volumeExists, volumeHome, writeHome, writeSharedFlag } from '../../model/volumes/home.ts';
 import {
-  decideSharing,
   hasVolumes,
   remoteVolumesOf,
   servicesUsingVolume,
@@ -32,8 +30,7 @@ import {
   volumeSources,
 } from '../../model/volumes/of-slot.ts';
 import type { VolumeFindings } from '../../model/volumes/search.ts';
-import { areFromOtherComposeFiles } from '../../model/volumes/sharers.ts';
-import { formerWriterIdsOf } from '../../model/volumes/writers.ts';
+import { decideSharing, wouldShareDatabase } from '../../model/volumes/sharing.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { isRemovedService } from '../../rows/records/service.ts';
 import { volumeNameOfRowId } from '../../rows/records/volume.ts';
@@ -57,16 +54,20 @@ export function chooseVolumeHomes(
     ...changed.filter(isReader),
   ];
   if (services.length === 0) return;
+  const sharing = decideSharingOf(
+    state,
+    changed,
+    services.flatMap(({ spec }) => volumeSources(spec)),
+    found,
+  );
   // Placement reads `state.services`, so put all changed services there first: they may share a volume or a
   // host. Later steps find them unchanged.
   for (const service of changed) storeServiceWithDependencies(state, service);
   state.groups = findColocationGroups(state.services);
   for (const service of services)
     for (const slot of specifiedSlots(state, service)) voidHomes(state, service, slot);
-  for (const source of new Set(services.flatMap(({ spec }) => volumeSources(spec)))) {
-    const isShared = decideSharing(state, source, sharersOf(state, source));
+  for (const [source, isShared] of sharing)
     if (storedSharing(state, source) !== isShared) writeSharedFlag(state, source, isShared);
-  }
   // Data that exists already decides at which site the rest of its stack begins (rule C62).
   const isFound = (service: Service): boolean =>
     hasSites(state) && !isReader(service) && volumeSources(service.spec).some((name) => found[name]?.length);
@@ -74,17 +75,24 @@ export function chooseVolumeHomes(
     for (const slot of specifiedSlots(state, service)) chooseHome(state, service, slot, found, lacking);
 }
 
-/**
- * Returns the services that are meant to share the volume. Removed and renamed services are left out, and so
- * is a duplicate with the same name. Otherwise a rename would make later replicas of a database write one
- * volume (rule D9).
- */
-function sharersOf(state: State, source: string): ServiceSpec[] {
-  const users = servicesUsingVolume(state, source).filter(({ id }) => !isRemovedService(state.table, id));
-  const isReplacedBy = ({ id, ownName }: Service, other: Service): boolean =>
-    formerWriterIdsOf(state, other.id).includes(id) ||
-    (other.id < id && (other.ownName === ownName || areFromOtherComposeFiles(state, id, other.id)));
-  return users.filter((user) => !users.some((other) => isReplacedBy(user, other))).map(({ spec }) => spec);
+/** Call this while `state.services` has the services from before the command (rule D9). */
+function decideSharingOf(
+  state: State,
+  changed: readonly Service[],
+  sources: readonly string[],
+  found: VolumeFindings['found'],
+): Map<string, boolean> {
+  const others = [...state.services.values()].filter(
+    ({ id }) => !isRemovedService(state.table, id) && changed.every((one) => one.id !== id),
+  );
+  const specs = [...changed, ...others].map(({ spec }) => spec);
+  const isShared = (source: string): boolean => {
+    // No guard refuses a restore, so this keeps the replicas of a restored database apart.
+    const isUnsafe =
+      storedSharing(state, source) !== true && specs.some((spec) => wouldShareDatabase(spec, source));
+    return !isUnsafe && decideSharing(state, source, specs, found);
+  };
+  return new Map(sources.map((source) => [source, isShared(source)]));
 }
 
 /**

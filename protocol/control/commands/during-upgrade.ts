@@ -91,6 +91,7 @@ const WAITS_FOR_UPGRADE: { [Of in Name]: Answer<Of> } = {
   loseVolume: GOES_ON,
   endVolume: GOES_ON,
   nameTasks: GOES_ON,
+  assignVolume: GOES_ON,
   volumeArrived: GOES_ON,
   volumeAside: GOES_ON,
   volumeGone: GOES_ON,

@@ -16,7 +16,7 @@ import type { Service } from '../../model/services/read.ts';
 import { hasBegun } from '../../model/services/releases/record.ts';
 import { specOfVersion } from '../../model/services/releases/setup.ts';
 import { wayBack } from '../../model/services/releases/way-back.ts';
-import { anonymousVolumesOf } from '../../model/volumes/anonymous.ts';
+import { anonymousVolumesOf, mayHoldData } from '../../model/volumes/anonymous.ts';
 import { writesData } from '../../model/volumes/of-slot.ts';
 import { takesPlaceOf } from '../../model/volumes/successors.ts';
 import { servingClaims } from '../../network/domains/served.ts';
@@ -109,8 +109,8 @@ function isSameApp(one: ServiceSpec, other: ServiceSpec): boolean {
  */
 export function mayHoldDataOf(state: State, successor: Service, old: Service): boolean {
   if (!takesPlaceOf(successor.spec, old.spec, old.stack ?? '')) return false;
-  const hasAnonymous = specifiedSlots(state, successor).some(
-    (slot) => anonymousVolumesOf(state, slot).length > 0,
+  const hasAnonymous = specifiedSlots(state, successor).some((slot) =>
+    anonymousVolumesOf(state, slot).some(mayHoldData),
   );
   if (hasFailedEarly(state, successor))
     return (

@@ -6,21 +6,20 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';
 import { isBindPath } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
+import { slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { hostBody, hostName, knownHosts } from '../../membership/verdict/view.ts';
 import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import { isGlobal, replicasOf } from '../../model/services/read.ts';
 import { followedWriterFolders } from '../../model/services/read-folders.ts';
+import { anonymousDataOf } from '../../model/volumes/anonymous-data.ts';
 import { volumeExists, volumeHome } from '../../model/volumes/home.ts';
 import { isLostHomeMarker } from '../../model/volumes/lost.ts';
-import {
-  decideSharing,
-  remoteVolumesOf,
-  replicaVolumeName,
-  volumeSources,
-} from '../../model/volumes/of-slot.ts';
+import { remoteVolumesOf, replicaVolumeName, volumeSources } from '../../model/volumes/of-slot.ts';
+import { decideSharing } from '../../model/volumes/sharing.ts';
 import type { Change, GuardFault } from './change.ts';
-import { faultsPerService } from './change.ts';
+import { faultsPerService, specsAfterChange } from './change.ts';
+import { OWN_VOLUMES_ADVICE } from './shared-volume.ts';
 
 interface Data {
   volume: string;
@@ -32,22 +31,42 @@ const tiesOf = (spec: ServiceSpec): string[] => [...volumeSources(spec), ...foll
 
 export function unreachableDataGuard(state: State, change: Change): GuardFault[] {
   const found = change.facts?.volumes?.found ?? {};
-  const services = change.services.filter(({ spec }) => !isGlobal(spec) && tiesOf(spec).length > 0);
-  const ofReplicas = faultsPerService({ ...change, services }, ({ spec }) => {
-    const shared = new Set(volumeSources(spec).filter((source) => decideSharing(state, source)));
+  const services = change.services.filter(({ spec }) => !isGlobal(spec));
+  const specs = specsAfterChange(state, change);
+  const ofReplicas = faultsPerService({ ...change, services }, ({ held, spec }) => {
+    const anonymousAt = (index: number): string[] =>
+      held
+        ? anonymousDataOf(state, { ...held, spec }, slotOf(held.id, index)).map(({ volume }) => volume)
+        : [];
+    if (tiesOf(spec).length === 0 && state.table.unnamedBySlot.size === 0) return null;
+    const shared = new Set(
+      volumeSources(spec).filter((source) => decideSharing(state, source, specs, found)),
+    );
     // Volumes on a file server can go to another host.
     const remote = remoteVolumesOf({ spec });
     const local = volumeSources(spec).filter((source) => !remote.includes(replicaVolumeName(source, 1)));
-    return Array.from({ length: replicasOf(spec) }, (_, at) => {
+    const data = Array.from({ length: replicasOf(spec) }, (_, at) => {
       const names = local.map((source) => (shared.has(source) ? source : replicaVolumeName(source, at + 1)));
-      return faultOf(state, spec, dataOf(state, [...names, ...followedWriterFolders(spec)], found));
+      return dataOf(state, [...names, ...anonymousAt(at + 1), ...followedWriterFolders(spec)], found);
     });
+    const common = local.find((source) => shared.has(source) && !isBindPath(source));
+    return [
+      ...data.map((own) => faultOf(state, spec, own)),
+      common && spreadFault(state, common, data.flat()),
+    ];
   });
   const nowhere = nowhereFault(
     state,
     services.map(({ spec }) => spec),
   );
   return nowhere ? [...ofReplicas, nowhere] : ofReplicas;
+}
+
+/** Replicas whose own volumes are on several hosts cannot get one more volume, which they would share. */
+function spreadFault(state: State, shared: string, [first, ...others]: Data[]): string | null {
+  const apart = others.find(({ host }) => host !== first?.host);
+  if (!first || !apart || volumeExists(state, shared)) return null;
+  return `its replicas cannot share ${shared}, since ${first.volume} is on ${hostName(state, first.host)} and ${apart.volume} on ${hostName(state, apart.host)}: ${OWN_VOLUMES_ADVICE}`;
 }
 
 /**

@@ -13,6 +13,7 @@ import type { State } from '../../base/state.ts';
 import { meshBackupOf } from '../../model/objects/mesh-backup.ts';
 import { backupSettingsOf } from '../../model/services/backups.ts';
 import { isOneOff } from '../../model/services/read.ts';
+import { allAnonymousVolumes, excludedNameOf } from '../../model/volumes/anonymous.ts';
 import { volumeSources } from '../../model/volumes/of-slot.ts';
 import { hasDomainRule, nonRedirectRoutes } from '../../network/domains/access/names.ts';
 import { protectsPath } from '../../network/domains/access/sites.ts';
@@ -90,7 +91,11 @@ function backupLosses(state: State, change: Change, changed: readonly ServiceSpe
     const saved = changed.flatMap((spec) =>
       volumeSources(spec).filter((one) => mayHaveData(state, spec, one)),
     );
-    const kept = saved.filter((source) => mounted.includes(source));
+    const anonymous = allAnonymousVolumes(state).filter(({ isWritten, isFormer }) => isWritten && !isFormer);
+    const kept = [
+      ...saved.filter((source) => mounted.includes(source)),
+      ...anonymous.map(({ volume }) => excludedNameOf(state, volume)),
+    ];
     const before = [settings, ...members.map((one) => one.settings)];
     return settingsIn(steps).flatMap((after) => [
       ...(after.exclude ?? [])

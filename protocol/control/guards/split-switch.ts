@@ -1,14 +1,16 @@
 /**
  * Finds a switch to another copy of a service's data that would leave a task writing the old one (rule D44).
  * Only its own host can stop a task in time. Another host may be cut off, and then both copies get writes.
+ * Replicas are replaced in turn, so those that share their data would also write both.
  */
 
 import { addTaskToCandidate, candidatesOf, singleTaskRequest } from '../../auction/candidates/candidates.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { filterRefusal } from '../../auction/filters/index.ts';
+import { specifiedSlots } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { isPathWithin } from '../../base/formats/folder.ts';
+import { isBindPath, isPathWithin } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import { slotIndex, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
@@ -21,7 +23,7 @@ import {
   type Service,
 } from '../../model/services/read.ts';
 import { volumeExists, volumeHome } from '../../model/volumes/home.ts';
-import { multiHostSourcesOf, remoteVolumesOf, slotVolumes } from '../../model/volumes/of-slot.ts';
+import { allWrittenSourcesOf, multiHostSourcesOf, remoteVolumesOf } from '../../model/volumes/of-slot.ts';
 import { writableMountsOf } from '../../model/volumes/removed-folders.ts';
 import { hostsWithData } from '../../model/volumes/search.ts';
 import { activeClaims } from '../../network/domains/served.ts';
@@ -29,7 +31,7 @@ import { isHealthy } from '../../rows/records/claim.ts';
 import { sourcesGainedBy, sourcesHiddenBy, versionsInUse } from '../../views/queries/fallback-data.ts';
 import { hasFailedUpdate } from '../../views/queries/update-outcome.ts';
 import { type Change, type ChangeGuard, faultsPerService } from './change.ts';
-import { refreshAdvice, type SwitchToCopies } from './task-volumes.ts';
+import { isOneForAllTasks, refreshAdvice, type SwitchToCopies, volumeAfterChange } from './task-volumes.ts';
 
 export const splitSwitchGuard: ChangeGuard = (state, change) => {
   return faultsPerService(change, ({ held, spec, part }) =>
@@ -53,23 +55,52 @@ function splitSwitchFault(state: State, change: Change, held: Service, spec: Ser
   if (hidden.length === 0 || (hasJobMode(held.spec) && !held.schedule)) return null;
   const planned = { held, spec, copies: sourcesInPlaceOf(state, held, spec, hidden) };
   const obstacle = findSwitchObstacle(state, change, planned);
-  if (!obstacle) return null;
+  if (!obstacle && !partsReplicas(state, change, planned, hidden)) return null;
+  const steps = stopAdvice(change, held, refreshAdvice(state, change, planned));
+  if (!obstacle)
+    return `some replicas would go on writing the old copy after the switch, since they share it and are replaced in turn: ${steps}`;
   const { id, origin } = obstacle.claim.row;
   const task = `${taskName(state, id)} on ${hostName(state, origin)}`;
-  const steps = stopAdvice(change, held, refreshAdvice(state, change, planned));
   const advice = describeObstacle(state, obstacle, steps);
   return `${task} could go on writing the old copy after the switch, since ${advice}`;
+}
+
+/** True if replicas that share their data would be on different copies of it during the update. */
+function partsReplicas(state: State, change: Change, planned: SwitchToCopies, hidden: string[]): boolean {
+  const { held, spec, copies } = planned;
+  // All tasks of a run have the same version. And a new folder with each release is a way to ship code.
+  if (held.schedule || [...hidden, ...copies].every(isBindPath)) return false;
+  const isShared = (of: ServiceSpec, source: string): boolean =>
+    isOneForAllTasks(state, change, { spec: of, source });
+  const sharesOriginal = versionsInUse(state, held).some((one) =>
+    allWrittenSourcesOf(one.spec).some((source) => hidden.includes(source) && isShared(one.spec, source)),
+  );
+  if (!sharesOriginal || switchesOf(state, change, planned).length === 0) return false;
+  // An added replica starts on the copy before the first one is replaced.
+  const willShare = replicasOf(spec) > 1 && copies.some((source) => isShared(spec, source));
+  return willShare || specifiedSlots(state, held).length > 1;
+}
+
+const serviceAfter = (state: State, { held, spec }: SwitchToCopies): Service => ({
+  ...held,
+  ...placementDemandsOf(state.table, held.id, spec),
+  spec,
+});
+
+function switchesOf(state: State, change: Change, planned: SwitchToCopies): Switch[] {
+  const next = serviceAfter(state, planned);
+  return stayingWriters(state, planned.held, planned.spec).flatMap(
+    (claim) => switchOf(state, change, next, claim, planned.copies) ?? [],
+  );
 }
 
 export function findSwitchObstacle(
   state: State,
   change: Change,
-  { held, spec, copies }: SwitchToCopies,
+  planned: SwitchToCopies,
 ): Obstacle | undefined {
-  const next = { ...held, ...placementDemandsOf(state.table, held.id, spec), spec };
-  const switches = stayingWriters(state, held, spec).flatMap(
-    (claim) => switchOf(state, change, next, claim, copies) ?? [],
-  );
+  const next = serviceAfter(state, planned);
+  const switches = switchesOf(state, change, planned);
   const all = switches.map((one) => ({ ...one, reason: whyHostRefuses(state, next, one, switches) }));
   // After a stop, a task whose host refuses it would stay down. So such a host is named first.
   return all.find(({ reason }) => reason !== null) ?? all.find(changesHost);
@@ -128,10 +159,11 @@ function switchOf(
 }
 
 /** Returns null if the task would get an empty volume. */
-function findCopy(state: State, { facts }: Change, next: Service, row: ClaimEntry['row'], source: string) {
-  const { name = source } = slotVolumes(state, next, row.id).find((one) => one.source === source) ?? {};
+function findCopy(state: State, change: Change, next: Service, row: ClaimEntry['row'], source: string) {
+  const { facts } = change;
+  const name = volumeAfterChange(state, change, { spec: next.spec, source }, row.id);
   // Nobody searches for these, so each may be a copy that the task's host has or reaches.
-  const isOnAnyHost = [...multiHostSourcesOf(next.spec), ...remoteVolumesOf(next)].includes(name);
+  const isOnAnyHost = multiHostSourcesOf(next.spec).includes(source) || remoteVolumesOf(next).includes(name);
   if (isOnAnyHost || isGlobal(next.spec)) return { name, host: row.origin };
   const found = facts?.volumes ? hostsWithData(facts.volumes, name) : [];
   const host = volumeExists(state, name) ? volumeHome(state, name) : found[0];

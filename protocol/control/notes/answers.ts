@@ -50,20 +50,14 @@ export const NOTE_ANSWERS: Record<NoteKind, WhyHarmless | KnownHarm> = {
   'unchecked-folder':
     'A guard asks before a writer is replaced, and a reader only keeps the files that it has.',
   'shared-folder': 'Several hosts write a folder only if the file calls it shared.',
-  'system-folder': {
-    knownHarm: 'A task that writes a system path can start on another host, without its files.',
-  },
   'live-folder': 'The command copies these read-only paths as it always does, and the host keeps its files.',
   'volume-driver':
     'Several hosts write a volume only if the file says so, and an existing volume stays as it is.',
-  'replica-volumes': {
-    knownHarm: 'Each replica gets a volume of its own, so it lacks what the others have written.',
-  },
   'unfit-platform':
     'Such a host has no task of the service, since a guard refuses an image that would end one.',
   'other-writer':
     'The file names that volume, and a task waits rather than write it beside the same program.',
-  backup: { knownHarm: 'A backup leaves out some of the data of its stack, and succeeds all the same.' },
+  backup: "A backup fails if it leaves out data of the hosts' own disks that nobody has excluded.",
   'release-backup': 'The release has its backup, or the user has chosen to go without.',
   'open-port':
     "The file itself publishes these ports, and a guard refuses one that leads around a service's rule.",
@@ -102,9 +96,6 @@ export const NOTE_ANSWERS: Record<NoteKind, WhyHarmless | KnownHarm> = {
     "The stop deletes nothing: only a prune that somebody gives to Docker would, as after Compose's `down`.",
   'beside-compose':
     'The Compose project keeps running, and a task waits rather than write one of its volumes.',
-  'anonymous-volume': { knownHarm: 'A task starts with an empty anonymous volume after it has moved.' },
-  'renewed-volume': { knownHarm: 'An update empties an anonymous volume that the image fills.' },
-  'unmounted-data': { knownHarm: 'A store without a mount loses its files with its container.' },
   'next-run': 'The job runs when its schedule says.',
   'no-run': 'The job waits for a host, or its own schedule has no further run, and no data is touched.',
   'unstored-file': 'The deploy is made, and the user still has the file of which the mesh lacks a copy.',

@@ -3,15 +3,14 @@
  * (rules D6, D25, D26).
  */
 
-import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { StaleBindMount } from '../../base/engine.ts';
 import { isNetworkFileSystem } from '../../base/formats/folder.ts';
 import type { State } from '../../base/state.ts';
 import { sortedNames } from '../../membership/verdict/view.ts';
 import { bindDeviceOf } from '../../model/services/options/mounts.ts';
-import { hasJobMode, isGlobal, isOneOff, replicasOf } from '../../model/services/read.ts';
+import { hasJobMode, isGlobal, replicasOf } from '../../model/services/read.ts';
 import { sharedFoldersOf } from '../../model/services/shared-folders.ts';
-import { bindMountPlansOf, unlistedDataPaths } from '../../model/volumes/folders.ts';
+import { bindMountPlansOf } from '../../model/volumes/folders.ts';
 import { volumeDrivers } from '../../model/volumes/of-slot.ts';
 import type { ChangeStep } from '../guards/change.ts';
 import { type OriginAndFacts, STALE_MOUNT_TEXTS, staleBindMountsOf } from '../guards/folders.ts';
@@ -71,14 +70,6 @@ export function sharedFolderNotes(
     ];
   });
   return notes.map((text) => `${spec.Name}: ${text}`);
-}
-
-export function unlistedDataPathNotes(_state: State, spec: ServiceSpec): string[] {
-  if (isOneOff({ spec })) return [];
-  return unlistedDataPaths(spec).map(
-    (path) =>
-      `${spec.Name}: the system path ${path} does not count as data, so a new task may start without its files, or beside the old one. If the service only reads it, add :ro. Otherwise add \`x-shoal: {data: true}\` to the mount, and run all tasks that mount it on one host`,
-  );
 }
 
 export function uncheckedFolderNotes(state: State, step: ChangeStep, source: OriginAndFacts): string[] {

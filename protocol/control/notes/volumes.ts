@@ -6,7 +6,6 @@ import type { State } from '../../base/state.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import { volumeHome } from '../../model/volumes/home.ts';
 import { driverNotesForSpec } from '../../model/volumes/notes.ts';
-import { replicaSharingNotes } from '../../model/volumes/replicas.ts';
 import { unansweredSearchNotes } from '../../model/volumes/search.ts';
 import {
   mayWriteBeside,
@@ -22,15 +21,6 @@ export const unsearchedHostNotes = (state: State, { spec }: ChangeStep, { facts 
 
 export const volumeDriverNotes = (state: State, { held, spec, result }: StepWithResult): string[] =>
   result?.result === 'unchanged' ? [] : driverNotesForSpec(state, held?.spec, spec);
-
-/**
- * Call this once the succession of services is stored, since a renamed service shares no volume with its
- * successor.
- */
-export function replicaVolumeNotes(state: State, { held, spec }: ChangeStep, { services }: Change): string[] {
-  const specs = services.map((step) => step.spec);
-  return replicaSharingNotes(state, held?.spec, spec, specs);
-}
 
 export function otherWriterNotes(
   state: State,

@@ -5,7 +5,12 @@ import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';
 import { isPathWithin } from '../../base/formats/folder.ts';
-import { LABEL_PREFIX, SAME_HOST_LABEL, SHARED_VOLUME_LABEL } from '../../base/formats/labels.ts';
+import {
+  LABEL_PREFIX,
+  SAME_HOST_LABEL,
+  SHARED_VOLUME_LABEL,
+  VOLUME_DATA_LABEL,
+} from '../../base/formats/labels.ts';
 import { isStackOfUser } from '../../base/formats/rights.ts';
 import type { State } from '../../base/state.ts';
 import { fileUses } from '../../model/files/uses.ts';
@@ -74,7 +79,8 @@ function hostMount(state: State, { mounts }: User, mount: SpecMount): string[] {
     );
   if (mount.Type === 'volume') {
     const isOwn = (key: string) =>
-      key.startsWith(LABEL_PREFIX) && key !== SAME_HOST_LABEL && key !== SHARED_VOLUME_LABEL;
+      key.startsWith(LABEL_PREFIX) &&
+      ![SAME_HOST_LABEL, SHARED_VOLUME_LABEL, VOLUME_DATA_LABEL].includes(key);
     const isPlain = !driverOf(mount) && !Object.keys(mount.VolumeOptions?.Labels ?? {}).some(isOwn);
     return isPlain ? [] : [`the volume ${mount.Source || mount.Target} with a driver or options`];
   }

@@ -7,6 +7,7 @@ import { candidatesOf, placementRequest } from '../../auction/candidates/candida
 import type { Candidate } from '../../auction/filters/filter.ts';
 import { filterRefusal } from '../../auction/filters/index.ts';
 import { finishedJobRecord } from '../../auction/jobs/finished.ts';
+import { interruptedClaim } from '../../auction/jobs/interrupted.ts';
 import { queuedJobSlots } from '../../auction/jobs/turns.ts';
 import { type Nomination, nominateAmong } from '../../auction/placement/nominate.ts';
 import { handOverRemoteVolumes } from '../../auction/placement/pass-on.ts';
@@ -64,7 +65,10 @@ export function* simulateAuctions(
   copies: ReportedImageCopies,
   vacancies: readonly VacantSlot[],
 ): PausableComputation<void> {
-  let open = vacancies.filter(({ service, view }) => view.open && !hasOneOffBegun(trial, service, view.slot));
+  let open = vacancies.filter(
+    ({ service, view }) =>
+      view.open && !hasOneOffBegun(trial, service, view.slot) && !interruptedClaim(trial, service, view),
+  );
   if (open.length === 0) return;
   const auctions: Auctions = { trial, copies, candidates: candidatesOf(trial) };
   for (let round = 0; open.length > 0; round++) {

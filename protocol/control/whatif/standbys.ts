@@ -10,6 +10,7 @@ import type { HostId } from '../../base/identity.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
+import { isLostHost } from '../../membership/verdict/lost.ts';
 import { hostName, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { failoverCommand } from '../../model/volumes/failover-name.ts';
@@ -17,7 +18,6 @@ import { whyTwoWriters } from '../../model/volumes/handover.ts';
 import { volumeHome } from '../../model/volumes/home.ts';
 import {
   bestStandby,
-  isLostHost,
   type StandbySyncTimes,
   standbyPlan,
   volumeToFailOver,

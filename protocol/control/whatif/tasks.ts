@@ -1,9 +1,9 @@
 /** Describes what becomes of the tasks in a simulation, and why. */
 
-import { pinningDatabase } from '../../auction/candidates/anonymous-home.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { claimStatus } from '../../auction/claims/status.ts';
 import { lastFailureText, taskReasonText } from '../../auction/claims/texts.ts';
+import { interruptedClaim } from '../../auction/jobs/interrupted.ts';
 import { lastSlotFailure } from '../../auction/placement/bid.ts';
 import { awaitedDependencyOfSlot } from '../../auction/slots/dependencies.ts';
 import { hasOneOffBegun, isRunningJob } from '../../auction/slots/one-off.ts';
@@ -17,8 +17,9 @@ import type { State } from '../../base/state.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { hostName, isDrained, liveHosts } from '../../membership/verdict/view.ts';
 import { hasJobMode, isGlobal, type Service } from '../../model/services/read.ts';
-import { inheritedAnonymousVolumes, isScratchPath } from '../../model/volumes/anonymous.ts';
+import { hasFiles } from '../../model/volumes/anonymous.ts';
 import { homesOnOtherHosts } from '../../model/volumes/home.ts';
+import { inheritedAnonymousVolumes } from '../../model/volumes/inherited.ts';
 import { whyDataLost } from '../../model/volumes/lost.ts';
 import type { StandbySyncTimes } from '../../model/volumes/standbys.ts';
 import { isClaimActive, isHealthy } from '../../rows/records/claim.ts';
@@ -90,6 +91,8 @@ function endingOf(trial: State, vacancy: VacantSlot, claim: ClaimEntry | undefin
     return { outcome: 'ends', why: 'a job runs to completion on a drained host' };
   if (hasOneOffBegun(trial, service, view.slot))
     return { outcome: 'ends', why: 'the temporary container of `shoal run` is never started a second time' };
+  if (interruptedClaim(trial, service, view))
+    return { outcome: 'ends', why: 'its restart policy does not let it start again' };
   const data = awaitedData(trial, service, view.slot);
   if (data !== null) return { outcome: 'data', why: data };
   if (nomination) {
@@ -112,9 +115,9 @@ function endingOf(trial: State, vacancy: VacantSlot, claim: ClaimEntry | undefin
 }
 
 function awaitedData(trial: State, service: Service, slot: Slot): string | null {
-  const away = homesOnOtherHosts(trial, service, slot, NO_HOST_ID)
-    .concat(pinningDatabase(trial, slot)?.host ?? [])
-    .find((home) => isDrained(trial, home) || !liveHosts(trial).includes(home));
+  const away = homesOnOtherHosts(trial, service, slot, NO_HOST_ID).find(
+    (home) => isDrained(trial, home) || !liveHosts(trial).includes(home),
+  );
   return (
     whyDataLost(trial, service, slot) ??
     (away === undefined ? null : `its data is on ${hostName(trial, away)}`)
@@ -130,9 +133,7 @@ function moveOf(
   const failed = isHealthy(claim?.body) ? undefined : lastSlotFailure(trial, service, view.slot);
   const isOld = claim !== undefined && !isWantedGeneration(trial, service, view.slot, claim.row.group);
   const updateFault = isOld ? updateFailures(trial, service).why : null;
-  const left = inheritedAnonymousVolumes(trial, view.slot).filter(
-    ({ host, path }) => host !== to && !isScratchPath(path),
-  );
+  const left = inheritedAnonymousVolumes(trial, view.slot).filter((one) => one.host !== to && hasFiles(one));
   const warnings = [
     failed && `is already failing: ${lastFailureText(trial, failed)}`,
     isOld && `gets the new version${updateFault ? `, which has failed: ${updateFault}` : ' immediately'}`,

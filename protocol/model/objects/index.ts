@@ -25,6 +25,7 @@ import { muteType } from './types/mute.ts';
 import { networkType } from './types/network.ts';
 import { acmeOrderType } from './types/order.ts';
 import { removedFoldersType } from './types/removed-folders.ts';
+import { removedJobsType } from './types/removed-jobs.ts';
 import { secretType } from './types/secret.ts';
 import { stackDeploysType } from './types/stack-deploys.ts';
 import { composeFileType } from './types/stack-file.ts';
@@ -66,6 +67,7 @@ export const OBJECT_TYPES: ObjectType[] = [
   dataRewindsType,
   abandonedCopyType,
   removedFoldersType,
+  removedJobsType,
   stackDeploysType,
   composeFileType,
   publicZoneType,

@@ -15,6 +15,7 @@ import { hasBegun } from '../services/releases/record.ts';
 import { isOnlyForceUpdate, setupOf } from '../services/releases/setup.ts';
 import { fieldGroupRow } from '../services/rows.ts';
 import { RUN_NOW_GROUP, type Schedule, scheduleOf } from '../services/schedule.ts';
+import { leavesTicksToOthers } from './minority.ts';
 import { type ScheduledRun, scheduledRuns } from './runs.ts';
 import { scheduleNow, ticksAround } from './ticks.ts';
 
@@ -29,11 +30,30 @@ export interface DueTask extends Pick<ScheduledRun, 'at' | 'isManual' | 'tasks'>
 
 /** `slots`: those that the specification asks for. Each host of a global job keeps the schedule by itself. */
 export function dueJobTasks(state: State, service: Service, slots: readonly Slot[]): DueTask[] {
+  const tasks = tasksBySchedule(state, service, slots, true);
+  if (!tasks.some(beginsByTick) || !leavesTicksToOthers(state, service)) return tasks;
+  return tasksBySchedule(state, service, slots, false).filter((task) => !beginsByTick(task));
+}
+
+const beginsByTick = ({ stage, isManual }: DueTask): boolean => stage !== 'running' && !isManual;
+
+/** Returns the tick that would be due if this host heard enough other hosts (rule J12). */
+export function withheldTick(state: State, service: Service): Millis | undefined {
+  if (!service.schedule || !leavesTicksToOthers(state, service)) return undefined;
+  return tasksBySchedule(state, service, service.slots, true).find(beginsByTick)?.at;
+}
+
+function tasksBySchedule(
+  state: State,
+  service: Service,
+  slots: readonly Slot[],
+  countsTicks: boolean,
+): DueTask[] {
   const { schedule } = service;
   if (!schedule || isStopped(service)) return [];
   const now = scheduleNow(state);
   const since = scheduledSince(state, service, schedule, (at) => clampToPast(state, at, now));
-  const job = { service, schedule, now, since };
+  const job = { service, schedule, now, since, countsTicks };
   const runs = scheduledRuns(state, service, now);
   if (!isGlobal(service.spec)) return dueAmong(state, job, slots.slice(0, MAX_RUN_TASKS), runs);
   const byHost = Map.groupBy(runs, ({ index }) => index);
@@ -46,6 +66,8 @@ interface Job {
   now: Millis;
   /** ticks and requests before this time do not count */
   since: Millis;
+  /** false: only an operator's request begins a run */
+  countsTicks: boolean;
 }
 
 function dueAmong(state: State, job: Job, slots: readonly Slot[], runs: readonly ScheduledRun[]): DueTask[] {
@@ -81,7 +103,7 @@ function dueAmong(state: State, job: Job, slots: readonly Slot[], runs: readonly
         .slice(0, Math.max(0, concurrency - running.length))
         .map((slot) => ({ slot, ...task(first, 'queued') })),
     ];
-  const tick = ticksAround(state.calendar, schedule, now).latest;
+  const tick = job.countsTicks ? ticksAround(state.calendar, schedule, now).latest : 0;
   const asked = requestedAt(state, job);
   const at = Math.max(tick > idleSince ? tick : 0, asked > (first?.at ?? 0) ? asked : 0);
   const run = { at, isManual: at === asked || undefined, tasks: slots.length };

@@ -4,24 +4,19 @@
  */
 
 import type { HostId } from '../../base/identity.ts';
-import { type Slot, slotService } from '../../base/slot.ts';
+import { type Slot, slotIndex, slotOf, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
-import { isDrained } from '../../membership/verdict/view.ts';
-import type { AnonymousVolumeUse, CopyBody } from '../../rows/records/copy.ts';
-import type { Generation } from '../../rows/records/generation.ts';
-import type { RowEntry } from '../../rows/records/kind.ts';
-import { isRemovedHost } from '../../rows/records/merge.ts';
-import { anonymousCopyEntries, bodyByOrigin } from '../../rows/records/table.ts';
-import { checkedMountsOf } from '../services/options/mounts.ts';
-import type { Service } from '../services/read.ts';
-import { copyHostsOf, homeWithData } from './home.ts';
-import { asksToStartFirst, cannotRunSideBySide } from './replacement.ts';
+import type { AnonymousVolumeUse } from '../../rows/records/copy.ts';
+import { anonymousCopyEntries, entriesOf } from '../../rows/records/table.ts';
+import { latestHomeRow } from './home-row.ts';
 
 export interface AnonymousVolumeRecord extends AnonymousVolumeUse {
   volume: string;
+  /** the volume's home, or the host whose copy was given up */
   host: HostId;
   since: Millis;
+  isGivenUp: boolean;
 }
 
 /**
@@ -35,54 +30,67 @@ const SCRATCH = /^\/(?:tmp|run|var\/(?:run|cache|log))(?:\/|$)/;
 export const isScratchPath = (path: string): boolean => SCRATCH.test(path);
 
 /**
- * A host that has joined again has a new id. Once an operator has chosen that host, the row of its former id
- * counts for it, until it has written a row under the new id.
+ * Returns the record of a volume's home, since a move leaves a copy behind. A home that has no row yet, as a
+ * host that has joined again, gets that of another host. Undefined for a named volume.
  */
-function read(state: State, { row, body }: RowEntry<CopyBody>): AnonymousVolumeRecord[] {
-  const host = homeWithData(state, row.id) ?? row.origin;
-  const isReplaced = host !== row.origin && bodyByOrigin(state.table, 'copy', row.id, host, host)?.unnamed;
-  return body.unnamed && !isReplaced ? [{ ...body.unnamed, volume: row.id, host, since: body.since }] : [];
+export function anonymousRecordOf(state: State, volume: string): AnonymousVolumeRecord | undefined {
+  const { table } = state;
+  const rows = entriesOf(table, 'copy', volume).filter(({ body }) => body.unnamed);
+  if (rows.length === 0) return undefined;
+  const home = latestHomeRow(table, volume);
+  const chosen = home?.filled ? home.host : null;
+  const oldestFirst = rows.toSorted((a, b) => a.body.since - b.body.since);
+  const counted = oldestFirst.find(
+    ({ row, body }) =>
+      !body.gone && !home?.forgotten.some(([host, since]) => host === row.origin && since === body.since),
+  );
+  if (chosen === null && rows.every(({ body }) => body.gone)) return undefined;
+  const own = rows.find(({ row, body }) => row.origin === chosen && !body.gone) ?? counted ?? oldestFirst[0]!;
+  const restored = rows.find(({ row, body }) => isRestoredSlot(body.unnamed!.slot) && row.hlc > own.row.hlc);
+  const { unnamed, since } = (restored ?? own).body;
+  const use = unnamed!;
+  const slot = (isRestoredSlot(use.slot) && slotOfTask(state, use.task)) || use.slot;
+  const isGivenUp = chosen === null && counted === undefined;
+  return { ...use, slot, volume, host: chosen ?? own.row.origin, since, isGivenUp };
 }
+
+const RESTORED = 'restored.';
+
+/** A restore comes before its services and their ids, so its record names the task in place of the slot. */
+export const restoredSlotOf = (task: string): Slot => RESTORED + task;
+
+const isRestoredSlot = (slot: Slot): boolean => slot.startsWith(RESTORED);
+
+export function slotOfTask({ services }: State, task: string): Slot | undefined {
+  const dot = task.lastIndexOf('.');
+  const service = [...services.values()].find(({ name }) => name === task.slice(0, dot));
+  return service && slotOf(service.id, task.slice(dot + 1));
+}
+
+const recordsIn = (state: State, slots: Iterable<Slot>): AnonymousVolumeRecord[] =>
+  [...new Set([...slots].flatMap((slot) => anonymousCopyEntries(state.table, slot).map(({ row }) => row.id)))]
+    .flatMap((volume) => anonymousRecordOf(state, volume) ?? [])
+    .sort((a, b) => a.since - b.since || (a.volume < b.volume ? -1 : 1));
+
+/** True while the volume has only its image's files. It is then recorded just to be handed over. */
+export const isOnlySeeded = ({ onlyImage }: AnonymousVolumeUse): boolean => onlyImage !== undefined;
 
 /** Lists the volumes that a slot has or had, on all hosts, the oldest first. */
 export const anonymousVolumesOf = (state: State, slot: Slot): AnonymousVolumeRecord[] =>
-  anonymousCopyEntries(state.table, slot)
-    .flatMap((entry) => read(state, entry))
-    .sort((a, b) => a.since - b.since || (a.volume < b.volume ? -1 : 1));
+  anonymousRecordsOf(state, slot).filter((one) => !isOnlySeeded(one));
+
+/** Like `anonymousVolumesOf`, but with the volumes that have only their image's files. */
+export function anonymousRecordsOf(state: State, slot: Slot): AnonymousVolumeRecord[] {
+  if (state.table.unnamedBySlot.size === 0) return [];
+  const task = `${state.services.get(slotService(slot))?.name}.${slotIndex(slot)}`;
+  return recordsIn(state, [slot, restoredSlotOf(task)]).filter((one) => one.slot === slot);
+}
+
+export const hasTaskLeftVolume = (state: State, { slot, path, volume }: AnonymousVolumeRecord): boolean =>
+  anonymousVolumesOf(state, slot).findLast((one) => one.path === path && !one.isFormer)?.volume !== volume;
 
 export const allAnonymousVolumes = (state: State): AnonymousVolumeRecord[] =>
-  [...state.table.unnamedBySlot.keys()].flatMap((slot) => anonymousVolumesOf(state, slot));
-
-/** True if the service asks for new tasks beside the old ones, and nothing else rules that out. */
-export const asksAndCanStartFirst = (service: Service): boolean =>
-  asksToStartFirst(service) && !cannotRunSideBySide(service);
-
-/**
- * Lists the volumes that a new container of this generation takes over. An update that starts first leaves
- * them to the old container.
- */
-export function inheritedAnonymousVolumes(
-  state: State,
-  slot: Slot,
-  generation?: Generation,
-): AnonymousVolumeRecord[] {
-  const service = state.table.unnamedBySlot.has(slot) && state.services.get(slotService(slot));
-  if (!service) return [];
-  const wanted = generation === undefined ? [service.generation, ...service.alike] : [generation];
-  return anonymousVolumesOf(state, slot).filter(
-    (one) => !one.isFormer && (wanted.includes(one.generation) || !asksAndCanStartFirst(service)),
-  );
-}
-
-/**
- * True if an update hands anonymous volumes from the slot's old container to its new one. `host`: only on
- * that host.
- */
-export function inheritsAnonymousVolumes(state: State, slot: Slot, host?: HostId): boolean {
-  const service = state.table.unnamedBySlot.has(slot) && state.services.get(slotService(slot));
-  if (!service || asksAndCanStartFirst(service)) return false;
-  return inheritedAnonymousVolumes(state, slot).some((one) => host === undefined || one.host === host);
-}
+  recordsIn(state, state.table.unnamedBySlot.keys()).filter((one) => !isOnlySeeded(one));
 
 /**
  * The data folders of PostgreSQL, MySQL, MariaDB, MongoDB and RabbitMQ, in their official images and those of
@@ -94,42 +102,30 @@ const DATABASE =
 export const isDatabasePath = (path: string): boolean => DATABASE.test(path);
 
 /** If the agent cannot see the files, the data folder of a database counts as filled. */
-export const hasFiles = ({ path, holds }: AnonymousVolumeRecord): boolean =>
+export const hasFiles = ({ path, holds }: AnonymousVolumeUse): boolean =>
   holds ? holds !== 'nothing' : DATABASE.test(path);
 
-export const isAnonymousGivenUp = (state: State, { volume, host }: AnonymousVolumeRecord): boolean =>
-  homeWithData(state, volume) !== host && !copyHostsOf(state, volume).includes(host);
+/** False only if the agent has seen the volume untouched. */
+export const mayHoldData = ({ holds }: AnonymousVolumeUse): boolean => holds !== 'nothing';
 
-const isDatabase = (one: AnonymousVolumeRecord): boolean =>
-  one.holds === 'aof' || (DATABASE.test(one.path) && hasFiles(one));
+/** Nothing but an operator gives such a volume up. Redis does not count, since it may be a cache. */
+export const holdsDatabase = (one: AnonymousVolumeUse): boolean => DATABASE.test(one.path) && hasFiles(one);
 
-/** True if the service now has a tmpfs at the volume's path, which is how an operator declares a cache. */
-function isNowInMemory(state: State, { slot, path }: AnonymousVolumeRecord): boolean {
-  const service = state.services.get(slotService(slot));
-  const mounts = service ? checkedMountsOf(service.spec.TaskTemplate) : [];
-  return mounts.some(({ Type, Target }) => Type === 'tmpfs' && Target === path);
+/** Returns the part of a record that a row has. */
+export function useIn(record: AnonymousVolumeRecord): AnonymousVolumeUse {
+  const { volume, host, since, isGivenUp, ...use } = record;
+  return use;
 }
 
-/**
- * Lists the anonymous volumes for which the slot waits as it does for named volumes. Most Redis snapshots
- * belong to caches, so a volume with one counts only while its host is drained, also during the reboot for
- * which it was drained.
- */
-export const anonymousDatabaseVolumes = (state: State, slot: Slot): AnonymousVolumeRecord[] =>
-  anonymousBlockingDrain(state, slot).filter(
-    (one) => isDatabase(one) || (isDrained(state, one.host) && !isRemovedHost(state.table, one.host)),
-  );
+/** Returns what a new copy says about its task, so that the task finds it after the old copy is deleted. */
+export function anonymousUseFor(state: State, volume: string): AnonymousVolumeUse | undefined {
+  const record = anonymousRecordOf(state, volume);
+  return record && useIn(record);
+}
 
-/**
- * Lists the anonymous volumes from which no drain or move may separate the slot. A volume that the slot has
- * left already, as under an older version, does not count.
- */
-export function anonymousBlockingDrain(state: State, slot: Slot): AnonymousVolumeRecord[] {
-  const all = inheritedAnonymousVolumes(state, slot);
-  return all.filter(
-    (one) =>
-      (isDatabase(one) || (one.hasRdb && !isNowInMemory(state, one))) &&
-      all.findLast(({ path }) => path === one.path) === one &&
-      !isAnonymousGivenUp(state, one),
-  );
+/** Returns the name under which `exclude` of a backup lists a volume: `SERVICE:PATH` for an anonymous one. */
+export function excludedNameOf(state: State, volume: string): string {
+  const use = anonymousRecordOf(state, volume);
+  const service = use?.isFormer === false ? state.services.get(slotService(use.slot)) : undefined;
+  return use && service ? `${service.name}:${use.path}` : volume;
 }

@@ -3,12 +3,11 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { VolumePlan } from '../../base/engine.ts';
 import { isBindPath } from '../../base/formats/folder.ts';
-import { EXTERNAL_VOLUMES_LABEL, SAME_HOST_LABEL, SHARED_VOLUME_LABEL } from '../../base/formats/labels.ts';
+import { SHARED_VOLUME_LABEL } from '../../base/formats/labels.ts';
 import { fillSlotTemplate, hasTemplate } from '../../base/formats/templates.ts';
 import { type Slot, slotIndex, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { readIfValid } from '../../base/wire/shape.ts';
-import type { AnonymousVolumeUse } from '../../rows/records/copy.ts';
 import { entriesOf, latestEntry, rowIds } from '../../rows/records/table.ts';
 import { isSystemPathOf } from '../services/data-folders.ts';
 import { containerJoins } from '../services/options/joins.ts';
@@ -22,9 +21,11 @@ import {
   mountsOption,
   type SpecMount,
 } from '../services/options/mounts.ts';
-import { isGlobal, isOneOff, replicasOf, type Service } from '../services/read.ts';
+import { isGlobal, replicasOf, type Service } from '../services/read.ts';
 import { followedWriterFolders } from '../services/read-folders.ts';
 import { sharedFoldersOf } from '../services/shared-folders.ts';
+import { type AnonymousVolumeRecord, anonymousRecordOf } from './anonymous.ts';
+import { anonymousDataOf } from './anonymous-data.ts';
 
 export interface SlotVolume {
   /** name in the specification */
@@ -114,17 +115,25 @@ export const writesVolumes = ({ spec }: Pick<Service, 'spec'>): boolean =>
   mountsOf(spec).some(({ ReadOnly }) => ReadOnly !== true) ||
   containerJoins(spec).some(({ part, isReadOnly }) => part === 'volumes' && !isReadOnly);
 
-/**
- * Returns the volumes of a slot. A volume that only one service names exists once per replica, so that no two
- * tasks write the same volume. A shared volume or a bind mount exists once for all tasks (rule D9).
- */
-export function slotVolumes(state: State, service: Service, slot: Slot): SlotVolume[] {
+/** `sharing.ts` decides which of these volumes exist once for all tasks (rule D9). */
+export function namedSlotVolumes(state: State, service: Service, slot: Slot): SlotVolume[] {
   const index = indexOf(service.spec, slot);
   return mountsOf(service.spec).map((mount) => ({
     source: mount.Source,
-    name: isSharedByAllTasks(state, mount.Source) ? mount.Source : replicaVolumeName(mount.Source, index),
+    name:
+      index !== 1 && isSharedByAllTasks(state, mount.Source)
+        ? mount.Source
+        : replicaVolumeName(mount.Source, index),
     how: howToMake(mount),
   }));
+}
+
+/** Returns the volumes of a slot, with the anonymous ones that are data. */
+export function slotVolumes(state: State, service: Service, slot: Slot): SlotVolume[] {
+  const named = namedSlotVolumes(state, service, slot);
+  const anonymous = isGlobal(service.spec) ? [] : anonymousDataOf(state, service, slot);
+  if (anonymous.length === 0) return named;
+  return [...named, ...anonymous.map(({ volume }) => ({ source: volume, name: volume, how: {} }))];
 }
 
 export function slotVolumeNames(state: State, slot: Slot): string[] {
@@ -189,53 +198,27 @@ const isOfReplica = (volume: string, source: string): boolean => {
 
 const specsIn = ({ services }: State): ServiceSpec[] => [...services.values()].map(({ spec }) => spec);
 
-/** Returns whether all tasks share the volume, as decided when it was created; null: not decided yet. */
+/** Returns whether all tasks share the volume, as a command has decided; null: not decided yet. */
 export const storedSharing = ({ table }: State, source: string): boolean | null =>
   hasTemplate(source)
     ? false
     : isBindPath(source) || (latestEntry(table, 'volume', source, 'home')?.body.isShared ?? null);
 
+/** Until the decision is stored, replicas share the volume unless they have their own. */
 export const isSharedByAllTasks = (state: State, source: string): boolean =>
-  storedSharing(state, source) ?? mustShare(specsIn(state), source);
-
-/**
- * Returns true if the volume must be shared: several services name it, it is external, or it has driver
- * options. Volumes with the same options may contain the same data, as on a file server. One-off commands do
- * not count, since they use the volume of the first replica.
- */
-function mustShare(specs: readonly ServiceSpec[], source: string): boolean {
-  const users = specs.filter((spec) => !isOneOff({ spec }) && volumeSources(spec).includes(source));
-  return (
-    users.length > 1 ||
-    users.some(
-      (spec) =>
-        spec.Labels?.[EXTERNAL_VOLUMES_LABEL]?.split(',').includes(source) ||
-        mountsOf(spec).some((mount) => mount.Source === source && driverOf(mount) !== undefined),
-    )
-  );
-}
-
-/**
- * Decides whether all tasks of these services share the volume. Existing replicas keep their volumes, unless
- * a service asks for one. Otherwise a new service could make three databases write one volume, and removing a
- * service could leave another service's replicas with empty volumes.
- */
-export function decideSharing(state: State, source: string, specs = specsIn(state)): boolean {
-  if (hasTemplate(source)) return false;
-  if (storedSharing(state, source) === true || specs.some((spec) => asksToShare(spec, source))) return true;
-  return otherReplicaVolumes(state, source).length === 0 && mustShare(specs, source);
-}
-
-const asksToShare = (spec: ServiceSpec, source: string): boolean =>
-  mountsOf(spec).some((mount) => mount.Source === source && labelsOf(mount)?.[SAME_HOST_LABEL] === 'true');
+  storedSharing(state, source) ?? otherReplicaVolumes(state, source).length === 0;
 
 /** Returns the volumes that further replicas have in place of `source`. */
-export const otherReplicaVolumes = ({ table }: State, source: string): string[] =>
-  rowIds(table, 'volume')
-    .filter(
-      (name) => isOfReplica(name, source) && latestEntry(table, 'volume', name, 'home')?.body.host !== null,
-    )
-    .sort();
+export function otherReplicaVolumes({ table }: State, source: string): string[] {
+  const idsOf = (kind: 'volume' | 'copy'): string[] =>
+    rowIds(table, kind).filter((name) => isOfReplica(name, source));
+  // A volume for which no host suited at first has a copy, but no row about its home.
+  const exists = (name: string): boolean => {
+    const home = latestEntry(table, 'volume', name, 'home');
+    return home ? home.body.host !== null : entriesOf(table, 'copy', name).some(({ body }) => !body.gone);
+  };
+  return [...new Set([...idsOf('volume'), ...idsOf('copy')])].filter(exists).sort();
+}
 
 /** Services that have this volume, or had it when they ran more tasks. */
 export function servicesUsingVolume(state: State, volume: string): Service[] {
@@ -247,20 +230,17 @@ export function servicesUsingVolume(state: State, volume: string): Service[] {
   );
 }
 
-const recordedUse = ({ table }: State, volume: string): AnonymousVolumeUse | undefined =>
-  entriesOf(table, 'copy', volume).find(({ body }) => body.unnamed)?.body.unnamed;
-
 /**
  * Tells which task has or had an anonymous volume. Undefined for other volumes, and once a service names this
  * one (rule D18).
  */
-export function anonymousUseOf(state: State, volume: string): AnonymousVolumeUse | undefined {
-  const use = recordedUse(state, volume);
+export function anonymousUseOf(state: State, volume: string): AnonymousVolumeRecord | undefined {
+  const use = anonymousRecordOf(state, volume);
   return use && !specsIn(state).some((spec) => volumeSources(spec).includes(volume)) ? use : undefined;
 }
 
 function slotOfAnonymous(state: State, volume: string): Slot | undefined {
-  const use = recordedUse(state, volume);
+  const use = anonymousRecordOf(state, volume);
   return use?.isFormer === false ? use.slot : undefined;
 }
 

@@ -12,6 +12,7 @@ import { shellQuote } from '../../base/text/shell-word.ts';
 import type { Millis } from '../../base/time.ts';
 import { isRecoveryOffered } from '../../base/words/volume-info.ts';
 import { hostsToUpgrade } from '../../membership/verdict/level.ts';
+import { isLostHost } from '../../membership/verdict/lost.ts';
 import {
   hostArgument,
   hostName,
@@ -32,7 +33,7 @@ import { isOnEachHost, knownVolumeNames } from './known.ts';
 import { isRemoteVolume, servicesUsingVolume, slotVolumeNames } from './of-slot.ts';
 import { dataRewindsOf, isDiscardedByRewind } from './rewinds.ts';
 import { type LatestVolumeBackup, latestBackupOf } from './saved.ts';
-import { bestStandby, hasDiscardedWrites, isLostHost, standbysOf } from './standbys.ts';
+import { bestStandby, hasDiscardedWrites, standbysOf } from './standbys.ts';
 import { setAsideOriginAndTime, volumesSetAsideWith } from './way-back.ts';
 
 /**

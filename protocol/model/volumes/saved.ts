@@ -8,9 +8,10 @@ import { readDuty } from '../../rows/records/duty.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import { meshBackupOf } from '../objects/mesh-backup.ts';
 import { backupPlanId, backupSettingsOf } from '../services/backups.ts';
+import { excludedNameOf } from './anonymous.ts';
 import { dataCreatedAt, volumeHome } from './home.ts';
 import { isOnEachHost } from './known.ts';
-import { isVolumeOfSource, servicesUsingVolume, volumeDrivers } from './of-slot.ts';
+import { anonymousUseOf, isVolumeOfSource, servicesUsingVolume, volumeDrivers } from './of-slot.ts';
 import { dataRewindsOf, isDiscardedByRewind } from './rewinds.ts';
 
 /** The part of the duty's memory that lists the backups, the newest first. */
@@ -36,9 +37,10 @@ export interface LatestVolumeBackup {
  * of workers.
  */
 function plansWith(state: State, volume: string) {
+  const listed = anonymousUseOf(state, volume) ? excludedNameOf(state, volume) : volume;
   const hasIt = ({ volume: only, exclude = [] }: Pick<BackupSettings, 'volume' | 'exclude'>): boolean =>
     only === undefined
-      ? !exclude.some((source) => isVolumeOfSource(source, volume))
+      ? !exclude.some((source) => isVolumeOfSource(source, listed))
       : isVolumeOfSource(only, volume);
   const ofMesh = isWorker(state.table, volumeHome(state, volume) ?? '') ? null : meshBackupOf(state);
   return servicesUsingVolume(state, volume).flatMap(({ name, stack, spec }) => {

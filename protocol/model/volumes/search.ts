@@ -14,12 +14,13 @@ import { followedWriterFolders } from '../services/read-folders.ts';
 import { unlistedDataPaths } from './folders.ts';
 import { volumeHome } from './home.ts';
 import {
-  decideSharing,
   isVolumeOfSource,
   remoteVolumesOf,
   replicaVolumeName,
+  storedSharing,
   volumeSources,
 } from './of-slot.ts';
+import { decideSharing } from './sharing.ts';
 
 /** What the hosts have answered about their volumes, just before a command. */
 export interface VolumeFindings {
@@ -106,7 +107,9 @@ function volumesIn(state: State, spec: ServiceSpec, all: ServiceSpec[]): string[
     // Do not search for a volume on a file server: every host reaches the same files, whether its engine
     // lists the volume or not.
     if (remote.includes(replicaVolumeName(source, 1))) return [];
-    const length = decideSharing(state, source, all) ? Math.min(1, replicasOf(spec)) : replicasOf(spec);
+    // Hosts may have volumes of further replicas from an earlier mesh, which these replicas then keep.
+    const isOne = storedSharing(state, source) !== null && decideSharing(state, source, all);
+    const length = isOne ? Math.min(1, replicasOf(spec)) : replicasOf(spec);
     return Array.from({ length }, (_, at) => replicaVolumeName(source, at + 1));
   });
 }

@@ -5,6 +5,7 @@ import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { isStandbyWaiting } from '../../base/words/older.ts';
+import { isLostHost } from '../../membership/verdict/lost.ts';
 import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import {
   hostBody,
@@ -35,10 +36,6 @@ export function standbyPlan(state: State, volume: string): StandbyPlan | null {
   const home = volumeHome(state, volume);
   return (home !== null && standbyRow(state, volume, home)?.plan) || null;
 }
-
-/** True for a host that is failed or out of the mesh. Tasks run on while only an agent is down. */
-export const isLostHost = (state: State, host: HostId): boolean =>
-  ['failed', 'left'].includes(hostState(state, host)) || isRemovedHost(state.table, host);
 
 /** The times of the complete standbys, by host and volume, as their hosts have just reported them. */
 export type StandbySyncTimes = ReadonlyMap<HostId, ReadonlyMap<string, Millis>>;

@@ -4,6 +4,7 @@ import { claimStatus } from '../../auction/claims/status.ts';
 import { slotsWhenStarted } from '../../auction/slots/slots.ts';
 import { MAX_SLOT_ADDRESSES } from '../../base/addresses/service-block.ts';
 import { canonicalIpv4 } from '../../base/addresses/subnet.ts';
+import { isBindPath } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import { hash32 } from '../../base/random.ts';
 import { type Slot, slotIndex, slotOf } from '../../base/slot.ts';
@@ -59,13 +60,16 @@ export function serviceVipsOf(
 }
 
 /**
- * True if each replica has its own volume, as shown by the second replica's volume having another name than
- * in the specification.
+ * True if no replica can stand in for another: the service has only one with a named volume, or the second
+ * replica's volume has another name than in the specification.
  */
-export const hasVolumePerReplica = (state: State, service: Service): boolean =>
-  writesVolumes(service) &&
-  (isGlobal(service.spec) ||
-    slotVolumes(state, service, slotOf(service.id, 2)).some(({ name, source }) => name !== source));
+export function hasVolumePerReplica(state: State, service: Service): boolean {
+  if (!writesVolumes(service)) return false;
+  if (isGlobal(service.spec)) return true;
+  return slotVolumes(state, service, slotOf(service.id, 2)).some(
+    ({ name, source }) => name !== source || (service.slots.length <= 1 && !isBindPath(source)),
+  );
+}
 
 function isOnLostHost(state: State, slot: Slot): boolean {
   const started = entriesOf(state.table, 'claim', slot).filter(({ body }) => hasWon(body));

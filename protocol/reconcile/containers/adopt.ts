@@ -9,6 +9,7 @@ import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { adoptedWork, setClaimWorkPhase } from '../../auction/claims/work.ts';
 import { updateClaim } from '../../auction/claims/write.ts';
 import { capacityFilter } from '../../auction/filters/room.ts';
+import { neverRestarts } from '../../auction/jobs/interrupted.ts';
 import { releaseClaim } from '../../auction/placement/auction.ts';
 import { newContainerName } from '../../auction/placement/bid.ts';
 import { unwantedSlotReason } from '../../auction/placement/release-claim.ts';
@@ -19,6 +20,7 @@ import {
   mayStartGeneration,
 } from '../../auction/slots/rollout-rows.ts';
 import { isSlotDesired, isTakenByUnheardHost, viewSlot } from '../../auction/slots/slots.ts';
+import { stoppedContainerRecord } from '../../auction/slots/stopped-container.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
 import type { TaskReason } from '../../base/reasons/reason.ts';
 import { claimId, slotService, splitClaimId } from '../../base/slot.ts';
@@ -39,6 +41,7 @@ import { handleTaskEnd } from './failed.ts';
 import { dropEndedOldContainer, onContainerChanged } from './observe.ts';
 import { endTaskRollbackWindow } from './put-back.ts';
 import { alwaysRestarts, remainingRestartDelayMs } from './restart-policy.ts';
+import { servedPortsOf } from './revival.ts';
 import { adoptUnclaimedContainers, runsUnknownService } from './sweep.ts';
 import { pullAndStart } from './work.ts';
 
@@ -212,8 +215,8 @@ function resumeClaim(state: State, service: Service, entry: ClaimEntry): boolean
   }
   if (isTakenByUnheardHost(state, entry)) return false;
   const id = claimId(entry.row.id, entry.row.group);
-  if (isOneOff(service)) {
-    // The restart has cut the command off, so the exit code that the engine shows is not the command's own.
+  if (isOneOff(service) || (neverRestarts(service) && hasTaskBegun(state, entry))) {
+    // The restart has cut the task off, so the exit code that the engine shows is not its own.
     handleTaskEnd(state, adoptedWork(entry.row.id, entry.row.group, ''), entry, { kind: 'container-lost' });
     return true;
   }
@@ -223,12 +226,15 @@ function resumeClaim(state: State, service: Service, entry: ClaimEntry): boolean
     return true;
   }
   const work = adoptedWork(entry.row.id, entry.row.group, newContainerName(state, service, entry.row.id));
+  const served = servedPortsOf(state, service, entry.body);
+  work.revival = { failedStarts: 0, served, hasWorked: isHealthy(entry.body) };
   const awaited = awaitedKnownDependency(state, service);
   // Remove the earlier container from the claim. Otherwise an agent that restarts now would report it as
   // lost.
   updateClaim(state, entry, {
     ...presentBoot(state),
     ...CLAIM_WITHOUT_CONTAINER,
+    kept: stoppedContainerRecord(state, entry),
     run: CLAIM_PHASE.started,
     reason: awaited ?? { kind: 'resumed' },
   });
@@ -236,6 +242,13 @@ function resumeClaim(state: State, service: Service, entry: ClaimEntry): boolean
   if (awaited) setClaimWorkPhase(work, 'awaiting');
   else pullAndStart(state, service, work);
   return true;
+}
+
+/** The machine may have gone down between the start of a container and the next write of its claim. */
+function hasTaskBegun({ local }: State, { row, body }: ClaimEntry): boolean {
+  const isUnrecorded = ({ claim, name, state }: ObservedContainer): boolean =>
+    claim === claimId(row.id, row.group) && state === 'exited' && name !== body.kept?.container;
+  return body.container !== null || [...local.containers.values()].some(isUnrecorded);
 }
 
 const presentBoot = (state: State): { boot: string; engineStart: string } => ({

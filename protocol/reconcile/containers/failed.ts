@@ -32,9 +32,11 @@ import {
   MAX_COUNTED_RESTARTS,
 } from '../../rows/records/claim.ts';
 import { backOffMs, noteTaskFailure, type TaskEndKind } from './failures.ts';
-import { lastExitRecord, volumeInitCrashOf } from './last-exit.ts';
+import type { TaskEnd } from './last-exit.ts';
+import { lastExitRecord, staysDownOn, volumeInitCrashOf } from './last-exit.ts';
 import { endTaskRollbackWindow, rollBackTask } from './put-back.ts';
 import { countedRestarts, mayRestart, restartDelayMs, restartPolicyOf } from './restart-policy.ts';
+import { awaitsTrial, chooseNextContainer, isFreeFailure, isRefusalToStart } from './revival.ts';
 import { endScheduledRun } from './runs.ts';
 
 /**
@@ -47,13 +49,16 @@ export function handleTaskEnd(
   work: ClaimWork,
   entry: ClaimEntry,
   reason: FailureReason,
-  kind: TaskEndKind = 'crash',
+  given: TaskEndKind = 'crash',
 ): void {
   const service = state.services.get(slotService(work.slot));
   if (!service || revertToOldContainer(state, work, reason)) return;
   const policy = restartPolicyOf(service.spec);
-  const hasStarted = kind !== 'no start';
   const ranMs = entry.body.container === null || work.startedAt === 0 ? 0 : state.now - work.startedAt;
+  const kind = given === 'ended well' && isRefusalToStart(state, work, entry.body, ranMs) ? 'crash' : given;
+  if (isFreeFailure(state, service, work, entry.body, { reason, kind, ranMs }))
+    return startAgainAtOnce(state, service, work, entry, { reason, kind, ranMs });
+  const hasStarted = kind !== 'no start';
   const before = countedRestarts(policy, entry.body.attempts ?? 0, ranMs);
   const isDone = kind === 'ended well' && !mayRestart(policy, 0, 0);
   const isExcused = kind === 'crash' && mayRestart(policy, null, before) && isCrashExcused(state, service);
@@ -80,10 +85,57 @@ export function handleTaskEnd(
       lastFailure,
     });
   }
+  const fillCrash = hasStarted
+    ? volumeInitCrashOf(state, service, entry, { reason, kind, ranMs })
+    : undefined;
+  if (fillCrash && !entry.body.lastExit && staysDownOn(state, service, work.slot, fillCrash.volume))
+    return finish(state, work, entry, { reason, fillCrash });
+  startAgainOrLeave(state, service, work, entry, { reason, kind, ranMs, before, isExcused, fillCrash });
+}
+
+function startAgainAtOnce(
+  state: State,
+  service: Service,
+  work: ClaimWork,
+  entry: ClaimEntry,
+  end: TaskEnd,
+): void {
+  log(state, 'warn', `${work.container} has not started again: ${taskReasonText(state, end.reason)}`);
+  const next = chooseNextContainer(state, service, work, entry, end);
+  startLater(state, service, work, entry, state.now, {
+    ...next,
+    reason: { kind: 'starts-again', pauseMs: 0 },
+  });
+}
+
+interface Retry extends TaskEnd {
+  /** the restarts that count against the policy so far */
+  before: number;
+  isExcused: boolean;
+  fillCrash: ClaimBody['fillCrash'];
+}
+
+function startAgainOrLeave(
+  state: State,
+  service: Service,
+  work: ClaimWork,
+  entry: ClaimEntry,
+  retry: Retry,
+): void {
+  const { reason, kind, ranMs, before, isExcused, fillCrash } = retry;
+  const policy = restartPolicyOf(service.spec);
+  const hasStarted = kind !== 'no start';
+  const isOfRun = ownOpenRun(state, service, work.slot) !== undefined;
   const failures = noteTaskFailure(state, claimId(work.slot, work.generation), reason, kind);
   const loop = crashLoopFailures(state, service);
   const keepsFailing = !hasStarted || loop !== undefined;
-  const usualMs = backOffMs(state, failures, kind === 'crash' ? ranMs : 0);
+  const staysHere = isOfRun || awaitsTrial(state, work, entry.body, retry);
+  const leaves = !hasStarted || (loop !== undefined && !staysHere && canOthersTake(state, service, work));
+  const isLastTry = !mayRestart(policy, null, before + 1);
+  const next = leaves ? {} : chooseNextContainer(state, service, work, entry, { ...retry, isLastTry });
+  // If an outage ended during a pause, the new container would seem to be the cure.
+  const isTrial = !leaves && work.revival?.trial !== undefined;
+  const usualMs = isTrial ? 0 : backOffMs(state, failures, kind === 'crash' ? ranMs : 0);
   failures.retryAt = state.now + restartDelayMs(policy, usualMs, keepsFailing);
   const lastFailure: FailureRecord = { host: state.self, times: failures.at.length, loop, reason };
   if (isExcused) lastFailure.isExcused = true;
@@ -94,21 +146,17 @@ export function handleTaskEnd(
     lastFailure,
     ...(hasStarted && {
       lastExit: lastExitRecord(state, service, entry, end),
-      fillCrash: volumeInitCrashOf(state, service, entry, end),
+      fillCrash,
     }),
   };
   const cause = taskFailureText(state, lastFailure);
   emitEvent(state, { kind: 'task.failed', ...taskEventFields(state, work.slot), cause });
   if (!hasStarted) declineHomes(state, service, work.slot);
-  if (!hasStarted || (loop !== undefined && !isOfRun && canOthersTake(state, service, work)))
-    leaveToOthers(state, work, { row: entry.row, body: { ...entry.body, ...news } }, cause);
-  else {
-    work.container = newContainerName(state, service, work.slot);
-    const isJob = (kind === 'ended well' && policy === undefined) || undefined;
-    const pauseMs = Math.round(failures.retryAt - state.now);
-    const pause: TaskReason = { kind: 'starts-again', pauseMs, isJob };
-    startLater(state, work, entry, failures.retryAt, { ...news, reason: pause });
-  }
+  if (leaves) return leaveToOthers(state, work, { row: entry.row, body: { ...entry.body, ...news } }, cause);
+  const isJob = (kind === 'ended well' && policy === undefined) || undefined;
+  const pauseMs = Math.round(failures.retryAt - state.now);
+  const pause: TaskReason = { kind: 'starts-again', pauseMs, isJob };
+  startLater(state, service, work, entry, failures.retryAt, { ...news, ...next, reason: pause });
 }
 
 function leaveToOthers(state: State, work: ClaimWork, entry: ClaimEntry, cause: string): void {
@@ -117,9 +165,24 @@ function leaveToOthers(state: State, work: ClaimWork, entry: ClaimEntry, cause: 
   state.local.work.delete(claimId(work.slot, work.generation));
 }
 
-type News = Pick<ClaimBody, 'crashLoop' | 'attempts' | 'lastFailure' | 'lastExit' | 'fillCrash' | 'reason'>;
+type News = Partial<
+  Pick<
+    ClaimBody,
+    'crashLoop' | 'attempts' | 'lastFailure' | 'lastExit' | 'fillCrash' | 'reason' | 'kept' | 'setAside'
+  >
+>;
 
-function startLater(state: State, work: ClaimWork, entry: ClaimEntry, at: Millis, news: News): void {
+function startLater(
+  state: State,
+  service: Service,
+  work: ClaimWork,
+  entry: ClaimEntry,
+  at: Millis,
+  news: News,
+): void {
+  // The task takes the name of a kept container only when it starts that one.
+  work.container = newContainerName(state, service, work.slot);
+  work.address = undefined;
   setClaimWorkPhase(work, 'waiting', at);
   updateClaim(state, entry, {
     ...news,
@@ -146,7 +209,7 @@ function finish(
   state: State,
   work: ClaimWork,
   entry: ClaimEntry,
-  why: Pick<ClaimBody, 'reason' | 'lastFailure'>,
+  why: Pick<ClaimBody, 'reason' | 'lastFailure' | 'fillCrash'>,
 ): void {
   const seen = state.local.containers.get(work.container);
   const ended = seen?.state === 'exited' ? seen : undefined;

@@ -10,6 +10,7 @@ import { STOP_MODES } from '../../base/formats/stop.ts';
 import type { DiskFullness } from '../../base/load.ts';
 import { slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { hasWon } from '../../rows/records/claim.ts';
 
 export const MAX_RETAINED_PER_SLOT = 5;
 
@@ -23,21 +24,29 @@ export function containersKeptForLogs(state: State): Set<string> {
   );
   const bySlot = Map.groupBy(ended, ({ claim }) => splitClaimId(claim).slot);
   const kept = [...bySlot.values()].flatMap((all) => all.sort(latestFirst).slice(0, MAX_RETAINED_PER_SLOT));
-  return new Set(kept.map(({ name }) => name));
+  const needed = ended.filter((one) => isKeptForFiles(state, one));
+  return new Set([...kept, ...needed].map(({ name }) => name));
 }
 
 /**
  * True if this container is to stay for its logs once it has ended. One of a version no longer in the history
  * does not, since it would block the removal of its image.
  */
-export function mayKeepForLogs(state: State, { claim, name }: ObservedContainer): boolean {
+export function mayKeepForLogs(state: State, container: ObservedContainer): boolean {
+  const { claim } = container;
   const { services, membership, config } = state;
   const service = services.get(slotService(claim));
   if (service?.spec.Labels?.[STOPPED_LABEL] === STOP_MODES.removed) return false;
-  // A stopped task will need its files again, however tight the disk is (rule C70).
-  if (service && ownClaim(state, splitClaimId(claim))?.body.kept?.container === name) return true;
+  if (service && isKeptForFiles(state, container)) return true;
   const isKnown = service !== undefined && splitClaimId(claim).generation >= service.keptFrom;
   return isKnown && !isDiskTight(membership.load.disk, config.tunables);
+}
+
+/** A task or a person will need the files of this container, however tight the disk is (rule C70). */
+function isKeptForFiles(state: State, { claim, name }: ObservedContainer): boolean {
+  const body = ownClaim(state, splitClaimId(claim))?.body;
+  if (!body || !(body.kept || hasWon(body))) return false;
+  return body.kept?.container === name || (body.setAside?.includes(name) ?? false);
 }
 
 export const isDiskTight = (

@@ -6,7 +6,7 @@ import { REBALANCE_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { hasAnonymousVolumes } from '../../model/services/options/mounts.ts';
 import { isGlobal, isJobModeOrOneOff, type Service } from '../../model/services/read.ts';
-import { inheritedAnonymousVolumes } from '../../model/volumes/anonymous.ts';
+import { inheritedAnonymousVolumes } from '../../model/volumes/inherited.ts';
 import { hasVolumes } from '../../model/volumes/of-slot.ts';
 import { replacementOf } from '../../model/volumes/replacement.ts';
 import { isHealthy } from '../../rows/records/claim.ts';

@@ -37,9 +37,11 @@ import { storeVolumeHostname } from './hostname.ts';
 import { joinedContainers } from './joined.ts';
 import { isHealthyButNotListening, isRollbackNotListening, portsNotYetListening } from './listening.ts';
 import { serviceForTask } from './put-back.ts';
-import { noteAnonymousAtStart } from './record-anonymous.ts';
+import { recheckOldContainer } from './recheck.ts';
+import { forgetSeededVolumes, noteAnonymousAtStart } from './record-anonymous.ts';
 import { restartPolicyOf } from './restart-policy.ts';
 import { isStaleExitReport, noteTaskResumed, restartWithoutFailure } from './resume.ts';
+import { presentContainerRecord } from './revival.ts';
 import { detectFailedCheck, mustStopUnhealthy, startupDeadlineMs } from './unhealthy.ts';
 
 export function onPullFailed(state: State, image: string, reason: string): void {
@@ -109,6 +111,7 @@ export function reviewHealthChecks(state: State): void {
     const seen = state.local.containers.get(work.container);
     const found = work.phase === 'up' && seen?.state === 'running' ? context(state, work) : undefined;
     if (!seen || !found || isReleased(found.entry.body)) continue;
+    if (recheckOldContainer(state, found.service, work, found.entry)) continue;
     const { body } = found.entry;
     if (
       body.listenedBefore ||
@@ -168,6 +171,7 @@ function onRunning(
   const wasHealthy = !hasBegun && isHealthy(entry.body) && entry.body.container === seen.name;
   if (!healthy) work.dueAt = Number.POSITIVE_INFINITY;
   else if (!wasHealthy) work.dueAt = state.now + state.config.tunables.steadyMs;
+  if (work.revival?.served && seen.listening?.length) work.revival.served = [];
   const failure = detectFailedCheck(state, service, work, entry, seen);
   if (!failure) work.replacedAt = undefined;
   else if (mustStopUnhealthy(state, service, work, entry, failure))
@@ -274,12 +278,19 @@ function onEnded(
   // A command of `shoal run` or a scheduled task is never begun twice (rules D13, J1).
   if (!isOneOff(service) && !service.schedule) {
     const text = 'was stopped so that its volume could be copied';
+    const kept = presentContainerRecord(state, work, entry);
     if (seen.isHalted)
-      return restartWithoutFailure(state, service, work, entry, { reason: { kind: 'other-writer', text } });
+      return restartWithoutFailure(state, service, work, entry, {
+        reason: { kind: 'other-writer', text },
+        kept,
+      });
     // Many servers exit with 0 at their stop signal, which does not mean that their work is done.
     const wouldFinish = seen.exitCode === 0 && restartPolicyOf(service.spec)?.Condition === 'on-failure';
     const isBlameless = seen.isHarmedByCheck || (seen.isInterrupted && wouldFinish);
-    if (isBlameless && work.replaces === undefined) return restartWithoutFailure(state, service, work, entry);
+    // A first start that the check has cut short may have left the container half set up.
+    const isSpoilt = seen.isHarmedByCheck && entry.body.restarted?.container !== seen.name;
+    if (isBlameless && work.replaces === undefined)
+      return restartWithoutFailure(state, service, work, entry, isSpoilt ? {} : { kept });
   }
   const reason = endReason(seen, service.spec.TaskTemplate.Resources?.Limits?.MemoryBytes);
   handleTaskEnd(state, work, entry, reason, seen.exitCode === 0 ? 'ended well' : 'crash');
@@ -288,6 +299,7 @@ function onEnded(
 export function onContainerGone(state: State, name: string, claim: string): void {
   const container = state.local.containers.get(name);
   state.local.containers.delete(name);
+  if (container && state.local.ending.get(name)?.asked) forgetSeededVolumes(state, container);
   state.local.ending.delete(name);
   state.dirty.slots.add(splitClaimId(claim).slot);
   const work = state.local.work.get(claim);

@@ -12,14 +12,22 @@ import type { AnonymousVolume, ObservedContainer } from '../../base/engine.ts';
 import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
+import { hostsToUpgrade } from '../../membership/verdict/level.ts';
 import { emitEvent } from '../../membership/verdict/mesh-event.ts';
 import { hostName } from '../../membership/verdict/view.ts';
+import { specImage } from '../../model/services/image.ts';
 import type { Service } from '../../model/services/read.ts';
+import { specOfTask } from '../../model/services/releases/of-task.ts';
 import {
   type AnonymousVolumeRecord,
   allAnonymousVolumes,
+  anonymousRecordOf,
+  anonymousRecordsOf,
   anonymousVolumesOf,
+  useIn,
 } from '../../model/volumes/anonymous.ts';
+import { copyHostsOf, recordCopyGone, writeCopy } from '../../model/volumes/home.ts';
+import { inheritedAnonymousVolumes } from '../../model/volumes/inherited.ts';
 import { volumeSources } from '../../model/volumes/of-slot.ts';
 import { hasWon, isHealthy } from '../../rows/records/claim.ts';
 import type { AnonymousVolumeUse } from '../../rows/records/copy.ts';
@@ -32,14 +40,10 @@ const keptOf = ({ unnamed = [] }: ObservedContainer): AnonymousVolume[] =>
 
 const ownCopy = ({ table, self }: State, volume: string) => bodyByOrigin(table, 'copy', volume, self, self);
 
-function write(state: State, volume: string, anonymous: AnonymousVolumeUse): void {
+function write(state: State, volume: string, unnamed: AnonymousVolumeUse): void {
   const held = ownCopy(state, volume);
-  if (held?.gone || sameValue(held?.unnamed, anonymous)) return;
-  writeRow(state, 'copy', volume, state.self, {
-    since: held?.since ?? state.wall,
-    gone: false,
-    unnamed: anonymous,
-  });
+  if (held?.gone || sameValue(held?.unnamed, unnamed)) return;
+  writeRow(state, 'copy', volume, state.self, { since: state.wall, gone: false, ...held, unnamed });
 }
 
 /** Records volumes of this host as those of a slot. Its tasks then run here, and mount them. */
@@ -47,12 +51,41 @@ export function recordAnonymousVolumes(
   state: State,
   slot: Slot,
   generation: Generation,
-  volumes: readonly Pick<AnonymousVolume, 'path' | 'volume' | 'holds' | 'hasRdb'>[],
+  volumes: readonly Pick<AnonymousVolume, 'path' | 'volume' | 'holds' | 'hasRdb' | 'isSeeded'>[],
   isFormer = false,
 ): void {
   const task = taskName(state, slot);
-  for (const { path, volume, holds, hasRdb } of volumes)
-    write(state, volume, { slot, task, path, generation, isFormer, holds, hasRdb });
+  for (const { path, volume, holds, hasRdb, isSeeded } of volumes) {
+    const isWritten = isMarkedAsWritten(state, volume, holds) || undefined;
+    const seededBy =
+      ownCopy(state, volume)?.unnamed?.seededBy ?? (isSeeded ? imageOf(state, slot, generation) : undefined);
+    write(state, volume, { slot, task, path, generation, isFormer, holds, hasRdb, isWritten, seededBy });
+  }
+}
+
+/** Records the volumes that have only the image's files, so that an update can hand them over. */
+function recordOnlySeeded(state: State, container: ObservedContainer, volumes: AnonymousVolume[]): void {
+  if (volumes.length === 0 || hostsToUpgrade(state).length > 0) return;
+  const { slot, generation } = splitClaimId(container.claim);
+  const use = { slot, task: taskName(state, slot), generation, isFormer: false };
+  const [seededBy, onlyImage] = [imageOf(state, slot, generation), container.image?.id ?? ''];
+  for (const { path, volume, holds } of volumes)
+    if (holds === 'nothing' && (!ownCopy(state, volume) || hasOnlySeededRow(state, volume)))
+      write(state, volume, { ...use, path, holds, seededBy, onlyImage });
+}
+
+const hasOnlySeededRow = (state: State, volume: string): boolean =>
+  ownCopy(state, volume)?.unnamed?.onlyImage !== undefined;
+
+function imageOf({ services, table }: State, slot: Slot, generation: Generation): string | undefined {
+  const service = services.get(slotService(slot));
+  return service && specImage(specOfTask(table, service, generation));
+}
+
+function isMarkedAsWritten(state: State, volume: string, holds: AnonymousVolume['holds']): boolean {
+  if (holds === 'nothing') return false;
+  if (ownCopy(state, volume)?.unnamed?.isWritten) return true;
+  return holds !== undefined && hostsToUpgrade(state).length === 0;
 }
 
 /**
@@ -64,7 +97,7 @@ export function noteAnonymousAtStart(state: State, container: ObservedContainer)
   const kept = keptOf(container);
   const task = taskName(state, slot);
   const isNew = (path: string): boolean =>
-    kept.some((one) => one.path === path && !ownCopy(state, one.volume));
+    kept.some((one) => one.path === path && !anonymousRecordOf(state, one.volume));
   const service = state.services.get(slotService(slot));
   // The service may have given the volume a name of its own, with `external`.
   const named = service ? volumeSources(service.spec) : [];
@@ -83,6 +116,8 @@ export function noteAnonymousAtStart(state: State, container: ObservedContainer)
     const cause = `its previous files are in volume ${volume} on ${from}`;
     emitEvent(state, { kind: 'task.emptied', ...taskEventFields(state, slot), from, detail: path, cause });
   }
+  // A copy that was given up counts again if its host has come back before the task found another one.
+  for (const { volume } of kept) if (anonymousRecordOf(state, volume)?.isGivenUp) writeCopy(state, volume);
   recordAnonymousVolumes(state, slot, generation, kept);
 }
 
@@ -96,6 +131,29 @@ export const anonymousVolumeUsers = ({ local }: State, slot: Slot): ObservedCont
 export function isRetiredVolume(state: State, volume: string): boolean {
   const held = ownCopy(state, volume);
   return held !== undefined && (held.unnamed?.isFormer ?? true);
+}
+
+/** Lists the volumes that the image has filled, and that may be deleted with this container. */
+export function unneededSeededVolumes(state: State, { claim, unnamed = [] }: ObservedContainer): string[] {
+  const isNeeded = (volume: string): boolean =>
+    ownCopy(state, volume)?.unnamed?.isWritten === true ||
+    inheritedAnonymousVolumes(state, splitClaimId(claim).slot).some((one) => one.volume === volume);
+  return unnamed.flatMap(({ volume, isKept, isSeeded }) =>
+    isSeeded && !isKept && !isNeeded(volume) ? volume : [],
+  );
+}
+
+/**
+ * Deletes the records of the volumes that have gone with a container which this host has removed. A record
+ * that its slot may still use stays, since a container that is being created may have the volume.
+ */
+export function forgetSeededVolumes(state: State, removed: ObservedContainer): void {
+  const { slot } = splitClaimId(removed.claim);
+  const isWanted = state.services.get(slotService(slot))?.slots.includes(slot) === true;
+  for (const volume of unneededSeededVolumes(state, removed)) {
+    if (!hasOnlySeededRow(state, volume) || (isWanted && !isRetiredVolume(state, volume))) continue;
+    if (!anonymousVolumeUsers(state, slot).some((one) => has(one, volume))) recordCopyGone(state, volume);
+  }
 }
 
 /**
@@ -120,9 +178,9 @@ function settleSlot(state: State, service: Service, slot: Slot): void {
   if (containers.some((one) => isStarting(state, one))) return;
   recordAll(state, containers);
   const { holder } = viewSlot(state, service, slot);
-  for (const { volume, host, since, ...use } of anonymousVolumesOf(state, slot))
-    if (host === state.self && !use.isFormer && isLeftBehind(state, volume, use, containers, holder))
-      write(state, volume, { ...use, isFormer: true });
+  for (const one of anonymousRecordsOf(state, slot))
+    if (one.host === state.self && !one.isFormer && isLeftBehind(state, one, containers, holder))
+      write(state, one.volume, { ...useIn(one), isFormer: true });
 }
 
 function isStarting({ local }: State, { claim, name }: ObservedContainer): boolean {
@@ -140,25 +198,36 @@ function recordAll(state: State, containers: readonly ObservedContainer[]): void
     const isPresent =
       hasWon(ownClaim(state, of)?.body) &&
       containers.find(({ claim }) => claim === container.claim) === container;
-    const volumes = keptOf(container)
-      .filter(({ volume }) => containers.find((one) => has(one, volume)) === container)
-      .filter(({ volume }) =>
-        isPresent
-          ? container.state === 'running' || !isRetiredVolume(state, volume)
-          : !ownCopy(state, volume),
+    const own = (container.unnamed ?? []).filter(
+      ({ volume }) => containers.find((one) => has(one, volume)) === container,
+    );
+    if (isPresent) {
+      const counted = own.filter(
+        ({ volume }) => container.state === 'running' || !isRetiredVolume(state, volume),
       );
-    recordAnonymousVolumes(state, of.slot, of.generation, volumes, !isPresent);
+      const { kept = [], seeded = [] } = Object.groupBy(counted, ({ isKept }) =>
+        isKept ? 'kept' : 'seeded',
+      );
+      recordAnonymousVolumes(state, of.slot, of.generation, kept);
+      recordOnlySeeded(state, container, seeded);
+      continue;
+    }
+    for (const one of own.filter(({ isKept }) => isKept)) {
+      const held = ownCopy(state, one.volume);
+      // A task may write its first file when it stops.
+      if (!held || hasOnlySeededRow(state, one.volume))
+        recordAnonymousVolumes(state, of.slot, of.generation, [one], held?.unnamed?.isFormer ?? true);
+    }
   }
 }
 
-const has = (container: ObservedContainer, volume: string): boolean =>
-  keptOf(container).some((one) => one.volume === volume);
+const has = ({ unnamed = [] }: ObservedContainer, volume: string): boolean =>
+  unnamed.some((one) => one.volume === volume && (one.isKept || one.isSeeded));
 
 /** True if the slot serves without this volume, and the version that had it cannot return here. */
 function isLeftBehind(
   state: State,
-  volume: string,
-  { slot, generation }: AnonymousVolumeUse,
+  { volume, slot, generation }: AnonymousVolumeRecord,
   containers: readonly ObservedContainer[],
   holder: ClaimEntry | undefined,
 ): boolean {
@@ -167,5 +236,8 @@ function isLeftBehind(
   const own = ownClaim(state, { slot, generation });
   // A container of the same version has other volumes only if this one was deleted behind the agent's back.
   if (own && hasWon(own.body)) return running.some(({ name }) => name === own.body.container);
+  // After a move, the task on the old host may serve until it hears of it.
+  const hasCopy = holder !== undefined && copyHostsOf(state, volume).includes(holder.row.origin);
+  if (hasCopy && holder.row.origin !== state.self) return false;
   return isHealthy(holder?.body) && !(own && isKeptForRollback(own));
 }

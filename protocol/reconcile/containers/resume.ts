@@ -12,6 +12,7 @@ import { emitEvent } from '../../membership/verdict/mesh-event.ts';
 import type { Service } from '../../model/services/read.ts';
 import { CLAIM_PHASE, CLAIM_WITHOUT_CONTAINER, type ClaimBody, hasWon } from '../../rows/records/claim.ts';
 import { isRetiredVolume } from './record-anonymous.ts';
+import { containersSetAside } from './revival.ts';
 
 /** Returns the container that this task is to start again. It may still be stopping. */
 export function containerToResume(state: State, work: ClaimWork): ObservedContainer | undefined {
@@ -36,11 +37,13 @@ export function restartWithoutFailure(
   service: Service,
   work: ClaimWork,
   entry: ClaimEntry,
-  news: Pick<ClaimBody, 'reason' | 'kept'> = {},
+  news: Pick<ClaimBody, 'reason' | 'kept' | 'setAside'> = {},
 ): void {
   work.container = newContainerName(state, service, work.slot);
   work.address = undefined;
   work.resumes = undefined;
+  // A planned stop ends whatever an earlier crash has begun.
+  if (news.kept) work.revival = undefined;
   setClaimWorkPhase(work, 'waiting', state.now);
   updateClaim(state, entry, {
     ...CLAIM_WITHOUT_CONTAINER,
@@ -56,13 +59,22 @@ export const isStaleExitReport = ({ resumes }: ClaimWork, { state, endedAt }: Ob
 
 /** Records that the task has a container again after its stop. */
 export function noteTaskResumed(state: State, service: Service, work: ClaimWork, entry: ClaimEntry): void {
+  const { at = Math.floor(state.wall) } = work.resumes ?? {};
   work.resumes = undefined;
   if (entry.body.container !== null || !hasWon(entry.body)) return;
   const kept = entry.body.kept ?? stoppedContainerClaim(state, service, work.slot)?.body.kept;
   if (!kept) return;
   const isKept = kept.container === work.container;
   state.local.killed.delete(work.container);
-  updateClaim(state, entry, { kept: undefined, resumed: { turn: kept.turn, isKept } });
+  const { restarted: last } = entry.body;
+  const before = last?.container === kept.container ? last.at : 0;
+  updateClaim(state, entry, {
+    kept: undefined,
+    resumed: { turn: kept.turn, isKept },
+    ...(isKept
+      ? { restarted: { container: kept.container, at, before } }
+      : { setAside: containersSetAside(work, entry.body) }),
+  });
   if (!isKept)
     emitEvent(state, {
       kind: 'task.recreated',

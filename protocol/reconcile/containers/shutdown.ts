@@ -6,9 +6,11 @@
 import { eligibleHosts } from '../../auction/candidates/candidates.ts';
 import type { ClaimWork } from '../../auction/claims/work.ts';
 import { ownClaim } from '../../auction/claims/write.ts';
+import { neverRestarts } from '../../auction/jobs/interrupted.ts';
 import { releaseClaim } from '../../auction/placement/auction.ts';
 import { mayStartGeneration } from '../../auction/slots/rollout-rows.ts';
 import { viewSlot } from '../../auction/slots/slots.ts';
+import { stoppedContainerRecord } from '../../auction/slots/stopped-container.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
 import { isVolumeMountedHere, missingFinalSyncs } from '../../auction/standby/final.ts';
 import {
@@ -33,6 +35,7 @@ import { slotVolumeNames } from '../../model/volumes/of-slot.ts';
 import { mayStillGetVisitors } from '../../network/domains/visitors.ts';
 import type { HostShutdown } from '../../rows/records/host.ts';
 import { writeRow } from '../../rows/records/write.ts';
+import { handleTaskEnd } from './failed.ts';
 import { restartWithoutFailure } from './resume.ts';
 
 /**
@@ -131,5 +134,6 @@ function stopInPlace(state: State, service: Service, work: ClaimWork): void {
     return;
   }
   work.replaces = undefined;
-  restartWithoutFailure(state, service, work, claim);
+  if (neverRestarts(service)) handleTaskEnd(state, work, claim, { kind: 'container-lost' });
+  else restartWithoutFailure(state, service, work, claim, { kept: stoppedContainerRecord(state, claim) });
 }

@@ -55,7 +55,7 @@ function planToResume(state: State, service: Service, work: ClaimWork): Containe
   const kept = containerToResume(state, work);
   if (!kept) return undefined;
   work.container = kept.name;
-  work.resumes = { endedAt: kept.endedAt };
+  work.resumes = { endedAt: kept.endedAt, at: Math.floor(state.wall) };
   return {
     ...containerPlan(state, service, work, joinedContainers(state, service, work.slot) ?? []),
     isKept: true,

@@ -25,6 +25,7 @@ import { isRemovedService } from '../../rows/records/service.ts';
 import { containersKeptForLogs, mayKeepForLogs } from './kept.ts';
 import { onContainerChanged } from './observe.ts';
 import { stopGraceOf } from './plan.ts';
+import { unneededSeededVolumes } from './record-anonymous.ts';
 import { alwaysRestarts } from './restart-policy.ts';
 
 /**
@@ -58,9 +59,14 @@ export function sweepContainers(state: State): void {
     const keep = container?.state === 'running' && mayKeepForLogs(state, container);
     ending.keep = keep;
     const kill = container !== undefined && isFrozen(state, container);
-    const flags = { ...(keep && { keep }), ...(kill && { kill }) };
+    const flags = stopFlags(state, container, keep, kill);
     requestFromEngine(state, name, { op: 'stop', name, claim, graceMs, ...flags });
   }
+}
+
+function stopFlags(state: State, container: ObservedContainer | undefined, keep: boolean, kill: boolean) {
+  const unneeded = container ? unneededSeededVolumes(state, container) : [];
+  return { ...(keep && { keep }), ...(kill && { kill }), ...(unneeded.length > 0 && { unneeded }) };
 }
 
 /**
@@ -80,7 +86,7 @@ export function sweepWhileReadOnly(state: State): void {
     state.local.ending.set(name, { claim, stopAt: state.now, graceMs, asked: true });
     const kill = !isSpent && isFrozen(state, container);
     const keep = !isSpent && state.services.has(slotService(claim));
-    const flags = { ...(keep && { keep }), ...(kill && { kill }) };
+    const flags = stopFlags(state, container, keep, kill);
     requestFromEngine(state, name, { op: 'stop', name, claim, graceMs, ...flags });
   }
 }

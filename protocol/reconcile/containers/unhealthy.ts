@@ -22,6 +22,7 @@ import { lacksAgentOrEngine } from '../../membership/verdict/endpoints.ts';
 import type { Service } from '../../model/services/read.ts';
 import { type ClaimBody, isClaimStarting, isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
+import { detectHungServer, seemsHung } from './hung.ts';
 import { portsNotYetListening } from './listening.ts';
 import { checkRoundMs, healthDeadlineMs } from './plan.ts';
 import { mayRestart, restartPolicyOf } from './restart-policy.ts';
@@ -39,7 +40,8 @@ export function detectFailedCheck(
 ): FailedHealthCheck | undefined {
   const { name, health, probe: output } = seen;
   const ports = portsNotYetListening(state, service, body, seen);
-  if (!ports && (health === 'healthy' || health === 'none')) return undefined;
+  if (!ports && (health === 'healthy' || health === 'none'))
+    return detectHungServer(state, service, work, body, seen);
   const isClaimed = body.container === name;
   // After a restart of the agent its own check begins with `starting` again.
   const known = isClaimed ? failedHealthCheckIn(body) : undefined;
@@ -97,6 +99,7 @@ export function mustStopUnhealthy(
   const whyStays = whyUnhealthyStays(state, service, entry, failure);
   // Its copy gets older while the old task serves, so a late recovery would hide writes (rule D20).
   if (whyStays === 'data' && isOldVolumeServing(state, service, entry)) return true;
+  if (failure.kind === 'never-healthy' && seemsHung(state, service, work, entry.body)) return true;
   if (whyStays !== null) return false;
   if (failure.kind === 'never-healthy') return true;
   if (!isNextToReplace(state, service, entry)) {

@@ -114,6 +114,9 @@ const MAX_NAME = 200;
 
 export const MAX_RECORDED_CRASHES = 20;
 export const MAX_LATE_CRASHES = 3;
+export const MAX_SET_ASIDE_CONTAINERS = 5;
+/** A program that has shown no sign of being ready counts as starting for this long (rule C70). */
+export const MAX_UNPROVEN_START_MS = 60_000;
 
 const time = integer(0, MAX_DATE_MS);
 
@@ -216,6 +219,10 @@ const shape = object({
   ),
   /** the last stop after which the task has started here, and whether it got the same container */
   resumed: optional(object({ turn: integer(0, MAX_CLAIM_TERM), isKept: flag })),
+  /** when this container was last started again, and the start before that; 0: that was its first */
+  restarted: optional(object({ container: text(300), at: time, before: time })),
+  /** former containers that stay for their files, since only a new one would start */
+  setAside: optional(list(text(300), MAX_SET_ASIDE_CONTAINERS)),
   container: nullable(text(300)),
   containerId: nullable(text(100)),
   /** the container's hostname, if that is a further name for it in DNS (rule N28) */
@@ -247,6 +254,8 @@ type Facts =
   | 'movesWithGroup'
   | 'kept'
   | 'resumed'
+  | 'restarted'
+  | 'setAside'
   | 'repeats'
   | 'isJob'
   | 'isChecked'

@@ -20,9 +20,16 @@ const anonymous = object({
   holds: optional(oneOf('nothing', 'files', 'aof')),
   /** a separate field rather than a value of `holds`, since older hosts would refuse the row */
   hasRdb: optional(flag),
+  /** a task has written a file; only set while no member is older, since all must agree on it (rule D19) */
+  isWritten: optional(flag),
+  /** the image that has filled it before a task wrote there */
+  seededBy: optional(text(4_096)),
+  /** the id of that image, while the volume has only its files; only set while no member is older */
+  onlyImage: optional(text(200)),
 });
 type Use = ReturnType<typeof anonymous>;
-export type AnonymousVolumeUse = Omit<Use, 'holds' | 'hasRdb'> & Partial<Use>;
+export type AnonymousVolumeUse = Omit<Use, 'holds' | 'hasRdb' | 'isWritten' | 'seededBy' | 'onlyImage'> &
+  Partial<Use>;
 
 /**
  * Describes a set-aside volume. The volume holds the former primary's data after a `takeover`, a copy left by

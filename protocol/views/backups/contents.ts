@@ -12,15 +12,21 @@ import type { VolumeInfo } from '../../base/contract/volume-info.ts';
 import { repositoryKind } from '../../base/formats/backups.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
+import { hostName } from '../../membership/verdict/view.ts';
 import { whyBackupsPaused } from '../../model/objects/mesh-backup.ts';
 import { isOperator } from '../../model/objects/readers.ts';
+import { bindDeviceOf, hasRemoteDriver } from '../../model/services/options/mounts.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { sharedFoldersOf } from '../../model/services/shared-folders.ts';
+import { type AnonymousVolumeRecord, excludedNameOf, mayHoldData } from '../../model/volumes/anonymous.ts';
+import { anonymousDataOf, declaredAsData, mountAt } from '../../model/volumes/anonymous-data.ts';
+import { unlistedDataPaths } from '../../model/volumes/folders.ts';
 import { dataCreatedAt } from '../../model/volumes/home.ts';
 import { knownVolumeNames } from '../../model/volumes/known.ts';
 import {
   isVolumeOfSource,
   multiHostSourcesOf,
+  slotVolumeNames,
   volumeDrivers,
   volumeSources,
   writableSystemPaths,
@@ -48,9 +54,18 @@ export function whyNotBackedUp({ spec }: Pick<Service, 'spec'>, source: string):
   if (writableSystemPaths(spec).includes(source))
     return 'each host has its own files at this system path: if it holds data, add `x-shoal: {data: true}` to its mount';
   if (sharedFoldersOf(spec).includes(source)) return 'all hosts share it: back it up on its file server';
-  if (volumeDrivers(spec).some(([name, made]) => name === source && made))
+  if (volumeDrivers(spec).some(([name, made]) => name === source && made && !bindDeviceOf(made)))
     return 'it has a driver or options, so its files are elsewhere';
   return isGlobal(spec) ? `the global service ${spec.Name} has different data on each host` : null;
+}
+
+/** False for the files of a file server, of memory, and of the hosts themselves. */
+function isOnOwnDisk(spec: ServiceSpec, source: string): boolean {
+  if (writableSystemPaths(spec).includes(source)) return unlistedDataPaths(spec).includes(source);
+  const made = volumeDrivers(spec).find(([name]) => name === source)?.[1];
+  const isElsewhere =
+    hasRemoteDriver(made) || made?.options['type'] === 'tmpfs' || multiHostSourcesOf(spec).includes(source);
+  return !isElsewhere && writtenSourcesOf(spec).includes(source);
 }
 
 export const NO_DATA_YET_REASON = 'it has no data yet';
@@ -76,6 +91,8 @@ function mountsToBackUp(state: State, service: Service): { user: Service; source
 
 interface Contents extends Pick<BackupInfo, 'leftOut'> {
   volumes: VolumeInfo[];
+  /** why the backup lacks data of the hosts' own disks that nobody has excluded */
+  gaps: string[];
 }
 
 export function backupContents(state: State, plan: BackupPlan): Contents {
@@ -84,9 +101,11 @@ export function backupContents(state: State, plan: BackupPlan): Contents {
   const names = knownVolumeNames(state);
   const volumes = new Map<string, VolumeInfo>();
   const leftOut = new Map<string, string>();
+  const lacking = new Set<string>();
   for (const { user, source } of services.flatMap((service) => mountsToBackUp(state, service))) {
     if (only !== undefined && source !== only) continue;
     const why = exclude.includes(source) ? 'it is excluded' : whyNotBackedUp(user, source);
+    if (why !== null && !exclude.includes(source) && isOnOwnDisk(user.spec, source)) lacking.add(source);
     const found = names
       .filter((name) => isVolumeOfSource(source, name))
       .map((name) => volumeInfo(state, name))
@@ -94,23 +113,86 @@ export function backupContents(state: State, plan: BackupPlan): Contents {
     if (why !== null || found.length === 0) leftOut.set(source, why ?? NO_DATA_YET_REASON);
     else for (const one of found) volumes.set(one.name, one);
   }
-  for (const name of only === undefined ? names : []) {
-    const { unnamed, usedBy } = volumeInfo(state, name);
-    if (unnamed && services.some((one) => usedBy.includes(one.name)))
-      leftOut.set(`${unnamed.path} of ${unnamed.task}`, 'the volume has no name: give it one');
-  }
+  const hosts = [...volumes.values()].map(({ hostId }) => hostId);
+  for (const service of only === undefined ? services : [])
+    for (const one of service.slots.flatMap((slot) => anonymousDataOf(state, service, slot))) {
+      const why = whyAnonymousLeftOut(state, plan, service, one, hosts);
+      const name = `${one.path} of ${one.task}`;
+      if (exclude.includes(excludedNameOf(state, one.volume))) leftOut.set(name, 'it is excluded');
+      else if (why === null) volumes.set(one.volume, volumeInfo(state, one.volume));
+      else if (mayHoldData(one)) {
+        leftOut.set(name, `${why}, or ${exclusionAdvice(state, one.volume)}`);
+        lacking.add(name);
+      }
+    }
   return {
     volumes: [...volumes.values()]
       .filter(({ name }) => !leftOut.has(name))
       .sort((a, b) => (a.name < b.name ? -1 : 1)),
     leftOut: [...leftOut].map(([name, why]) => ({ name, why })),
+    gaps: [...lacking].map((name) => `${name} is not included, since ${leftOut.get(name)}`),
   };
 }
+
+const exclusionAdvice = (state: State, volume: string): string =>
+  `exclude \`${excludedNameOf(state, volume)}\``;
+
+/** `hosts`: those that get the repository's password anyway. */
+function whyAnonymousLeftOut(
+  state: State,
+  { isOfMesh }: BackupPlan,
+  { spec, name }: Service,
+  { host, path }: AnonymousVolumeRecord,
+  hosts: readonly (HostId | null)[],
+): string | null {
+  const declare = (isData: boolean): string =>
+    `\`{type: volume, target: ${path}, x-shoal: {data: ${isData}}}\``;
+  if (isGlobal(spec))
+    return `the global service ${name} has different data on each host: if it needs no backup, mount ${declare(false)}`;
+  if (
+    !isWorker(state.table, host) ||
+    declaredAsData(mountAt(spec, path)) ||
+    (!isOfMesh && hosts.includes(host))
+  )
+    return null;
+  return `the worker ${hostName(state, host)} would get the repository's password for it: mount ${declare(true)} to allow that`;
+}
+
+const describeVolume = ({ name, unnamed }: VolumeInfo): string =>
+  unnamed ? `${unnamed.path} of ${unnamed.task}` : name;
+
+function whyAbsent(volume: VolumeInfo): string | null {
+  const { copies, lostOn } = volume;
+  const copy = copies.find(({ isUsed }) => isUsed);
+  const what = describeVolume(volume);
+  if (!copy || lostOn !== undefined) return `${what} is lost, and is waiting for a restore`;
+  return copy.state === 'alive' || copy.state === 'suspect'
+    ? null
+    : `${what} is on ${copy.host}, whose state is ${copy.state}`;
+}
+
+export type AbsentVolume = VolumeInfo & { why: string };
+
+/** Describes a volume whose host has failed to save it. */
+export function unsavedVolume(state: State, name: string, error: string): AbsentVolume {
+  const volume = volumeInfo(state, name);
+  const advice = volume.unnamed ? `: if it is a cache, ${exclusionAdvice(state, name)}` : '';
+  return { ...volume, why: `${describeVolume(volume)} is not saved (${error})${advice}` };
+}
+
+/** Lists the volumes that a backup cannot read now. It saves the others, and then fails. */
+export const absentVolumes = (state: State, plan: BackupPlan): AbsentVolume[] =>
+  backupContents(state, plan).volumes.flatMap((volume) => {
+    const why = whyAbsent(volume);
+    return why === null ? [] : { ...volume, why };
+  });
 
 /** Volumes of one host that a backup holds as of one moment. */
 export interface BackupPart {
   host: HostId;
   volumes: string[];
+  /** all its volumes are anonymous */
+  isAnonymous: boolean;
   commands: { container: string; before?: string | undefined; after?: string | undefined }[];
   /** the host whose standbys restic reads, and the timeout for their next sync */
   standby?: { host: HostId; waitMs: number };
@@ -134,32 +216,33 @@ function standbyFor(state: State, { settings, members, isOfMesh }: BackupPlan, v
   return { set: standby.volumes.join(), host, waitMs: standbyLateAfterMs(standby.settings.everyMs) };
 }
 
-/** Splits a backup into its parts, or returns an error message if no complete backup can be made now. */
+/** Splits a backup into its parts, or returns an error message if it cannot be made now. */
 export function backupParts(state: State, plan: BackupPlan): BackupPart[] | string {
   const { volumes, leftOut } = backupContents(state, plan);
   if (plan.kind === 'volume' && volumes.length === 0)
     return `${plan.name} cannot be read, since ${leftOut[0]?.why ?? 'no service mounts it'}`;
   const parts = new Map<string, BackupPart>();
-  for (const { name, copies, lostOn } of volumes) {
-    const copy = copies.find(({ isUsed }) => isUsed);
-    if (!copy || lostOn !== undefined) return `${name} is lost, and is waiting for a restore`;
-    if (copy.state !== 'alive' && copy.state !== 'suspect')
-      return `${name} is on ${copy.host}, whose state is ${copy.state}`;
+  const present = volumes.filter((volume) => whyAbsent(volume) === null);
+  for (const { name, copies, unnamed } of present) {
+    const copy = copies.find(({ isUsed }) => isUsed)!;
     if (plan.isOfMesh && !isOperator(state, copy.hostId))
       return `${name} is on the worker ${copy.host}, which may not open the mesh's repository: give ${plan.name} its own \`backup\` in its compose file, or move the volume to an operator host`;
     if (`${plan.settings.to}/`.startsWith(`${name}/`))
       return `${name} contains the repository itself: exclude it, or choose another folder`;
     const standby = standbyFor(state, plan, name);
     const key = standby ? `${copy.hostId} ${standby.set}` : copy.hostId;
-    const part = parts.get(key) ?? { host: copy.hostId, volumes: [], commands: [] };
+    const part = parts.get(key) ?? { host: copy.hostId, volumes: [], isAnonymous: true, commands: [] };
     if (standby) part.standby = { host: standby.host, waitMs: standby.waitMs };
     part.volumes.push(name);
+    if (!unnamed) part.isAnonymous = false;
     parts.set(key, part);
   }
   for (const { service, settings } of plan.members) {
     const { before, after } = settings;
     if (before === undefined && after === undefined) continue;
     for (const slot of desiredSlots(state, service)) {
+      if (volumes.some((one) => !present.includes(one) && slotVolumeNames(state, slot).includes(one.name)))
+        continue;
       const claim = onceHealthyClaim(state, slot);
       const part = claim && parts.get(claim.row.origin);
       if (!part || !claim.body.container)

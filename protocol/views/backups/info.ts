@@ -12,6 +12,7 @@ import { repositoryTestStatus } from './repository-test.ts';
 import {
   type BackupMemory,
   type BackupStatus,
+  backupGapError,
   backupMemory,
   backupStatus,
   backupTicks,
@@ -51,7 +52,7 @@ export function backupInfo(state: State, plan: BackupPlan): BackupInfo {
   const { next } = backupTicks(state, plan);
   const { tried: _, ...trial } = repositoryTestStatus(state, plan);
   const held = whyBackupsPaused(state, to);
-  const error = trial.error ?? standing.error;
+  const error = trial.error ?? standing.error ?? backupGapError(standing);
   const kept = keptBackups(state, plan);
   return {
     name,

@@ -64,7 +64,10 @@ export function repositoryTestHosts(state: State, plan: BackupPlan): HostId[] | 
   const { volumes, leftOut } = backupContents(state, plan);
   const live = liveHosts(state);
   if (volumes.length > 0) {
-    const homes = volumes.flatMap(({ copies }) => copies.find(({ isUsed }) => isUsed)?.hostId ?? []);
+    // The backup goes on without a host that has only anonymous volumes.
+    const named = volumes.filter(({ unnamed }) => !unnamed);
+    const needed = named.length > 0 ? named : volumes;
+    const homes = needed.flatMap(({ copies }) => copies.find(({ isUsed }) => isUsed)?.hostId ?? []);
     const hosts = [...new Set(homes)].filter((host) => live.includes(host));
     return hosts.length > 0 ? hosts : null;
   }

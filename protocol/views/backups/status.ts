@@ -60,6 +60,8 @@ const shape = object({
       deleted: optional(list(listed, MAX_DELETED_BACKUPS)),
     }),
   ),
+  /** why the last backup lacks data of the hosts' own disks, so that it counts as failed */
+  gap: optional(text(MAX_DUTY_ERROR_LENGTH)),
   /** successes in a row that had a warning */
   warnings: integer(),
   count: integer(),
@@ -175,3 +177,9 @@ export function backupStatus(state: State, plan: BackupPlan): BackupStatus {
     isLate: isOverdue && !isExcused(),
   };
 }
+
+/** The failure of a backup that has saved all that it could. */
+export const backupGapError = ({ memory }: BackupStatus): string | null =>
+  memory?.gap
+    ? `${memory.gap}. The rest is saved, and the backup fails until \`exclude\` or \`data\` decides`
+    : null;

@@ -9,7 +9,7 @@ import { isStopped } from '../../model/services/read.ts';
 import { isCopySuperseded } from '../../model/volumes/home.ts';
 import { dataRewindsOf, isDiscardedByRewind } from '../../model/volumes/rewinds.ts';
 import { mustInstallStandby } from '../../model/volumes/volume-failover.ts';
-import { backupContents, backupParts } from './contents.ts';
+import { absentVolumes, backupContents, backupParts } from './contents.ts';
 import { type BackupPlan, servicesOfPlan } from './plans.ts';
 import { type BackupMemory, backupMemory } from './status.ts';
 
@@ -45,6 +45,7 @@ export function isLastBackupSuperseded(state: State, plan: BackupPlan): boolean 
 export function isRevertedDataInUse(state: State, plan: BackupPlan): boolean {
   const parts = backupParts(state, plan);
   if (typeof parts === 'string' || servicesOfPlan(state, plan).every(isStopped)) return false;
+  if (absentVolumes(state, plan).length > 0) return false;
   return !parts.some(({ host, volumes }) =>
     volumes.some(
       (volume) => isCopySuperseded(state, volume, host) || mustInstallStandby(state, volume, host),

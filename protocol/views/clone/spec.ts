@@ -17,7 +17,6 @@ import {
   NETWORK_MODE_LABEL,
   PULL_POLICY_LABEL,
   RUN_POLICY_LABEL,
-  SAME_HOST_LABEL,
   SHM_SIZE_LABEL,
 } from '../../base/formats/labels.ts';
 import { IMAGE_LABEL, STACK_LABEL } from '../../base/formats/spec.ts';
@@ -88,7 +87,6 @@ function mountIn({ stores }: CloneContext, mount: SpecMount): SpecMount {
   const VolumeOptions = {
     ...(NoCopy && { NoCopy }),
     ...(Subpath && { Subpath }),
-    ...(store.isShared && { Labels: { [SAME_HOST_LABEL]: 'true' } }),
   };
   return { Type: 'volume', Source: store.as, Target, ...(ReadOnly && { ReadOnly }), VolumeOptions };
 }

@@ -10,15 +10,16 @@ import { slotIndex } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isGlobal, replicasOf, type Service, shortName } from '../../model/services/read.ts';
 import { sharedFoldersOf } from '../../model/services/shared-folders.ts';
-import { inheritedAnonymousVolumes, isScratchPath } from '../../model/volumes/anonymous.ts';
+import { isScratchPath } from '../../model/volumes/anonymous.ts';
+import { inheritedAnonymousVolumes } from '../../model/volumes/inherited.ts';
 import {
-  decideSharing,
   multiHostSourcesOf,
   replicaVolumeName,
   storedSharing,
   volumeDrivers,
   volumeSources,
 } from '../../model/volumes/of-slot.ts';
+import { decideSharing } from '../../model/volumes/sharing.ts';
 
 export interface CloneStorage {
   /** a volume or writable bind mount as specifications name it, or `SERVICE:PATH` for anonymous volumes */

@@ -44,6 +44,14 @@ export const backupProblem: ProblemCheck<BackupPlan> = (state, plan) => {
       cause: trial.error,
       done: 'shoal keeps trying',
     };
+  if (memory?.gap)
+    return {
+      ...common,
+      kind: 'backup-unusable',
+      text: `the backups of ${plan.name} lack some of its data`,
+      cause: memory.gap,
+      done: 'shoal saves the rest, until `exclude` or `data` decides',
+    };
   if (!memory?.last || memory.warnings < WARNINGS) return null;
   return {
     ...common,

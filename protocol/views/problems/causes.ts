@@ -3,7 +3,6 @@
  * needs.
  */
 
-import { pinningDatabase } from '../../auction/candidates/anonymous-home.ts';
 import { awaitedDependencyOfSlot } from '../../auction/slots/dependencies.ts';
 import { servingClaim } from '../../auction/slots/slots.ts';
 import { unmetDependency } from '../../auction/start-order/awaited.ts';
@@ -53,7 +52,7 @@ function lostHosts(look: Look, report: ServiceReport): Causes {
     const failsElsewhere = claims.some(({ row, body }) => body.lastFailure && !lossesOf(row.origin)[0]);
     const holders = failsElsewhere ? [] : claims.map(({ row }) => row.origin);
     const homes = homesOnOtherHosts(state, report.service, slot, '');
-    return homes.concat(pinningDatabase(state, slot)?.host ?? [], holders).flatMap(lossesOf);
+    return homes.concat(holders).flatMap(lossesOf);
   });
 }
 

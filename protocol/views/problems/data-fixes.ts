@@ -3,7 +3,6 @@
  * last (rules D20, U16).
  */
 
-import { pinningDatabase } from '../../auction/candidates/anonymous-home.ts';
 import type { Fix } from '../../base/contract/problems.ts';
 import type { VolumeRecoveryOption } from '../../base/contract/volume-info.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -12,6 +11,7 @@ import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
 import { fixText, fixWithoutCommand } from '../../base/words/fixes.ts';
 import { formatUtc, isRecoveryOffered } from '../../base/words/volume-info.ts';
+import { isLostHost } from '../../membership/verdict/lost.ts';
 import { expectedShutdown } from '../../membership/verdict/shutdown.ts';
 import { hostArgument, hostName, isDrained, liveHosts } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
@@ -24,17 +24,13 @@ import {
   rejoinedAs,
   rejoinedHostFix,
 } from '../../model/volumes/advice.ts';
+import type { AnonymousVolumeRecord } from '../../model/volumes/anonymous.ts';
 import { homesOnOtherHosts, volumeHome } from '../../model/volumes/home.ts';
 import { isOnEachHost, knownVolumeNames } from '../../model/volumes/known.ts';
 import { lostHostName } from '../../model/volumes/lost.ts';
+import { anonymousUseOf } from '../../model/volumes/of-slot.ts';
 import { hasLostHome, recoveriesOf } from '../../model/volumes/recoveries.ts';
-import {
-  bestStandby,
-  isLostHost,
-  lostWritesText,
-  standbysOf,
-  willAutoFailOver,
-} from '../../model/volumes/standbys.ts';
+import { bestStandby, lostWritesText, standbysOf, willAutoFailOver } from '../../model/volumes/standbys.ts';
 import { type NonEmptyFixes, shoalCommand } from './finding.ts';
 
 /** `notes`: what shoal does by itself, and why there is no better fix */
@@ -45,7 +41,7 @@ interface Advice {
 
 /** Lists the hosts whose data a task needs. The empty host id matches no host, so none is left out. */
 export const dataHostsOfTask = (state: State, service: Service, slot: Slot): HostId[] =>
-  homesOnOtherHosts(state, service, slot, '').concat(pinningDatabase(state, slot)?.host ?? []);
+  homesOnOtherHosts(state, service, slot, '');
 
 export function bringHostBackFix(state: State, host: HostId, name = hostName(state, host)): Fix {
   const givenUp = volumesAbandonedOn(state, host);
@@ -148,13 +144,14 @@ function uselessText(state: State, home: HostId): string {
   return `waiting is useless, since ${hostName(state, home)} ${why}`;
 }
 
-/** For a database in an anonymous volume, which has no other copy. */
-export function anonymousDatabaseAdvice(state: State, volume: string, home: HostId): Advice {
-  const back = homeFix(state, volume, home);
-  const empty = isLostHost(state, home) && !back?.command ? [emptyFix(state, volume, home)] : [];
-  if (back) return { fixes: [back, ...empty], notes: [] };
-  const again = fixWithoutCommand(`let ${hostName(state, home)} join again with its disk`);
-  return { fixes: [again, ...empty], notes: [uselessText(state, home)] };
+/** Only its operator knows whether an anonymous volume without another copy is a cache. */
+function anonymousAdvice(state: State, { volume, path, host }: AnonymousVolumeRecord): Advice {
+  const back = homeFix(state, volume, host);
+  const empty = isLostHost(state, host) && !back?.command ? [emptyFix(state, volume, host)] : [];
+  const cache = fixWithoutCommand(`if ${path} is only a cache, deploy the service with \`tmpfs: ${path}\``);
+  if (back) return { fixes: [back, ...empty, cache], notes: [] };
+  const again = fixWithoutCommand(`let ${hostName(state, host)} join again with its disk`);
+  return { fixes: [again, ...empty, cache], notes: [uselessText(state, host)] };
 }
 
 export function recoveryAdvice(state: State, volume: string): Advice {
@@ -164,6 +161,8 @@ export function recoveryAdvice(state: State, volume: string): Advice {
   const back = homeFix(state, volume, home);
   const all = recoveriesOf(state, volume);
   const dated = all.filter(({ until }) => until !== null);
+  const anonymous = anonymousUseOf(state, volume);
+  if (anonymous && dated.length === 0) return anonymousAdvice(state, anonymous);
   const newest = dated.find(({ isRejected }) => !isRejected);
   const notes = [
     ...standbyNotes(state, volume),

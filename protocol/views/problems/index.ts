@@ -26,13 +26,13 @@ import { scheduledDrills } from '../clone/drills.ts';
 import { type ServiceReport, serviceReport } from '../queries/services.ts';
 import { consoleAccessRuleProblem, domainAccessRuleProblem, serviceAccessRuleProblem } from './access.ts';
 import { withStackDomainsAndPorts } from './address-health.ts';
-import { anonymousVolumeLostProblem, unsavedAnonymousDataProblem } from './anonymous-data.ts';
 import { backupProblem } from './backups.ts';
 import { largePacketLossCheck, noHeartbeatsCheck, noLinkCheck } from './bad-paths.ts';
 import { noInboundConnectProblem, secondNatSiteProblem } from './behind-nat.ts';
 import { cannotScaleUpProblem } from './cannot-grow.ts';
 import { withCauses } from './causes.ts';
 import { certificateProblem } from './certificate.ts';
+import { containerReplacedProblem } from './container-replaced.ts';
 import { crashingProblem, slowCrashesProblem } from './crashing.ts';
 import { dataDiskFullProblem, diskFullProblem } from './disk-full.ts';
 import { domainUnreachableProblem, routeWithoutTaskProblem } from './domain-fault.ts';
@@ -66,6 +66,7 @@ import { failingRequestsProblem } from './requests-fail.ts';
 import { removalDisputeProblem } from './revocation.ts';
 import { rolledBackProblem } from './rolled-back.ts';
 import { jobRunFailedProblem, jobRunStuckProblem } from './run-failed.ts';
+import { jobRunWithheldProblem } from './run-withheld.ts';
 import { frontPageErrorProblem } from './server-error.ts';
 import { portOrNameClashProblem } from './service-fault.ts';
 import { stackExpiresProblem } from './stack-expires.ts';
@@ -100,6 +101,7 @@ const OF_SERVICES = {
   tasks: [
     fencedTaskProblem,
     waitsForDataProblem,
+    jobRunWithheldProblem,
     jobRunStuckProblem,
     jobRunFailedProblem,
     jobFailedProblem,
@@ -109,6 +111,7 @@ const OF_SERVICES = {
     tasksMissingProblem,
   ],
   undone: [lostJobWorkProblem],
+  container: [containerReplacedProblem],
   listening: [notListeningProblem],
   files: [outdatedMountsProblem],
   crashes: [slowCrashesProblem],
@@ -117,8 +120,6 @@ const OF_SERVICES = {
   update: [rolledBackProblem, updateStoppedProblem],
   service: [portOrNameClashProblem],
   standby: [standbyLateProblem, longSyncPauseProblem],
-  emptied: [anonymousVolumeLostProblem],
-  unsaved: [unsavedAnonymousDataProblem],
   images: [autoUpdateStuckProblem],
   encryption: [unencryptedServiceProblem],
   expiry: [stackExpiresProblem],
@@ -128,8 +129,6 @@ const OF_STOPPED = {
   tasks: [stoppedDataGoneProblem],
   update: [rolledBackProblem],
   standby: [standbyLateProblem],
-  emptied: [anonymousVolumeLostProblem],
-  unsaved: [unsavedAnonymousDataProblem],
   expiry: [stackExpiresProblem],
 };
 const OF_DOMAINS = {

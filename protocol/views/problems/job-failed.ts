@@ -1,6 +1,8 @@
 /** A task has ended with an error, and its restart policy allows no further try. */
 
 import { isJobOrNeverRestarts } from '../../auction/jobs/former-runs.ts';
+import { wantedVersionClaims } from '../../auction/slots/rollout-rows.ts';
+import type { Fix } from '../../base/contract/problems.ts';
 import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import { rollbackFix } from '../../base/words/rollback.ts';
 import { preReleaseRestoreFixes } from '../backups/before-release.ts';
@@ -15,6 +17,11 @@ import {
 } from './finding.ts';
 import { missingTasks } from './late.ts';
 import { failingReleaseFixes } from './rollback-offer.ts';
+
+const startAfreshFix = (service: string, volume: string): Fix =>
+  fixWithoutCommand(
+    `fix the cause, run \`${shoalCommand('service', 'rm', service)}\` and \`${shoalCommand('volume', 'rm', volume)}\`, which deletes the new database, and deploy again`,
+  );
 
 export const jobFailedProblem: ProblemCheck<ServiceReport> = (state, report) => {
   const { service, info } = report;
@@ -31,13 +38,22 @@ export const jobFailedProblem: ProblemCheck<ServiceReport> = (state, report) => 
     `if the cause lies elsewhere, remove it and run \`${shoalCommand('update', '--force', info.name)}\``,
   );
   const restores = runsOnce ? preReleaseRestoreFixes(state, service) : [];
-  const others: NonEmptyFixes = [DEPLOY_AGAIN_FIX, again, ...restores];
+  const halfFilled = service.slots
+    .flatMap((slot) => wantedVersionClaims(state, service, slot))
+    .find(({ body }) => body.finished && body.fillCrash && !body.lastExit)?.body.fillCrash?.volume;
+  const others: NonEmptyFixes =
+    halfFilled === undefined
+      ? [DEPLOY_AGAIN_FIX, again, ...restores]
+      : [startAfreshFix(info.name, halfFilled), again];
   return {
     kind: runsOnce ? 'job-failed' : 'crashing',
     severity: severityOf(info),
     text: `${failed.name} has failed`,
     cause: taskStateText(failed),
-    done: 'shoal does not start it again, because of its restart policy',
+    done:
+      halfFilled === undefined
+        ? 'shoal does not start it again, because of its restart policy'
+        : `shoal does not start it again, because it would skip the rest of its init scripts on ${halfFilled}`,
     ...(rollback && { rollback }),
     fixes: rollback ? [rollbackFix(rollback), ...others] : others,
     command: shoalCommand('logs', info.name),

@@ -1,6 +1,5 @@
 /** A task cannot run, since the host with its data is away or the data is lost. */
 
-import { pinningDatabase } from '../../auction/candidates/anonymous-home.ts';
 import type { Problem } from '../../base/contract/problems.ts';
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotOf } from '../../base/slot.ts';
@@ -16,7 +15,7 @@ import { slotVolumes } from '../../model/volumes/of-slot.ts';
 import { firstVolumeToRecover } from '../../model/volumes/recoveries.ts';
 import { bestStandby, volumeToFailOver, willAutoFailOver } from '../../model/volumes/standbys.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { anonymousDatabaseAdvice, bringHostBackFix, dataHostsOfTask, recoveryAdvice } from './data-fixes.ts';
+import { bringHostBackFix, dataHostsOfTask, recoveryAdvice } from './data-fixes.ts';
 import { type NonEmptyFixes, type ProblemCheck, severityOf, shoalCommand, taskStateText } from './finding.ts';
 import { missingTasks } from './late.ts';
 
@@ -56,14 +55,12 @@ export const waitsForDataProblem: ProblemCheck<ServiceReport> = (state, report) 
 };
 
 function adviceFor(state: State, service: Service, slot: Slot) {
-  const database = pinningDatabase(state, slot);
   const volume =
     lostVolumesOf(state, service, slot)[0] ??
     firstVolumeToRecover(state, slot) ??
     volumeToFailOver(state, slot) ??
     slotVolumes(state, service, slot).find(({ name }) => isUnusable(state, volumeHome(state, name)))?.name;
   if (volume !== undefined) return recoveryAdvice(state, volume);
-  if (database) return anonymousDatabaseAdvice(state, database.volume, database.host);
   const home = dataHostsOfTask(state, service, slot).find((one) => isUnusable(state, one)) ?? '';
   return { fixes: [bringHostBackFix(state, home)] satisfies NonEmptyFixes, notes: [] };
 }

@@ -39,6 +39,8 @@ function blameOf(state: State, service: Service, seen: ObservedContainer, query:
   const body = ownClaim(state, { slot, generation })?.body;
   if (body?.container === seen.name && failedHealthCheckIn(body)) return BLAME.failsCheck;
   const hasClaimFailed = body !== undefined && hasFailed(state, body, query.withinMs ?? 0);
+  if (seen.state === 'running' && hasClaimFailed && body?.restarted?.container === seen.name)
+    return BLAME.crashed;
   if (seen.state !== 'exited' || !(hasClaimFailed || isOfFailedRelease))
     return isOfFailedRelease ? BLAME.ofFailedRelease : BLAME.none;
   const isOfCheck = body?.lastFailure !== undefined && OF_CHECK.includes(body.lastFailure.reason.kind);

@@ -5,9 +5,12 @@ import { taskName } from '../../auction/slots/task-name.ts';
 import type { JobInfo, JobRun } from '../../base/contract/jobs.ts';
 import { type Slot, slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { shortList } from '../../base/text/few-of.ts';
 import { isoText } from '../../base/time.ts';
-import { hostName } from '../../membership/verdict/view.ts';
-import { dueJobTasks } from '../../model/schedules/due.ts';
+import { hostName, sortedNames } from '../../membership/verdict/view.ts';
+import type { DueTask } from '../../model/schedules/due.ts';
+import { dueJobTasks, withheldTick } from '../../model/schedules/due.ts';
+import { unheardHosts } from '../../model/schedules/minority.ts';
 import { oldestKeptRunAt, type ScheduledRun, scheduledRuns } from '../../model/schedules/runs.ts';
 import { scheduleNow, ticksAround } from '../../model/schedules/ticks.ts';
 import { isGlobal, isStopped, type Service } from '../../model/services/read.ts';
@@ -25,7 +28,6 @@ export function jobInfo(state: State, service: Service): JobInfo | null {
   const now = scheduleNow(state);
   const slots = specifiedSlots(state, service);
   const due = dueJobTasks(state, service, slots);
-  const waiting = due.find(({ stage }) => stage !== 'running');
   const runs = scheduledRuns(state, service, now);
   const { next } = ticksAround(state.calendar, schedule, now);
   const isPaused = isStopped(service) || (slots.length === 0 && !isGlobal(service.spec));
@@ -39,12 +41,20 @@ export function jobInfo(state: State, service: Service): JobInfo | null {
     timeoutMs: schedule.timeoutMs,
     next: Number.isFinite(next) && !isPaused ? isoText(next) : null,
     isRunning: runs.some(({ result }) => result === 'running') || due.some(({ stage }) => stage === 'queued'),
-    waiting: waiting
-      ? { scheduledAt: isoText(waiting.at), why: whySlotWaits(state, service, waiting.slot) }
-      : null,
+    waiting: waitingRunOf(state, service, due),
     runs: runs.filter(({ at }) => at >= from).map((run) => jobRunInfo(state, service, run)),
   };
 }
+
+function waitingRunOf(state: State, service: Service, due: readonly DueTask[]): JobInfo['waiting'] {
+  const task = due.find(({ stage }) => stage !== 'running');
+  if (task) return { scheduledAt: isoText(task.at), why: whySlotWaits(state, service, task.slot) };
+  const tick = withheldTick(state, service);
+  return tick === undefined ? null : { scheduledAt: isoText(tick), why: whyTickIsWithheld(state) };
+}
+
+export const whyTickIsWithheld = (state: State): string =>
+  `most hosts do not answer (${shortList(sortedNames(state, unheardHosts(state)))}), and may have run the job`;
 
 export const whySlotWaits = (state: State, service: Service, slot: Slot): string | null =>
   tasksOfSlot(state, service, slot, true).find(({ message }) => message !== null)?.message ?? null;

@@ -1,6 +1,5 @@
 /** Describes a wanted slot that no host holds: which host bids for it, or why none can take it. */
 
-import { pinningDatabase } from '../../auction/candidates/anonymous-home.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { isClaimLost } from '../../auction/claims/status.ts';
 import { lastFailureText, taskReasonText } from '../../auction/claims/texts.ts';
@@ -151,15 +150,12 @@ function awaitedHost(
 ): string | undefined {
   const [{ host } = { host: '' }] = refused;
   const volume = firstVolumeToRecover(state, slot);
-  const named = volume ? volumeHome(state, volume) : homesOnOtherHosts(state, service, slot, host)[0];
-  const database = named ? undefined : pinningDatabase(state, slot);
-  const home = named ?? database?.host;
-  if (home === undefined) return undefined;
+  const home = volume ? volumeHome(state, volume) : homesOnOtherHosts(state, service, slot, host)[0];
+  if (!home) return undefined;
   // A host that has joined again may have lost its labels too.
   if (!isHostGone(state, home) && !volume && refused.some(({ filter }) => filter !== 'data'))
     return undefined;
   const waits = `waiting for ${hostName(state, home)}, which has its data`;
-  if (database) return `${waits} in ${database.path}`;
   return isHostGone(state, home) ? `${waits} but is no longer in the mesh` : waits;
 }
 

@@ -21,7 +21,8 @@ import { specOfVersion, withSetup } from '../../model/services/releases/setup.ts
 import { isSameVersion, versionsOf } from '../../model/services/releases/versions.ts';
 import { rollbackTarget } from '../../model/services/releases/way-back.ts';
 import { updatePolicyOf } from '../../model/services/update-policy.ts';
-import { anonymousVolumesOf, asksAndCanStartFirst } from '../../model/volumes/anonymous.ts';
+import { type AnonymousVolumeRecord, anonymousVolumesOf } from '../../model/volumes/anonymous.ts';
+import { mayHoldOldCode, outlivesUpdate } from '../../model/volumes/inherited.ts';
 import { volumeSources } from '../../model/volumes/of-slot.ts';
 import { needsHostPort, replacementOf, usesHostNetOrDevice } from '../../model/volumes/replacement.ts';
 import { shipmentOf } from './deploys.ts';
@@ -81,8 +82,8 @@ export function detailedHistory(state: State, service: Service, right: Right): S
   // Only an admin gets the values of environment variables (rule A5).
   const compare = (before: ServiceSpec | undefined, after: ServiceSpec): SpecDifference[] =>
     specDifferences(before, after, { hidesVariables: right !== 'admin' });
-  const hasAnonymous = desiredSlots(state, service).some((slot) =>
-    anonymousVolumesOf(state, slot).some(({ isFormer }) => !isFormer),
+  const anonymous = desiredSlots(state, service).flatMap((slot) =>
+    anonymousVolumesOf(state, slot).filter(({ isFormer }) => !isFormer),
   );
   return serviceHistory(state, service).map((info) => {
     const at = versions.findIndex(({ number }) => number === info.number);
@@ -94,7 +95,7 @@ export function detailedHistory(state: State, service: Service, right: Right): S
     const details = {
       differences: compare(before && specOfMade(before), specOfMade(made)),
       fromNow: compare(service.spec, spec),
-      replacement: replacementInfo(state, then, hasAnonymous),
+      replacement: replacementInfo(state, then, anonymous),
     };
     return { ...info, details };
   });
@@ -106,16 +107,17 @@ const specOfMade = ({ task, hostPorts, shared = [] }: ContainerSetup): ServiceSp
   Ports: [...shared, ...hostPorts],
 });
 
-function replacementInfo(state: State, service: Service, hasAnonymous: boolean): UpdateStrategy {
+function replacementInfo(state: State, service: Service, anonymous: AnonymousVolumeRecord[]): UpdateStrategy {
   const { parallelism, delayMs, onFailure } = updatePolicyOf(service);
-  const handsOver = hasAnonymous && !asksAndCanStartFirst(service);
+  const handsOver = anonymous.some((one) => outlivesUpdate(service, one));
+  const isKept = handsOver && !anonymous.some((one) => mayHoldOldCode(service.spec, one));
   return {
     stopsFirst: whyStopsFirst(state, service, handsOver),
     parallelism: Number.isFinite(parallelism) ? parallelism : null,
     delayMs,
     onFailure: service.isRollback ? onFailure : (service.spec.UpdateConfig?.FailureAction ?? 'rollback'),
     volumes: [...new Set(volumeSources(service.spec))],
-    unnamed: hasAnonymous ? (handsOver ? 'kept' : 'empty') : null,
+    unnamed: anonymous.length > 0 ? (isKept ? 'kept' : 'empty') : null,
   };
 }
 

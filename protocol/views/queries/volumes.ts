@@ -8,9 +8,7 @@ import { failoverModeOf } from '../../base/formats/standby.ts';
 import type { State } from '../../base/state.ts';
 import { isoText } from '../../base/time.ts';
 import { hostName, hostState } from '../../membership/verdict/view.ts';
-import { colocatedSlots } from '../../model/services/groups.ts';
-import { isGlobal } from '../../model/services/read.ts';
-import { anonymousBlockingDrain, anonymousDatabaseVolumes } from '../../model/volumes/anonymous.ts';
+import { anonymousDataOf } from '../../model/volumes/anonymous-data.ts';
 import { awaitsSetAside, type SetAsideVolume, setAsideVolumeNamed } from '../../model/volumes/aside.ts';
 import {
   copiesOf,
@@ -65,12 +63,8 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
   if (found !== null && !copies.some(({ host }) => host === found))
     copies.push({ host: found, since: homeChosenAt(state, name) });
   const use = anonymousUseOf(state, name);
-  const isAwaited = use && anonymousDatabaseVolumes(state, use.slot).some(({ volume }) => volume === name);
-  const losesFiles =
-    use?.isFormer === false &&
-    use.holds !== 'nothing' &&
-    !users.some(({ spec }) => isGlobal(spec)) &&
-    colocatedSlots(state, use.slot).every((slot) => anonymousBlockingDrain(state, slot).length === 0);
+  const isData =
+    use && users.some((one) => anonymousDataOf(state, one, use.slot).some(({ volume }) => volume === name));
   const aside = setAsideVolumeNamed(state, name);
   const standby = standbyInfoOf(state, name);
   return {
@@ -86,8 +80,7 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
         task: use.task,
         path: use.path,
         isFormer: use.isFormer,
-        ...(isAwaited && { isDatabase: true }),
-        ...(losesFiles && { losesFiles: true }),
+        ...(isData && { isDatabase: true }),
       },
     }),
     ...(aside && { aside: { of: aside.of, kind: aside.kind, at: isoText(aside.at) } }),

@@ -15,8 +15,9 @@ import { loadObjects } from '../../model/objects/store.ts';
 import { alertTargetType } from '../../model/objects/types/target.ts';
 import type { Service } from '../../model/services/read.ts';
 import { routedPorts, routesOf } from '../../model/services/routes.ts';
-import { hasFiles, inheritedAnonymousVolumes } from '../../model/volumes/anonymous.ts';
+import { excludedNameOf, hasFiles } from '../../model/volumes/anonymous.ts';
 import { unlistedDataPaths } from '../../model/volumes/folders.ts';
+import { inheritedAnonymousVolumes } from '../../model/volumes/inherited.ts';
 import {
   isSharedByAllTasks,
   isVolumeOfSource,
@@ -24,6 +25,7 @@ import {
   volumeSources,
   writesVolumes,
 } from '../../model/volumes/of-slot.ts';
+import { splitSourcesOf } from '../../model/volumes/sharing.ts';
 import { oldProxyFault, PROXY_UPDATE_COMMAND } from '../../network/domains/old-proxy.ts';
 import { isMeshEncryptionOn } from '../../network/overlay/encrypted.ts';
 import { backedUpVolumeNames, backupContents } from '../backups/contents.ts';
@@ -54,7 +56,7 @@ const withDomains = (services: readonly Service[]): Service[] =>
   services.filter(({ spec }) => routedPorts(spec).length > 0);
 
 /**
- * A second replica of such a service would start with an empty volume, or write to the files of the first.
+ * A second replica of such a service would write to the files of the first, or start without them.
  */
 const keepsData = (state: State, service: Service): boolean =>
   writesVolumes(service) ||
@@ -79,7 +81,9 @@ export const RISKS: Record<string, Kind> = {
       return listVolumes(state)
         .filter(
           ({ name, usedBy, unnamed }) =>
-            usedBy.length > 0 && !saved.includes(name) && (!unnamed || unnamed.isDatabase),
+            usedBy.length > 0 &&
+            !saved.includes(name) &&
+            (!unnamed || (unnamed.isDatabase && !excluded.includes(excludedNameOf(state, name)))),
         )
         .filter(
           ({ name }) =>
@@ -102,6 +106,12 @@ export const RISKS: Record<string, Kind> = {
     text: (paths) =>
       `tasks can write to ${paths}, but system paths do not count as data, so a new task may start without these files`,
     fix: 'add :ro to the mount, or add x-shoal: {data: true} and run all tasks that mount it on one host',
+  },
+  'split-volume': {
+    subjects: (state, services) => [...new Set(services.flatMap(({ spec }) => splitSourcesOf(state, spec)))],
+    text: (volumes) =>
+      `each replica has a volume of its own for ${volumes}, so it lacks the files of the others`,
+    fix: "to give all replicas the first one's files, set x-shoal: {same_host: true} on the volume; to keep them apart, set deploy.placement.max_replicas_per_node",
   },
   'single-task': {
     subjects: (state, services) =>

@@ -18,7 +18,7 @@ import { shellQuote } from '../../base/text/shell-word.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import { colocationLeader } from '../../model/services/groups.ts';
 import { hasJobMode, type Service } from '../../model/services/read.ts';
-import { inheritedAnonymousVolumes } from '../../model/volumes/anonymous.ts';
+import { inheritedAnonymousVolumes } from '../../model/volumes/inherited.ts';
 import {
   foldersReadBy,
   isSharedByAllTasks,
@@ -90,8 +90,9 @@ function adviceFor(state: State, { service, item, from, to }: Move): { reason: s
   const [volume] = slotVolumes(state, service, item.slot);
   const withData = 'its replicas stay with their data';
   if (volume) return { reason: withData, fix: `shoal volume move ${shellQuote(volume.name)} --to ${target}` };
-  if (inheritedAnonymousVolumes(state, item.slot).length > 0)
-    return { reason: withData, fix: 'name its volumes, and then use `shoal volume move`' };
+  const [untouched] = inheritedAnonymousVolumes(state, item.slot);
+  if (untouched)
+    return { reason: withData, fix: `if ${untouched.path} holds no data, add \`tmpfs: ${untouched.path}\`` };
   const unmovable = whyNoAutoMove(state, service);
   if (unmovable !== null) return { reason: unmovable, fix };
   if (!mayRebalanceForSpread(state, service))

@@ -67,7 +67,7 @@ export const labels = (): Blocks => [
   rows('setting', 'meaning', {
     backup: 'A map: this volume gets [backups on a schedule](../guides/backups.md).',
     same_host:
-      '`true`: all replicas use this one volume, and so run on its host. By default each replica has its own.',
+      '`true`: replicas that have volumes of their own use the first one instead. Other replicas share a volume anyway.',
     shared:
       '`true`: tasks on several hosts may write this volume at once. For volumes on a file server (NFS, CIFS) or of a plugin, and those that bind [a folder that all hosts share](../guides/volumes.md#share-files-across-hosts).',
     copies: 'How many other hosts keep a [standby copy](../guides/standby-copies.md) of this volume: 0 to 3.',
@@ -82,7 +82,7 @@ export const labels = (): Blocks => [
   }),
   '## x-shoal of a bind mount',
   rows('setting', 'meaning', {
-    data: '`true`: this [system path holds data](../guides/volumes.md#keep-data-in-a-system-folder), so its tasks stay on its host.',
+    data: '`true`: this [system path holds data](../guides/volumes.md#keep-data-in-a-system-folder), so its tasks stay on its host. On a volume without a source, `true` keeps it through updates, and `false` declares it as scratch space.',
     shared:
       '`true`: [all hosts share this folder](../guides/volumes.md#share-files-across-hosts), so its tasks spread and move.',
   }),

@@ -59,15 +59,14 @@ const PROBLEMS: Record<ProblemKind, string> = {
     'The previous primary of a stack has set its data aside, and nobody has kept or undone the failover.',
   'lost-writes':
     'A host that was only cut off has written to a volume after a restore, `volume use` or `volume forget` had given up its copy.',
-  'began-empty': 'A task has started empty, because the host of its anonymous volume is lost.',
-  'unsaved-data':
-    'A task whose named volume has a standby or backups also keeps data in an anonymous volume.',
   'job-undone': 'The data in use is from before a job, which has not run since.',
+  'container-replaced': "A task's container did not start again after a crash, so the task has a new one.",
   'job-failed': 'A job, or a service that is never restarted, has ended with an error.',
   'service-fault': 'An older service has the name or the published port of this one.',
   'update-stopped':
     'An update has paused or waits for a replica that is down, or its new task fails or finds no host.',
-  'backup-unusable': 'The hosts cannot open or write a repository with its new settings or secrets.',
+  'backup-unusable':
+    'The hosts cannot open or write a repository with its new settings or secrets, or a backup must leave out data.',
   'backup-late': 'The last good backup of a stack or volume is too old.',
   'backups-pile-up': 'Three backups in a row could not delete the old ones.',
   'drill-failed': 'The last drill of a stack with drills on a schedule has failed.',

@@ -51,6 +51,8 @@ export type CheckKind = keyof typeof CHECKS;
 export interface Run {
   host: Host;
   container: Container;
+  /** tells the runs of one container apart */
+  serial: number;
   program: Program;
   startedAt: number;
   dockerChecks: number;
@@ -104,6 +106,7 @@ export const isRunning = (world: World, run: Run): boolean =>
   run.host.hasPower &&
   run.container.seen.state === 'running' &&
   run.host.engine.containers.get(run.container.seen.name) === run.container &&
+  run.serial === run.container.run &&
   world.runs.findLast(({ container }) => container === run.container) === run;
 
 export function openPorts(world: World, run: Run): number[] {
@@ -149,6 +152,7 @@ function noteStarts(world: World, host: Host): void {
     world.runs.push({
       host,
       container,
+      serial: container.run,
       program,
       startedAt,
       dockerChecks: 0,

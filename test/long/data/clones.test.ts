@@ -231,7 +231,8 @@ describe.skipIf(!available().ok)('clones and drills', { timeout: 2 * WAIT_MS }, 
     const services = {
       migrate: { image: BUSYBOX_IMAGE, command: ['true'], restart: 'no' },
       shard: {
-        ...{ ...idle, volumes: ['data:/data'], secrets: ['key'], deploy: { replicas: 2 } },
+        ...{ ...idle, volumes: ['data:/data'], secrets: ['key'] },
+        deploy: { replicas: 2, placement: { max_replicas_per_node: 1 } },
         depends_on: { migrate: { condition: 'service_completed_successfully' } },
       },
       vpn: idle,

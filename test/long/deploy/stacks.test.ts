@@ -99,8 +99,7 @@ describe.skipIf(!available().ok)('a stack', () => {
       err: expect.stringContaining('/goodbye'),
     });
     for (const host of [1, 2]) expect((await bed.docker(host, 'ps', '-q')).stdout).toBe('');
-    // The one problem is that of the running stack: no standby has its anonymous volume.
-    expect(await problemsAt(bed.host(1), 'shop')).toMatchObject([{ kind: 'unsaved-data' }]);
+    expect(await problemsAt(bed.host(1), 'shop')).toEqual([]);
     const standby = async () =>
       (await bed.exec(1, ['find', join(bed.host(1).dir, 'docker/volumes'), '-name', 'last-write'])).stdout;
     await expect.poll(standby, WAIT).toContain('last-write');

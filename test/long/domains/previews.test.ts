@@ -102,7 +102,7 @@ it.skipIf(!installed.ok)(
         .match(/^pr-.*/gm)
         ?.sort();
     await until('the volumes are deleted', HEAL_MS, async () => !`${await volumes()}`.includes('pr-42'));
-    expect(await volumes()).toEqual(['pr-41_data', 'pr-41_data.2', 'pr-7_data']);
+    expect(await volumes()).toEqual(['pr-41_data', 'pr-7_data']);
     const kinds = (await eventsAt(first))
       .filter(({ text }) => text.includes('pr-42'))
       .map(({ kind }) => kind);

@@ -21,13 +21,14 @@ const project = (name: string) => (line: string, services?: object) => {
   return shoal(line.split(' '), { socket: host.socket, cwd });
 };
 
-it.concurrent('`compose up` ends the restart loop of a program that exits with code 0', async ({
-  expect,
-}) => {
+it.concurrent('a program without `restart` has finished after exit code 0', async ({ expect }) => {
   const run = project('loop');
-  expect(await run('deploy', { seed: { image: 'a:2', labels: { exit: '0' } } })).toMatchObject({ code: 1 });
-  expect(await run('deploy', { seed: { image: 'b:2', labels: { exit: '0' } } })).toMatchObject({ code: 1 });
+  const seed = { image: 'a:2', labels: { exit: '0' } };
+  expect(await run('deploy', { seed })).toMatchObject({ code: 0 });
   expect(await run('compose up -d')).toMatchObject({ code: 0 });
+  expect(await run('deploy', { seed: { ...seed, image: 'b:2', restart: 'always' } })).toMatchObject({
+    code: 1,
+  });
 });
 
 it.concurrent('the failure of a migration ends with the rollback of its stack', async ({ expect }) => {

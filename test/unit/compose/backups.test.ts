@@ -33,6 +33,11 @@ describe('x-shoal.backup', () => {
     );
   });
 
+  it('excludes an anonymous volume by its service and path', () => {
+    const text = file(backup('exclude: ["web:/cache/"]'));
+    expect(labels(text)[0]).toMatchObject([{ exclude: [`${load(text).stack}_web:/cache`] }]);
+  });
+
   it('takes `before_release` for a stack, leaves it out when it is off, and refuses it for a volume', () => {
     expect(labels(file(backup('before_release: true')))[0]).toMatchObject([{ beforeRelease: true }]);
     expect(labels(file(backup('before_release: false')))).toEqual(labels(file(backup())));
@@ -65,6 +70,7 @@ describe('x-shoal.backup', () => {
     [backup('timezone: Mars'), 'is not a time zone'],
     [backup('before: sync'), 'specify the service that runs it, as in before: {db: COMMAND}'],
     [backup('after: {web: sync}'), "'web' does not write to any volume that this backup covers"],
+    [backup('exclude: ["wbe:/cache"]'), 'nor SERVICE:PATH'],
     [backup('exclude: [tpm]'), "'tpm' is neither a volume in this file"],
     ['x-shoal: {backup: {to: /b}}', 'expected schedule and password'],
     ['x-shoal: {backups: {to: /b}}', 'did you mean backup?'],

@@ -65,10 +65,10 @@ networks: {edge: {external: true}, back: {driver_opts: {encrypted: ""}}}`);
 });
 
 it('gives the notes of the file and of the core', async () => {
-  const keys = 'hostname: a$NAME, volumes: ["data:/data"], deploy: {replicas: 2}';
-  const { out, err } = await check(folderWith(web(keys, 'volumes: {data: {}}')), ['--json']);
+  const keys = 'hostname: a$NAME, deploy: {labels: {shoal.rebalanse: "false"}}';
+  const { out, err } = await check(folderWith(web(keys)), ['--json']);
   for (const text of [err, JSON.parse(out).data.notes.join()])
-    expect(text).toMatch(/NAME is not set.*each replica has a volume of its own/s);
+    expect(text).toMatch(/NAME is not set.*does not know the label/s);
 });
 
 it('notes a missing Dockerfile, and files that no host would get', async () => {

@@ -134,7 +134,7 @@ it('lists the system paths that are marked as data, and refuses the mark where i
   expect(labelOf('type: bind, source: /etc/letsencrypt')).toBe('["/etc/letsencrypt"]');
   expect(labelOf('type: bind, source: /srv/data')).toBeUndefined();
   for (const mount of [
-    'type: volume',
+    'type: tmpfs',
     'type: bind, source: /etc/a, read_only: true',
     'type: bind, source: /proc',
   ])

@@ -11,12 +11,8 @@ import {
 } from '../../../agent/drivers/engine/docker/anonymous.ts';
 import type { DockerApi } from '../../../agent/drivers/engine/docker/connection.ts';
 import { removeContainer } from '../../../agent/drivers/engine/docker/stop.ts';
-import { withAnonymousVolumeNotes } from '../../../agent/features/gather/anonymous-notes.ts';
-import type { RunningMember } from '../../../agent/startup/parts.ts';
-import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { ContainerPlan } from '../../../protocol/base/engine.ts';
 import { answering } from '../../engine/requests.ts';
-import { finding } from '../mesh/findings.ts';
 
 const HostConfig = { VolumesFrom: ['lender:ro'] };
 const plan: ContainerPlan = {
@@ -30,7 +26,7 @@ it.each([
 ])("a volume of `volumes_from`, at its last container's removal, %s", async (_, isKept, v) => {
   const lender = {
     Mounts: [{ Type: 'volume', Name: 'a'.repeat(64), Destination: '/data' }],
-    Config: { Labels: { 'shoal.unnamed': JSON.stringify({ '/data': isKept }) } },
+    Config: { Labels: { 'shoal.unnamed': JSON.stringify({ '/data': isKept || null }) } },
     HostConfig: {},
   };
   const removals: unknown[] = [];
@@ -46,21 +42,6 @@ it.each([
   const borrows = borrowsAnonymousVolume({ Image: 'web', Config: { Labels: labels }, HostConfig });
   await removeContainer(connection, { id: 'id', name: plan.name, ...(borrows && { borrowsData: true }) }, 1);
   expect(removals).toEqual([{ force: '1', v }]);
-});
-
-it('a deploy that makes new containers names the paths that the image fills, unless they hold no data', async () => {
-  const paths = ['/var/lib/mysql', '/app/node_modules', '/tmp'].map((path) => [path, false] as const);
-  const member = { engine: { unnamedPaths: async () => new Map(paths) }, loop: { read: () => [] } };
-  const notesOf = async (changed: string) => {
-    const spec = { Name: 'db', TaskTemplate: { ContainerSpec: { Image: 'seeded:1' } } };
-    const result: DeployResult = { service: 'db', id: 's', result: 'updated', changed: [changed], notes: [] };
-    return (
-      (await withAnonymousVolumeNotes(member as unknown as RunningMember, [spec], [result]))[0]?.findings ??
-      []
-    );
-  };
-  expect(await notesOf('TaskTemplate')).toEqual([finding('renewed-volume', '/var/lib/mysql')]);
-  expect(await notesOf('Mode')).toEqual([]);
 });
 
 it.each([
@@ -95,3 +76,33 @@ it.each([
   });
   expect([volume?.holds, volume?.hasRdb]).toEqual(['files', hasRdb]);
 });
+
+it.each([
+  ['stays unless the mesh gives it up', false, [], false],
+  ['goes if the mesh gives it up', false, ['seeded'], true],
+  ['stays if the task has written to it while it stopped', true, ['seeded'], false],
+])('a volume that the image has filled %s', async (_, isKept, unneeded, isDeleted) => {
+  const removals: { path: string; query?: object | undefined }[] = [];
+  const connection = { call: answering((request) => void removals.push(request)) } as unknown as DockerApi;
+  const unnamed = [{ path: '/app', volume: 'seeded', isKept, isSeeded: true }];
+  await removeContainer(connection, { id: 'id', name: plan.name, unnamed }, 1, unneeded);
+  const deletes = removals.some(({ path, query }) => path === '/volumes/seeded' || Object(query).v === '1');
+  expect(deletes).toBe(isDeleted);
+});
+
+it.each([
+  ['sha256:same', [{ Type: 'volume', Source: 'seeded', Target: '/var/cache' }]],
+  ['sha256:other', []],
+])(
+  'an untouched volume of the image %s is handed over only to that very image',
+  async (onlyImage, Mounts) => {
+    const call = answering(() => ({ Id: 'sha256:same', Config: { Volumes: { '/var/cache': {} } } }));
+    const lookup = { connection: { call } as unknown as DockerApi, owner: { mesh: () => 'm', host: 'h' } };
+    const inherited = [{ path: '/var/cache', volume: 'seeded', isKept: false, onlyImage }];
+    const { options, labels } = await withAnonymousVolumes(
+      { ...lookup, callMs: 1 },
+      { ...plan, options: {}, unnamed: { inherited, mayKeep: true } },
+    );
+    expect([options.HostConfig, labels['shoal.unnamed']]).toEqual([{ Mounts }, '{"/var/cache":false}']);
+  },
+);

@@ -1,14 +1,14 @@
 /**
- * A deploy warns of a server that saves its data where no volume keeps it, and only data counts as a database
+ * A server that saves its data where nothing is mounted gets a volume, and only data counts as a database
  * (rules D18, D19).
  */
+
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { listAnonymousVolumes } from '../../../agent/drivers/engine/docker/anonymous.ts';
-import { withAnonymousVolumeNotes } from '../../../agent/features/gather/anonymous-notes.ts';
-import type { DeployResult } from '../../../protocol/base/contract/results.ts';
+import { withSaveVolume } from '../../../protocol/model/volumes/persistence.ts';
 
 const STARTS = [
   (words: string[]) => ({ Args: ['redis-server', '/etc/r.conf', ...words] }),
@@ -28,40 +28,31 @@ const PLACES = [
   { isLost: true, Mounts: [{ Type: 'bind', Source: '/srv/r.conf', Target: '/etc/r.conf' }] },
   { isLost: true, Mounts: [volume('/certs', true)] },
   { isLost: true, Mounts: [volume('/data')], dir: '/database' },
-  { isLost: true, declared: ['/data'], dir: '/srv' },
   { isLost: false, Mounts: [volume('/data')] },
   { isLost: false, Mounts: [volume('/srv')], dir: '/srv/queue/' },
   { isLost: false, Mounts: [{ Type: 'tmpfs', Target: '/data' }] },
-  { isLost: false, declared: ['/data'] },
 ];
 
-async function warns(container: object, declared: string[] = []): Promise<boolean> {
-  const engine = { unnamedPaths: async () => new Map(declared.map((path) => [path, true])) };
+function getsVolume(container: object): boolean {
   const spec = { Name: 'a', TaskTemplate: { ContainerSpec: { Image: 'a:1', ...container } } };
-  const result: DeployResult = { service: 'a', id: 's', result: 'created', changed: [], notes: [] };
-  const [noted] = await withAnonymousVolumeNotes(
-    { engine, loop: { read: () => [] } } as never,
-    [spec],
-    [result],
-  );
-  return (noted?.findings ?? []).some(({ kind }) => kind === 'unmounted-data');
+  return withSaveVolume({}, spec).HostConfig !== undefined;
 }
 
 it.each(PLACES)(
-  'warns exactly if a server asks for persistence and nothing is mounted for it: %j',
-  async (place) => {
-    const { isLost, Mounts = [], dir, declared } = place;
+  'adds a volume exactly if a server asks for persistence and nothing is mounted for it: %j',
+  (place) => {
+    const { isLost, Mounts = [], dir } = place;
     for (const start of STARTS)
       for (const words of [...SAVING, ...NOT_SAVING]) {
         const command = start(dir ? [...words, '--dir', dir] : words);
-        const isWarned = await warns({ ...command, Mounts }, declared);
-        expect(isWarned, JSON.stringify(command)).toBe(isLost && SAVING.includes(words));
+        const isAdded = getsVolume({ ...command, Mounts });
+        expect(isAdded, JSON.stringify(command)).toBe(isLost && SAVING.includes(words));
       }
   },
 );
 
-it('does not warn of another program with such an option', async () => {
-  expect(await warns({ Args: ['train', '--save', '60', '1'] })).toBe(false);
+it('adds none for another program with such an option', () => {
+  expect(getsVolume({ Args: ['train', '--save', '60', '1'] })).toBe(false);
 });
 
 it.each([

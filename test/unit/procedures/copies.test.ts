@@ -12,7 +12,7 @@ import { play } from './mesh.ts';
 import { faultsOf, hostsOf, problemsOn, type Scene, STOP_MS } from './sequences/copies.ts';
 import { COPY_STEPS, type CopyStep, deploy, drawCopyStep } from './sequences/copy-steps.ts';
 import { openLedger, writingHosts } from './sequences/ledger.ts';
-import { wallOf } from './sequences/oracle.ts';
+import { wallOf, writersOf } from './sequences/oracle.ts';
 import { seedsOr } from './sequences/seeds.ts';
 import type { Protection } from './sequences/week.ts';
 import { DB } from './shop.ts';
@@ -24,9 +24,10 @@ const LENGTH = 14;
 const SEEDS = seedsOr('1-10');
 
 /**
- * `named`: a volume of Docker; `fenced`: one with a standby; otherwise the folder of a project with `./data`
+ * `named` and `anonymous`: a volume of Docker; `fenced`: one with a standby; otherwise the folder of a
+ * project with `./data`
  */
-type Data = 'named' | 'fenced' | (typeof PROJECTS)[number];
+type Data = 'named' | 'anonymous' | 'fenced' | (typeof PROJECTS)[number];
 
 async function begin(seed: number, data: Data): Promise<Scene> {
   const { bed } = await newMesh(3, { seed });
@@ -36,8 +37,9 @@ async function begin(seed: number, data: Data): Promise<Scene> {
   const scene: Scene = {
     bed,
     volume,
+    isAnonymous: data === 'anonymous',
     protection,
-    ledger: openLedger(bed, volume),
+    ledger: openLedger(bed, () => scene.volume),
     pick: (choices) => choices[randomBelow(random, choices.length)]!,
     hasReader: false,
     hasBackup: false,
@@ -51,6 +53,7 @@ async function begin(seed: number, data: Data): Promise<Scene> {
   await deploy(scene, scene.pick(hostsOf(scene)));
   await play(bed, 60_000, () => scene.ledger.writes.length > 0);
   expect(scene.ledger.writes, scene.diary.join('\n')).not.toEqual([]);
+  if (scene.isAnonymous) scene.volume = writersOf(bed)[0]!.container.volumes[0]!;
   return scene;
 }
 
@@ -74,6 +77,10 @@ it.each<[string, Data, CopyStep[]]>([
   ['a choice while the task is scaled down', 'named', ['move', 'useWhileScalingDown']],
   ['a move and a deploy while the task stops', 'named', ['moveWhileScalingDown', 'deployWhileRemoving']],
   ['a choice on each side of a partition', 'named', ['move', 'cutOffCopy', 'useCutOff', 'move', 'heal']],
+  ['the loss of the host with an anonymous volume', 'anonymous', ['cutOffWriter', 'heal']],
+  ['drains of an anonymous volume', 'anonymous', ['drain', 'drain', 'drain']],
+  ['moves of an anonymous volume', 'anonymous', ['move', 'deploy', 'moveBack', 'removeCopy', 'move', 'use']],
+  ['restores of an anonymous volume', 'anonymous', ['backup', 'restore', 'move', 'restore']],
   ['a restore of a fenced volume', 'fenced', ['backup', 'restore', 'restore', 'restore']],
   ['a move onto a changed copy', 'named', ['move', 'outsider', 'moveBack']],
   [
@@ -107,6 +114,12 @@ it('moves back onto an unchanged copy, also after its clock was set back', async
 it.each(SEEDS)('keeps the law of copies with seed %i', async (seed) => {
   const folder = PROJECTS[Math.floor(seed / 2) % PROJECTS.length]!;
   const scene = await begin(seed, seed % 2 === 1 ? folder : seed % 6 === 0 ? 'fenced' : 'named');
+  for (let count = 0; count < LENGTH; count++) await take(scene, drawCopyStep(scene));
+  if (scene.cutOff) await take(scene, 'heal');
+});
+
+it.each(seedsOr('1-3'))('keeps the law of copies for an anonymous volume with seed %i', async (seed) => {
+  const scene = await begin(seed, 'anonymous');
   for (let count = 0; count < LENGTH; count++) await take(scene, drawCopyStep(scene));
   if (scene.cutOff) await take(scene, 'heal');
 });

@@ -43,7 +43,6 @@ const NEVER_RUN: ProblemKind[] = [
   'slow-crashes',
   'path-fails',
   'server-error',
-  'began-empty',
   'job-failed',
 ];
 

@@ -206,7 +206,7 @@ describe('a new mesh', () => {
     const fresh = await successorOf(old);
     await fresh.order('POST /restore', file);
     await fresh.restore('crm', { from });
-    expect(fresh.started).toEqual(['crm_db v1', 'crm_migrate v2', 'crm_app v2']);
+    expect(fresh.started).toEqual(['crm_db v1', 'crm_app v2']);
   });
 
   it('does not count the volumes of an earlier deploy as restored', async () => {

@@ -147,7 +147,9 @@ describe('new data', () => {
 
   it('spreads the members of a cluster if its stack names no site', () => {
     const mesh = twoSites(1, 2);
-    deployShop(mesh, [{ ...stored('db'), Mode: { Replicated: { Replicas: 3 } } }]);
+    const db = withStandbys('shop_db', ['db'], null, { replicas: 3, image: 'db:1' });
+    db.TaskTemplate.ContainerSpec.Mounts = [{ Type: 'volume', Source: 'db{{.Task.Slot}}', Target: '/db' }];
+    deployShop(mesh, [db]);
     expect([hostsOf(mesh, 'db'), fixes(mesh)]).toEqual(['h1 h2 h3', []]);
   });
 

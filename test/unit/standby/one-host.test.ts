@@ -108,7 +108,9 @@ it('takes a second host for lack of room, and advises no move that would fail', 
 });
 
 it('keeps replicas and services of one image apart', () => {
-  const mesh = deployed([copied('cache'), copied('db', { replicas: 2 }), copied('peer', { image: 'db:1' })]);
+  const db = copied('db', { replicas: 2 });
+  db.TaskTemplate.Placement = { MaxReplicas: 1 };
+  const mesh = deployed([copied('cache'), db, copied('peer', { image: 'db:1' })]);
   expect([hostsOf(mesh, ['db', 'db.2', 'peer']).length, risks(mesh)]).toEqual([3, []]);
 });
 

@@ -1,11 +1,10 @@
 /** Finds the anonymous volumes that a container has, and hands them to the next container (rule D18). */
 
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
 import type {
   AnonymousVolume,
   AnonymousVolumePlan,
-  ContainerOptions,
   ContainerPlan,
 } from '../../../../protocol/base/engine.ts';
 import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
@@ -15,23 +14,26 @@ import {
   CLAIM_LABEL,
 } from '../../../../protocol/base/formats/labels.ts';
 import { isAnonymousMount, type SpecMount } from '../../../../protocol/model/services/options/mounts.ts';
-import { isDatabasePath } from '../../../../protocol/model/volumes/anonymous.ts';
+import { isScratchPath } from '../../../../protocol/model/volumes/anonymous.ts';
+import { declaredAsData } from '../../../../protocol/model/volumes/anonymous-data.ts';
 import {
   REDIS_BARE_ARGS_PATTERN,
   REDIS_DIR_PATTERN,
   REDIS_SERVER_PATTERN,
 } from '../../../../protocol/model/volumes/persistence.ts';
 import { StartBlocked } from '../contract.ts';
-import { emptyFolderFlag } from '../folders.ts';
 import type { ContainerOwner, Labels } from '../owner.ts';
 import { type DockerApi, nullIf404 } from './connection.ts';
-import { inspectImage, isImageReference, PULLED_IMAGE_INFO_CACHE_MS } from './image.ts';
+import { inspectImage, PULLED_IMAGE_INFO_CACHE_MS } from './image.ts';
 import { isKeptVolumePath } from './image-files.ts';
+import { hasWrittenFile } from './written.ts';
 
 /** The fields that are read from Docker's description of a container. */
 export interface InspectedMounts {
   /** id of the image */
   Image: string;
+  Created?: string;
+  State?: { StartedAt?: string };
   Mounts?: MountPoint[] | null;
   Config: {
     Labels: Labels | null;
@@ -93,7 +95,8 @@ export const borrowsAnonymousVolume = ({ Config, HostConfig }: InspectedMounts):
 async function borrowsLabel(lookup: Lookup, options: MountOptions): Promise<Labels> {
   const lenders = await lendersOf(lookup, options);
   const volumes = await Promise.all(lenders.map((one) => listAnonymousVolumes(lookup, one)));
-  const hasData = lenders.some(borrowsAnonymousVolume) || volumes.flat().some(({ isKept }) => isKept);
+  const hasData =
+    lenders.some(borrowsAnonymousVolume) || volumes.flat().some(({ isKept, isSeeded }) => isKept || isSeeded);
   return lenders.length > 0 ? { [BORROWS_VOLUME_LABEL]: String(hasData) } : {};
 }
 
@@ -144,26 +147,22 @@ function rdbOf(found: InspectedMounts, path: string, volume: string): Pick<Anony
   return willSave || (folder && existsSync(`${folder}/dump.rdb`)) ? { hasRdb: true } : {};
 }
 
-const HISTORY_FILE = /^\.\w+_history$/;
-
-/**
- * True if the folder has only history files and empty folders. A database's volume may be its user's home,
- * where shells and clients leave their history while the data is in a mount below.
- */
-function hasOnlyHistory(folder: string): boolean {
-  const entries = readdirSync(folder, { withFileTypes: true });
-  return entries.every((entry) =>
-    entry.isDirectory() ? emptyFolderFlag(`${folder}/${entry.name}`).isEmpty : HISTORY_FILE.test(entry.name),
-  );
-}
-
-function holdsOf(found: InspectedMounts, path: string, volume: string): Pick<AnonymousVolume, 'holds'> {
+async function holdsOf(
+  found: InspectedMounts,
+  path: string,
+  volume: string,
+  isSeeded: boolean,
+): Promise<AnonymousVolume['holds']> {
   const folder = folderOf(found, volume);
-  if (!folder || !existsSync(folder)) return {};
-  if (['appendonlydir', 'appendonly.aof'].some((name) => existsSync(`${folder}/${name}`)))
-    return { holds: 'aof' };
-  if (isDatabasePath(path) && tryOr(false, () => hasOnlyHistory(folder))) return { holds: 'nothing' };
-  return { holds: emptyFolderFlag(folder).isEmpty ? 'nothing' : 'files' };
+  if (!folder || !existsSync(folder)) return undefined;
+  if (['appendonlydir', 'appendonly.aof'].some((name) => existsSync(`${folder}/${name}`))) return 'aof';
+  const mountPoints = (found.Mounts ?? [])
+    .map(({ Destination }) => clean(Destination))
+    .flatMap((target) => (target.startsWith(`${path}/`) ? folder + target.slice(path.length) : []));
+  // Docker dates the start of a container that has never run to the year 1.
+  const startedAt = Date.parse(found.State?.StartedAt ?? '');
+  const times = { createdAt: Date.parse(found.Created ?? ''), ...(startedAt > 0 && { startedAt }) };
+  return (await hasWrittenFile(folder, mountPoints, isSeeded, times)) ? 'files' : 'nothing';
 }
 
 /**
@@ -174,24 +173,38 @@ export async function listAnonymousVolumes(
   lookup: Lookup,
   found: InspectedMounts,
 ): Promise<AnonymousVolume[]> {
-  const volumes = generated(found.Mounts)
-    .map((one) => ({
-      ...one,
-      ...holdsOf(found, one.path, one.volume),
-      ...rdbOf(found, one.path, one.volume),
-    }))
-    .sort((a, b) => (a.path < b.path ? -1 : 1));
+  const volumes = generated(found.Mounts).sort((a, b) => (a.path < b.path ? -1 : 1));
   if (volumes.length === 0) return [];
   const labelled = pathsIn(found.Config.Labels?.[ANONYMOUS_VOLUMES_LABEL]);
-  if (labelled)
-    return volumes.flatMap((one) => (one.path in labelled ? { ...one, isKept: !!labelled[one.path] } : []));
-  const taken = await takenPaths(lookup, found.HostConfig);
+  const taken = labelled ? [] : await takenPaths(lookup, found.HostConfig);
+  const own = volumes.filter(({ path }) => (labelled ? path in labelled : !taken.includes(path)));
   return Promise.all(
-    volumes
-      .filter(({ path }) => !taken.includes(path))
-      .map(async (one) => ({ ...one, isKept: await isKeptVolumePath(lookup, found.Image, one.path) })),
+    own.map(async ({ path, volume }) => {
+      const label = labelled ? labelled[path] : await isKeptVolumePath(lookup, found.Image, path);
+      const isSeeded = label === false && (await isSeededPath(lookup, found, path));
+      if (label !== true && !isSeeded) return { path, volume, isKept: false };
+      const holds = await holdsOf(found, path, volume, isSeeded);
+      const isKept = !isSeeded || (holds !== undefined && holds !== 'nothing');
+      return { path, volume, isKept, holds, ...rdbOf(found, path, volume), ...(isSeeded && { isSeeded }) };
+    }),
   );
 }
+
+const hasAnonymousMount = ({ Mounts }: MountOptions, path: string): boolean =>
+  (Mounts ?? []).some((mount) => isAnonymousMount(mount) && clean(mount.Target) === path);
+
+/**
+ * True for a `VOLUME` that the image fills. A mount without a source at such a path is how a file keeps the
+ * image's own folder, such as `node_modules`. The label of an older agent does not tell these apart.
+ */
+const isSeededPath = async (
+  lookup: Lookup,
+  { Image, HostConfig }: InspectedMounts,
+  path: string,
+): Promise<boolean> =>
+  !isScratchPath(path) &&
+  !hasAnonymousMount(HostConfig, path) &&
+  !(await isKeptVolumePath(lookup, Image, path));
 
 const pathsIn = (label: string | undefined): Record<string, unknown> | null =>
   tryOr(null, () => (label === undefined ? null : Object(JSON.parse(label))));
@@ -217,16 +230,8 @@ async function anonymousPaths(
   return kept;
 }
 
-export async function anonymousVolumePaths(
-  lookup: Lookup,
-  image: string,
-  options: ContainerOptions,
-): Promise<Map<string, boolean>> {
-  const paths = isImageReference(image)
-    ? await anonymousPaths(lookup, image, options.HostConfig ?? {})
-    : null;
-  return paths ?? new Map();
-}
+const imageIdOf = async ({ connection, callMs }: Lookup, image: string): Promise<string | undefined> =>
+  (await inspectImage(connection, image, callMs, 0))?.Id;
 
 /** Returns the plan with mounts of the volumes that the container takes over. Docker creates the others. */
 export async function withAnonymousVolumes(lookup: Lookup, plan: ContainerPlan): Promise<ContainerPlan> {
@@ -243,10 +248,11 @@ export async function withAnonymousVolumes(lookup: Lookup, plan: ContainerPlan):
   const paths = await anonymousPaths(lookup, plan.image, given);
   if (!paths || (paths.size === 0 && !given.VolumesFrom)) return plan;
   const sources = new Map<string, string>();
-  for (const { path, volume, isKept } of [
+  for (const { path, volume, isKept, onlyImage } of [
     ...(await ofCompose(lookup, unnamed, paths)),
     ...unnamed.inherited,
   ]) {
+    if (onlyImage !== undefined && onlyImage !== (await imageIdOf(lookup, plan.image))) continue;
     // Docker would create a missing volume under the old name, and so hide that the files are gone.
     if (!paths.has(path) || !(await show(lookup, `/volumes/${volume}`))) continue;
     sources.set(path, volume);
@@ -254,7 +260,12 @@ export async function withAnonymousVolumes(lookup: Lookup, plan: ContainerPlan):
   }
   const others = (given.Mounts ?? []).filter(({ Target }) => !sources.has(clean(Target)));
   const Mounts = [...others, ...[...sources].map(([Target, Source]) => ({ Type: 'volume', Source, Target }))];
-  const label = Object.fromEntries([...paths].map(([path, isKept]) => [path, isKept && unnamed.mayKeep]));
+  const labelOf = (path: string, isKept: boolean): boolean | null => {
+    const mount = given.Mounts?.find(({ Target }) => clean(Target) === path);
+    if (!unnamed.mayKeep) return null;
+    return mount ? (declaredAsData(mount) ?? isKept) || null : isKept;
+  };
+  const label = Object.fromEntries([...paths].map(([path, isKept]) => [path, labelOf(path, isKept)]));
   return {
     ...plan,
     labels: {

@@ -10,6 +10,7 @@ import { type DockerApi, DockerFailed } from './connection.ts';
 import { inspectImage } from './image.ts';
 
 interface Inspected extends InspectedMounts {
+  HostConfig: InspectedMounts['HostConfig'] & { Dns?: string[] | null };
   NetworkSettings: { Networks: Record<string, { IPAMConfig?: { IPv4Address?: string } | null }> };
 }
 
@@ -36,6 +37,9 @@ export async function assertMatchesPlan(
     throw new DockerFailed('its address is no longer available');
   if (found.Config.Labels?.[JOINED_CONTAINERS_LABEL] !== labels[JOINED_CONTAINERS_LABEL])
     throw new DockerFailed('the container whose network, processes or volumes it shares was replaced');
+  const [resolver] = plan.dns;
+  if (resolver !== undefined && !found.HostConfig.Dns?.includes(resolver))
+    throw new DockerFailed('its DNS server has another address by now');
   const image = await inspectImage(connection, plan.image, ms);
   if (image && image.Id !== found.Image) throw new DockerFailed(`${plan.image} is another image by now`);
   const mounts = options.HostConfig?.['Mounts'];

@@ -32,7 +32,15 @@ interface Inspected {
   Name: string;
   /** id of the image */
   Image: string;
-  State: { Status: string; ExitCode: number; OOMKilled: boolean; FinishedAt: string; Health?: Health };
+  Created?: string;
+  State: {
+    Status: string;
+    StartedAt?: string;
+    ExitCode: number;
+    OOMKilled: boolean;
+    FinishedAt: string;
+    Health?: Health;
+  };
   Config: {
     Hostname?: string;
     Labels: Labels | null;

@@ -1,4 +1,4 @@
-import type { ObservedContainer } from '../../../../protocol/base/engine.ts';
+import type { AnonymousVolume, ObservedContainer } from '../../../../protocol/base/engine.ts';
 import type { StopOp } from '../operations.ts';
 import type { EngineTiming } from '../timing.ts';
 import { killCgroup } from './cgroup-freezer.ts';
@@ -13,7 +13,7 @@ import type { DockerObserver } from './observe.ts';
 export async function stopDockerContainer(
   connection: DockerApi,
   observer: DockerObserver,
-  { name, claim, graceMs, keep, kill }: StopOp,
+  { name, claim, graceMs, keep, kill, unneeded }: StopOp,
   timing: EngineTiming,
 ): Promise<void> {
   const holder = await observer.find(name);
@@ -27,7 +27,10 @@ export async function stopDockerContainer(
     await stopping.catch(() => undefined);
   }
   if (keep && (await hasEnded(observer, container))) return;
-  await removeContainer(connection, container, timing.removeMs);
+  // A program may write its first file when it stops.
+  const ended = container.unnamed?.some(({ isSeeded }) => isSeeded) ? await observer.find(name) : holder;
+  const isSame = ended.kind === 'ours' && ended.container.id === container.id;
+  await removeContainer(connection, isSame ? ended.container : container, timing.removeMs, unneeded);
   const left = await observer.find(name);
   if (left.kind === 'ours' && left.container.id === container.id) {
     throw new DockerFailed(`container ${name} still exists after it was removed`);
@@ -78,23 +81,25 @@ async function killFrozen(connection: DockerApi, { id, name }: Target, timing: E
 /**
  * Kills and removes a container with its anonymous volumes, except those that are kept (rule D18). It may be
  * gone already. Docker deletes an anonymous volume with the last container that has it, so a container that
- * has one by `volumes_from` is removed without its volumes.
+ * has one by `volumes_from` is removed without its volumes. Only the mesh knows whether a task needs a volume
+ * that seems to have just the image's files, so such a volume goes only if it is among `unneeded`.
  */
 export async function removeContainer(
   connection: DockerApi,
   { id, name, unnamed = [], borrowsData }: Target & Pick<ObservedContainer, 'unnamed' | 'borrowsData'>,
   ms: number,
+  unneeded: readonly string[] = [],
 ): Promise<void> {
+  const stays = ({ volume, isKept, isSeeded }: AnonymousVolume): boolean =>
+    isKept || (isSeeded === true && !unneeded.includes(volume));
   await connection
     .call(`remove container ${name}`, ms, (docker) =>
-      docker
-        .getContainer(id)
-        .remove({ force: '1', v: borrowsData || unnamed.some(({ isKept }) => isKept) ? '0' : '1' }),
+      docker.getContainer(id).remove({ force: '1', v: borrowsData || unnamed.some(stays) ? '0' : '1' }),
     )
     .catch(nullIf404);
   // Docker leaves a volume that was mounted by its name. It refuses the removal if the next container uses
   // the volume.
-  for (const { volume } of unnamed.filter(({ isKept }) => !isKept))
+  for (const { volume } of unnamed.filter((one) => !stays(one)))
     await connection
       .call(`remove volume ${volume}`, ms, (docker) => docker.getVolume(volume).remove())
       .catch(() => undefined);

@@ -101,8 +101,8 @@ const isPlain = ({ Driver, Options, Mountpoint }: Inspected): boolean =>
   Driver === 'local' && (Object.keys(Options ?? {}).length === 0 || Options?.['device'] === Mountpoint);
 
 /**
- * Returns the folder of a volume, and creates the volume if needed. Throws for a volume with its own driver
- * or options, whose files are elsewhere.
+ * Returns the folder of a volume, and creates the volume if needed. Throws for a volume whose driver or
+ * options lead to no folder of this host.
  */
 export async function dockerVolumeFolder(
   connection: DockerApi,
@@ -119,13 +119,17 @@ export async function dockerVolumeFolder(
   const found =
     (await inspect(connection, name, ms)) ??
     (await create(connection, { name, labels, ...(await againstPrune(connection, name, ms)) }, ms));
-  if (!isPlain(found))
+  const device = isPlain(found)
+    ? undefined
+    : bindDeviceOf({ driver: found.Driver, options: found.Options ?? {} });
+  if (!isPlain(found) && device === undefined)
     throw new DockerFailed(
       `volume ${name} has a driver or options of its own: copy its files directly from where they are stored`,
     );
-  recoverFolderSwap(found.Mountpoint);
-  if (existsSync(found.Mountpoint)) return found.Mountpoint;
-  throw new DockerFailed(`the agent cannot see ${found.Mountpoint}, which has the files of ${name}`);
+  const folder = device ?? found.Mountpoint;
+  recoverFolderSwap(folder);
+  if (existsSync(folder)) return folder;
+  throw new DockerFailed(`the agent cannot see ${folder}, which has the files of ${name}`);
 }
 
 /** Turns Docker's error about a missing bind mount source into a short message that names the path. */

@@ -147,7 +147,7 @@ async function moveData(
   for (;;) {
     cancelled.throwIfAborted();
     readState(request, (state) => checkUsedVolumes(state, host));
-    const next = volumesUsedOn(readState(request, listVolumes), host).find(({ unnamed }) => !unnamed);
+    const [next] = volumesUsedOn(readState(request, listVolumes), host);
     if (!next) break;
     const moved = await runVolumeMove(request, { volume: next.name, bytesPerSecond }, report, cancelled);
     report({ message: `moved ${next.name} to ${moved.host}, with ${next.usedBy.join(', ')}` });

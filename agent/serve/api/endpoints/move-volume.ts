@@ -5,7 +5,6 @@ import { volumeSetOf } from '../../../../protocol/auction/standby/sets.ts';
 import type { VolumeInfo } from '../../../../protocol/base/contract/api.ts';
 import type { MoveProgressLine, WithRestartingTasks } from '../../../../protocol/base/contract/moves.ts';
 import {
-  anonymousDataLines,
   describeMoveProgress,
   isNoSpaceError,
   MIN_MOVE_BANDWIDTH,
@@ -13,7 +12,7 @@ import {
 } from '../../../../protocol/base/words/moves.ts';
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { isVolumeName } from '../../../../protocol/rows/records/volume.ts';
-import { listVolumes, volumeInfo } from '../../../../protocol/views/queries/volumes.ts';
+import { volumeInfo } from '../../../../protocol/views/queries/volumes.ts';
 import { ApiError, OutcomeUnknown } from '../../../base/api-error.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
 import { until } from '../../../base/waiting.ts';
@@ -103,7 +102,6 @@ export async function runVolumeMove(
   const { volume } = options;
   const look = (): VolumeInfo => readState(request, (state) => volumeInfo(state, volume));
   const before = look();
-  const left = leftBehindNotes(readState(request, listVolumes), volume);
   const isMoved = (forMs: number) =>
     until(() => look().hostId !== before.hostId, { everyMs: LOOK_MS, forMs });
   await untilCopied(await beginMove(request, options), volume, report, cancelled).catch(async (error) => {
@@ -111,7 +109,6 @@ export async function runVolumeMove(
     if (cancelled.aborted || !(error instanceof OutcomeUnknown) || !(await isMoved(LAST_WORD_MS)))
       throw error;
   });
-  for (const message of left) report({ message });
   if (await isMoved(NEWS_MS)) return look();
   throw new ApiError(
     'TIMED_OUT',
@@ -152,12 +149,4 @@ async function untilCopied(
     cancelled.removeEventListener('abort', giveUp);
     report({ progress: [] });
   }
-}
-
-/** Says what the services of a volume leave behind when it moves. `all`: the volumes before the move. */
-export function leftBehindNotes(all: readonly VolumeInfo[], volume: string): string[] {
-  const moved = all.find(({ name }) => name === volume);
-  const isBeside = ({ hostId, usedBy }: VolumeInfo): boolean =>
-    hostId === moved?.hostId && usedBy.some((service) => moved.usedBy.includes(service));
-  return anonymousDataLines(all.filter(isBeside));
 }

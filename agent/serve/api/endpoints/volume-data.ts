@@ -6,7 +6,6 @@ import { onceHealthyClaim } from '../../../../protocol/auction/slots/slots.ts';
 import type { RestartedTask } from '../../../../protocol/base/contract/sessions.ts';
 import type { HostId } from '../../../../protocol/base/identity.ts';
 import type { State } from '../../../../protocol/base/state.ts';
-import { refuseAnonymousVolume } from '../../../../protocol/control/commands/volumes/volumes.ts';
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { findHost, notFound } from '../../../../protocol/model/services/find.ts';
 import {
@@ -50,7 +49,6 @@ export async function beginVolumeDataSession(request: ApiRequest<Parts>): Promis
   const found = readState(request, (state) => {
     const hostId = orFail(host === undefined ? volumeHost(state, volume, action) : findHost(state, host));
     const isHome = isOnEachHost(state, volume) || volumeInfo(state, volume).hostId === hostId;
-    if (action === 'write' && !isHome) orFail(refuseAnonymousVolume(state, volume));
     if (action === 'write') orFail(refuseStalledRestoreHost(state, volume, hostId));
     return { hostId, name: hostName(state, hostId), isHome, role: state.identity.role };
   });

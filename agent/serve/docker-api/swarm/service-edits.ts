@@ -6,7 +6,6 @@ import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { CONFIRM_ALL } from '../../../../protocol/base/failures/consent.ts';
 import { digestOf, familiarImageName, withoutDigest } from '../../../../protocol/base/formats/image-name.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
-import { anonymousMountNote } from '../../../../protocol/base/words/anonymous-note.ts';
 import type { ServiceEditBase } from '../../../../protocol/control/commands/deploy/edit-service.ts';
 import { refuseLostFileVersions } from '../../../../protocol/control/guards/lost-files.ts';
 import { specImage } from '../../../../protocol/model/services/image.ts';
@@ -23,7 +22,6 @@ import {
 } from '../../../../protocol/views/swarm/given-spec.ts';
 import { OUT_OF_SEQUENCE_FAILURE } from '../../../../protocol/views/swarm/objects.ts';
 import { gatherVolumeFindings } from '../../../data/volumes/find.ts';
-import { withAnonymousVolumeNotes } from '../../../features/gather/anonymous-notes.ts';
 import { findImagePlatforms } from '../../../features/gather/platforms.ts';
 import { resolveImageTags } from '../../../features/gather/tags.ts';
 import {
@@ -166,8 +164,7 @@ async function store(
     tags,
     platforms,
   });
-  const [result = stored] = await withAnonymousVolumeNotes(member, [spec], [stored], anonymousMountNote);
-  return result;
+  return stored;
 }
 
 export const SERVICE_EDIT_ROUTES: DockerRoutes = {

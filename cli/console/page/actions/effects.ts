@@ -74,7 +74,7 @@ function data({ volumes, unnamed }: UpdateStrategy): Effect {
       subject: 'Data',
       text: `${named}${unnamed ? 'Anonymous volumes keep their files. ' : ''}${OUTSIDE}`,
     };
-  const text = `${named}Anonymous volumes start empty, since the service is set to start-first. The old ones are kept until they are pruned.`;
+  const text = `${named}Anonymous volumes are replaced by new ones. The old ones are kept until they are pruned.`;
   return { subject: 'Data', text, hurts: true };
 }
 

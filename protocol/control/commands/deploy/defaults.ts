@@ -55,7 +55,7 @@ export function decideRerun(
 }
 
 /**
- * Keeps the stored value of the label that lets a service finish (set by `shoal compose up`), where this
+ * Keeps the stored value of the label that lets a service finish, where this
  * deploy may not change how the service restarts. Only a file that asks for restarts removes the label, or a
  * finished import would begin to loop.
  */

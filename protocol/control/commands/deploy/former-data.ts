@@ -1,4 +1,4 @@
-/** Records where the services that a change removes have their data (rule D20). */
+/** Records where removed services have their data, and which jobs have filled it (rule D20). */
 
 import { hostsMounting } from '../../../auction/slots/task-hosts.ts';
 import { imageRepository } from '../../../base/formats/image-name.ts';
@@ -10,6 +10,7 @@ import { isGlobal, isOneOff, type Service } from '../../../model/services/read.t
 import { rememberRemovedFolders, writtenMountsOf } from '../../../model/volumes/removed-folders.ts';
 import { versionsInUse } from '../../../views/queries/fallback-data.ts';
 import { type Change, specsAfterChange } from '../../guards/change.ts';
+import { prepareRemovedJobs } from './former-jobs.ts';
 
 /** Call this before the change is written, and the function that it returns afterwards. */
 export function prepareRemovedFolders(state: State, change: Change): () => void {
@@ -20,7 +21,11 @@ export function prepareRemovedFolders(state: State, change: Change): () => void 
     .flatMap((version) => writtenFolders(state, version));
   const created = change.services.filter(({ held }) => !held).map(({ spec }) => spec);
   const remaining = specsAfterChange(state, change);
-  return () => rememberRemovedFolders(state, folders, created, remaining);
+  const rememberJobs = prepareRemovedJobs(state, change);
+  return () => {
+    rememberRemovedFolders(state, folders, created, remaining);
+    rememberJobs();
+  };
 }
 
 function writtenFolders(state: State, service: Service): RemovedFolder[] {

@@ -3,15 +3,12 @@
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { hasTemplate } from '../../../base/formats/templates.ts';
 import type { DeployCommand } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { backupSettingsOf } from '../../../model/services/backups.ts';
 import { stackServices } from '../../../model/services/find.ts';
 import { declaredDependencies } from '../../../model/services/parts.ts';
-import { isGlobal, isStopped, type Service } from '../../../model/services/read.ts';
-import { writeSharedFlag } from '../../../model/volumes/home.ts';
-import { otherReplicaVolumes, storedSharing, volumeSources } from '../../../model/volumes/of-slot.ts';
+import { isStopped, type Service } from '../../../model/services/read.ts';
 import { commonSettingsKey } from '../../../views/backups/plans.ts';
 import type { ChangeStep } from '../../guards/change.ts';
 
@@ -21,22 +18,6 @@ export function servicesNotSent(state: State, { stack, alsoInFile, services }: D
   return stackServices(state, stack).filter(
     ({ ownName }) => alsoInFile.includes(ownName) && services.every(({ Name }) => Name !== ownName),
   );
-}
-
-/**
- * Shares the volumes that a deploy of the whole file would share. Replicas that have their own volumes keep
- * them (rule D9).
- */
-export function shareVolumesAsInFile(
-  state: State,
-  { sharedVolumes = [] }: DeployCommand,
-  specs: readonly ServiceSpec[],
-): void {
-  const mounted = specs.filter((spec) => !isGlobal(spec)).flatMap(volumeSources);
-  for (const source of new Set(mounted)) {
-    if (!sharedVolumes.includes(source) || hasTemplate(source) || storedSharing(state, source)) continue;
-    if (otherReplicaVolumes(state, source).length === 0) writeSharedFlag(state, source, true);
-  }
 }
 
 export function refuseHarmfulPartialDeploy(

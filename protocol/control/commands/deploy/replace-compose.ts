@@ -25,8 +25,9 @@ import {
   type ComposeContainer,
   isAnonymousVolumeName,
 } from '../../../model/volumes/compose-project.ts';
-import { decideSharing, volumeSources } from '../../../model/volumes/of-slot.ts';
+import { volumeSources } from '../../../model/volumes/of-slot.ts';
 import { specsChangedBy, type VolumeFindings } from '../../../model/volumes/search.ts';
+import { decideSharing } from '../../../model/volumes/sharing.ts';
 import { dryRunDeploy } from '../dry-run.ts';
 
 export type StackDeployCommand = DeployCommand & { stack: string };
@@ -206,7 +207,7 @@ function otherData(pair: Pair, pairs: readonly Pair[], realPaths: Project['realP
   return null;
 }
 
-/** Compose's replicas share a named volume, while each of shoal's gets its own. */
+/** Compose's replicas share a named volume, even those that `max_replicas_per_node` keeps apart. */
 function splitData(state: State, { container, spec }: Pair, specs: ServiceSpec[]): string | null {
   if (isGlobal(spec) || replicasOf(spec) < 2) return null;
   const split = container.data.find(

@@ -5,14 +5,15 @@ import type { WhatIfCase } from '../../../base/contract/whatif.ts';
 import { question } from '../../../base/failures/consent.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
-import { drainLossLines } from '../../../base/words/moves.ts';
 import { hostArgument, hostName } from '../../../membership/verdict/view.ts';
-import { listVolumes } from '../../../views/queries/volumes.ts';
 import { describeDataLeftBehind } from '../volumes/retire.ts';
 import { onlyWorkersWarnings } from './leave.ts';
 
-/** `withData`: the volumes move first, so only a task that no host can take stays down. */
-function outageQuestions(state: State, host: HostId, { dark, tasks }: WhatIfCase, withData = false) {
+/**
+ * Takes what `whatif` says about the drain of this host. `withData`: the volumes move first, so only a task
+ * that no host can take stays down.
+ */
+export function drainQuestions(state: State, host: HostId, { dark, tasks }: WhatIfCase, withData = false) {
   const down = dark.filter(({ type, isBrief }) => type === 'service' && !isBrief);
   return down.flatMap(({ service }) => {
     const outcomes = tasks.flatMap((task) => (task.service === service ? task.outcome : []));
@@ -28,17 +29,6 @@ function outageQuestions(state: State, host: HostId, { dark, tasks }: WhatIfCase
 const aboutHost = (state: State, host: HostId, kind: Finding['kind'], texts: string[]): Finding[] =>
   texts.map((text) => question(kind, { type: 'host', name: hostName(state, host) }, text));
 
-/** `drained`: what `whatif` says about the drain of this host. */
-export const drainQuestions = (
-  state: State,
-  host: HostId,
-  drained: WhatIfCase,
-  withData: boolean,
-): Finding[] => [
-  ...outageQuestions(state, host, drained, withData),
-  ...aboutHost(state, host, 'left-data', drainLossLines(listVolumes(state), host, withData)),
-];
-
 /**
  * Lists the losses of a departure that are known without `whatif`. `offline` has a line for each domain whose
  * DNS records lead only to this host.
@@ -50,6 +40,6 @@ export const leaveLosses = (state: State, offline: string[]): Finding[] => [
 ];
 
 export const leaveQuestions = (state: State, drained: WhatIfCase, offline: string[]): Finding[] => [
-  ...outageQuestions(state, state.self, drained),
+  ...drainQuestions(state, state.self, drained),
   ...leaveLosses(state, offline),
 ];

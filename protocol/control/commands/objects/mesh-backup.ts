@@ -12,6 +12,7 @@ import {
 import type { State } from '../../../base/state.ts';
 import { meshBackupOf, whyBackupsPaused } from '../../../model/objects/mesh-backup.ts';
 import { backupPlanId } from '../../../model/services/backups.ts';
+import { allAnonymousVolumes, excludedNameOf } from '../../../model/volumes/anonymous.ts';
 import { backupParts, dataMountsOf } from '../../../views/backups/contents.ts';
 import { backupPlans, repositoryOfPlan } from '../../../views/backups/plans.ts';
 import { backupMemory } from '../../../views/backups/status.ts';
@@ -65,8 +66,9 @@ export function meshBackupNotes(state: State, { to, credentials }: ResticRepo): 
     if (typeof parts === 'string') notes.push(`${plan.name} cannot be backed up: ${parts}`);
   }
   const mounted = [...state.services.values()].flatMap(({ spec }) => dataMountsOf(spec));
+  const anonymous = allAnonymousVolumes(state).map(({ volume }) => excludedNameOf(state, volume));
   for (const name of meshBackupOf(state)?.exclude ?? [])
-    if (!mounted.includes(name))
+    if (!mounted.includes(name) && !anonymous.includes(name))
       notes.push(`${name} is excluded, but no service mounts it: see \`shoal volume ls\``);
   for (const { name, secrets } of otherBackups(state))
     if (credentials !== null && secrets?.credentials?.trim() === credentials.trim())

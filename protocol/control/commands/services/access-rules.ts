@@ -1,3 +1,5 @@
+/** Keeps the routes of a service with an access rule out of its ordinary labels (rule E17). */
+
 import { accessRuleText } from '../../../base/formats/access.ts';
 import { EFFECTIVE_ACCESS_LABEL } from '../../../base/formats/labels.ts';
 import type { State } from '../../../base/state.ts';

@@ -13,6 +13,7 @@ import { question, refuseUnconfirmed } from '../../../base/failures/consent.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { State } from '../../../base/state.ts';
 import { formatUtc, saveBeforeDeleteAdvice } from '../../../base/words/volume-info.ts';
+import { isLostHost } from '../../../membership/verdict/lost.ts';
 import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
 import {
   hostArgument,
@@ -36,7 +37,7 @@ import { handoverWarnings, repairOrRemoveAdvice, whyTwoWriters } from '../../../
 import { isCopySuperseded, volumeExists, volumeHome } from '../../../model/volumes/home.ts';
 import { isOnEachHost } from '../../../model/volumes/known.ts';
 import { servicesUsingVolume } from '../../../model/volumes/of-slot.ts';
-import { failoverAdvice, isLostHost, standbyRow } from '../../../model/volumes/standbys.ts';
+import { failoverAdvice, standbyRow } from '../../../model/volumes/standbys.ts';
 import { mustInstallStandby } from '../../../model/volumes/volume-failover.ts';
 import {
   partialRevertWarnings,

@@ -24,9 +24,9 @@ import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
 import { confirmedSiteOf } from '../../../membership/verdict/sites.ts';
 import { hostName, hostState, liveHosts } from '../../../membership/verdict/view.ts';
 import { isFailure } from '../../../model/services/find.ts';
+import { bindDeviceOf } from '../../../model/services/options/mounts.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { hostArgForCopy } from '../../../model/volumes/advice.ts';
-import { anonymousBlockingDrain } from '../../../model/volumes/anonymous.ts';
 import { closeFailoversOf } from '../../../model/volumes/aside.ts';
 import {
   isCopySuperseded,
@@ -36,10 +36,14 @@ import {
   writeHome,
 } from '../../../model/volumes/home.ts';
 import { refuseUnmovable } from '../../../model/volumes/movable.ts';
-import { replicaVolumeName, servicesUsingVolume } from '../../../model/volumes/of-slot.ts';
+import {
+  anonymousUseOf,
+  replicaVolumeName,
+  servicesUsingVolume,
+  slotVolumes,
+} from '../../../model/volumes/of-slot.ts';
 import { mustInstallStandby } from '../../../model/volumes/volume-failover.ts';
 import { fallbackUsersOf, sourcesHiddenBy } from '../../../views/queries/fallback-data.ts';
-import { refuseAnonymousVolume } from './volumes.ts';
 
 /** Volumes that move together, since their tasks need all of them. */
 export interface VolumeMove {
@@ -62,15 +66,25 @@ export function checkVolumeMove(state: State, volume: string, to: HostId): Volum
     );
   if (to === self) return failure('BAD_REQUEST', `${volume} is already on ${target}`);
   if (hostState(state, to) !== 'alive') return failure('UNREACHABLE', `${target} is ${hostState(state, to)}`);
-  const anonymous = refuseAnonymousVolume(state, volume);
-  if (anonymous) return anonymous;
   const users = tasksMovingWith(state, volume);
+  const anonymous = anonymousUseOf(state, volume);
+  // Its task would not follow, and would write to the copy that stays.
+  if (anonymous && !anonymous.isWritten && users.length === 0)
+    return failure(
+      'BAD_REQUEST',
+      `${anonymous.path} of ${anonymous.task} is not known to hold data, so it needs no move`,
+    );
   const volumes = [...new Set([volume, ...users.flatMap(({ names }) => names)])];
   const unproven = refuseFallbackData(state, volumes);
   if (unproven) return unproven;
-  const [database] = users.flatMap(({ slot }) => anonymousBlockingDrain(state, slot));
-  const unmovable = database && refuseAnonymousVolume(state, database.volume);
-  if (unmovable) return unmovable;
+  const bound = users
+    .flatMap(({ service, slot }) => slotVolumes(state, service, slot))
+    .find(({ how }) => bindDeviceOf(how.made));
+  if (bound)
+    return failure(
+      'BAD_REQUEST',
+      `volume ${bound.name} has a driver or options of its own: copy its files directly from where they are stored`,
+    );
   const folders = volumes.filter(isBindPath);
   const tied = refuseUnmovable(state, folders, [self, to]);
   if (tied) return tied;

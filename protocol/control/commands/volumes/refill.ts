@@ -9,6 +9,7 @@ import {
   chooseRestoreHost,
   feasibleRestoreHosts,
 } from '../../../auction/placement/lost-data.ts';
+import type { AnonymousVolumeInBackup } from '../../../base/contract/backup.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
@@ -16,18 +17,20 @@ import { failure } from '../../../base/failures/errors.ts';
 import { isBindPath, isPathWithin } from '../../../base/formats/folder.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
+import { isLostHost } from '../../../membership/verdict/lost.ts';
 import { hostName, liveHosts } from '../../../membership/verdict/view.ts';
 import { parseConstraint, unmetConstraint } from '../../../model/services/constraints/parse.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import { findColocationGroups } from '../../../model/services/groups.ts';
 import { readService } from '../../../model/services/read.ts';
 import { beginCommandWrites } from '../../../model/services/write.ts';
+import { assignAnonymousVolume } from '../../../model/volumes/anonymous-restore.ts';
 import { refuseHandover } from '../../../model/volumes/handover.ts';
 import { copyHostsOf, volumeExists, volumeHome, writeHome } from '../../../model/volumes/home.ts';
 import { isOnEachHost } from '../../../model/volumes/known.ts';
 import { isLostHomeMarker } from '../../../model/volumes/lost.ts';
 import { servicesUsingVolume } from '../../../model/volumes/of-slot.ts';
-import { failoverAdvice, isLostHost } from '../../../model/volumes/standbys.ts';
+import { failoverAdvice } from '../../../model/volumes/standbys.ts';
 import { copyState } from '../copy-state.ts';
 import { executeCommand } from '../execute.ts';
 import { labelHost } from '../hosts/host-settings.ts';
@@ -38,6 +41,7 @@ export interface BackedUpVolume {
   /** name of the host that had it, or of that host's successor */
   hostName: string;
   isShared?: boolean;
+  anonymous?: AnonymousVolumeInBackup | undefined;
 }
 
 /** The hosts' answers just before a restore. */
@@ -84,8 +88,9 @@ export function planVolumeRestore(
   beginCommandWrites(after);
   for (const { host, set } of labels ?? []) labelHost(after, host, set, []);
   const plan = volumes.map((volume) => presentOf(state, volume.name, volumes, findings));
-  for (const [at, { name: volume, hostName: former, isShared }] of volumes.entries()) {
+  for (const [at, { name: volume, hostName: former, isShared, anonymous }] of volumes.entries()) {
     markVolumeLost(after, { command: 'loseVolume', volume, hostName: former, isShared });
+    if (anonymous) assignAnonymousVolume(after, volume, anonymous);
     const present = plan[at];
     if (present && 'host' in present) writeHome(after, volume, present.host, true);
   }

@@ -14,9 +14,10 @@ import { isFailure, stackServices } from '../../../model/services/find.ts';
 import { isStopped, type Service, serviceIdOf } from '../../../model/services/read.ts';
 import { writeGroup } from '../../../model/services/write.ts';
 import { closeFailoversOf } from '../../../model/volumes/aside.ts';
-import { writeHome, writeSharedFlag } from '../../../model/volumes/home.ts';
+import { writeHome } from '../../../model/volumes/home.ts';
 import { lostHomeMarker } from '../../../model/volumes/lost.ts';
 import { writeLostWork } from '../../../model/volumes/lost-work.ts';
+import { writeSavedSharing } from '../../../model/volumes/sharing.ts';
 import { FORMER_WRITERS_GROUP } from '../../../model/volumes/writers.ts';
 import { applyChange } from '../../change/apply.ts';
 
@@ -25,7 +26,7 @@ export function markVolumeLost(
   { volume, hostName, isShared }: Extract<Command, { command: 'loseVolume' }>,
 ): null {
   writeHome(state, volume, lostHomeMarker(hostName), true);
-  if (isShared !== undefined) writeSharedFlag(state, volume, isShared);
+  if (isShared !== undefined) writeSavedSharing(state, volume, isShared);
   return null;
 }
 

@@ -35,7 +35,7 @@ export const scaledDownVolumesAt = (state: State, host: HostId): string[] =>
   volumesHomedAt(state, host).filter((volume) => {
     const users = servicesUsingVolume(state, volume);
     const isUsed = users.some((service) => isVolumeUsedBy(state, service, volume));
-    return users.length > 0 && !isUsed && !anonymousUseOf(state, volume);
+    return users.length > 0 && !isUsed && anonymousUseOf(state, volume)?.holds !== 'nothing';
   });
 
 /** Lists the volumes that the task with this volume will mount, once the service is scaled up. */
@@ -78,7 +78,7 @@ export function describeDataLeftBehind(state: State, host: HostId): string[] {
     const anonymous = anonymousUseOf(state, volume);
     if (anonymous?.holds === 'nothing') return [];
     const word = shellQuote(volume);
-    const move = anonymous ? '' : `move it with \`shoal volume move ${word} --to HOST\`, or `;
+    const move = anonymous?.isFormer ? '' : `move it with \`shoal volume move ${word} --to HOST\`, or `;
     const what = anonymous ? `${anonymous.path} of ${anonymous.task}` : volume;
     return `the data of ${what} stays on ${hostName(state, host)}: ${move}save it with \`shoal volume backup ${word} > FILE\``;
   });

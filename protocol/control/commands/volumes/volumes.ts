@@ -16,6 +16,7 @@ import { hostArgument, hostName, hostState } from '../../../membership/verdict/v
 import { findHost, isFailure, notFound } from '../../../model/services/find.ts';
 import { closeAbandonedWrites, recordAbandonedCopy } from '../../../model/volumes/abandoned.ts';
 import { fallbackCopyHost, hostArgForCopy, isHostGone } from '../../../model/volumes/advice.ts';
+import { hasTaskLeftVolume } from '../../../model/volumes/anonymous.ts';
 import { closeFailoversOf } from '../../../model/volumes/aside.ts';
 import {
   copiesOf,
@@ -26,11 +27,11 @@ import {
   volumeExists,
   volumeHome,
   writeHome,
-  writeSharedFlag,
 } from '../../../model/volumes/home.ts';
 import { giveUpLostVolume, lostHostName } from '../../../model/volumes/lost.ts';
 import { anonymousUseOf, isRemoteVolume } from '../../../model/volumes/of-slot.ts';
 import { copyCurrentUntil } from '../../../model/volumes/recoveries.ts';
+import { writeSavedSharing } from '../../../model/volumes/sharing.ts';
 import { failoverAdvice } from '../../../model/volumes/standbys.ts';
 import { isFailingOver } from '../../../model/volumes/volume-failover.ts';
 import { isRemovedHost } from '../../../rows/records/merge.ts';
@@ -39,15 +40,12 @@ import { isVolumeName, volumeNameOfRowId } from '../../../rows/records/volume.ts
 
 type CommandOf<C extends Command['command']> = Extract<Command, { command: C }>;
 
-/** Tasks do not follow an anonymous volume to another host, nor return to a former one (rule D19). */
-export function refuseAnonymousVolume(state: State, volume: string): Failure | null {
+/** A task does not return to an anonymous volume that it has left (rule D19). */
+function refuseLeftVolume(state: State, volume: string): Failure | null {
   const use = anonymousUseOf(state, volume);
-  if (!use) return null;
+  if (!use || !hasTaskLeftVolume(state, use)) return null;
   const advice = `mount it with \`data:${use.path}\`, and write \`data: {external: true, name: ${volume}}\` under the top-level volumes`;
-  return failure(
-    'BAD_REQUEST',
-    `an anonymous volume, such as ${use.path} of ${use.task}, does not keep its task on the host with the data: ${advice}`,
-  );
+  return failure('BAD_REQUEST', `${use.task} has gone on without this volume at ${use.path}: ${advice}`);
 }
 
 /** Makes one host's copy the volume that tasks use. Other copies stay as they are. */
@@ -58,9 +56,8 @@ export function useVolumeCopy(
   const host = findHost(state, name);
   if (isFailure(host)) return host;
   if (!isVolumeName(volume)) return failure('BAD_REQUEST', `'${volume}' is not a valid volume name`);
-  const isRejoined = isThere && holders(state, volume).every((one) => isHostGone(state, one));
-  const anonymous = isRejoined ? null : refuseAnonymousVolume(state, volume);
-  if (anonymous) return anonymous;
+  const left = isImplied ? null : refuseLeftVolume(state, volume);
+  if (left) return left;
   // A repeated command would end the failover, and start the task on an older copy or an empty volume there.
   if (isFailingOver(state, volume, host))
     return failure(
@@ -83,7 +80,7 @@ export function useVolumeCopy(
     if (!isImplied && holders(state, volume).includes(host)) noteSwitch(state, volume, host);
   }
   writeHome(state, volume, host, true, { isByOperator: true });
-  if (isShared !== undefined) writeSharedFlag(state, volume, isShared);
+  if (isShared !== undefined) writeSavedSharing(state, volume, isShared);
   return null;
 }
 

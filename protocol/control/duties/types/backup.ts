@@ -46,6 +46,8 @@ export interface BackupResult {
   bytes: number;
   addedBytes: number;
   warning: string | null;
+  /** why it lacks data of the hosts' own disks; another try would lack it too */
+  gap?: string | undefined;
   /** all backups of this name that the repository has now, the oldest first */
   backups: Listed[];
   deleted: Listed[];
@@ -64,6 +66,7 @@ const NOTHING_YET = {
   isForRelease: undefined,
   beforeRelease: undefined,
   coveredAt: undefined,
+  gap: undefined,
 };
 
 export const backupDuty: Duty<BackupPlan, BackupMemory, BackupAction, BackupResult> = {
@@ -94,7 +97,7 @@ export const backupDuty: Duty<BackupPlan, BackupMemory, BackupAction, BackupResu
 
   finish(state, { memory }, { name, at, isScheduled, release }, result) {
     if (!memory) return null;
-    const { backups, warning, deleted, gone, ...figures } = result;
+    const { backups, warning, deleted, gone, gap, ...figures } = result;
     const cause = deleted.map((one) => `${one.id.slice(0, 8)} of ${formatUtc(one.dataAt ?? one.at)}`);
     if (deleted.length > 0)
       emitEvent(state, {
@@ -119,6 +122,7 @@ export const backupDuty: Duty<BackupPlan, BackupMemory, BackupAction, BackupResu
         deleted: deleted.slice(-MAX_DELETED_BACKUPS).map(withMoment),
       },
       warnings: !isScheduled ? memory.warnings : warning === null ? 0 : memory.warnings + 1,
+      gap: release ? memory.gap : gap && elideMiddle(gap, MAX_DUTY_ERROR_LENGTH),
       count: backups.length,
       backups: backups.slice(-MAX_LISTED_BACKUPS).toReversed().map(withMoment),
       ...(gone && {

@@ -3,12 +3,12 @@
 import type { State } from '../../../base/state.ts';
 import type { Millis } from '../../../base/time.ts';
 import { isDrillStack } from '../../../base/words/clones.ts';
+import { isLostHost } from '../../../membership/verdict/lost.ts';
 import { hostState, presentHosts } from '../../../membership/verdict/view.ts';
 import { clonedFrom } from '../../../model/services/options/clone.ts';
 import { copiesOf, volumeHome } from '../../../model/volumes/home.ts';
 import { knownVolumeNames } from '../../../model/volumes/known.ts';
 import { servicesUsingVolume } from '../../../model/volumes/of-slot.ts';
-import { isLostHost } from '../../../model/volumes/standbys.ts';
 import type { DutySubject } from '../../../rows/records/duty.ts';
 import { drillStackName } from '../../../views/clone/drills.ts';
 import type { Duty } from '../duty.ts';

@@ -128,12 +128,6 @@ export const DIFFERENCES: readonly Difference[] = [
     allows: (seen) => seen.command.endsWith('down -v') && isRefused(seen, '2'),
   },
   {
-    says: 'Each replica has its own volumes.',
-    scripts: ['up-scale'],
-    allows: (seen) =>
-      has(seen, '--index 2') && has(seen, '/data') && seen.fact === 'output' && seen.shoal === '',
-  },
-  {
     says: '`run` never updates a dependency and always removes its container.',
     scripts: ['run-dependencies'],
     isLasting: true,

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { updateClaim } from '../../../../protocol/auction/claims/write.ts';
 import { backOffOffers, isOfferBackedOff } from '../../../../protocol/auction/placement/move-pauses.ts';
 import type { ServiceSpec, TaskTemplate } from '../../../../protocol/base/contract/spec.ts';
-import { REBALANCE_LABEL, SAME_HOST_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { REBALANCE_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { claimsOfHost } from '../../../../protocol/membership/verdict/endpoints.ts';
 import { placementInfo } from '../../../../protocol/views/queries/why.ts';
 import { listRisks } from '../../../../protocol/views/risks/index.ts';
@@ -28,8 +28,8 @@ const riskOf = (mesh: Mesh) => listRisks(stateOf(hostOf(mesh, 2))).find(({ kind 
 const task = (more: Partial<TaskTemplate>): Partial<ServiceSpec> => ({
   TaskTemplate: { ContainerSpec: { Image: 'web:1' }, ...more },
 });
-const withVolume = (Labels = {}): Partial<ServiceSpec> => {
-  const Mounts = [{ Type: 'volume', Source: 'data', Target: '/data', VolumeOptions: { Labels } }];
+const withVolume = (Source: string): Partial<ServiceSpec> => {
+  const Mounts = [{ Type: 'volume', Source, Target: '/data' }];
   return task({ ContainerSpec: { Image: 'web:1', Mounts } });
 };
 const overZones = task({
@@ -97,8 +97,8 @@ it('a service that may not move has the risk, and its remedy works', () => {
 });
 
 it.each([
-  ['their own volumes', withVolume(), 'shoal volume move data.2 --to h2'],
-  ['one volume', withVolume({ [SAME_HOST_LABEL]: 'true' }), undefined],
+  ['their own volumes', withVolume('data.{{.Task.Slot}}'), 'shoal volume move data.2 --to h2'],
+  ['one volume', withVolume('data'), undefined],
   ['a constraint', task({ Placement: { Constraints: ['node.hostname==h1'] } }), undefined],
 ])('the remedy, if any, for replicas with %s', (_what, more, fix) => {
   const mesh = unevenMesh(more);

@@ -177,7 +177,7 @@ it('a service whose update has failed grows by the last version that worked', ()
   deploy({ ...web(2, 'max=8', 'web:fail-2'), UpdateConfig: { FailureAction: 'pause' } });
   runFor(mesh, MINUTE);
   expect(infoOf(mesh, 'web')?.update).toBe('paused');
-  visit(3.5);
+  visit(3.3);
   runFor(mesh, 3 * MINUTE);
   expect(count()).toBe(6);
   expect(imagesOf(mesh, 'web').filter((image) => image === 'web:1')).toHaveLength(6);

@@ -31,6 +31,7 @@ const DB = service(
   { Mounts: [volume('shop_data')] },
   { Mode: { Replicated: { Replicas: 2 } }, Labels: { 'shoal.backup': BACKUP } },
 );
+DB.TaskTemplate.Placement = { MaxReplicas: 1 };
 const APP = service(
   'app',
   {

@@ -10,7 +10,6 @@ import {
 import { dryRunDeploy } from '../../../../protocol/control/commands/dry-run.ts';
 import { loadObject } from '../../../../protocol/model/objects/store.ts';
 import { stackVolumesAndExpiryType } from '../../../../protocol/model/objects/types/stack-volumes.ts';
-import { storedSharing } from '../../../../protocol/model/volumes/of-slot.ts';
 import { areFromOtherComposeFiles } from '../../../../protocol/model/volumes/sharers.ts';
 import { formerWriterIdsOf } from '../../../../protocol/model/volumes/writers.ts';
 import { stackHistory } from '../../../../protocol/views/queries/deploys.ts';
@@ -18,7 +17,6 @@ import { tagsToResolve } from '../../../../protocol/views/queries/tags.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { runFor } from '../../../../sim/mesh/mesh.ts';
 import { imagesOf } from '../releases.ts';
-import { idsOf } from '../scenario.ts';
 import { CI, content, deploying, PRIVILEGED, spec, usersMesh, volume } from '../users.ts';
 
 const NEEDS_DB = { Labels: { [DEPENDS_ON_LABEL]: 'shop_db:service_started' } };
@@ -228,14 +226,5 @@ describe('a partial deploy', () => {
     expect(images()).toBe('db:1 web:2 mailer:1');
     expect(tried(part([web(2), db], { alsoInFile: [], prune: true }))).toMatch(/^the user ci may not /);
     expect(tried(part([guarded], { renew: true }))).toMatch(/^the user ci may not /);
-  });
-
-  it('shares only volumes that the sent services mount, and replaces no container for that', () => {
-    const { done, state, mesh } = shop();
-    const before = idsOf(mesh);
-    const sharedVolumes = ['shop_data', 'blog_data'];
-    expect(done(part([db], { sharedVolumes }), CI)).toBe('');
-    expect(sharedVolumes.map((name) => storedSharing(state(), name))).toEqual([true, null]);
-    expect(idsOf(mesh)).toEqual(before);
   });
 });

@@ -6,7 +6,7 @@ import { splitKeyPath } from '../../../../protocol/base/formats/spec.ts';
 import { privilegeOfLabel } from '../../../../protocol/control/users/reach.ts';
 import { SPEC_OPTIONS } from '../../../../protocol/model/services/options/index.ts';
 import { MADE, specWith } from '../../services/option-values.ts';
-import { deploying, spec, usersMesh } from '../users.ts';
+import { CI, deploying, spec, usersMesh } from '../users.ts';
 
 const REFUSED = /^the user ci may not /;
 const words = (text: string): string[] => text.trim().split(/\s+/);
@@ -50,9 +50,15 @@ describe.each(SPEC_OPTIONS.filter(({ reach }) => reach !== 'named').map(({ key }
 it('only these labels of shoal count as root, and so does a later one', () => {
   const all = Object.values(LABELS).filter((label) => privilegeOfLabel(label) === 'host');
   expect(all.map((label) => label.replace('shoal.', '')).sort()).toEqual(
-    words(`borrows-data claim confirmed. container demo engine-socket extra-args folders given-start-period image ingress internal joined mesh name needs node proxy public-address restic
+    words(`borrows-data claim confirmed. container data demo engine-socket extra-args folders given-start-period image ingress internal joined mesh name needs node proxy public-address restic
       role rotated. run-by-admin same-host service service.id shared task unnamed`)
       .concat('')
       .sort(),
   );
+});
+
+it('a deployer may say whether an anonymous volume holds data', () => {
+  const VolumeOptions = { Labels: { [LABELS.VOLUME_DATA_LABEL]: 'false' } };
+  const web = spec('shop_web', { Mounts: [{ Type: 'volume', Target: '/cache', VolumeOptions }] });
+  expect(usersMesh(1).tell(deploying('shop', [web]), CI)).toBe('');
 });

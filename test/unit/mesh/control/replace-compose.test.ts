@@ -27,10 +27,10 @@ const container = (service: string, over: Partial<ComposeContainer> = {}): Compo
   ...over,
 });
 
-const db = (Source: string | null, replicas = 1, Constraints: string[] = []): ServiceSpec =>
+const db = (Source: string | null, replicas = 1, Constraints: string[] = [], MaxReplicas = 0): ServiceSpec =>
   serviceSpec('shop_db', replicas, {
     TaskTemplate: {
-      Placement: { Constraints },
+      Placement: { Constraints, MaxReplicas },
       ContainerSpec: {
         Image: 'db:1',
         Mounts: Source ? [{ Type: Source.startsWith('/') ? 'bind' : 'volume', Source, Target: '/data' }] : [],
@@ -68,7 +68,7 @@ it.each([
   ['another folder', db('/opt/data'), on('/srv/data'), 'would start with /opt/data'],
   ['no volume', db(null), on('shop_data'), 'would start with an empty folder'],
   ['a name for an unnamed volume', db('shop_data'), on(ANONYMOUS), `name: ${ANONYMOUS}`],
-  ['a volume for each replica', db('shop_data', 2), on('shop_data'), 'same_host'],
+  ['a volume for each replica', db('shop_data', 2, [], 1), on('shop_data'), 'same_host'],
   ['a constraint against this host', db('shop_data', 1, ['node.hostname==h1']), on('shop_data'), 'rule out'],
   [
     'a constraint against an unnamed volume',

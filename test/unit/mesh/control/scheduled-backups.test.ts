@@ -6,7 +6,7 @@ import { BACKUP_LABEL, STANDBY_LABEL } from '../../../../protocol/base/formats/l
 import type { Command } from '../../../../protocol/base/input.ts';
 import type { BackupAction } from '../../../../protocol/control/duties/types/backup.ts';
 import { unusedFileVersions } from '../../../../protocol/model/objects/files/needed.ts';
-import { backupParts } from '../../../../protocol/views/backups/contents.ts';
+import { absentVolumes, backupParts } from '../../../../protocol/views/backups/contents.ts';
 import { backupInfo } from '../../../../protocol/views/backups/info.ts';
 import { backupPlans, checkedRepositoryOf } from '../../../../protocol/views/backups/plans.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
@@ -35,6 +35,7 @@ const db = (settings: Partial<BackupSettings> = {}): ServiceSpec => ({
   Labels: { [BACKUP_LABEL]: JSON.stringify([{ ...SETTINGS, ...settings }]) },
   TaskTemplate: {
     ContainerSpec: { Image: 'db', Mounts: [DATA] },
+    Placement: { MaxReplicas: 1 },
   },
   Mode: { Replicated: { Replicas: 2 } },
 });
@@ -110,7 +111,7 @@ describe('backups on a schedule', () => {
     expect([info().state, late()]).toEqual(['ok', []]);
   });
 
-  it('rest between ticks, keep their secret, and fail while a volume is away', () => {
+  it('rest between ticks, keep their secret, and name a volume that is away', () => {
     const { mesh, store, state, plan, info, until, ask } = shop({ schedule: '0 0 29 2 *', before: 'sync' });
     atRest(mesh, 30_000);
     expect([info().state, store.tries]).toEqual(['new', []]);
@@ -126,7 +127,8 @@ describe('backups on a schedule', () => {
     const one = (name: string) => ({ volumes: [name], commands: [{ before: 'sync' }] });
     expect(parts).toMatchObject([one('shop_data'), one('shop_data.2')]);
     cutPower(mesh.hosts.find((host) => stateOf(host).self === Object(parts[1]).host)!);
-    until(() => /^shop_data\.2 is on \S+, whose state is/.test(String(backupParts(state(), plan()))));
+    until(() => /^shop_data\.2 is on \S+, whose state is/.test(absentVolumes(state(), plan())[0]?.why ?? ''));
+    expect(backupParts(state(), plan())).toMatchObject([one('shop_data')]);
   });
 
   it('read a standby, unless it is rare, the repository is a folder, or commands must enclose the pause', () => {
@@ -158,7 +160,8 @@ describe('backups on a schedule', () => {
     const paths = ['/etc/letsencrypt', '/etc/localtime', '/var/run/docker.sock'];
     const binds = paths.map((Source) => ({ Type: 'bind', Source, Target: Source }));
     const Mounts = [DATA, ...binds];
-    give(deployOf({ ...spec, TaskTemplate: { ContainerSpec: { Image: 'db', Mounts } } }));
+    const change = deployOf({ ...spec, TaskTemplate: { ContainerSpec: { Image: 'db', Mounts } } });
+    give({ ...change, confirm: 'all' });
     expect(info().leftOut).toEqual([
       { name: '/etc/letsencrypt', why: expect.stringContaining('system path') },
     ]);
@@ -184,6 +187,7 @@ it('runs the commands of a backup in a task that has turned unhealthy', () => {
   const host = alive(mesh)[0]!;
   const spec = db({ before: 'dump', schedule: '0 3 1 6 *' });
   spec.TaskTemplate.ContainerSpec.Healthcheck = { Test: ['CMD', 'true'], Interval: 3e9 };
+  spec.TaskTemplate.Placement = {};
   commandOk(mesh, host, deployOf(spec));
   runFor(mesh, 20_000);
   for (const { name } of running(host.engine)) sicken(host.engine, name);

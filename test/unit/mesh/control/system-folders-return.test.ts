@@ -64,7 +64,7 @@ it('replicas that mount an empty system folder still spread', () => {
   disks.put(path, ALL, 'empty');
   const web = mounting('web', [path], { replicas: 3 });
   web.TaskTemplate.Placement = { MaxReplicas: 1 };
-  deploy([web]);
+  deploy([web], { confirm: 'all' });
   expect(hostsOf(mesh, 'web')).toEqual(ALL);
 });
 
@@ -112,7 +112,7 @@ describe('a stack that is removed after the upgrade, before a deploy has listed 
   it('is not tied to its host by a system folder that holds no data', () => {
     const path = '/etc/letsencrypt';
     const { deploy, state } = removed(path);
-    expect(deploy([mounting('db', [path])]).refusal).toBe('');
+    expect(deploy([mounting('db', [path])], { confirm: 'all' }).refusal).toBe('');
     expect(volumeHome(state(), path)).toBeNull();
   });
 

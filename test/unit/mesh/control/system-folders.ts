@@ -78,7 +78,7 @@ export function foldersMesh(hosts: number, options: Partial<MeshOptions> = {}, p
   }
   /** Stores services as 0.7 did, without a list of their data folders. */
   function storeUnlisted(services: ServiceSpec[]): void {
-    storeServices(hostOf(mesh, 1), { command: 'deploy', stack: 'wiki', services }, (stored) =>
+    storeServices(hostOf(mesh, 1), { command: 'deploy', stack: 'wiki', services, confirm: 'all' }, (stored) =>
       withSpecLabels(stored, { [DATA_FOLDERS_LABEL]: undefined }),
     );
     runFor(mesh, 20_000);

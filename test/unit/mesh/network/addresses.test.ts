@@ -42,7 +42,9 @@ const spec = (
     ContainerSpec: {
       Image,
       Healthcheck: { Test: ['CMD', 'true'] },
-      ...(hasVolume && { Mounts: [{ Type: 'volume', Source: `${name}_data`, Target: '/data' }] }),
+      ...(hasVolume && {
+        Mounts: [{ Type: 'volume', Source: `${name}_data{{.Task.Slot}}`, Target: '/data' }],
+      }),
     },
     ...(on && { Placement: { Constraints: [`node.hostname${on}`] } }),
   },

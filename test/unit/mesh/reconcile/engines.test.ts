@@ -12,6 +12,7 @@ import {
   running,
   startEngine,
   stopEngine,
+  takeAway,
 } from '../../../../sim/engine/engine.ts';
 import { type Host, killAgent, startAgent } from '../../../../sim/machine/host.ts';
 import {
@@ -38,8 +39,7 @@ describe('engines with faults', () => {
     atRest(mesh, 30_000);
     const before = new Set(mesh.hosts.flatMap((host) => running(host.engine).map(({ name }) => name)));
     expect(before.size).toBe(2);
-    for (const host of mesh.hosts) stopEngine(host.engine, 'stopped');
-    for (const host of mesh.hosts) startEngine(host.engine);
+    for (const { engine } of mesh.hosts) for (const { name } of running(engine)) takeAway(engine, name);
     atRest(mesh, 30_000);
     const after = mesh.hosts.flatMap((host) => running(host.engine).map(({ name }) => name));
     expect(after).toHaveLength(2);
@@ -157,7 +157,7 @@ describe('engines with faults', () => {
     expect(new Set([...before, ...names()]).size).toBe(18);
   });
 
-  it('a renamed container is kept, and a paused one is replaced if its service says `unhealthy: restart`', () => {
+  it('a renamed container is kept, and a paused one is restarted if its service says `unhealthy: restart`', () => {
     const mesh = readyMesh(1);
     const { engine } = hostOf(mesh, 1);
     const spec = serviceSpec('web', 1);
@@ -173,7 +173,7 @@ describe('engines with faults', () => {
     expect(running(engine).map(({ id }) => id)).toEqual([first!.id]);
     pause(engine, 'mine', true);
     atRest(mesh, 30_000);
-    expect(running(engine)).toHaveLength(1);
-    expect(running(engine)[0]!.id).not.toBe(first!.id);
+    expect(running(engine)).toMatchObject([{ id: first!.id, health: 'healthy' }]);
+    expect(engine.started).toHaveLength(2);
   });
 });

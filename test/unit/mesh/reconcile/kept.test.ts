@@ -1,11 +1,13 @@
 /** The last ended containers of each slot stay on their host, so that their output can be read. */
+
 import { describe, expect, it } from 'vitest';
 import { ownEndedContainers } from '../../../../agent/between/calls/ended.ts';
 import type { ObservedContainer } from '../../../../protocol/base/engine.ts';
+import { splitClaimId } from '../../../../protocol/base/slot.ts';
 import { claimsOfHost } from '../../../../protocol/membership/verdict/endpoints.ts';
 import { endedContainers, unreachableTaskHosts } from '../../../../protocol/views/queries/ended.ts';
 import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
-import { die, restart, running } from '../../../../sim/engine/engine.ts';
+import { restart, running } from '../../../../sim/engine/engine.ts';
 import { cutPower, type Host, killAgent, startAgent } from '../../../../sim/machine/host.ts';
 import {
   commandOk,
@@ -23,29 +25,29 @@ const ended = ({ engine }: Host): ObservedContainer[] =>
 const namesOf = (containers: ObservedContainer[]): string[] => containers.map(({ name }) => name);
 
 /** Makes a mesh of one host and one task, whose first container has ended and is kept. */
-function meshAfterCrash(): { mesh: Mesh; host: Host; first: string } {
+function meshAfterRestart(): { mesh: Mesh; host: Host; first: string } {
   const mesh = readyMesh(1);
   const host = hostOf(mesh, 1);
   deploy(mesh, host, serviceSpec('web', 1));
   atRest(mesh, 10_000);
-  return { mesh, host, first: crash(mesh, host) };
+  return { mesh, host, first: renew(mesh, host) };
 }
 
-/** Ends the running container, and waits until another one runs. */
-function crash(mesh: Mesh, { engine }: Host): string {
-  const [{ name } = { name: '' }] = running(engine);
-  die(engine, name, 1);
-  runUntilTrue(mesh, 30_000, () => running(engine).length === 1);
+/** Gives the task a new container, and returns the name of the old one. */
+function renew(mesh: Mesh, host: Host): string {
+  const { name, claim } = running(host.engine)[0]!;
+  commandOk(mesh, host, { command: 'restartTask', slot: splitClaimId(claim).slot });
+  runUntilTrue(mesh, 60_000, () => running(host.engine).every((seen) => seen.name !== name));
   atRest(mesh, 30_000);
   return name;
 }
 
 it('only the last five ended containers of a slot stay', () => {
-  const { mesh, host, first } = meshAfterCrash();
+  const { mesh, host, first } = meshAfterRestart();
   expect(namesOf(ended(host))).toEqual([first]);
   const later = Array.from({ length: 5 }, () => {
     runFor(mesh, 120_000);
-    return crash(mesh, host);
+    return renew(mesh, host);
   });
   expect(namesOf(ended(host))).toEqual(later);
   const [service = ''] = stateOf(host).services.keys();
@@ -55,16 +57,16 @@ it('only the last five ended containers of a slot stay', () => {
 });
 
 it('a container that an update has stopped stays too', () => {
-  const { mesh, host } = meshAfterCrash();
+  const { mesh, host } = meshAfterRestart();
   const [{ name } = { name: '' }] = running(host.engine);
   deploy(mesh, host, serviceSpec('web', 1, { TaskTemplate: { ContainerSpec: { Image: 'web:2' } } }));
   runUntilTrue(mesh, 30_000, () => running(host.engine).every((seen) => seen.name !== name));
   atRest(mesh, 30_000);
-  expect(ended(host)).toMatchObject([{ exitCode: 1 }, { name, exitCode: 143 }]);
+  expect(ended(host)).toMatchObject([{ exitCode: 143 }, { name, exitCode: 143 }]);
 });
 
 it('an ended container survives restarts of the agent and of the engine', () => {
-  const { mesh, host, first } = meshAfterCrash();
+  const { mesh, host, first } = meshAfterRestart();
   killAgent(host);
   runFor(mesh, 1_000);
   startAgent(host);
@@ -73,12 +75,12 @@ it('an ended container survives restarts of the agent and of the engine', () => 
   const [{ name } = { name: '' }] = running(host.engine);
   restart(host.engine, 'another-engine');
   atRest(mesh, 60_000);
-  expect(running(host.engine)).toHaveLength(1);
-  expect(namesOf(ended(host))).toEqual([first, name]);
+  expect(namesOf(running(host.engine))).toEqual([name]);
+  expect(namesOf(ended(host))).toEqual([first]);
 });
 
 it('an agent that is asked before its engine has listed the containers still names the ended one', async () => {
-  const { mesh, host, first } = meshAfterCrash();
+  const { mesh, host, first } = meshAfterRestart();
   const [service = ''] = stateOf(host).services.keys();
   killAgent(host);
   startAgent(host);
@@ -90,14 +92,14 @@ it('an agent that is asked before its engine has listed the containers still nam
 
 describe('an ended container is removed', () => {
   it('with its service', () => {
-    const { mesh, host } = meshAfterCrash();
+    const { mesh, host } = meshAfterRestart();
     commandOk(mesh, host, { command: 'removeServices', services: ['web'] });
     atRest(mesh, 30_000);
     expect(host.engine.containers.size).toBe(0);
   });
 
   it('when the disk fills up, and later ones are not kept either', () => {
-    const { mesh, host, first } = meshAfterCrash();
+    const { mesh, host, first } = meshAfterRestart();
     const fill = (usedBytes: number): void =>
       host.agent?.loop.post({
         kind: 'load',
@@ -110,7 +112,7 @@ describe('an ended container is removed', () => {
     expect(namesOf(ended(host))).toEqual([first]);
     fill(80);
     runUntilTrue(mesh, 10_000, () => ended(host).length === 0);
-    crash(mesh, host);
+    renew(mesh, host);
     runUntilTrue(mesh, 10_000, () => ended(host).length === 0);
   });
 });

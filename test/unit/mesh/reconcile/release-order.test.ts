@@ -99,7 +99,14 @@ it('a second deploy of the app alone still waits for the running migration', () 
 });
 
 it('the release goes on when the host that took the deploy dies, and keeps a later scaling', () => {
-  const mesh = migrating('ok-15');
+  const mesh = releaseMesh(3);
+  release(mesh, hostOf(mesh, 1), shop('ok-1', '1'));
+  until(mesh, 'app', ['app:1', 'app:1']);
+  // A migration that is lost with its host would fail the release.
+  const migration = service('migrate:ok-15');
+  migration.TaskTemplate.Placement = { Constraints: ['node.hostname!=h1'] };
+  release(mesh, hostOf(mesh, 1), [service('app:2', 2, AFTER_MIGRATION), migration]);
+  until(mesh, 'migrate', ['migrate:ok-15']);
   commandOk(mesh, hostOf(mesh, 2), { command: 'scale', service: 'app', replicas: 3 });
   cutPower(hostOf(mesh, 1));
   until(mesh, 'app', ['app:2', 'app:2', 'app:2'], 90_000);

@@ -84,7 +84,7 @@ it('that risk names the fault of --ask while a rule asks and Caddy is below 2.11
   expect(oldProxyRisk(mesh)?.text).toContain('known vulnerabilities');
 });
 
-it('advises a second replica only for a service without a volume of its own', () => {
+it('advises a second replica only for a service that writes no volume', () => {
   const isAdvised = (ReadOnly: boolean): boolean => {
     const spec = withDomain(service('app:1'));
     spec.TaskTemplate.ContainerSpec['Mounts'] = [
@@ -92,7 +92,7 @@ it('advises a second replica only for a service without a volume of its own', ()
     ];
     return risks(running(spec)).includes('single-task');
   };
-  expect([isAdvised(true), isAdvised(false)]).toEqual([false, false]);
+  expect([isAdvised(true), isAdvised(false)]).toEqual([true, false]);
   expect(risks(running(withDomain(service('app:1'))))).toContain('single-task');
 });
 

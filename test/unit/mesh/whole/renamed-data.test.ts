@@ -18,7 +18,7 @@ const named = (name: string, tag: string, source: string) => checked(db(tag, sou
 const notesOf = (mesh: Mesh, spec: ServiceSpec): string =>
   said(mesh, { command: 'deploy', stack: 's', prune: true, confirm: 'all', services: [spec] });
 
-it.each([2_000, 5_000, 9_000])(
+it.each([2_000, 5_000, 8_000])(
   'a rename with data fails if the new service crashes after %i ms',
   (exitMs) => {
     const mesh = releaseMesh(2, { image: (name) => (name === 'db:brief' ? { exitMs, exitCode: 1 } : {}) });

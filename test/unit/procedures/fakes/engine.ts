@@ -2,6 +2,7 @@
  * A container engine whose volumes are real folders, and whose containers are entries of a map. It outlives
  * its agents.
  */
+
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import {
@@ -26,6 +27,7 @@ import type {
 import { isBindPath } from '../../../../protocol/base/formats/folder.ts';
 import { CLAIM_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { volumeWriterFromLabels, whyBlockedByWriter } from '../../../../protocol/model/volumes/writers.ts';
+import { anonymousVolumesIn } from './anonymous.ts';
 import { ask, type Life, later } from './life.ts';
 
 export interface Container {
@@ -81,7 +83,11 @@ export function addContainer(
     seen.livePaths = plan.files.flatMap(({ version, livePath: path }) =>
       path ? { version, path, inode: '' } : [],
     );
-  const container = { seen, labels, volumes: volumes.map((one) => one.name) };
+  const anonymous = anonymousVolumesIn(plan);
+  for (const { volume } of anonymous) mkdirSync(folderOf(dockerd, volume), { recursive: true });
+  if (anonymous.length > 0) seen.unnamed = anonymous;
+  const mounted = [...volumes.map((one) => one.name), ...anonymous.map(({ volume }) => volume)];
+  const container = { seen, labels, volumes: [...new Set(mounted)] };
   dockerd.containers.set(name, container);
   dockerd.onStart(container);
   return container;
@@ -102,6 +108,15 @@ function expectSoleWriter(dockerd: Dockerd, { name, soleWriter }: ContainerPlan)
   if (why) throw new StartBlocked(why);
 }
 
+/** Describes a container with what its anonymous volumes hold now. */
+function observed(dockerd: Dockerd, { seen }: Container): ObservedContainer {
+  const unnamed = seen.unnamed?.map((one) => {
+    const { isEmpty } = emptyFolderFlag(folderOf(dockerd, one.volume));
+    return { ...one, holds: isEmpty ? ('nothing' as const) : ('files' as const) };
+  });
+  return { ...seen, ...(unnamed && { unnamed }) };
+}
+
 function driverOf(life: Life, dockerd: Dockerd, frozen: ReadonlySet<string>): EngineDriver {
   const { containers } = dockerd;
   return {
@@ -113,7 +128,7 @@ function driverOf(life: Life, dockerd: Dockerd, frozen: ReadonlySet<string>): En
         if (copied) throw new StartBlocked(`waiting until ${copied.name} is copied`);
         expectSoleWriter(dockerd, plan);
         const found = containers.get(plan.name);
-        return { ...(found?.seen.state === 'running' ? found : addContainer(dockerd, plan)).seen };
+        return observed(dockerd, found?.seen.state === 'running' ? found : addContainer(dockerd, plan));
       }),
     async stop({ name, claim, keep }) {
       const { stopMs } = dockerd;
@@ -131,8 +146,8 @@ function driverOf(life: Life, dockerd: Dockerd, frozen: ReadonlySet<string>): En
         const found = containers.get(name);
         if (found) found.isFenced = isFrozen;
       }),
-    list: () => ask(life, () => [...containers.values()].filter(isTask).map(({ seen }) => ({ ...seen }))),
-    look: (name) => ask(life, () => containers.get(name)?.seen ?? null),
+    list: () => ask(life, () => [...containers.values()].filter(isTask).map((one) => observed(dockerd, one))),
+    look: (name) => ask(life, () => (containers.has(name) ? observed(dockerd, containers.get(name)!) : null)),
     traits: async () => ({ runtimes: [], os: 'linux', arch: 'x86_64' }),
   };
 }

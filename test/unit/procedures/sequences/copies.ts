@@ -23,8 +23,9 @@ export interface Scene {
   bed: Bed;
   ledger: Ledger;
   pick<T>(choices: readonly T[]): T;
-  /** a named volume, or a folder of the project */
+  /** a volume, or a folder of the project */
   volume: string;
+  isAnonymous: boolean;
   protection: Protection;
   hasReader: boolean;
   hasBackup: boolean;

@@ -71,6 +71,8 @@ export async function deploy(scene: Scene, asker: Machine): Promise<void> {
   const image = scene.pick(RELEASES);
   const checkout = isBindPath(volume) ? { [volume]: './data' } : {};
   const body = { ...stackOf(image, protection, [volume]), checkout };
+  if (scene.isAnonymous)
+    body.services[0]!.TaskTemplate.ContainerSpec['Mounts'] = [{ Type: 'volume', Target: '/store' }];
   if (hasReader) {
     const reader = service('shop_dump', image, [`${volume}:ro`]);
     reader.TaskTemplate.ContainerSpec.Labels = { run: READER };
@@ -148,6 +150,24 @@ async function deployWhileRemoving(scene: Scene): Promise<void> {
   await deploy(scene, asker);
 }
 
+/** Drains the writer's host, with or without its data, and activates it again. */
+async function drain(scene: Scene): Promise<void> {
+  const [asker, params] = [scene.pick(hostsOf(scene)), { host: writingHosts(scene.bed)[0]!.host.name }];
+  Object.assign(asker.member, { firewall: { known: () => [] } });
+  const body = { withData: scene.pick([false, true]), timeoutMs: 0 };
+  const query = { confirm: 'all' };
+  await give(scene, asker, `drain ${JSON.stringify(body)}`, {
+    route: 'POST /hosts/:host/drain',
+    params,
+    body,
+    query,
+  });
+  await settle(scene);
+  const active = { availability: 'active' };
+  await give(scene, asker, 'activate', { route: 'POST /hosts/:host/availability', params, body: active });
+  await settle(scene);
+}
+
 /** `volume rm` leaves the files of a folder, which would then be no copy that the mesh knows. */
 const removeAmong = (weight: number, hosts: (scene: Scene) => Machine[]): Step => ({
   weight: (scene) => (hosts(scene).length > 0 && !isBindPath(scene.volume) ? weight : 0),
@@ -173,7 +193,12 @@ export const COPY_STEPS = {
   useWhileRestarting: useWhileStopping(RESTART),
   useWhileScalingDown: useWhileStopping(scaleTo(0), scaleTo(1)),
   moveWhileScalingDown: { weight: ({ cutOff }) => (cutOff ? 0 : 1), take: moveWhileScalingDown },
-  deployWhileRemoving: { weight: ({ cutOff }) => (cutOff ? 0 : 1), take: deployWhileRemoving },
+  // As under Compose, a service that is deployed again gets new anonymous volumes.
+  deployWhileRemoving: {
+    weight: ({ cutOff, isAnonymous }) => (cutOff || isAnonymous ? 0 : 1),
+    take: deployWhileRemoving,
+  },
+  drain: { weight: ({ cutOff, isAnonymous }) => (isAnonymous && !cutOff ? 2 : 0), take: drain },
   useCutOff: useAmong(1, cutOffCopies),
   backup: {
     weight: ({ hasBackup, cutOff }) => (hasBackup || cutOff ? 0 : 3),
@@ -196,7 +221,7 @@ export const COPY_STEPS = {
     take: (scene) => deploy(scene, scene.cutOff ?? scene.pick(hostsOf(scene))),
   },
   addReader: {
-    weight: ({ hasReader, cutOff }) => (hasReader || !cutOff ? 0 : 4),
+    weight: ({ hasReader, cutOff, isAnonymous }) => (hasReader || !cutOff || isAnonymous ? 0 : 4),
     take(scene) {
       scene.hasReader = true;
       return deploy(scene, scene.cutOff!);

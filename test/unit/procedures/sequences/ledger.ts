@@ -5,7 +5,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { connects } from '../../../../sim/network/paths.ts';
 import { after } from '../../../../sim/world/world.ts';
-import { folderOf } from '../fakes/engine.ts';
+import { folderOf, runningOn } from '../fakes/engine.ts';
 import { writeDatedFiles } from '../fakes/file-times.ts';
 import { readFiles } from '../fakes/files.ts';
 import type { Bed, Machine } from '../mesh.ts';
@@ -55,7 +55,8 @@ export const writingHosts = (bed: Bed): Machine[] =>
 export const hears = ({ mesh }: Bed, one: Machine, other: Machine): boolean =>
   connects(mesh.net.paths, one.host.id, other.host.id);
 
-export function openLedger(bed: Bed, volume: string): Ledger {
+/** A task writes to the anonymous volume that it has, even if that is another one than `volume`. */
+export function openLedger(bed: Bed, volume: () => string): Ledger {
   const ledger: Ledger = {
     writes: [],
     doubled: [],
@@ -63,7 +64,8 @@ export function openLedger(bed: Bed, volume: string): Ledger {
     write({ docker, host }, isOfTask) {
       const write = { number: ledger.writes.length, at: wallOf(bed), host: host.name, isOfTask };
       ledger.writes.push(write);
-      const folder = folderOf(docker, volume);
+      const [anonymous] = isOfTask ? runningOn(docker).flatMap(({ seen }) => seen.unnamed ?? []) : [];
+      const folder = folderOf(docker, anonymous?.volume ?? volume());
       const rows = `${readFiles(folder)['rows'] ?? ''}${write.number} `;
       writeDatedFiles(bed.mesh.world, folder, { rows });
       return write;

@@ -1,9 +1,9 @@
 /** The buttons that drain, pause and activate a host, each with its confirmation. */
 import { useState } from 'preact/hooks';
 import type { HostInfo } from '../../../../../protocol/base/contract/api.ts';
-import { drainLossLines, volumesMovedByDrain } from '../../../../../protocol/base/words/moves.ts';
+import { volumesMovedByDrain } from '../../../../../protocol/base/words/moves.ts';
 import { call, mesh } from '../../connection/index.ts';
-import { Button, Confirm, listed, Notice } from '../../parts/index.ts';
+import { Button, Confirm, listed } from '../../parts/index.ts';
 import { WhatIfResult } from '../map/whatif.tsx';
 import { BandwidthField, limitFlags } from '../volumes/bandwidth.tsx';
 import { drain, forgetDrain, isDraining } from './drain.tsx';
@@ -64,7 +64,6 @@ function ConfirmDrain({ host: { id, name }, onClose }: Asked) {
   const [chosen, setChosen] = useState(0);
   const limit = withData ? chosen : 0;
   const volumes = volumesMovedByDrain(mesh.value!.volumes, id);
-  const losses = drainLossLines(mesh.value!.volumes, id, withData);
   return (
     <Confirm
       title={`Drain ${name}?`}
@@ -76,13 +75,6 @@ function ConfirmDrain({ host: { id, name }, onClose }: Asked) {
       onClose={onClose}
     >
       <p>The tasks of {name} move to other hosts, and it accepts no new ones until you activate it.</p>
-      {losses.length > 0 && (
-        <Notice tone="warn">
-          {losses.map((line) => (
-            <p key={line}>{line}.</p>
-          ))}
-        </Notice>
-      )}
       {volumes.length > 0 && (
         <label class="field">
           <span class="row">

@@ -1,4 +1,4 @@
-/** A slot keeps its anonymous volumes, and stays on their host for as long as it can (rules D18, D19). */
+/** A slot keeps its anonymous volumes, and stays on their host for as long as it can (rule D18). */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec, TaskTemplate } from '../../../../../protocol/base/contract/spec.ts';
@@ -202,7 +202,7 @@ describe('a slot keeps its anonymous volume', () => {
 });
 
 describe('a task with a named volume too', () => {
-  it('may move with that volume, but not with the other one', () => {
+  it('may move with that volume, but not with an untouched one', () => {
     const mesh = readyMesh(2);
     const spec = cache('v1');
     const named = { Type: 'volume', Source: 'named', Target: '/named' };
@@ -218,7 +218,7 @@ describe('a task with a named volume too', () => {
   });
 });
 
-describe('a slot begins empty, says so, and leaves its volume listed', () => {
+describe('a slot whose volume is not written begins empty, says so, and leaves its volume listed', () => {
   type Scene = ReturnType<typeof started>;
   const drain = ({ mesh, other }: Scene, host: Host, availability: 'drain' | 'active' = 'drain') =>
     commandOk(mesh, other, { command: 'setAvailability', host: host.name, availability });

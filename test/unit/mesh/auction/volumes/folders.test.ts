@@ -9,7 +9,15 @@ import { serviceTasks } from '../../../../../protocol/views/queries/tasks.ts';
 import { listVolumes } from '../../../../../protocol/views/queries/volumes.ts';
 import { running } from '../../../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host } from '../../../../../sim/machine/host.ts';
-import { command, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../../../sim/mesh/mesh.ts';
+import {
+  command,
+  deploy,
+  deployConfirmed,
+  type Mesh,
+  runFor,
+  serviceSpec,
+  stateOf,
+} from '../../../../../sim/mesh/mesh.ts';
 import { ofKind, told } from '../../findings.ts';
 import { atRest, hostOf, readyMesh } from '../../scenario.ts';
 
@@ -95,7 +103,7 @@ it('files that are only read, sockets and paths of the system bind a task to no 
     { Source: '/var/run/docker.sock', Target: '/b' },
     { Source: '/etc/letsencrypt', Target: '/c' },
   ];
-  deploy(mesh, hostOf(mesh, 1), using(free));
+  deployConfirmed(mesh, hostOf(mesh, 1), using(free));
   atRest(mesh, 8_000);
   const [holder] = holders(mesh);
   cutPower(holder!);

@@ -1,16 +1,11 @@
 /**
- * A move, a reboot or a lost host does not empty a database, and members of a quorum keep apart (rules D19,
- * D24, C46).
+ * A task keeps its hostname with its data, and members of a quorum keep apart (rules D24, C46).
  */
 
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
-import { drainLossLines, pinnedTaskLines } from '../../../../../protocol/base/words/moves.ts';
 import { quorumLossNotes } from '../../../../../protocol/control/whatif/quorum.ts';
-import { allAnonymousVolumes } from '../../../../../protocol/model/volumes/anonymous.ts';
 import { volumeHostnames } from '../../../../../protocol/model/volumes/hostnames.ts';
-import { hostInfo } from '../../../../../protocol/views/queries/hosts.ts';
-import { listVolumes } from '../../../../../protocol/views/queries/volumes.ts';
 import { inventory } from '../../../../../sim/engine/driver.ts';
 import { die, running } from '../../../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host } from '../../../../../sim/machine/host.ts';
@@ -24,12 +19,10 @@ import {
   serviceSpec,
   stateOf,
 } from '../../../../../sim/mesh/mesh.ts';
-import { withStandbys } from '../../../../../sim/workload/standbys.ts';
-import { AUTO, problemsAt, story, taskAt } from '../../../standby/story.ts';
-import { dataAdviceAt, fixesText } from '../../advice.ts';
+import { AUTO, problemsAt, story } from '../../../standby/story.ts';
+import { fixesText } from '../../advice.ts';
 import { releaseMesh } from '../../releases.ts';
 import { readyMesh } from '../../scenario.ts';
-import { shutDown } from '../../shutdown.ts';
 
 const runners = (mesh: Mesh): Host[] => mesh.hosts.filter(({ engine }) => running(engine).length > 0);
 const hostnames = (mesh: Mesh) =>
@@ -119,130 +112,6 @@ describe('the hostname of a task with a volume', () => {
   });
 });
 
-describe('an anonymous volume', () => {
-  const at = (Target: string): ServiceSpec => withMounts('db', [{ Type: 'volume', Target }]);
-  const holding = (holds: string, hasRdb?: true) => (seen: ReturnType<typeof running>[number]) => ({
-    unnamed: seen.unnamed?.map((one) => ({ ...one, holds, hasRdb })),
-  });
-
-  it.each([
-    ['/var/lib/postgresql/data', 'files'],
-    ['/data/db', 'files'],
-    ['/data', 'aof'],
-  ])('at %s with %s makes its task wait for a lost host, until it is given up', (path, holds) => {
-    const { mesh, home, other } = started(at(path));
-    show(mesh, home, holding(holds));
-    cutPower(home);
-    runFor(mesh, 70_000);
-    const { volume } = allAnonymousVolumes(stateOf(other))[0]!;
-    expect(dataAdviceAt(other)).toContain(`\`shoal volume forget ${volume} --host ${home.name}\``);
-    expect(problemsAt(other, 'waits-for-data')).toHaveLength(1);
-    commandOk(mesh, other, { command: 'forgetVolume', volume, host: home.name });
-    runFor(mesh, 10_000);
-    expect([runners(mesh).length, problemsAt(other, 'began-empty')]).toEqual([1, []]);
-  });
-
-  it('with a database stays in a drain, which says how to name it', () => {
-    const { mesh, home, other } = started(at('/var/lib/mysql'));
-    const before = running(home.engine)[0]?.unnamed;
-    const state = stateOf(other);
-    const [advice] = pinnedTaskLines(listVolumes(state), hostInfo(state, home.id), () => false);
-    expect(advice).toContain(`\`shoal deploy --detach\` and \`shoal host drain ${home.name} --with-data\``);
-    expect(pinnedTaskLines(listVolumes(state), hostInfo(state, home.id), () => false)).toEqual([
-      expect.stringMatching(/^db.1 stops, .*external: true/),
-    ]);
-    commandOk(mesh, other, { command: 'setAvailability', host: home.name, availability: 'drain' });
-    runFor(mesh, 15_000);
-    expect(runners(mesh)).toEqual([]);
-    commandOk(mesh, other, { command: 'setAvailability', host: home.name, availability: 'active' });
-    runFor(mesh, 15_000);
-    expect(running(home.engine)[0]?.unnamed?.[0]?.volume).toBe(before?.[0]?.volume);
-  });
-
-  it('with other files begins empty elsewhere, which is a problem until its host is back', () => {
-    const { mesh, home, other } = started(at('/data'));
-    cutPower(home);
-    runFor(mesh, 15_000);
-    expect(problemsAt(other, 'began-empty')).toMatchObject([
-      { text: 'db.1 has started with an empty /data' },
-    ]);
-    boot(home);
-    runFor(mesh, 20_000);
-    expect(problemsAt(other, 'began-empty')).toEqual([]);
-  });
-
-  const drain = (mesh: Mesh, by: Host, host: Host, availability: 'drain' | 'active' = 'drain'): void => {
-    commandOk(mesh, by, { command: 'setAvailability', host: host.name, availability });
-    runFor(mesh, 15_000);
-  };
-  const lossesOf = (by: Host, host: Host, withData = false): string[] =>
-    drainLossLines(listVolumes(stateOf(by)), host.id, withData);
-
-  it("with a snapshot of Redis stays through a drain and its host's reboot", () => {
-    const { mesh, home, other } = started(at('/data'));
-    show(mesh, home, holding('nothing', true));
-    const volume = running(home.engine)[0]?.unnamed?.[0]?.volume;
-    expect(lossesOf(other, home)).toEqual([]);
-    drain(mesh, other, home);
-    expect(taskAt(other)?.message).toContain(`its data is on ${home.name}`);
-    cutPower(home);
-    runFor(mesh, 30_000);
-    expect(runners(mesh)).toEqual([]);
-    boot(home);
-    runFor(mesh, 10_000);
-    drain(mesh, other, home, 'active');
-    expect(running(home.engine)[0]?.unnamed?.[0]?.volume).toBe(volume);
-  });
-
-  it('with a snapshot of Redis lets its task move once it has a tmpfs there, also after the drain', () => {
-    const { mesh, home, other } = started(at('/data'));
-    show(mesh, home, holding('files', true));
-    drain(mesh, other, home);
-    expect(runners(mesh)).toEqual([]);
-    deploy(mesh, other, withMounts('db', [{ Type: 'tmpfs', Target: '/data' }]));
-    runFor(mesh, 15_000);
-    expect(runners(mesh)).toHaveLength(1);
-  });
-
-  it.each(['is lost', 'is drained, lost and removed'])(
-    'with a snapshot of Redis begins empty with an alert if its host %s',
-    (fate) => {
-      const { mesh, home, other } = started(at('/data'));
-      show(mesh, home, holding('files', true));
-      if (fate !== 'is lost') drain(mesh, other, home);
-      cutPower(home);
-      runFor(mesh, 15_000);
-      if (fate !== 'is lost') commandOk(mesh, other, { command: 'removeHost', host: home.id });
-      runFor(mesh, 15_000);
-      expect([runners(mesh).length, problemsAt(other, 'began-empty').length]).toEqual([1, 1]);
-    },
-  );
-
-  it('is named before a drain if it has files and its task would leave', () => {
-    const { mesh, home, other } = started(withMounts('db', [DATA, { Type: 'volume', Target: '/uploads' }]));
-    show(mesh, home, holding('nothing'));
-    expect(lossesOf(other, home, true)).toEqual([]);
-    show(mesh, home, holding('files'));
-    expect(lossesOf(other, home, true)).toEqual([
-      expect.stringMatching(/^db.1 starts with an empty \/uploads/),
-    ]);
-    // Its named volume keeps the task on this host.
-    expect(lossesOf(other, home)).toEqual([]);
-  });
-
-  it('is a problem below a volume with a standby, once it has files', () => {
-    const spec = withStandbys('db', ['data'], AUTO);
-    spec.TaskTemplate.ContainerSpec['Mounts'] = [DATA, { Type: 'volume', Target: '/data/17' }];
-    const { mesh, home, other } = started(spec);
-    show(mesh, home, holding('nothing'));
-    expect(problemsAt(other, 'unsaved-data')).toEqual([]);
-    show(mesh, home, holding('files'));
-    expect(problemsAt(other, 'unsaved-data')).toMatchObject([
-      { text: expect.stringContaining('keeps data in /data/17') },
-    ]);
-  });
-});
-
 it('the advice for a host that has joined again is to use its data', () => {
   const { mesh, home, other } = started(withMounts('db', [DATA]));
   cutPower(home);
@@ -304,31 +173,4 @@ describe('services of one stack with the same image', () => {
       [],
     ]);
   });
-});
-
-it.each([
-  ['files', true],
-  ['nothing', false],
-])('in an orderly shutdown, a task whose anonymous volume holds %s waits: %s', (holds, waits) => {
-  const { mesh, home } = started(withMounts('queue', [{ Type: 'volume', Target: '/data' }]));
-  show(mesh, home, (seen) => ({ unnamed: seen.unnamed?.map((one) => ({ ...one, holds })) }));
-  shutDown(mesh, home);
-  runFor(mesh, 60_000);
-  expect(runners(mesh)).toHaveLength(waits ? 0 : 1);
-  boot(home);
-  runFor(mesh, 20_000);
-  expect(runners(mesh).map((host) => host === home)).toEqual([waits]);
-  expect(allAnonymousVolumes(stateOf(home))).toHaveLength(waits ? 1 : 2);
-});
-
-it.each([
-  ['power-off', 30_000],
-  ['reboot without a return', 630_000],
-])('after an orderly %s, such a task starts empty with an alert', (how, ms) => {
-  const { mesh, home, other } = started(withMounts('queue', [{ Type: 'volume', Target: '/data' }]));
-  show(mesh, home, (seen) => ({ unnamed: seen.unnamed?.map((one) => ({ ...one, holds: 'files' })) }));
-  shutDown(mesh, home, how === 'power-off');
-  runFor(mesh, ms);
-  expect(runners(mesh)).toHaveLength(1);
-  expect(problemsAt(other, 'began-empty')).toHaveLength(1);
 });

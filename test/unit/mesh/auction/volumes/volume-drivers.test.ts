@@ -68,12 +68,12 @@ it('another host goes on with the data on a file server once the lost copy is fo
   expect(next?.volumes).toMatchObject([{ name: 'data', mayCreate: true, made: { options: server } }]);
 });
 
-it('replicas have volumes of their own if the driver is named without options', () => {
+it('replicas share the volume if the driver is named without options', () => {
   const mesh = readyMesh(3);
   deploy(mesh, hostOf(mesh, 1), using(2, {}));
   atRest(mesh, 10_000);
   const names = plans(mesh).flatMap(({ volumes = [] }) => volumes.map(({ name }) => name));
-  expect(names.sort()).toEqual(['data', 'data.2']);
+  expect(names.sort()).toEqual(['data', 'data']);
 });
 
 it('a volume that is made of a folder begins on a host that has the folder', () => {

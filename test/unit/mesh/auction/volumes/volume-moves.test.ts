@@ -15,7 +15,7 @@ const withVolume = (
   replicas: number,
   more: Partial<ServiceSpec['TaskTemplate']>,
 ): ServiceSpec =>
-  serviceSpec(name, replicas, {
+  serviceSpec(name.split('.')[0]!, replicas, {
     TaskTemplate: {
       ContainerSpec: { Image: 'db:1', Mounts: [{ Type: 'volume', Source: name, Target: '/data' }] },
       ...more,
@@ -49,14 +49,16 @@ it('data goes to the one host that has room for the reservations of its task', (
   const probe = readyMesh(1);
   const { memoryBytes } = stateOf(probe.hosts[0]!).local.engine!;
   const mesh = meshWith(
-    withVolume('db', 2, { Resources: { Reservations: { MemoryBytes: Math.ceil(memoryBytes * 0.6) } } }),
+    withVolume('db.{{.Task.Slot}}', 2, {
+      Resources: { Reservations: { MemoryBytes: Math.ceil(memoryBytes * 0.6) } },
+    }),
   );
-  const [primary, full] = [primaryOf(mesh, 'db'), primaryOf(mesh, 'db.2')];
-  expect(checkVolumeMove(stateOf(primary), 'db', full.id)).toMatchObject({
+  const [primary, full] = [primaryOf(mesh, 'db.1'), primaryOf(mesh, 'db.2')];
+  expect(checkVolumeMove(stateOf(primary), 'db.1', full.id)).toMatchObject({
     message: expect.stringContaining('of memory are free'),
   });
   const free = mesh.hosts.find((host) => host !== primary && host !== full)!;
-  expect(bestMoveTarget(stateOf(primary), 'db')).toBe(free.id);
+  expect(bestMoveTarget(stateOf(primary), 'db.1')).toBe(free.id);
 });
 
 it('a task whose data has just moved takes its place before it has started there', () => {

@@ -67,13 +67,11 @@ it('only volumes without a record are searched for', () => {
   const first = hostOf(mesh, 1);
   expect(volumesToFind(stateOf(first), deployOf(db))).toEqual(['data']);
   expect(volumesToFind(stateOf(first), deployOf(using('db', 2)))).toEqual(['data', 'data.2']);
-  // Services that share a volume live together, so it exists once.
-  expect(volumesToFind(stateOf(first), deployOf(using('db', 2), using('copier')))).toEqual(['data']);
   deploy(mesh, first, db);
   atRest(mesh, 8_000);
   expect(volumesToFind(stateOf(first), deployOf(db))).toEqual([]);
   const scaled = { command: 'scale', service: 'db', replicas: 3 } as const;
-  expect(volumesToFind(stateOf(first), scaled)).toEqual(['data.2', 'data.3']);
+  expect(volumesToFind(stateOf(first), scaled)).toEqual([]);
 });
 
 it('a deploy is refused if a task could never reach its data', () => {

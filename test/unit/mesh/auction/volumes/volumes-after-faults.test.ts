@@ -91,18 +91,3 @@ it('a task that has rolled back after a failed update follows its volume to anot
   expect(namesOf(runners(mesh))).toEqual([to.name]);
   expect([...to.engine.containers.values()].map(({ plan }) => plan.image)).toEqual(['web:1']);
 });
-
-it.each([true, false])('replicas of a renamed service get a volume each, with prune: %s', (prune) => {
-  const mesh = readyMesh(1);
-  const host = hostOf(mesh, 1);
-  const deployAs = (name: string, prune: boolean): void => {
-    commandOk(mesh, host, { command: 'deploy', stack: 'shop', services: [db(name)], prune });
-    runFor(mesh, 5_000);
-  };
-  deployAs('shop_db', false);
-  deployAs('shop_pg', prune);
-  deployAs('shop_pg', true);
-  commandOk(mesh, host, { command: 'scale', service: 'shop_pg', replicas: 2 });
-  atRest(mesh, 20_000);
-  expect([...host.engine.volumes.keys()].sort()).toEqual(['data', 'data.2']);
-});

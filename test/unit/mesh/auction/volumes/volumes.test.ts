@@ -132,7 +132,9 @@ describe('a task with a volume', () => {
 
   it('has one volume per replica, and finds it again after scaling down and up', () => {
     const mesh = readyMesh(3);
-    deploy(mesh, hostOf(mesh, 1), database(3));
+    const spec = database(3);
+    spec.TaskTemplate.Placement = { MaxReplicas: 1 };
+    deploy(mesh, hostOf(mesh, 1), spec);
     atRest(mesh, 10_000);
     const before = volumes(mesh);
     expect(before.map((text) => text.split(' ')[1]).sort()).toEqual(['data', 'data.2', 'data.3']);
@@ -355,7 +357,7 @@ describe('an update of a task with a volume', () => {
     ]);
   });
 
-  it('may add a volume: each replica gets one more', () => {
+  it('may add a volume, which the replicas share too', () => {
     const mesh = readyMesh(3);
     const web = (...names: string[]): ServiceSpec => {
       const Mounts = names.map((Source) => ({ Type: 'volume', Source, Target: `/${Source}` }));
@@ -366,7 +368,7 @@ describe('an update of a task with a volume', () => {
       atRest(mesh, 60_000);
     }
     const names = mesh.hosts.flatMap(({ engine }) => [...engine.volumes.keys()]).sort();
-    expect(names).toEqual(['data', 'data.2', 'data.3', 'more', 'more.2', 'more.3']);
+    expect(names).toEqual(['data', 'more']);
   });
 
   it('is start-first if the volume is only read', () => {
