@@ -1,4 +1,5 @@
 /** `shoal failover STACK`: starts a stack on its standby copies, and then keeps or undoes that. */
+
 import { Option } from 'commander';
 import type { ApiEnvelope } from '../../protocol/base/contract/api.ts';
 import type { FailoverPlan } from '../../protocol/base/contract/failovers.ts';
@@ -7,15 +8,12 @@ import { deleteVolumes } from '../actions/delete-volumes.ts';
 import { CommandError, EXIT, UsageError } from '../base/failure.ts';
 import { ask, confirm } from '../connection/confirm.ts';
 import { type Context, sayJson, show } from '../connection/context.ts';
-import { detachable } from '../follow/wait/detachable.ts';
-import { pollAgentUntil } from '../follow/wait/look.ts';
 import { parseTimeout } from '../follow/wait/settle.ts';
+import { waitForSwitchedStack } from '../follow/wait/switched-stack.ts';
 import type { CommandModule } from './command.ts';
 
 /** The agent waits for the fence of each primary in turn. */
 const ANSWER_MS = 120_000;
-/** A database first recovers as after a power failure. */
-const WAIT_MS = 180_000;
 
 interface Options {
   to?: string;
@@ -65,13 +63,9 @@ async function waitForStack(
   context: Context,
   stack: string,
   answer: ApiEnvelope<FailoverPlan>,
-  timeoutMs: number,
+  timeoutMs: number | undefined,
 ): Promise<number> {
-  if (!context.json) context.tell(`waiting for the tasks of ${stack}`);
-  const look = async () => (await context.call('GET /failovers/:stack', { params: { stack } })).data;
-  const { waitsFor, notes } = await detachable(context, () =>
-    pollAgentUntil(look, (now) => now.waitsFor === null || now.hasFailed, { timeoutMs, everyMs: 500 }),
-  );
+  const { waitsFor, notes } = await waitForSwitchedStack(context, stack, timeoutMs);
   const hosts = [...new Set(answer.data.volumes.map(({ host }) => host))].join(' and ');
   const data = { ...answer.data, notes: [...answer.data.notes, ...notes] };
   if (context.json) sayJson(context, { ...answer, data, converged: waitsFor === null });
@@ -102,7 +96,7 @@ async function switchData(context: Context, stack: string, options: Options): Pr
     deadlineMs: ANSWER_MS,
   });
   if (options.detach || (options.yes && !context.json)) show(context, answer, ({ cost }) => cost);
-  return options.detach ? EXIT.done : waitForStack(context, stack, answer, options.timeout ?? WAIT_MS);
+  return options.detach ? EXIT.done : waitForStack(context, stack, answer, options.timeout);
 }
 
 async function failover(context: Context, name: string, options: Options): Promise<number> {

@@ -130,9 +130,13 @@ export const COMMANDS = {
     shown: 'kind',
     load: () => import('./volume.ts'),
   },
+  recover: {
+    summary: 'bring a stack back after the loss of the host with its data',
+    shown: 'name',
+    load: () => import('./recover.ts'),
+  },
   failover: {
     summary: 'start a stack on its standby copies, or keep or undo that',
-    shown: 'name',
     load: () => import('./failover.ts'),
   },
   backups: {

@@ -4,17 +4,13 @@ import type { Command } from 'commander';
 import type { VolumeInfo } from '../../protocol/base/contract/api.ts';
 import { isBindPath } from '../../protocol/base/formats/folder.ts';
 import { isSetAsideName } from '../../protocol/base/formats/standby.ts';
-import { formatBytes } from '../../protocol/base/text/bytes.ts';
-import { durationText } from '../../protocol/base/text/duration-text.ts';
-import { shortList } from '../../protocol/base/text/few-of.ts';
-import { describeVolumeCopy, longPauseWarning, standbyLines } from '../../protocol/base/words/volume-info.ts';
 import { untilTasksRun, withRestartOptions } from '../actions/copy/restored.ts';
 import { backupVolume, type MoveOptions, moveVolume } from '../actions/copy/volume.ts';
 import { deletedText, deleteVolume, deleteVolumes } from '../actions/delete-volumes.ts';
+import { showVolumes, type VolumeListOptions } from '../actions/list-volumes.ts';
 import { type RestoreOptions, restoreAnyVolume, withBackupOptions } from '../actions/recover/volume.ts';
 import { CommandError, EXIT } from '../base/failure.ts';
-import { since, tree } from '../base/output/output.ts';
-import { type Cell, table } from '../base/output/table.ts';
+import { tree } from '../base/output/output.ts';
 import { confirm } from '../connection/confirm.ts';
 import { createConsent, YES_HELP } from '../connection/consent.ts';
 import { type Context, sayJson, show } from '../connection/context.ts';
@@ -22,87 +18,6 @@ import { bandwidthOption } from '../follow/moving.ts';
 import { tellResults } from '../follow/results.ts';
 import type { WaitOptions } from '../follow/wait/settle.ts';
 import type { Act, CommandModule } from './command.ts';
-
-/** An engine reads all files of its volumes to measure them, and deletes a large volume file by file. */
-const MEASURE_MS = 120_000;
-const sizeText = (size?: number | null): string => (typeof size === 'number' ? formatBytes(size) : '');
-
-const copyRows = (volume: VolumeInfo, isMeasured: boolean, { style }: Context): Cell[][] => {
-  const service = volume.services.join(', ');
-  const lost = { text: 'lost: waiting for `shoal volume restore`', paint: style.bad };
-  if (volume.lostOn !== undefined) return [[volume.name, '', service, '', ...(isMeasured ? [''] : []), lost]];
-  if (volume.copies.length === 0)
-    return [[volume.name, volume.host ?? '', service, '', ...(isMeasured ? [''] : []), 'not created yet']];
-  return volume.copies.map((copy) => {
-    const size = sizeText(copy.bytes);
-    const text = describeVolumeCopy(volume, copy);
-    const state = copy.state === 'alive' && !copy.isMissing ? text : { text, paint: style.bad };
-    return [volume.name, copy.host, service, since(copy.since), ...(isMeasured ? [size] : []), state];
-  });
-};
-
-const standbyRows = (volume: VolumeInfo, isMeasured: boolean, { style }: Context): Cell[][] =>
-  standbyLines(volume, since).map(({ copy, text, tone }) => [
-    volume.name,
-    copy?.host ?? '',
-    volume.services.join(', '),
-    '',
-    ...(isMeasured ? [sizeText(copy?.bytes)] : []),
-    tone === 'bad' ? { text, paint: style.bad } : text,
-  ]);
-
-const partialRows = ({ name, services, partialMoves = [] }: VolumeInfo, isMeasured: boolean): Cell[][] =>
-  partialMoves.map(({ host, until }) => {
-    const state = `partial copy from an unfinished move, kept for ${durationText(Date.parse(until) - Date.now())}`;
-    return [name, host, services.join(', '), '', ...(isMeasured ? [''] : []), state];
-  });
-
-/**
- * True for a path that nothing mounts any more, as after `compose run -v`. Its record stays, so that the next
- * task finds its files.
- */
-const isIdlePath = ({ name, services, copies, standby, partialMoves = [] }: VolumeInfo): boolean =>
-  isBindPath(name) &&
-  !isSetAsideName(name) &&
-  !standby &&
-  services.length + partialMoves.length === 0 &&
-  copies.length === 1 &&
-  copies[0]?.state === 'alive';
-
-const list = async (context: Context, isMeasured: boolean): Promise<void> => {
-  const query = { sizes: isMeasured };
-  const envelope = await context.call('GET /volumes', {
-    query,
-    ...(isMeasured && { deadlineMs: MEASURE_MS }),
-  });
-  const head = ['volume', 'host', 'service', 'since', ...(isMeasured ? ['size'] : []), 'state'];
-  const idle = isMeasured ? [] : envelope.data.filter(isIdlePath);
-  const volumes = envelope.data.filter((one) => !idle.includes(one));
-  show(context, envelope, () =>
-    volumes.length === 0
-      ? 'no service has a volume yet'
-      : table(
-          head,
-          volumes.flatMap((volume) =>
-            [copyRows, standbyRows, partialRows].flatMap((rows) => rows(volume, isMeasured, context)),
-          ),
-          context.style,
-        ),
-  );
-  if (context.json) return;
-  const paths = idle.map(({ name }) => name);
-  if (paths.length > 0)
-    context.tell(`note: no service mounts ${shortList(paths, 2)} any more: --size lists such paths too`);
-  for (const volume of envelope.data) {
-    const { name, standby } = volume;
-    const warning = longPauseWarning(volume);
-    if (standby?.isLate && standby.why !== null)
-      context.tell(`note: the standby of ${name} is behind: ${standby.why}`);
-    if (warning !== null) context.tell(`warning: ${warning}`);
-    for (const { fault } of standby?.copies ?? [])
-      if (fault) context.tell(`note: the standby of ${name} could not start its task: ${fault}`);
-  }
-};
 
 const inspect = async (context: Context, volume: string): Promise<void> => {
   show(context, await context.call('GET /volumes/:volume', { params: { volume } }), tree);
@@ -280,7 +195,8 @@ export const define: CommandModule['define'] = (command, act) => {
     .command('ls')
     .description('list volumes, and where their data is')
     .option('--size', 'also measure their sizes, which may take minutes')
-    .action(({ size = false }: { size?: boolean }) => act((context) => list(context, size)));
+    .option('-a, --all', 'list each copy of a volume, and whether it can be deleted')
+    .action((options: VolumeListOptions) => act((context) => showVolumes(context, options)));
   onVolume(command, 'inspect', 'show all details of a volume').action((volume: string) =>
     act((context) => inspect(context, volume)),
   );

@@ -8,6 +8,7 @@ import { prepareImages, raiseBed } from '../hosts/bed.ts';
 import { setUp } from '../hosts/setup.ts';
 import type { Installed } from '../programs.ts';
 import { apps } from './apps.ts';
+import { backup } from './backup.ts';
 import { bulk } from './bulk.ts';
 import { commands, commandUpdates } from './commands.ts';
 import { webConsole } from './console.ts';
@@ -68,6 +69,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   bulk: { run: bulk, hosts: 2, tools: ['nc'] },
   forward: { run: forwarding, hosts: 2 },
   data: { run: data, large: largeData, hosts: 2, tools: DATA_TOOLS, images: ['postgres'] },
+  backup: { run: backup, hosts: 1 },
   'docker-api': { run: dockerApi, hosts: 3 },
   entry: { run: entry, hosts: 3, tools: ENTRY_TOOLS },
   'entry-domain': { run: entryDomain, hosts: 2, isExtra: true, tools: ENTRY_TOOLS },

@@ -41,6 +41,7 @@ const LINES: Record<keyof typeof COMMANDS, string> = {
   domain: 'ls',
   domains: '',
   volume: 'ls',
+  recover: 'shop',
   failover: 'shop',
   backups: '',
   clone: 'shop staging',

@@ -119,7 +119,7 @@ it('a standby that is asked for is listed with its age, is not deleted, and take
     return volume.standby?.copies[0]?.takenAt;
   };
   await expect.poll(takenAt, POLL).toBeTruthy();
-  await expect.poll(() => shoal('volume', 'ls'), POLL).toMatch(/pg_data +second .*standby, [\d.]+ s old/);
+  await expect.poll(() => shoal('volume', 'ls'), POLL).toMatch(/pg_data +first +pg_db +second, [\d.]+ s old/);
   expect(await shoal('whatif')).toMatch(/standby on second is \d+ s old/);
   expect(await shoal('volume', 'rm', 'pg_data', '--host', 'second')).toContain(
     'deploy the service without `copies`',
@@ -155,6 +155,6 @@ it('a revert ends once the task runs on the data that a restore has set aside', 
   await deploy('wiki', 'data');
   const stdin = Readable.from([Buffer.from((await on(first, 'volume', 'backup', 'wiki_data')).out)]);
   await run(['volume', 'restore', 'wiki_data'], { socket: first.socket, stdin });
-  const [aside = ''] = /wiki_data-aside\S+/.exec(await shoal('volume', 'ls')) ?? [];
+  const [aside = ''] = /wiki_data-aside\S+/.exec(await shoal('volume', 'ls', '--all')) ?? [];
   expect(await shoal('volume', 'revert', aside, '--yes')).toMatch(/^exit 0.*1 task is running/s);
 });

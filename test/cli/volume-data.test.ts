@@ -198,7 +198,7 @@ it('a cancelled move has stopped nothing, is listed, and `volume rm` deletes onl
     message: expect.stringContaining('`shoal volume rm shop_db --host first` deletes it'),
   });
   expect(readFileSync(stops, 'utf8')).toBe('');
-  const listed = async (): Promise<string> => (await on(first, 'volume', 'ls')).out;
+  const listed = async (): Promise<string> => (await on(first, 'volume', 'ls', '--all')).out;
   await until('the move is listed', async () =>
     /first .*partial copy from an unfinished move, kept for 24 h/.test(await listed()),
   );
@@ -231,7 +231,7 @@ it('a move goes on at once where a cancelled one was, and its event says who ask
   });
   const big = (host: Host): Buffer => readFileSync(join(volumeFolder(host, 'shop_db'), 'big'));
   expect(big(first).equals(big(second))).toBe(true);
-  expect((await on(first, 'volume', 'ls')).out).not.toContain('unfinished');
+  expect((await on(first, 'volume', 'ls', '--all')).out).not.toContain('unfinished');
   expect(rowsOn(first)).toBe('saved');
   expect((await on(first, 'events')).out).toContain(
     'volume shop_db was moved from second to first, by an operator on first (ci)',

@@ -70,6 +70,7 @@ type NotDrawn =
   | `__${string}`
   /** these name what they end or overwrite, or always ask */
   | ('access' | 'domain' | 'backups' | 'restore' | 'failover' | 'exec' | 'run' | 'cp' | 'uninstall')
+  | 'recover'
   /** it takes the API away, so `test/unit/commands/consent.test.ts` has it */
   | 'leave';
 

@@ -43,7 +43,7 @@ const orThrow = <T extends object>(found: T | string): T => {
 
 interface Try {
   member: BackupContext;
-  common: Pick<BackupStep, 'repository' | 'run'>;
+  common: Pick<BackupStep, 'repository' | 'run' | 'isAwaited'>;
   signal: AbortSignal;
   /** the answers of the hosts to the step `open`: the start of the backup by each one's clock */
   opened: Map<HostId, Promise<number>>;
@@ -148,7 +148,7 @@ const factsOf = (state: State, volume: string) => ({
 
 async function backUp(
   member: BackupContext,
-  { name, at, isScheduled, release }: BackupAction,
+  { name, at, isScheduled, isAwaited, release }: BackupAction,
   signal: AbortSignal,
 ): Promise<BackupResult> {
   const { read } = member.loop;
@@ -162,7 +162,7 @@ async function backUp(
   const isMissed = ({ unnamed }: AbsentVolume): boolean => release === undefined || !unnamed;
   const awaited = away.find(isMissed);
   if (awaited && (release !== undefined || parts.length === 0)) throw new Error(awaited.why);
-  const common = { repository, run: { name, kind: plan.kind, at, mesh: member.identity.mesh } };
+  const common = { repository, isAwaited, run: { name, kind: plan.kind, at, mesh: member.identity.mesh } };
   const trialError = read((state) => repositoryTestStatus(state, plan).error);
   const work: Try = { member, common, signal, opened: new Map(), trialError };
   const first = await openAll(work, parts);

@@ -64,13 +64,13 @@ const ASK_MS = 15_000;
 export async function stackBackupContents(
   member: BackupContext,
   stack: string,
-): Promise<{ stack: Definition; images: string[] }> {
+): Promise<{ stack: Definition; images: string[]; built: string[] }> {
   const definition = member.loop.read((state) => stackDefinition(state, stack));
   if (definition.services.length === 0) throw new Error(`the stack ${stack} has no services`);
   const unread = definition.files?.find(({ content }) => content === null);
   if (unread)
     throw new Error(`${definition.host} cannot read the ${unread.kind} ${storedFileTitle(unread)} yet`);
-  return { stack: definition, images: await imagesToSave(member, definition) };
+  return { stack: definition, ...(await imagesToSave(member, definition)) };
 }
 
 export function stackDefinition(state: State, stack: string): Definition {
@@ -149,19 +149,19 @@ function filesOf(state: State, specs: ServiceSpec[], formerSpecs: ServiceSpec[])
  * Lists the built images, and those that no host is known to have from a registry, as after `docker load`. An
  * image that no host has cannot be saved, and its tasks must pull it anyway.
  */
-async function imagesToSave(member: BackupContext, { services }: Definition): Promise<string[]> {
+async function imagesToSave(member: BackupContext, { services }: Definition) {
   const specs = services.map(({ spec }) => spec);
   const imagesOf = (some: typeof specs): string[] => [
     ...new Set(some.map((spec) => spec.TaskTemplate.ContainerSpec.Image)),
   ];
   const built = imagesOf(specs.filter(hasBuiltImage));
   const unpinned = imagesOf(specs).filter((image) => digestOf(image) === null && !built.includes(image));
-  if (unpinned.length === 0) return built;
+  if (unpinned.length === 0) return { images: built, built };
   const asked = await platformsCall.ask(member, hostsNotLeft(member), ASK_MS, { images: unpinned });
   const copies = asked.flatMap((one) => ('answer' in one ? one.answer.copies : []));
   const isLocal = (image: string): boolean => {
     const own = copies.filter((copy) => copy.image === image);
     return own.length > 0 && !own.some(isFromRegistry);
   };
-  return [...built, ...unpinned.filter(isLocal)];
+  return { images: [...built, ...unpinned.filter(isLocal)], built };
 }

@@ -15,6 +15,7 @@ export const BACKUP_MANIFEST_TAG = 'manifest';
  */
 export const BEFORE_RELEASE_TAG = 'before-release';
 export const SUPERSEDES_TAG = 'supersedes';
+export const ANONYMOUS_VOLUMES_TAG = 'anonymous-volumes';
 
 export const pathInRepository = (volume: string): string =>
   isBindPath(volume) ? `/folders${volume}` : `/volumes/${volume}`;
@@ -62,11 +63,20 @@ export interface BackupRun extends Pick<BackupManifest, 'name' | 'kind' | 'at'> 
   mesh: string;
 }
 
-export const backupTags = ({ kind, at, mesh }: BackupRun): string[] => [
-  `kind=${kind}`,
+/**
+ * `isShared`: later backups may need this snapshot too. It has `shared=` in place of `kind=`, so that earlier
+ * releases, which would delete it with its own backup, do not list it.
+ */
+export const backupTags = ({ kind, at, mesh }: BackupRun, isShared = false): string[] => [
+  `${isShared ? 'shared' : 'kind'}=${kind}`,
   `run=${at}`,
   `mesh=${mesh}`,
 ];
+
+const IMAGE_TAG = 'image=';
+
+/** A manifest has this tag for each snapshot of an image that it needs. */
+export const imageTag = (snapshot: string): string => IMAGE_TAG + snapshot;
 
 export interface ResticSnapshot extends BackupRun {
   id: string;
@@ -77,6 +87,10 @@ export interface ResticSnapshot extends BackupRun {
   /** for a manifest: this backup supersedes the one before it, whose data an operator has rolled back */
   supersedes?: boolean | undefined;
   isBeforeRelease?: boolean | undefined;
+  /** for a manifest: the backup has anonymous volumes, and lacks none that was written by then */
+  coversAnonymous?: boolean | undefined;
+  /** for a manifest: the snapshots of its images; a stored backup may lack them */
+  images?: string[] | undefined;
 }
 
 export const newestDataTime = ({ at, volumes }: Pick<BackupManifest, 'at' | 'volumes'>): number =>
@@ -103,7 +117,7 @@ export async function listResticSnapshots(
     .parse(JSON.parse(await runRestic(host, repository, args, options)))
     .flatMap(({ id, hostname, paths, tags }): ResticSnapshot | [] => {
       const tag = (key: string) => tags?.find((one) => one.startsWith(`${key}=`))?.slice(key.length + 1);
-      const [kind, at, mesh] = [tag('kind'), Number(tag('run')), tag('mesh')];
+      const [kind, at, mesh] = [tag('kind') ?? tag('shared'), Number(tag('run')), tag('mesh')];
       if ((kind !== 'stack' && kind !== 'volume' && kind !== 'mesh') || !Number.isSafeInteger(at) || !mesh)
         return [];
       const dataAt = /^\d{1,15}$/.test(tag('data') ?? '') ? Number(tag('data')) : undefined;
@@ -118,7 +132,9 @@ export async function listResticSnapshots(
         mesh,
         isManifest: isBeforeRelease ?? tags?.includes(BACKUP_MANIFEST_TAG) === true,
         isBeforeRelease,
+        coversAnonymous: tags?.includes(ANONYMOUS_VOLUMES_TAG) || undefined,
         supersedes: tags?.includes(SUPERSEDES_TAG),
+        images: tags?.flatMap((one) => (one.startsWith(IMAGE_TAG) ? one.slice(IMAGE_TAG.length) : [])),
       };
     })
     .sort((a, b) => a.at - b.at);

@@ -2,20 +2,22 @@
  * The first and the last step of a backup: opens the repository, and writes the manifest and deletes old
  * backups.
  */
-import { createHash } from 'node:crypto';
+
 import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
 import { repositoryKind } from '../../../protocol/base/formats/backups.ts';
-import type { BackupResult } from '../../../protocol/control/duties/types/backup.ts';
+import { type BackupResult, toListedBackup } from '../../../protocol/control/duties/types/backup.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
-import { fetchImageFromMesh } from '../../features/images/fetch.ts';
 import { maxFutureDatedBackups } from './ahead.ts';
 import { DAY_MS, exceptSupersededBackups, expiredPreReleaseBackups } from './displaced.ts';
 import { RESTIC_EXIT_LOCKED, RESTIC_EXIT_NO_REPO, RESTIC_EXIT_PARTIAL, ResticFailed } from './failure.ts';
+import { saveImages } from './images.ts';
 import {
+  ANONYMOUS_VOLUMES_TAG,
   BACKUP_MANIFEST_PATH,
   BACKUP_MANIFEST_TAG,
   type BackupManifest,
   BEFORE_RELEASE_TAG,
+  imageTag,
   listResticSnapshots,
   newestDataTime,
   type ResticSnapshot,
@@ -80,33 +82,12 @@ const listFor = (
   options: BackupStepOptions,
 ) => listResticSnapshots(member, repository, run.kind === 'mesh' ? undefined : run.name, options);
 
-async function saveImage(
-  member: BackupContext,
-  request: BackupStepOf<'finish'>,
-  image: string,
-  options: BackupStepOptions,
-) {
-  const { engine } = member;
-  if (!(await engine.hasImage(image))) await fetchImageFromMesh(member, image, () => undefined);
-  const path = `/image-${createHash('sha256').update(image).digest('hex').slice(0, 16)}.tar`;
-  const over = new AbortController();
-  try {
-    const input = await engine.saveImage(image, over.signal);
-    const args = ['--stdin', `--stdin-filename=${path}`];
-    return { image, path, ...(await createResticSnapshot(member, request, args, { ...options, input })) };
-  } finally {
-    over.abort();
-  }
-}
-
 export async function finishBackup(
   member: BackupContext,
   request: BackupStepOf<'finish'>,
   options: BackupStepOptions,
 ): Promise<Omit<BackupResult, 'pauseMs'>> {
   const { repository, run, volumes, stack, mesh, supersedes, isBeforeRelease } = request;
-  const images: Awaited<ReturnType<typeof saveImage>>[] = [];
-  for (const image of request.images) images.push(await saveImage(member, request, image, options));
   const found = await listFor(member, request, options);
   const absent = volumes.find(({ snapshot }) => !found.some(({ id }) => id === snapshot));
   if (absent) {
@@ -116,6 +97,8 @@ export async function finishBackup(
       `${absent.host} has saved ${absent.name} to a different repository than the one this host uses${advice}`,
     );
   }
+  const { images, bytes, addedBytes } = await saveImages(member, request, found, options);
+  const archives = [...new Set(images.map(({ snapshot }) => snapshot))];
   const manifest: BackupManifest = {
     format: 1,
     name: run.name,
@@ -125,25 +108,25 @@ export async function finishBackup(
     absent: request.absent,
     stack,
     mesh,
-    images: images.map(({ image, snapshot, path }) => ({ image, snapshot, path })),
+    images,
   };
   const files = { [BACKUP_MANIFEST_PATH]: JSON.stringify(manifest) };
   const dataAt = newestDataTime(manifest);
   const kind = isBeforeRelease ? BEFORE_RELEASE_TAG : BACKUP_MANIFEST_TAG;
-  const tags = [kind, `data=${dataAt}`, ...(supersedes ? [SUPERSEDES_TAG] : [])];
+  const tags = [kind, `data=${dataAt}`, ...archives.map(imageTag), ...(supersedes ? [SUPERSEDES_TAG] : [])];
+  const coversAnonymous = (volumes.some((one) => one.anonymous) && !request.absent?.length) || undefined;
+  if (coversAnonymous) tags.push(ANONYMOUS_VOLUMES_TAG);
   const args = [...tags.map((tag) => `--tag=${tag}`), BACKUP_MANIFEST_PATH];
   const last = await createResticSnapshot(member, request, args, { ...options, files });
-  const made = { ...run, id: last.snapshot, dataAt, supersedes, isBeforeRelease };
-  const all = [...found, { ...made, paths: [BACKUP_MANIFEST_PATH], isManifest: true }];
+  const made = { ...run, id: last.snapshot, dataAt, supersedes, isBeforeRelease, images: archives };
+  const all = [...found, { ...made, coversAnonymous, paths: [BACKUP_MANIFEST_PATH], isManifest: true }];
   const { gone, warning } = await deleteOld(member, request, all, options);
   const ofStacks = all.filter(({ id, name, isManifest }) => isManifest && name !== run.name && gone.has(id));
-  const manifests = all
-    .filter(({ name, isManifest }) => name === run.name && isManifest)
-    .map(({ id, at, dataAt, isBeforeRelease }) => ({ id, at, dataAt, isBeforeRelease }));
+  const manifests = all.filter(({ name, isManifest }) => name === run.name && isManifest).map(toListedBackup);
   return {
     id: last.snapshot,
-    bytes: images.reduce((sum, { bytes }) => sum + bytes, 0),
-    addedBytes: images.reduce((sum, { addedBytes }) => sum + addedBytes, last.addedBytes),
+    bytes,
+    addedBytes: addedBytes + last.addedBytes,
     warning,
     backups: manifests.filter(({ id }) => !gone.has(id)),
     deleted: manifests.filter(({ id }) => gone.has(id)),
@@ -152,7 +135,7 @@ export async function finishBackup(
 }
 
 /**
- * Applies `keep` to the manifests of this mesh, and then deletes the snapshots without a manifest (rule G3).
+ * Applies `keep` to the manifests of this mesh, and then deletes the snapshots that none needs (rule G3).
  * The new backup is complete by then, so a failure is only a warning.
  */
 async function deleteOld(
@@ -209,7 +192,10 @@ async function deleteOld(
     }
     const runOf = ({ name, at }: ResticSnapshot): string => `${name} ${at}`;
     const kept = new Set(own.filter(({ id, isManifest }) => isManifest && !gone.has(id)).map(runOf));
-    const loose = own.filter((one) => !one.isManifest && !kept.has(runOf(one))).map(({ id }) => id);
+    const needed = new Set(all.flatMap(({ id, images = [] }) => (gone.has(id) ? [] : images)));
+    const loose = own
+      .filter((one) => !one.isManifest && !kept.has(runOf(one)) && !needed.has(one.id))
+      .map(({ id }) => id);
     if (keep && loose.length > 0) await forget(loose, '--prune');
     else if (gone.size > 0) await restic('prune', RETRY_LOCK_FLAG);
     return { gone, warning: null };

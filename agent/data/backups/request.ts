@@ -45,6 +45,7 @@ const common = {
     mesh: z.string(),
   }),
   repository: resticRepoShape,
+  isAwaited: z.boolean().optional(),
 };
 
 const volumes = z.array(z.string().refine(isVolumeName, 'this is not a valid volume name'));
@@ -73,6 +74,8 @@ export const backupStepShape = z.discriminatedUnion('step', [
     volumes: z.array(manifestVolumeShape),
     absent: z.array(z.string()).optional(),
     images: z.array(z.string()),
+    /** those of the images that shoal has built */
+    built: z.array(z.string()).optional(),
     stack: z.unknown(),
     mesh: z.unknown().optional(),
     keep: keepRulesShape.optional(),
@@ -99,4 +102,5 @@ export type BackupContext = AskContext &
 export interface BackupStepOptions {
   signal: AbortSignal;
   owner: string;
+  isAwaited?: boolean | undefined;
 }

@@ -38,6 +38,8 @@ export interface ResticOptions {
   signal?: AbortSignal | undefined;
   /** the name by which `stopRestic` finds the container */
   owner?: string;
+  /** a person or a deploy waits for this command */
+  isAwaited?: boolean | undefined;
 }
 
 /**
@@ -93,8 +95,8 @@ function bodyOf(
       UsernsMode: 'host',
       AutoRemove: true,
       LogConfig: { Type: 'none' },
-      // Tasks get the processor first.
-      CpuShares: 128,
+      // Tasks get the processor first, unless somebody is waiting.
+      CpuShares: options.isAwaited ? 1024 : 128,
       SecurityOpt: ['no-new-privileges', 'label=disable'],
       Tmpfs: Object.fromEntries(Object.keys(access.files).map((path) => [dirname(path), ''])),
       Mounts: [...own, ...(options.mounts ?? [])].map(({ source, target, isWritable }) => ({

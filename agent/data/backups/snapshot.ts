@@ -23,9 +23,13 @@ export async function createResticSnapshot(
   host: ResticContext,
   { repository, run }: Pick<BackupStep, 'repository' | 'run'>,
   args: string[],
-  { onProgress, ...options }: ResticOptions & { onProgress?(doneBytes: number): void },
+  {
+    onProgress,
+    isShared,
+    ...options
+  }: ResticOptions & { isShared?: boolean; onProgress?(doneBytes: number): void },
 ): Promise<{ snapshot: string; bytes: number; addedBytes: number }> {
-  const tags = backupTags(run).map((tag) => `--tag=${tag}`);
+  const tags = backupTags(run, isShared).map((tag) => `--tag=${tag}`);
   // Without --force restic would skip files by their times, which a write through mmap leaves as they are.
   const words = [
     'backup',

@@ -61,7 +61,8 @@ export async function runBackupStep(
     backups.set(name, own);
   }
   const signal = AbortSignal.any([gone, own.replaced.signal, member.closing]);
-  const step = own.ready.then(() => perform(member, request, { signal, owner: name }));
+  const options = { signal, owner: name, isAwaited: request.isAwaited };
+  const step = own.ready.then(() => perform(member, request, options));
   own.steps.add(step);
   try {
     return await step;

@@ -247,7 +247,7 @@ function noBackup(
     ),
   ].sort();
   const others = names.length > 0 ? `, only of ${names.join(', ')}` : '';
-  return new ApiError('NOT_FOUND', `${to} has no backup of ${subject}${others}`);
+  return new ApiError('NOT_FOUND', `${to} has no backup of ${subject}${others}`, 'no-backup');
 }
 
 /**

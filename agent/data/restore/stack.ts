@@ -8,6 +8,7 @@ import type { RepoRestoreItem, RestoredStack } from '../../../protocol/base/cont
 import { unfinishedUpgradeFailure } from '../../../protocol/control/commands/during-upgrade.ts';
 import { backupPausesOf } from '../../../protocol/model/objects/mesh-backup.ts';
 import { stackServices } from '../../../protocol/model/services/find.ts';
+import { newerValueWarnings } from '../../../protocol/views/queries/newer-values.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { appendToError } from '../../between/operations/operation.ts';
 import type { LocalApi, RouteRequest } from '../../between/operations/own-routes.ts';
@@ -183,6 +184,10 @@ async function completeStack(work: StackWork, backup: Found, supplies: VolumeBac
     namesOf(steps, 'fill'),
     Math.min(newestDataTime(manifest), ...moments),
   );
+  const older = steps.flatMap(({ action, name, saved }) =>
+    action === 'fill' ? { volume: name, since: saved.takenAt } : [],
+  );
+  notes.push(...member.loop.read((state) => newerValueWarnings(state, older)));
   const filled: string[] = [];
   try {
     const images = await restoreImages(work, backup);

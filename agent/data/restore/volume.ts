@@ -7,7 +7,7 @@ import type { RestoreDecision } from '../../../protocol/control/commands/volumes
 import { findHost } from '../../../protocol/model/services/find.ts';
 import { refuseHandover } from '../../../protocol/model/volumes/handover.ts';
 import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
-import { lostJobWorkWarnings } from '../../../protocol/views/queries/lost-jobs.ts';
+import { olderDataWarnings } from '../../../protocol/views/queries/lost-jobs.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { calledHostOf } from '../../between/calls/reach.ts';
 import type { RouteRequest } from '../../between/operations/own-routes.ts';
@@ -66,7 +66,7 @@ export function beginVolumeRestore(
       const at = toIsoSecond(saved.takenAt);
       report({ step: `restoring ${volume} of ${at} on ${name}` });
       const data = [{ volume, since: saved.takenAt }];
-      for (const note of member.loop.read((state) => lostJobWorkWarnings(state, data))) report({ note });
+      for (const note of member.loop.read((state) => olderDataWarnings(state, data))) report({ note });
       const tasks = member.loop.read((state) => tasksToRestart(state, volume, host));
       // If the data in use is lost, `overwrite` only replaces an older copy.
       const rejectsNothing = refill.action !== 'keep' && choice.atMs === undefined;

@@ -8,7 +8,7 @@ import { mustStandbyHostFailOver } from '../../../protocol/auction/standby/fail-
 import { VOLUME_LEASE_GRANT_MS } from '../../../protocol/auction/standby/lease.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { Command } from '../../../protocol/base/input.ts';
-import { nullable, object, text } from '../../../protocol/base/wire/shape.ts';
+import { list, nullable, object, optional, text } from '../../../protocol/base/wire/shape.ts';
 import { volumeHome } from '../../../protocol/model/volumes/home.ts';
 import { lostWritesText, standbysOf } from '../../../protocol/model/volumes/standbys.ts';
 import { ApiError } from '../../base/api-error.ts';
@@ -21,15 +21,20 @@ import { askStandbyTimes } from './ask.ts';
 import type { StandbyContext } from './open.ts';
 
 const RETRY_MS = 500;
+const MAX_SPARED = 1_000;
 const MAX_TRIES = (VOLUME_LEASE_GRANT_MS + 10_000) / RETRY_MS;
 
 type FailOver = Extract<Command, { command: 'takeOver' }> & { host: HostId };
 
 export const failOverCall = commandCall(
   'takeOver',
-  object({ volume: volumeNameShape, caller: nullable(text(300)) }),
-  (member: StandbyContext, { volume, caller }) =>
-    submitCommand(member, { command: 'takeOver', volume, host: member.identity.host, caller }),
+  object({
+    volume: volumeNameShape,
+    caller: nullable(text(300)),
+    spared: optional(list(volumeNameShape, MAX_SPARED)),
+  }),
+  (member: StandbyContext, { volume, caller, spared = [] }) =>
+    submitCommand(member, { command: 'takeOver', volume, host: member.identity.host, caller, spared }),
 );
 
 /**
@@ -38,7 +43,7 @@ export const failOverCall = commandCall(
  */
 async function askStandbyHost(
   member: StandbyContext,
-  { volume, host, caller, user }: FailOver,
+  { volume, host, caller, user, spared }: FailOver,
 ): Promise<boolean> {
   // An automatic failover may come first.
   const isTaken = (): boolean => member.loop.read((state) => volumeHome(state, volume) === host);
@@ -49,7 +54,7 @@ async function askStandbyHost(
         await failOverCall.give(
           member,
           host,
-          { volume, caller: user?.name ?? caller ?? null },
+          { volume, caller: user?.name ?? caller ?? null, spared },
           `the failover of ${volume}`,
         );
       isGiven = true;

@@ -151,8 +151,8 @@ export interface Engine {
   copy(containerName: string, options: ContainerCopyOptions): Promise<ExecSession>;
   /** Always true for an engine that uses no images. Rejects with one line if the engine is down. */
   hasImage(image: string): Promise<boolean>;
-  /** An image with its layers, as `loadImage` takes it. Rejects with one line. */
-  saveImage(image: string, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>>;
+  /** One or several images with their layers, as `loadImage` takes it. Rejects with one line. */
+  saveImage(images: string | string[], signal: AbortSignal): Promise<AsyncIterable<Uint8Array>>;
   /** Resolves when the engine has the image. Rejects with one line, also if the data breaks off. */
   loadImage(image: string, data: Readable): Promise<void>;
   /** Digests of the uncompressed layers of an image, from the bottom up. Rejects with one line. */

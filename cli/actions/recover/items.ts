@@ -10,6 +10,10 @@ export const hasMissing = (items: readonly RepoRestoreItem[]): boolean =>
 export const restoredNames = (items: readonly RepoRestoreItem[], wanted: string): string[] =>
   items.flatMap(({ type, name, result }) => (type === wanted && result === 'restored' ? name : []));
 
+export function tellItemNotes(context: Context, { notes }: Pick<RestoredStack, 'notes'>): void {
+  if (!context.json) for (const note of notes) context.tell(`note: ${oneLine(note)}`);
+}
+
 export function showItems(
   context: Context,
   { items, notes }: Pick<RestoredStack, 'items' | 'notes'>,
@@ -22,7 +26,7 @@ export function showItems(
     return [type, name, result === 'missing' ? { text, paint: style.bad } : text, detail ?? ''];
   });
   context.say(table(['type', 'name', 'result', 'what'], rows, style));
-  for (const note of notes) context.tell(`note: ${oneLine(note)}`);
+  tellItemNotes(context, { notes });
   const missing = items.filter(({ result }) => result === 'missing').length;
   if (missing > 0)
     context.tell(`${missing} of ${items.length} not restored yet: follow the advice in the table`);

@@ -6,7 +6,7 @@ import { type Context, sayJson, tellFreshness } from '../../connection/context.t
 import { showOperation } from '../../follow/operation.ts';
 import { type ReleaseOptions, settle } from '../../follow/wait/settle.ts';
 import { type ChoiceOptions, readChoice } from './choice.ts';
-import { hasMissing, restoredNames, showItems } from './items.ts';
+import { hasMissing, restoredNames, showItems, tellItemNotes } from './items.ts';
 
 export interface StackOptions extends ChoiceOptions, ReleaseOptions {
   keepData?: boolean;
@@ -49,7 +49,8 @@ export async function restoreStack(context: Context, stack: string, options: Sta
     const lines = context.operation('POST /stacks/:stack/restore', { params: { stack }, body });
     return showOperation(context, lines, { cancels: () => true });
   }
-  if (overwrite && !dryRun && !options.yes) {
+  const isAsked = overwrite && !dryRun && !options.yes;
+  if (isAsked) {
     const { data: plan } = await send(true);
     showItems(context, plan, true);
     const moment = plan.dataAt ?? plan.at;
@@ -60,7 +61,9 @@ export async function restoreStack(context: Context, stack: string, options: Sta
   const answer = await send(dryRun);
   const { services, ...data } = answer.data;
   if (dryRun && !context.json) context.say(`the backup of ${stack} is from ${data.dataAt ?? data.at}`);
-  showItems(context, data, dryRun);
+  // The table of the plan has just been shown.
+  if (isAsked && !hasMissing(data.items)) tellItemNotes(context, data);
+  else showItems(context, data, dryRun);
   if (!context.json) tellFreshness(context, answer.freshness);
   const isShort = resume && !hasMissing(data.items) && tellKept(context, stack, data.items, options);
   const hasFailed = hasMissing(data.items) || isShort;

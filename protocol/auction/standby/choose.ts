@@ -56,7 +56,7 @@ const othersThan = (state: State, primary: HostId): HostId[] =>
 
 /**
  * Returns the standby hosts, sorted. `before`: the present ones, which stay unless a better host can replace
- * them.
+ * them. `ofStack`: those of the stack's other volumes on this primary.
  */
 export function chooseStandbyHosts(
   state: State,
@@ -64,6 +64,7 @@ export function chooseStandbyHosts(
   { copies, isAuto, isFenced }: StandbySettings,
   primary: HostId,
   before: readonly HostId[],
+  ofStack: readonly HostId[] = [],
 ): HostId[] {
   const isFit = (host: HostId): boolean => whyUnfitAsStandby(state, set, host) === null;
   const isReady = (host: HostId): boolean => whyNotNow(state, host, before.includes(host)) === null;
@@ -94,6 +95,7 @@ export function chooseStandbyHosts(
     isWellPlaced,
     (host: HostId) => holders.includes(host),
     hasRoom,
+    (host: HostId) => ofStack.includes(host),
   ];
   // Each wish outweighs all later ones, and the hash spreads the sets over equal hosts.
   const weigh = (host: HostId): number =>

@@ -35,14 +35,20 @@ export const hasStandby = (state: State, volume: string, host: HostId): boolean 
 
 export function failOver(
   state: State,
-  { volume, host: name, isAuto = false, isForced = false }: Extract<Command, { command: 'takeOver' }>,
+  {
+    volume,
+    host: name,
+    isAuto = false,
+    isForced = false,
+    spared = [],
+  }: Extract<Command, { command: 'takeOver' }>,
 ): { notes: string[] } | Failure {
   const host = findHost(state, name);
   if (isFailure(host)) return host;
   const primary = volumeHome(state, volume);
   const refusal = refuseFailover(state, volumeSetOf(state, volume), volume, host);
   if (refusal) return refusal;
-  const set = takenWith(state, volume, host);
+  const set = takenWith(state, volume, host, spared);
   const unsafe = isAuto || isForced ? null : refuseUnsafe(state, set, volume, host);
   if (unsafe) return unsafe;
   const away = [...set.volumes, ...set.fixed].filter((one) => volumeHome(state, one) !== host);
@@ -52,7 +58,7 @@ export function failOver(
   const from = primary === null ? null : hostName(state, primary);
   const fate =
     primary === null || isHostGone(state, primary) ? null : handoverWriteRisk(state, volume, host).text;
-  const emptied = primary === null ? [] : giveUpAnonymousData(state, set, primary);
+  const emptied = primary === null ? [] : giveUpAnonymousData(state, set, primary, spared);
   for (const one of away) if (!taken.includes(one)) writeHome(state, one, host, false);
   writeFailovers(
     state,
@@ -86,10 +92,12 @@ export function failOver(
  * Returns the set that fails over. Sets synced with it are included if their primary is lost, and this host
  * has their standbys and capacity for their tasks (rule F9).
  */
-function takenWith(state: State, volume: string, host: HostId): VolumeSet {
+function takenWith(state: State, volume: string, host: HostId, spared: readonly string[]): VolumeSet {
   const [own, ...others] = setsSyncedTogether(state, volume);
   if (liveHosts(state).includes(volumeHome(state, volume) ?? '')) return own;
   return others.reduce((all, one) => {
+    const names = [...one.volumes, ...anonymousDataOfSet(state, one).map((data) => data.volume)];
+    if (names.some((name) => spared.includes(name))) return all;
     const more = mergeVolumeSets([all, one]);
     return whyNoFailover(state, more, volume, host) === null ? more : all;
   }, own);

@@ -33,9 +33,16 @@ function dataOfNeighbours(state: State, { users }: VolumeSet): AnonymousVolumeRe
 }
 
 /** The files stay on the former primary. Returns a note for each volume. */
-export function giveUpAnonymousData(state: State, set: VolumeSet, primary: HostId): string[] {
+export function giveUpAnonymousData(
+  state: State,
+  set: VolumeSet,
+  primary: HostId,
+  spared: readonly string[] = [],
+): string[] {
   const others = isLostHost(state, primary) ? dataOfNeighbours(state, set) : [];
-  const given = [...anonymousDataOfSet(state, set), ...others].filter(({ host }) => host === primary);
+  const given = [...anonymousDataOfSet(state, set), ...others].filter(
+    ({ host, volume }) => host === primary && !spared.includes(volume),
+  );
   return [...new Map(given.map((one) => [one.volume, one])).values()].map(({ volume, task, path, since }) => {
     recordAbandonedCopy(state, volume, since);
     const older = copyHostsOf(state, volume).find((host) => host !== primary);

@@ -54,7 +54,7 @@ export const jobsMissingFromData = (state: State, data: readonly VolumeRewind[])
 export function recordVolumeRewinds(state: State, data: readonly VolumeRewind[]): null {
   const now = Math.max(state.wall, hlcWall(state.meta.hlc));
   for (const { volume, since, at = now, rejectsNothing } of data)
-    recordDataRewind(state, volume, { since: rejectsNothing ? at : since, at });
+    recordDataRewind(state, volume, { since: rejectsNothing ? at : since, at, dataAt: since });
   return recordLostJobWork(state, data);
 }
 

@@ -11,6 +11,7 @@ import { sameValue } from '../../base/wire/same.ts';
 import { emitEvent } from '../../membership/verdict/mesh-event.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
 import { isStopped } from '../../model/services/read.ts';
+import { failoverArgOfVolume } from '../../model/volumes/failover-name.ts';
 import { volumeHome } from '../../model/volumes/home.ts';
 import { lastRewindAt } from '../../model/volumes/rewinds.ts';
 import { standbyRow } from '../../model/volumes/standbys.ts';
@@ -32,11 +33,15 @@ const FINAL_PAUSE_MS = 30_000;
 export function planStandbySyncs(state: State): StandbySyncPlan[] {
   const { self } = state;
   const own = allVolumesWantingStandby(state).filter((volume) => volumeHome(state, volume) === self);
+  const byStack = Map.groupBy(own, (volume) => failoverArgOfVolume(state, volume));
+  const keepersOf = (volume: string): HostId[] => standbyRow(state, volume, self)?.plan?.keepers ?? [];
   const sends = volumeSetsOf(state, own, jointlySyncedSet).flatMap((set) => {
     const volumes = set.volumes.filter((volume) => primaryCopyOf(state, volume)?.host === self);
     if (!set.settings || volumes.length === 0) return [];
-    const before = new Set(volumes.flatMap((one) => standbyRow(state, one, self)?.plan?.keepers ?? []));
-    const standbyHosts = chooseStandbyHosts(state, set, set.settings, self, [...before].sort());
+    const before = new Set(volumes.flatMap(keepersOf));
+    const stack = failoverArgOfVolume(state, volumes[0]!);
+    const ofStack = (byStack.get(stack) ?? []).flatMap(keepersOf);
+    const standbyHosts = chooseStandbyHosts(state, set, set.settings, self, [...before].sort(), ofStack);
     const fences = plannedFences(state, volumes, set.settings.isFenced === true);
     for (const [at, volume] of volumes.entries())
       writePlan(state, volume, { keepers: standbyHosts, fence: fences[at], everyMs: set.settings.everyMs });

@@ -3,6 +3,7 @@
  * to the same point in time (rule F9).
  */
 import { withoutDigest } from '../../base/formats/image-name.ts';
+import { BUILT_IMAGE_ID_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
@@ -23,7 +24,13 @@ const primaryOf = (state: State, set: VolumeSet): HostId | null => volumeHome(st
 const writtenBy = (state: State, { service, slot }: VolumeTask): string[] =>
   writtenVolumesOf(state, service, slot);
 
-/** Returns the image of the program that keeps the data, rather than that of a reader or a job. */
+/** Before its build, as in a dry run, an image has a placeholder instead of an id. */
+const REAL_IMAGE_ID = /^sha256:0*[1-9a-f]/;
+
+/**
+ * Identifies the image of the program that keeps the data, rather than that of a reader or a job. A built
+ * image goes by its id, since each service has its own name for the same build.
+ */
 export function writerImageOf(state: State, set: VolumeSet): string {
   const stack = stackWritingSet(state, set);
   const writers = set.users.filter(
@@ -31,7 +38,9 @@ export function writerImageOf(state: State, set: VolumeSet): string {
   );
   const servers = writers.filter(({ service }) => !isAnyJob(state, service));
   const user = servers[0] ?? writers[0] ?? set.users[0];
-  return withoutDigest(user?.service.spec.TaskTemplate.ContainerSpec.Image ?? '');
+  const container = user?.service.spec.TaskTemplate.ContainerSpec;
+  const id = container?.Labels?.[BUILT_IMAGE_ID_LABEL] ?? '';
+  return REAL_IMAGE_ID.test(id) ? id : withoutDigest(container?.Image ?? '');
 }
 
 /**

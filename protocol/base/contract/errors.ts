@@ -46,6 +46,7 @@ export const FAILURE_KINDS = [
   'invite-refused',
   'already-joined',
   'backup-first',
+  'no-backup',
   'unconfirmed',
 ] as const;
 export type FailureKind = (typeof FAILURE_KINDS)[number] | GuardKind;

@@ -1,7 +1,8 @@
 /** The failover of a whole stack, and the two decisions that can follow it. */
+import type { RecoveryRoutes } from './recovery.ts';
 
-export interface FailoverRoutes {
-  /** Tells what a stack still waits for after a failover or an undo. `notes` are about its jobs. */
+export interface FailoverRoutes extends RecoveryRoutes {
+  /** Tells what a stack waits for after a failover, an undo or a recovery. `notes` are about its jobs. */
   'GET /failovers/:stack': { out: FailoverProgress };
   /** Tells what `POST /failovers/:stack` would do and what it would cost, and changes nothing. */
   'GET /failovers/:stack/plan': { query: { action?: FailoverSubcommand; to?: string }; out: FailoverPlan };
@@ -36,7 +37,7 @@ export interface FailoverPlan {
 export interface FailoverProgress {
   /** null: all tasks run on the present data */
   waitsFor: string | null;
-  /** a job that had to run again has failed, so waiting does not help */
+  /** waiting does not help: a job that had to run again has failed, or a task has no host to run on */
   hasFailed: boolean;
   notes: string[];
 }

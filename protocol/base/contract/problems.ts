@@ -106,6 +106,7 @@ export interface FixRequest {
     | 'POST /failovers/:stack'
     | 'POST /hosts/:host/availability'
     | 'POST /services/:service/rollback'
+    | 'POST /stacks/:stack/recover'
     | 'POST /stacks/:stack/restore'
     | 'POST /stacks/:stack/rollback'
     | 'POST /start'

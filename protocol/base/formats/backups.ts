@@ -64,4 +64,4 @@ export const describeBackups = (deleted: readonly ListedBackup[]): string =>
 
 /** The message for a restore whose host was lost after it had received all files. */
 export const restoreOutcomeUnknownText = (volume: string): string =>
-  `the outcome is unknown: ${volume} is complete, but may have either the restored files or its previous ones. It was restored if \`shoal volume ls\` shows the previous ones as set aside; otherwise check its contents`;
+  `the outcome is unknown: ${volume} is complete, but may have either the restored files or its previous ones. It was restored if \`shoal volume ls --all\` shows the previous ones as set aside; otherwise check its contents`;

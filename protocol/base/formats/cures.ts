@@ -40,7 +40,8 @@ export const MANUAL_FIXES = {
   'lost-writes': FIXES,
   'job-failed': FIXES,
   'job-undone': FIXES,
-  'container-replaced': FIXES,
+  'container-replaced':
+    'on that host, save what you need from the old container with `docker cp`, and remove it with `docker rm`. A `tmpfs` on the folder of the pid file avoids this',
   'service-fault': 'remove one of the two services, or give it another name or port',
   'update-stopped': FIXES,
   'rolled-back': FIXES,

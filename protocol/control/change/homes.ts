@@ -34,7 +34,7 @@ import { decideSharing, wouldShareDatabase } from '../../model/volumes/sharing.t
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { isRemovedService } from '../../rows/records/service.ts';
 import { volumeNameOfRowId } from '../../rows/records/volume.ts';
-import { protectedVolumeSets } from '../../views/backups/companions.ts';
+import { type StackVolumeSet, stackVolumeSets } from '../../views/backups/companions.ts';
 import { type HostsLackingImage, hostForCompanionVolumes } from './one-host.ts';
 
 /**
@@ -71,8 +71,16 @@ export function chooseVolumeHomes(
   // Data that exists already decides at which site the rest of its stack begins (rule C62).
   const isFound = (service: Service): boolean =>
     hasSites(state) && !isReader(service) && volumeSources(service.spec).some((name) => found[name]?.length);
+  const facts: Facts = { found, lacking, sets: new Map() };
   for (const service of new Set([...services.filter(isFound), ...services]))
-    for (const slot of specifiedSlots(state, service)) chooseHome(state, service, slot, found, lacking);
+    for (const slot of specifiedSlots(state, service)) chooseHome(state, service, slot, facts);
+}
+
+interface Facts {
+  found: VolumeFindings['found'];
+  lacking: HostsLackingImage;
+  /** by stack, filled when they are first needed */
+  sets: Map<string, StackVolumeSet[]>;
 }
 
 /** Call this while `state.services` has the services from before the command (rule D9). */
@@ -146,13 +154,8 @@ function holderOf(state: State, service: Service, slot: Slot): HostId | undefine
   return (holder ?? older[0] ?? leaving[0])?.row.origin;
 }
 
-function chooseHome(
-  state: State,
-  service: Service,
-  slot: Slot,
-  found: VolumeFindings['found'],
-  lacking: HostsLackingImage,
-): void {
+function chooseHome(state: State, service: Service, slot: Slot, facts: Facts): void {
+  const { found } = facts;
   const homeless = dataOf(state, service, slot).filter((name) => volumeHome(state, name) === null);
   const remote = remoteVolumesOf(service);
   const missing = homeless.filter((name) => {
@@ -161,7 +164,7 @@ function chooseHome(
     return host === undefined;
   });
   if (missing.length === 0) return;
-  const host = taskGroupHost(state, slot) ?? suitingHost(state, slot, missing, found, lacking);
+  const host = taskGroupHost(state, slot) ?? suitingHost(state, slot, missing, facts);
   if (!host) return;
   // The home of a volume on a file server is final at once, even if that host fails before it reports the
   // volume (rule D7).
@@ -178,15 +181,15 @@ function suitingHost(
   state: State,
   slot: Slot,
   volumes: string[],
-  found: VolumeFindings['found'],
-  lacking: HostsLackingImage,
+  { found, lacking, sets: known }: Facts,
 ): HostId | null {
   const leader = colocationLeader(state, slot);
   const service = state.services.get(slotService(leader));
   const [nomination] = service ? nominate(state, service, [leader], null) : [];
   if (!service || !nomination) return null;
-  const sets =
-    service.stack === null || volumes.some(isBindPath) ? [] : protectedVolumeSets(state, service.stack);
+  const { stack } = service;
+  if (stack !== null && !known.has(stack)) known.set(stack, stackVolumeSets(state, stack));
+  const sets = stack === null || volumes.some(isBindPath) ? [] : known.get(stack)!;
   const folders = volumes.filter(isBindPath);
   const ranked = nomination.ranking.map(({ host }) => host);
   const hasFolder = (host: HostId): boolean => folders.some((name) => found[name]?.includes(host));

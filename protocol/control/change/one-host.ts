@@ -1,4 +1,4 @@
-/** Lets the protected volumes of a stack begin on one host (rule D32). */
+/** Lets the volumes of a stack begin on one host (rule D32). */
 
 import { whyCannotRunVolumeTasks } from '../../auction/placement/volume-users.ts';
 import { isBindPath } from '../../base/formats/folder.ts';
@@ -8,10 +8,10 @@ import type { State } from '../../base/state.ts';
 import { specImage } from '../../model/services/image.ts';
 import type { VolumeFindings } from '../../model/volumes/search.ts';
 import {
-  companionSets,
   homeOfSet,
-  type ProtectedVolumeSet,
+  type StackVolumeSet,
   sameImageSets,
+  shortHostsFor,
   volumesInSet,
 } from '../../views/backups/companions.ts';
 
@@ -22,7 +22,7 @@ export type HostsLackingImage = Record<string, HostId[]>;
  * A task that cannot get its image gives up the host of its new volume, which would separate that volume from
  * its companions.
  */
-const hasImages = (host: HostId, { users }: ProtectedVolumeSet, lacking: HostsLackingImage): boolean =>
+const hasImages = (host: HostId, { users }: StackVolumeSet, lacking: HostsLackingImage): boolean =>
   !Object.entries(lacking).some(
     ([image, hosts]) =>
       hosts.includes(host) && users.some(({ service }) => specImage(service.spec) === image),
@@ -36,17 +36,21 @@ export function hostForCompanionVolumes(
   state: State,
   slot: Slot,
   ranked: readonly HostId[],
-  sets: readonly ProtectedVolumeSet[],
+  sets: readonly StackVolumeSet[],
   found: VolumeFindings['found'],
   lacking: HostsLackingImage,
 ): HostId | undefined {
   const own = sets.find(({ users }) => users.some((user) => user.slot === slot));
-  const mates = own ? companionSets(own, sets) : [];
+  const mates = sets.filter(({ image }) => image !== own?.image);
   if (!own || mates.length === 0) return undefined;
   const ofTwins = sameImageSets(own, sets).flatMap((twin) => homeOfSet(state, twin) ?? []);
   if (ofTwins.length > 0) return ranked.find((host) => !ofTwins.includes(host));
+  const short = shortHostsFor(state, own);
   const able = ranked.filter(
-    (host) => hasImages(host, own, lacking) && whyCannotRunVolumeTasks(state, host, own.users) === null,
+    (host) =>
+      !short.includes(host) &&
+      hasImages(host, own, lacking) &&
+      whyCannotRunVolumeTasks(state, host, own.users) === null,
   );
   const counts = able.map((host) => matesOn(state, host, own, mates, found, lacking));
   return able[counts.indexOf(Math.max(...counts))];
@@ -59,8 +63,8 @@ export function hostForCompanionVolumes(
 function matesOn(
   state: State,
   host: HostId,
-  own: ProtectedVolumeSet,
-  mates: readonly ProtectedVolumeSet[],
+  own: StackVolumeSet,
+  mates: readonly StackVolumeSet[],
   found: VolumeFindings['found'],
   lacking: HostsLackingImage,
 ): number {
@@ -82,7 +86,7 @@ function matesOn(
 }
 
 /** Returns the host that has the data, or that is about to get it because of a bind mount. */
-function boundTo(state: State, set: ProtectedVolumeSet, found: VolumeFindings['found']): HostId | undefined {
+function boundTo(state: State, set: StackVolumeSet, found: VolumeFindings['found']): HostId | undefined {
   const home = homeOfSet(state, set);
   if (home !== undefined) return home;
   const holders = volumesInSet(set).flatMap((name) => found[name] ?? []);

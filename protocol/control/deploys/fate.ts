@@ -7,7 +7,7 @@ import { taskFailureText, taskReasonText } from '../../auction/claims/texts.ts';
 import { failedHealthCheckIn } from '../../auction/claims/unhealthy.ts';
 import { isDeployJob, unfinishedFormerRun } from '../../auction/jobs/former-runs.ts';
 import { isRunOnceJob, storedJobSuccess, successClaimIn } from '../../auction/jobs/once.ts';
-import { waitsForReason } from '../../auction/slots/dependencies.ts';
+import { awaitedDependencyOfSlot, waitsForReason } from '../../auction/slots/dependencies.ts';
 import { updateFailures, wantedVersionClaims } from '../../auction/slots/rollout-rows.ts';
 import type { SlotView } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
@@ -93,6 +93,8 @@ function fateOfTasks(state: State, part: Part, all: readonly Part[]): Fate {
   const { service, release } = part;
   if (isStoppedOrScaledToZero(service)) return failed('another command has stopped it');
   const views = slotViewsOf(state, service);
+  const lost = release.isNew && failedDependency(state, service, views, all);
+  if (lost) return failed(`${lost.name} has failed`);
   const { update, progress, isWatched } = updateProgressInfo(state, { ...service, next: undefined }, views);
   const cause = (): string => serviceInfo(state, service).message ?? progress ?? 'its tasks do not run';
   const claims = views.flatMap(({ slot }) => wantedVersionClaims(state, service, slot));
@@ -119,6 +121,15 @@ function fateOfTasks(state: State, part: Part, all: readonly Part[]): Fate {
   const pauseMs = Math.max(watchMs(), updatePolicyOf(service).delayMs);
   const isBusy = claims.some((claim) => isAtWork(state, part, claim, pauseMs));
   return isBusy || isWatched || unfinishedFormerRun(state, service) ? ADVANCES : waits(cause());
+}
+
+/** Returns the service of the same deploy for which the first tasks wait in vain. */
+function failedDependency(state: State, service: Service, views: SlotView[], all: readonly Part[]) {
+  const [first] = views;
+  const awaited = first && !first.holder && awaitedDependencyOfSlot(state, service, first.slot);
+  const other = awaited ? serviceNamed(state, awaited.service) : undefined;
+  const verdict = all.findLast((one) => one.service === other)?.release.verdict;
+  return verdict?.state === 'failed' && verdict.isCause ? other : undefined;
 }
 
 const isOfBrokenHost = (state: State, service: Service, slot: Slot): boolean =>

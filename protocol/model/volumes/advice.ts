@@ -8,7 +8,6 @@ import type { VolumeRecoveryOption } from '../../base/contract/volume-info.ts';
 import { isBindPath } from '../../base/formats/folder.ts';
 import { isSetAsideName } from '../../base/formats/standby.ts';
 import type { HostId } from '../../base/identity.ts';
-import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { shellQuote } from '../../base/text/shell-word.ts';
 import type { Millis } from '../../base/time.ts';
@@ -23,17 +22,12 @@ import {
   presentHosts,
 } from '../../membership/verdict/view.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
+import { recoverCommand } from './failover-name.ts';
 import { copiesOf, copyHostsOf, hasOwnCopy, mayCopyHaveDiverged, volumeExists, volumeHome } from './home.ts';
 import { isOnEachHost, knownVolumeNames } from './known.ts';
 import { isRemoteVolume, servicesUsingVolume } from './of-slot.ts';
-import {
-  copyCurrentUntil,
-  firstVolumeToRecover,
-  lostCompanionVolumes,
-  recoveriesOf,
-  whyVolumeUnusableOn,
-} from './recoveries.ts';
-import { bestStandby, failoverAdvice, volumeToFailOver, willAutoFailOver } from './standbys.ts';
+import { copyCurrentUntil, recoveriesOf, recoverySourcesOf, whyVolumeUnusableOn } from './recoveries.ts';
+import { bestStandby, failoverAdvice } from './standbys.ts';
 
 /** True for a host that no task may wait for, since it does not come back by itself. */
 export const isHostGone = (state: State, host: HostId): boolean =>
@@ -77,13 +71,8 @@ function recoveryAdvice(state: State, volume: string): string | null {
   const offers = all.filter(isRecoveryOffered).slice(0, 2);
   const [newest] = all.filter(({ isRejected }) => !isRejected);
   const rejected = offers.length === 0 && all.find(({ obstacle }) => obstacle === null);
-  // A failover and a revert bring back all volumes of a task, but the other commands may not.
-  const isPartial = offers.some(({ kind }) => kind === 'copy' || kind === 'backup');
-  const others = isPartial ? lostCompanionVolumes(state, volume) : [];
   const parts = [
     offers.map((one) => offerText(state, volume, one)).join(', or '),
-    others.length > 0 &&
-      `if its tasks then still wait for ${others.join(', ')}, \`shoal status\` has the next command`,
     newest?.obstacle && blockedRecoveryText(state, newest),
     rejected && `${offerText(state, volume, rejected)}, although a restore or an undo has replaced that data`,
   ];
@@ -144,21 +133,10 @@ export function withMissingVolumeAdvice(state: State, text: string, host: HostId
 export function lostHomeAdvice(state: State, volume: string, lost: HostId): string {
   const again = rejoinedHostFix(state, volume, lost);
   const other = recoveryAdvice(state, volume) ?? (again ? null : forgetVolumeAdvice(state, volume, lost));
-  const rest = withUnknownBackup(state, volume, other, ' --host HOST');
+  const rest = recoverySourcesOf(state, volume)[0]?.until
+    ? `\`${recoverCommand(state, volume)}\` brings back its newest other data, and first says what that loses`
+    : withUnknownBackup(state, volume, other, ' --host HOST');
   return again ? `${fixText(again)}; if that is a new machine, ${rest}` : rest;
-}
-
-/**
- * Returns the volume whose failover would bring a waiting task back. Undefined: there is none, or other data
- * is newer and no failover is due.
- */
-export function volumeWorthFailingOver(state: State, slot: Slot): string | undefined {
-  const lost = firstVolumeToRecover(state, slot);
-  const first = lost && recoveriesOf(state, lost).find((one) => isRecoveryOffered(one) && one.until !== null);
-  if (!lost || !first) return volumeToFailOver(state, slot);
-  const standby = bestStandby(state, lost);
-  const isFirst = first.kind === 'standby' && first.host === standby?.host;
-  return isFirst || (standby && willAutoFailOver(standby)) ? lost : undefined;
 }
 
 /** A host that joins again has a new id. Returns that. */

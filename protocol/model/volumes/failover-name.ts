@@ -1,4 +1,4 @@
-/** Finds the argument of `shoal failover` that selects a volume. */
+/** Finds the argument of `shoal failover` and `shoal recover` that selects a volume. */
 import { STANDBY_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { shellQuote } from '../../base/text/shell-word.ts';
@@ -21,3 +21,6 @@ export function failoverArgOfVolume(state: State, volume: string): string {
 
 export const failoverCommand = (state: State, volume: string): string =>
   `shoal failover ${shellQuote(failoverArgOfVolume(state, volume))}`;
+
+export const recoverCommand = (state: State, volume: string): string =>
+  `shoal recover ${shellQuote(failoverArgOfVolume(state, volume))}`;

@@ -38,6 +38,6 @@ export function withSaveVolume(options: ContainerOptions, spec: ServiceSpec): Co
   const Target = unmountedSaveFolder(spec.TaskTemplate);
   const { HostConfig = {} } = options;
   if (Target === undefined || containerJoins(spec).some(({ part }) => part === 'volumes')) return options;
-  const Mounts = [HostConfig['Mounts'] ?? [], { Type: 'volume', Target }].flat();
+  const Mounts = [HostConfig['Mounts'] ?? [], { Type: 'volume', Source: '', Target }].flat();
   return { ...options, HostConfig: { ...HostConfig, Mounts } };
 }

@@ -4,14 +4,12 @@
  */
 
 import type { VolumeRecoveryOption } from '../../base/contract/volume-info.ts';
-import { isBindPath } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { shellQuote } from '../../base/text/shell-word.ts';
 import type { Millis } from '../../base/time.ts';
 import { isRecoveryOffered } from '../../base/words/volume-info.ts';
-import { hostsToUpgrade } from '../../membership/verdict/level.ts';
 import { isLostHost } from '../../membership/verdict/lost.ts';
 import {
   hostArgument,
@@ -28,9 +26,9 @@ import { colocatedSlots } from '../services/groups.ts';
 import { allVolumeFailovers, setAsideVolumes } from './aside.ts';
 import { failoverArgOfVolume, failoverCommand } from './failover-name.ts';
 import { refuseHandover, whyTwoWriters } from './handover.ts';
-import { copiesOf, copyHostsOf, copyLeftBehindAt, volumeExists, volumeHome } from './home.ts';
-import { isOnEachHost, knownVolumeNames } from './known.ts';
-import { isRemoteVolume, servicesUsingVolume, slotVolumeNames } from './of-slot.ts';
+import { copiesOf, copyHostsOf, copyLeftBehindAt, homeChosenAt, volumeExists, volumeHome } from './home.ts';
+import { isOnEachHost } from './known.ts';
+import { anonymousUseOf, isRemoteVolume, servicesUsingVolume, slotVolumeNames } from './of-slot.ts';
 import { dataRewindsOf, isDiscardedByRewind } from './rewinds.ts';
 import { type LatestVolumeBackup, latestBackupOf } from './saved.ts';
 import { bestStandby, hasDiscardedWrites, standbysOf } from './standbys.ts';
@@ -40,7 +38,7 @@ import { setAsideOriginAndTime, volumesSetAsideWith } from './way-back.ts';
  * Data on a host. `along`: the volumes that its command brings back together, or null if each has a command
  * of its own.
  */
-type Kept = VolumeRecoveryOption & { host: HostId; until: Millis; along: string[] | null };
+type Kept = VolumeRecoveryOption & { host: HostId; until: Millis; along: string[] | null; aside?: string };
 
 const isLive = (state: State, host: HostId): boolean => liveHosts(state).includes(host);
 
@@ -130,6 +128,7 @@ function asidesIn(state: State, volume: string): Kept[] {
     const until = setAsideOriginAndTime(aside).since;
     return {
       kind: 'aside',
+      aside: name,
       host,
       until,
       isRejected: kind === 'restore' || undone.includes(name) || wasLeft(state, volume, until),
@@ -201,42 +200,14 @@ function targetsFor(state: State, volume: string, { isOfMesh }: LatestVolumeBack
     .sort((a, b) => rankOf(a) - rankOf(b) || (hostName(state, a) < hostName(state, b) ? -1 : 1));
 }
 
-/**
- * True if a restore of the whole stack is the right advice. That restore fills all lost volumes of the stack,
- * gives way to a standby, and replaces no older copy. It may also bring services back, which an upgrade
- * does not allow (rule K6).
- */
-function suitsStackRestore(state: State, volume: string, stack: string): boolean {
-  if (hostsToUpgrade(state).length > 0) return false;
-  if (!isBindPath(volume) && !volume.startsWith(`${stack}_`)) return false;
-  const lost = knownVolumeNames(state)
-    .filter((one) => one === volume || hasLostHome(state, one))
-    .filter((one) => servicesUsingVolume(state, one).some((service) => service.stack === stack));
-  return lost.every((one) => {
-    const backup = latestBackupOf(state, one);
-    if (backup === null) return true;
-    const isBest = backup.stack !== null && betterThanBackup(state, one).length === 0;
-    const [target] = targetsFor(state, one, backup);
-    return isBest && !bestStandby(state, one) && target !== undefined && !hasCopy(state, one, target);
-  });
-}
-
 function backupIn(state: State, volume: string): VolumeRecoveryOption[] {
   const backup = latestBackupOf(state, volume);
   if (backup === null) return [];
-  const { stack, until, isRejected } = backup;
+  const { until, isRejected } = backup;
   const [host = null] = targetsFor(state, volume, backup);
   const nowhere = 'no live host accepts its tasks, meets their constraints and has their other volumes';
   const obstacle = host === null ? nowhere : (refuseHandover(state, volume, host)?.message ?? null);
   const found = { kind: 'backup', host, until, isRejected, obstacle } as const;
-  if (stack !== null && suitsStackRestore(state, volume, stack)) {
-    const request = {
-      route: 'POST /stacks/:stack/restore',
-      params: { stack },
-      body: { resume: true },
-    } as const;
-    return [{ ...found, command: `shoal restore ${stack}`, request }];
-  }
   const overwrite = host !== null && hasCopy(state, volume, host);
   const flags = ` --host ${host === null ? 'HOST' : hostArgument(state, host)}${overwrite ? ' --overwrite' : ''}`;
   const request = {
@@ -253,7 +224,7 @@ function backupIn(state: State, volume: string): VolumeRecoveryOption[] {
  */
 export function recoveriesOf(state: State, volume: string): VolumeRecoveryOption[] {
   if (isOnEachHost(state, volume)) return [];
-  const kept = keptOf(state, volume).map(({ along, ...one }): VolumeRecoveryOption => {
+  const kept = keptOf(state, volume).map(({ along, aside: _, ...one }): VolumeRecoveryOption => {
     const { host, obstacle } = one;
     if (!isLive(state, host))
       return { ...one, obstacle: `${hostName(state, host)} is ${hostState(state, host)}` };
@@ -262,21 +233,40 @@ export function recoveriesOf(state: State, volume: string): VolumeRecoveryOption
   return [...kept, ...backupIn(state, volume)].sort((a, b) => (b.until ?? -1) - (a.until ?? -1));
 }
 
-/**
- * Returns the lost volume of a task that is to be recovered first. Volumes with data on a host come first,
- * since that host decides where the others go.
- */
-export function firstVolumeToRecover(state: State, slot: Slot): string | undefined {
-  const rankOf = (volume: string): number => {
-    const [best] = recoveriesOf(state, volume).filter(isRecoveryOffered);
-    if (!best) return 3;
-    // Newer data may only be waiting for the task's other volumes to get to its host.
-    if ((betterThanBackup(state, volume)[0]?.until ?? 0) > (best.until ?? 0)) return 2;
-    return best.kind === 'backup' ? 1 : 0;
-  };
+/** Data that a lost volume can get on a host, if the other lost volumes of its tasks go there too. */
+export interface RecoverySource extends Pick<VolumeRecoveryOption, 'kind' | 'until'> {
+  host: HostId;
+  /** the name of the set-aside volume */
+  aside?: string | undefined;
+  /** only for a backup: the host has other files in the volume */
+  setsAside?: boolean;
+}
+
+/** A move or a restore that broke off has left a copy, whose date is only that of its arrival. */
+const isUndated = (state: State, volume: string, { kind, host, until }: Kept): boolean =>
+  kind === 'copy' &&
+  until > homeChosenAt(state, volume) &&
+  copiesOf(state, volume).some(({ row, body }) => row.group === host && body.lineage !== undefined);
+
+/** Lists the data that nobody has given up, the newest first. A backup is listed for each host that suits. */
+export function recoverySourcesOf(state: State, volume: string): RecoverySource[] {
+  if (!hasLostHome(state, volume)) return [];
+  const kept = keptOf(state, volume)
+    .filter((one) => isRecoveryOffered(one) && isLive(state, one.host))
+    .filter(({ host }) => whyVolumeUnusableOn(state, volume, host, null) === null)
+    .map((one) => ({ ...one, until: isUndated(state, volume, one) ? null : one.until }));
+  const backup = latestBackupOf(state, volume);
+  const saved = (backup && !backup.isRejected ? targetsFor(state, volume, backup) : [])
+    .filter((host) => refuseHandover(state, volume, host) === null)
+    .map((host): RecoverySource => ({ kind: 'backup', host, until: backup?.until ?? null }));
+  return [...kept, ...saved].sort((a, b) => (b.until ?? -1) - (a.until ?? -1));
+}
+
+/** Returns a lost volume that keeps this task waiting, a named one if there is any. */
+export function lostVolumeOfTask(state: State, slot: Slot): string | undefined {
   const own = colocatedSlots(state, slot).flatMap((one) => slotVolumeNames(state, one));
-  const lost = [...new Set(own.flatMap((volume) => tiedTo(state, volume)))].filter(
-    (volume) => hasLostHome(state, volume) && !isRemoteVolume(state, volume),
-  );
-  return lost.sort((a, b) => rankOf(a) - rankOf(b))[0];
+  const lost = own
+    .flatMap((volume) => tiedTo(state, volume))
+    .filter((volume) => hasLostHome(state, volume) && !isRemoteVolume(state, volume));
+  return lost.find((volume) => !anonymousUseOf(state, volume)) ?? lost[0];
 }

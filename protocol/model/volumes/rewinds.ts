@@ -19,8 +19,15 @@ export const dataRewindsOf = (state: State, volume: string): DataRewind[] =>
 export const lastRewindAt = (state: State, volume: string): Millis =>
   dataRewindsOf(state, volume).at(-1)?.at ?? 0;
 
-export function recordDataRewind(state: State, volume: string, { since, at }: DataRewind): void {
-  const all = [...dataRewindsOf(state, volume), { since: Math.ceil(since), at: Math.ceil(at) }];
+export function recordDataRewind(
+  state: State,
+  volume: string,
+  { since, at, dataAt = since }: DataRewind,
+): void {
+  const all = [
+    ...dataRewindsOf(state, volume),
+    { since: Math.ceil(since), at: Math.ceil(at), dataAt: Math.floor(dataAt) },
+  ];
   saveObject(state, dataRewindsType, nameOf(volume), all.slice(-MAX_DATA_REWINDS));
 }
 

@@ -3,7 +3,7 @@ import type { BackupSettings } from '../../base/contract/backups.ts';
 import { fillSlotTemplate } from '../../base/formats/templates.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
-import { integer, list, object, optional } from '../../base/wire/shape.ts';
+import { flag, integer, list, object, optional } from '../../base/wire/shape.ts';
 import { readDuty } from '../../rows/records/duty.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import { meshBackupOf } from '../objects/mesh-backup.ts';
@@ -17,18 +17,23 @@ import { dataRewindsOf, isDiscardedByRewind } from './rewinds.ts';
 /** The part of the duty's memory that lists the backups, the newest first. */
 const LISTED = {
   type: 'backup',
-  shape: object({ backups: list(object({ at: integer(), dataAt: optional(integer()) }), 1_000) }),
+  shape: object({
+    backups: list(
+      object({ at: integer(), dataAt: optional(integer()), coversAnonymous: optional(flag) }),
+      1_000,
+    ),
+  }),
 };
 
 export interface LatestVolumeBackup {
-  /** the stack whose backup it is; null: it is one of the volume alone, or of a service without a stack */
-  stack: string | null;
   isOfMesh: boolean;
   /**
-   * the time of its data; null: this mesh has made no backup with the volume, but the repository may have
-   * backups of an earlier mesh
+   * it has the writes up to its start, since it reads one volume after the other; null: no backup is known to
+   * have the volume, but the repository may have one, such as that of an earlier mesh
    */
   until: Millis | null;
+  /** no backup of the volume has newer data than this */
+  endsAt?: Millis;
   isRejected: boolean;
 }
 
@@ -49,11 +54,10 @@ function plansWith(state: State, volume: string) {
     const plans = own.filter(hasIt).map(({ volume: only, to }) => ({
       name: only === undefined ? (stack ?? name) : fillSlotTemplate(only, 'N'),
       id: backupPlanId(only === undefined ? 'stack' : 'volume', to),
-      stack: only === undefined ? stack : null,
       isOfMesh: false,
     }));
     if (!ofMesh || !hasIt(ofMesh) || own.some((one) => one.volume === undefined)) return plans;
-    return [...plans, { name: stack ?? name, id: backupPlanId('stack', ofMesh.to), stack, isOfMesh: true }];
+    return [...plans, { name: stack ?? name, id: backupPlanId('stack', ofMesh.to), isOfMesh: true }];
   });
 }
 
@@ -66,19 +70,23 @@ export function latestBackupOf(state: State, volume: string): LatestVolumeBackup
   const returns = dataRewindsOf(state, volume);
   const begunAt = dataCreatedAt(state, volume) ?? 0;
   const plans = plansWith(state, volume);
+  const isAnonymous = anonymousUseOf(state, volume) !== undefined;
   const made = plans.flatMap((plan) => {
     const listed = readDuty(state.table, LISTED, plan)?.memory?.backups ?? [];
-    return listed.map(({ at, dataAt = at }) => ({
+    return listed.map(({ at, dataAt = at, coversAnonymous }) => ({
       ...plan,
-      until: dataAt,
+      until: isAnonymous && !coversAnonymous ? null : Math.min(at, dataAt),
+      endsAt: dataAt,
       isRejected: isDiscardedByRewind(returns, at) && isDiscardedByRewind(returns, dataAt),
     }));
   });
-  const [latest] = made
-    .filter(({ until }) => until >= begunAt)
-    .sort((a, b) => Number(a.isRejected) - Number(b.isRejected) || b.until - a.until);
+  const [latest, ...others] = made
+    .filter(({ endsAt }) => endsAt >= begunAt)
+    .sort((a, b) => Number(a.isRejected) - Number(b.isRejected) || (b.until ?? -1) - (a.until ?? -1));
+  const ends = others.flatMap(({ isRejected, endsAt }) => (isRejected ? [] : endsAt));
+  if (latest) return { ...latest, endsAt: Math.max(latest.endsAt, ...ends) };
   // A stack's own repository may be older than the mesh. The mesh's repository has only what this mesh has
   // saved or restored.
   const possible = plans.find(({ isOfMesh }) => !isOfMesh || made.length > 0 || returns.length > 0);
-  return latest ?? (possible ? { ...possible, until: null, isRejected: false } : null);
+  return possible ? { ...possible, until: null, isRejected: false } : null;
 }

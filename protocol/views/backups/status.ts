@@ -26,6 +26,8 @@ const listed = object({
   at: unixMsShape,
   dataAt: optional(unixMsShape),
   isBeforeRelease: optional(flag),
+  /** it has the anonymous volumes that were written by then */
+  coversAnonymous: optional(flag),
 });
 
 const shape = object({

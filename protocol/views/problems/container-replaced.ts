@@ -3,7 +3,6 @@
 import { runningClaims } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
 import type { State } from '../../base/state.ts';
-import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
 import { isHealthy, MAX_UNPROVEN_START_MS } from '../../rows/records/claim.ts';
@@ -25,12 +24,6 @@ export const containerReplacedProblem: ProblemCheck<ServiceReport> = (state, { s
     text: `${taskName(state, claim.row.id)} has a new container, without the files that it had outside volumes`,
     cause: `${old.join(', ')} on ${host} did not start again, perhaps because of a stale pid file or lock`,
     done: 'shoal keeps the old container until the service gets new ones',
-    fixes: [
-      fixWithoutCommand(
-        `on ${host}, save what you need with \`docker cp\`, and then run \`docker rm ${old.join(' ')}\``,
-      ),
-      fixWithoutCommand('to avoid this, mount a `tmpfs` on the folder of the pid file'),
-    ],
     command: shoalCommand('logs', service.name),
   };
 };

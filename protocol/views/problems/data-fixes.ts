@@ -1,14 +1,16 @@
 /**
- * Lists the fixes for data that is out of reach: waiting first, then the newest data, and an empty volume
- * last (rules D20, U16).
+ * Lists the fixes for data that is out of reach: waiting first, then the recovery of the stack, and an empty
+ * volume last (rules D20, U16).
  */
 
+import { jointlySyncedSet } from '../../auction/standby/together.ts';
 import type { Fix } from '../../base/contract/problems.ts';
 import type { VolumeRecoveryOption } from '../../base/contract/volume-info.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
+import type { Millis } from '../../base/time.ts';
 import { fixText, fixWithoutCommand } from '../../base/words/fixes.ts';
 import { formatUtc, isRecoveryOffered } from '../../base/words/volume-info.ts';
 import { isLostHost } from '../../membership/verdict/lost.ts';
@@ -25,12 +27,14 @@ import {
   rejoinedHostFix,
 } from '../../model/volumes/advice.ts';
 import type { AnonymousVolumeRecord } from '../../model/volumes/anonymous.ts';
+import { failoverArgOfVolume } from '../../model/volumes/failover-name.ts';
 import { homesOnOtherHosts, volumeHome } from '../../model/volumes/home.ts';
-import { isOnEachHost, knownVolumeNames } from '../../model/volumes/known.ts';
+import { isOnEachHost } from '../../model/volumes/known.ts';
 import { lostHostName } from '../../model/volumes/lost.ts';
 import { anonymousUseOf } from '../../model/volumes/of-slot.ts';
 import { hasLostHome, recoveriesOf } from '../../model/volumes/recoveries.ts';
 import { bestStandby, lostWritesText, standbysOf, willAutoFailOver } from '../../model/volumes/standbys.ts';
+import { planRecovery, refuseRecovery, type StackRecovery } from '../backups/recovery.ts';
 import { type NonEmptyFixes, shoalCommand } from './finding.ts';
 
 /** `notes`: what shoal does by itself, and why there is no better fix */
@@ -52,21 +56,58 @@ export function bringHostBackFix(state: State, host: HostId, name = hostName(sta
   return fixWithoutCommand(`bring ${name} back or wait for it, ${effect}`);
 }
 
-/** One command may bring back several volumes, so the oldest of them says what it loses. */
-function lossOf(state: State, volume: string, { kind, host, command }: VolumeRecoveryOption): string | null {
-  const volumes = knownVolumeNames(state).filter((one) => one === volume || hasLostHome(state, one));
-  const covered = volumes.flatMap((name) =>
-    recoveriesOf(state, name).flatMap((one) => (one.command === command ? { ...one, name } : [])),
+type Step = Pick<VolumeRecoveryOption, 'kind' | 'host' | 'until'> & { volume: string };
+
+/** One command may bring back several volumes, so the oldest data says what it loses. */
+function lossOf(state: State, steps: readonly Step[]): string | null {
+  const { taken = [], older = [] } = Object.groupBy(steps, ({ kind }) =>
+    kind === 'standby' ? 'taken' : 'older',
   );
-  if (kind !== 'standby') {
-    const until = Math.min(...covered.flatMap((one) => one.until ?? []));
-    return `all writes since ${Number.isFinite(until) ? formatUtc(until) : 'that backup'}`;
-  }
-  const standbys = covered.flatMap(({ name }) => standbysOf(state, name).filter((one) => one.host === host));
-  const lostMs = Math.max(...standbys.map((one) => one.lostMs));
-  if (lostMs === 0) return null;
+  const standbys = taken.flatMap(({ volume, host }) =>
+    standbysOf(state, volume).filter((one) => one.host === host),
+  );
+  const lostMs = Math.max(0, ...standbys.map((one) => one.lostMs));
+  const { volume = '' } = taken[0] ?? {};
   const later = hasLostHome(state, volume) ? ', and any later ones if it is still running' : '';
-  return lostWritesText(state, volume, lostMs) + later;
+  const ofStandbys = lostMs === 0 ? null : lostWritesText(state, volume, lostMs) + later;
+  if (older.length === 0) return ofStandbys;
+  const until = Math.min(...older.map((one) => one.until ?? 0));
+  const ofOlder = `all writes since ${until > 0 ? formatUtc(until) : 'an unknown time'}`;
+  if (ofStandbys === null) return ofOlder;
+  return `${ofOlder} in ${namesOf(older)}; ${namesOf(taken)} will lose ${ofStandbys}`;
+}
+
+const namesOf = (steps: readonly Step[]): string =>
+  shortList(
+    steps.map(({ volume }) => volume),
+    5,
+  );
+
+function recoverFix(state: State, stack: string, { groups, empty }: StackRecovery): Fix {
+  const steps = groups.flat();
+  const emptied = shortList(
+    empty.map(({ path, task }) => `${path} of ${task}`),
+    3,
+  );
+  const isGuess = steps.every(({ kind, until }) => kind === 'backup' && until === null);
+  const does = isGuess
+    ? 'restores a backup if you have made one'
+    : `brings back the newest data of ${namesOf(steps)}`;
+  const losses = [empty.length > 0 && `all data in ${emptied}`, lossOf(state, steps)];
+  return {
+    command: shoalCommand('recover', stack),
+    does: steps.length > 0 ? does : 'lets the tasks start empty',
+    loses: losses.filter(Boolean).join(', and ') || null,
+    request: { route: 'POST /stacks/:stack/recover', params: { stack } },
+  };
+}
+
+/** Null if the recovery of its stack would leave this volume waiting, or be refused. */
+function recoverFixFor(state: State, volume: string): Fix | null {
+  const stack = failoverArgOfVolume(state, volume);
+  const plan = planRecovery(state, stack);
+  const isPlanned = [...plan.groups.flat(), ...plan.empty].some((one) => one.volume === volume);
+  return isPlanned && refuseRecovery(state, stack) === null ? recoverFix(state, stack, plan) : null;
 }
 
 function recoveryFix(state: State, volume: string, recovery: VolumeRecoveryOption): Fix {
@@ -81,7 +122,12 @@ function recoveryFix(state: State, volume: string, recovery: VolumeRecoveryOptio
   const caveat = isRejected ? ', although a restore or an undo has replaced that data' : '';
   // The fix says what is lost, and a script could not answer the question of a failover.
   const yes = kind === 'standby' ? ' --yes' : '';
-  return { command: command + yes, does: does + caveat, loses: lossOf(state, volume, recovery), request };
+  const along = kind === 'standby' ? jointlySyncedSet(state, volume).volumes : [volume];
+  const loses = lossOf(
+    state,
+    along.map((one) => ({ ...recovery, volume: one })),
+  );
+  return { command: command + yes, does: does + caveat, loses, request };
 }
 
 /** Offers the failover to the best standby, unless that could give two writers (rule D30). */
@@ -147,41 +193,75 @@ function uselessText(state: State, home: HostId): string {
 /** Only its operator knows whether an anonymous volume without another copy is a cache. */
 function anonymousAdvice(state: State, { volume, path, host }: AnonymousVolumeRecord): Advice {
   const back = homeFix(state, volume, host);
-  const empty = isLostHost(state, host) && !back?.command ? [emptyFix(state, volume, host)] : [];
+  const isLost = isLostHost(state, host) && !back?.command;
+  const empty = isLost ? [recoverFixFor(state, volume) ?? emptyFix(state, volume, host)] : [];
   const cache = fixWithoutCommand(`if ${path} is only a cache, deploy the service with \`tmpfs: ${path}\``);
   if (back) return { fixes: [back, ...empty, cache], notes: [] };
   const again = fixWithoutCommand(`let ${hostName(state, host)} join again with its disk`);
   return { fixes: [again, ...empty, cache], notes: [uselessText(state, host)] };
 }
 
-export function recoveryAdvice(state: State, volume: string): Advice {
+/** Names the newest data of a volume if that is newer than `until`, and cannot be used now. */
+export function newerDataOutOfReach(state: State, volume: string, until: Millis | null): string[] {
+  const newest = recoveriesOf(state, volume).find(({ isRejected }) => !isRejected);
+  const isNewer = newest?.obstacle && (newest.until ?? 0) > (until ?? 0);
+  return isNewer ? [blockedRecoveryText(state, newest)] : [];
+}
+
+/** For a lost volume that a recovery leaves waiting. The fixes lack the return of its host. */
+export function withoutRecoveryAdvice(state: State, volume: string): { why: string; fixes: NonEmptyFixes } {
+  const why = `shoal knows of no usable copy of ${volume}`;
   const home = volumeHome(state, volume);
   if (home === null || lostHostName(state, volume) !== null)
-    return { fixes: [ownBackupFix(state, volume), emptyFix(state, volume)], notes: [] };
+    return { why, fixes: [ownBackupFix(state, volume), emptyFix(state, volume)] };
+  const dated = recoveriesOf(state, volume).filter(({ until }) => until !== null);
+  const lastResort =
+    dated.find(({ obstacle, kind }) => obstacle === null && kind !== 'backup') ??
+    dated.find(({ obstacle }) => obstacle === null);
+  const first = lastResort ? recoveryFix(state, volume, lastResort) : ownBackupFix(state, volume);
   const back = homeFix(state, volume, home);
-  const all = recoveriesOf(state, volume);
-  const dated = all.filter(({ until }) => until !== null);
-  const anonymous = anonymousUseOf(state, volume);
-  if (anonymous && dated.length === 0) return anonymousAdvice(state, anonymous);
-  const newest = dated.find(({ isRejected }) => !isRejected);
-  const notes = [
-    ...standbyNotes(state, volume),
-    ...(newest?.obstacle ? [blockedRecoveryText(state, newest)] : []),
-  ];
-  // Only a standby can take over from a host that is not lost, and a reboot is no reason to go back to older
-  // data.
-  if (back && (!hasLostHome(state, volume) || (expectedShutdown(state, home) && !isHostGone(state, home))))
-    return { fixes: [back, ...failoverFixes(state, volume)], notes };
-  const offered = dated.filter(isRecoveryOffered).slice(0, 2);
-  const lastResort = all.filter(({ obstacle }) => obstacle === null).slice(0, 1);
-  const offers = (offered.length > 0 ? offered : lastResort).map((one) => recoveryFix(state, volume, one));
-  if (offered.length === 0) notes.push(`shoal knows of no usable copy of ${volume}`);
-  const [first = ownBackupFix(state, volume), ...others] = offers;
+  if (back?.command) return { why, fixes: [first] };
   const empty = emptyFix(state, volume, home);
   // While the host or another copy may return, give no ready-to-paste command that discards the data.
   const isFinal = !back && dated.length === 0;
-  if (offered.length === 0 && !back?.command)
-    others.push(isFinal ? empty : fixWithoutCommand(`if the data is gone for good, ${fixText(empty)}`));
-  if (back) return { fixes: [back, first, ...others], notes };
-  return { fixes: [first, ...others], notes: [uselessText(state, home), ...notes] };
+  return {
+    why,
+    fixes: [first, isFinal ? empty : fixWithoutCommand(`if the data is gone for good, ${fixText(empty)}`)],
+  };
+}
+
+function lostVolumeAdvice(state: State, volume: string): Advice {
+  const stack = failoverArgOfVolume(state, volume);
+  const plan = planRecovery(state, stack);
+  const group = plan.groups.find((steps) => steps.some((one) => one.volume === volume));
+  if (group && refuseRecovery(state, stack) === null) {
+    const notes = group.flatMap(({ volume: name, until }) => newerDataOutOfReach(state, name, until));
+    const doubtful = group.find(({ until }) => until === null);
+    const others = doubtful ? withoutRecoveryAdvice(state, doubtful.volume).fixes : [];
+    return { fixes: [recoverFix(state, stack, plan), ...others], notes };
+  }
+  const lacking = plan.waiting.find((one) => one.volume === volume)?.lacking ?? volume;
+  const { why, fixes } = withoutRecoveryAdvice(state, lacking);
+  return { fixes, notes: [...newerDataOutOfReach(state, lacking, null), why] };
+}
+
+export function recoveryAdvice(state: State, volume: string): Advice {
+  const home = volumeHome(state, volume);
+  if (home === null || lostHostName(state, volume) !== null)
+    return { fixes: withoutRecoveryAdvice(state, volume).fixes, notes: [] };
+  const anonymous = anonymousUseOf(state, volume);
+  if (anonymous && recoveriesOf(state, volume).every(({ until }) => until === null))
+    return anonymousAdvice(state, anonymous);
+  const back = homeFix(state, volume, home);
+  const ofStandby = standbyNotes(state, volume);
+  // Only a standby can take over from a host that is not lost, and a reboot is no reason to go back to older
+  // data.
+  if (back && (!hasLostHome(state, volume) || (expectedShutdown(state, home) && !isHostGone(state, home))))
+    return {
+      fixes: [back, ...failoverFixes(state, volume)],
+      notes: [...ofStandby, ...newerDataOutOfReach(state, volume, null)],
+    };
+  const { fixes, notes } = lostVolumeAdvice(state, volume);
+  if (back) return { fixes: [back, ...fixes], notes: [...ofStandby, ...notes] };
+  return { fixes, notes: [uselessText(state, home), ...ofStandby, ...notes] };
 }

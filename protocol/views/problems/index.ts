@@ -49,7 +49,7 @@ import { hostSilentProblem } from './host-silent.ts';
 import { hostTooOldProblem } from './host-too-old.ts';
 import { autoUpdateStuckProblem } from './image-check.ts';
 import { jobFailedProblem } from './job-failed.ts';
-import { lostJobWorkProblem, withJobRerunFixes } from './job-undone.ts';
+import { lostJobWorkProblem, withOlderDataFirst } from './job-undone.ts';
 import { longSyncPauseProblem } from './long-pause.ts';
 import { lostWritesProblem } from './lost-writes.ts';
 import { hostMemoryProblem } from './no-memory.ts';
@@ -226,7 +226,7 @@ export function listProblems(
         find(isStopped(one.service) ? OF_STOPPED : ofServices, one, one.info.id, {
           type: 'service',
           name: one.info.name,
-        }).map((problem) => withJobRerunFixes(state, one.service, problem)),
+        }).map((problem) => withOlderDataFirst(state, one.service, problem)),
       ),
     ...domainsOf(state).flatMap((one) => find(OF_DOMAINS, one, one.name, { type: 'domain', name: one.name })),
     ...publicZones(state).flatMap((one) => find(OF_ZONES, one, one.name, { type: 'domain', name: one.name })),

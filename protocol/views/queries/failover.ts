@@ -1,7 +1,10 @@
-/** Tells how far a stack has come after a failover or an undo. */
+/** Tells how far a stack has come after a failover, an undo or a recovery. */
+import { canRunGroup } from '../../auction/filters/feasible.ts';
 import type { FailoverProgress } from '../../base/contract/failovers.ts';
-import { slotOf } from '../../base/slot.ts';
+import { type Slot, slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { isDrained, liveHosts } from '../../membership/verdict/view.ts';
+import { colocatedServices } from '../../model/services/groups.ts';
 import { isGlobal, isOneOff, isStopped, type Service } from '../../model/services/read.ts';
 import { allVolumeFailovers, type FailoverWithAside } from '../../model/volumes/aside.ts';
 import { failoverArgOfService } from '../../model/volumes/failover-name.ts';
@@ -31,14 +34,26 @@ export function describeFailoverJobs(state: State, failovers: readonly FailoverW
   };
 }
 
+/** True if no live host has the data of the task, or could ever run it. */
+function hasNoHost(state: State, service: Service, slot: Slot): boolean {
+  return !liveHosts(state).some(
+    (host) =>
+      !isDrained(state, host) &&
+      homesOnOtherHosts(state, service, slot, host).length === 0 &&
+      canRunGroup(state, host, colocatedServices(state, slot), true),
+  );
+}
+
 /** Describes the tasks of a service that do not run yet, or still run on the former data. */
-function lateTasks(state: State, service: Service): string[] {
+function lateTasks(state: State, service: Service): { text: string; isStuck?: boolean }[] {
   if (service.schedule || isStopped(service) || isOneOff(service) || isGlobal(service.spec)) return [];
-  return serviceTasks(state, service).flatMap(({ name, slot, hostId, host, state: is, message }) => {
+  return serviceTasks(state, service).flatMap(({ name, slot: index, hostId, host, state: is, message }) => {
     if (is === 'finished' || is === 'stopped') return [];
-    if (is !== 'running') return `${name} is ${is}${message === null ? '' : `: ${message}`}`;
-    const homes = homesOnOtherHosts(state, service, slotOf(service.id, slot), hostId ?? '');
-    return homes.length > 0 ? `${name} still runs on ${host}` : [];
+    const slot = slotOf(service.id, index);
+    const text = `${name} is ${is}${message === null ? '' : `: ${message}`}`;
+    if (is !== 'running') return { text, isStuck: hostId === null && hasNoHost(state, service, slot) };
+    const homes = homesOnOtherHosts(state, service, slot, hostId ?? '');
+    return homes.length > 0 ? { text: `${name} still runs on ${host}` } : [];
   });
 }
 
@@ -53,6 +68,8 @@ export function failoverProgress(state: State, stack: string): FailoverProgress 
   const volumes = failovers
     .filter(({ volume }) => mustInstallStandby(state, volume, latestHomeRow(state.table, volume)?.host ?? ''))
     .map(({ volume }) => `the data of ${volume} is not in place yet`);
-  const [waitsFor = null] = [...jobs.failures, ...tasks, ...volumes, ...jobs.running];
-  return { waitsFor, hasFailed: jobs.failures.length > 0, notes: jobs.notes };
+  const stuck = tasks.find(({ isStuck }) => isStuck);
+  const [failure] = stuck && volumes.length === 0 ? [...jobs.failures, stuck.text] : jobs.failures;
+  const [waitsFor = null] = [...tasks.map(({ text }) => text), ...volumes, ...jobs.running];
+  return { waitsFor: failure ?? waitsFor, hasFailed: failure !== undefined, notes: jobs.notes };
 }

@@ -12,6 +12,7 @@ import { type Hlc, hlcWall, type Millis } from '../../base/time.ts';
 import { isOneOff, type Service } from '../../model/services/read.ts';
 import { servicesUsingVolume } from '../../model/volumes/of-slot.ts';
 import { claimEndedAt, mayLackJobWork, rerunOrderOf } from '../../model/volumes/repeat.ts';
+import { newerValueWarnings } from './newer-values.ts';
 
 interface Loss {
   volumes: readonly string[];
@@ -49,15 +50,17 @@ export function jobsAfterDataLoss(state: State, loss: Loss): LostJobs {
   return found;
 }
 
-/** Warns, before an undo or a restore, of the jobs that `shoal status` would report afterwards. */
-export const lostJobWorkWarnings = (state: State, data: readonly VolumeRewind[]): string[] =>
-  jobsMissingFromData(state, data)
+/** Warns, before an undo or a restore, of the jobs, secrets and variables that are newer than the data. */
+export const olderDataWarnings = (state: State, data: readonly VolumeRewind[]): string[] => [
+  ...jobsMissingFromData(state, data)
     .map(({ name }) => name)
     .sort()
     .map(
       (job) =>
         `that data is from before the job ${job} ran, so the services may fail until you run \`shoal update --force ${job}\``,
-    );
+    ),
+  ...newerValueWarnings(state, data),
+];
 
 /** Many files leave `depends_on` out, so any job of the stack may have worked on its volumes. */
 function servicesNear(state: State, volumes: readonly string[]): Service[] {

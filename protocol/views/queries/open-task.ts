@@ -24,7 +24,7 @@ import { concurrencyOf, reservationsOf, type Service } from '../../model/service
 import { isHostGone } from '../../model/volumes/advice.ts';
 import { homesOnOtherHosts, volumeHome } from '../../model/volumes/home.ts';
 import { whyDataLost } from '../../model/volumes/lost.ts';
-import { firstVolumeToRecover } from '../../model/volumes/recoveries.ts';
+import { lostVolumeOfTask } from '../../model/volumes/recoveries.ts';
 import { hasWon, isReleased } from '../../rows/records/claim.ts';
 
 /** Tells how the auction of a slot would end now. */
@@ -149,7 +149,7 @@ function awaitedHost(
   refused: Nomination['refused'],
 ): string | undefined {
   const [{ host } = { host: '' }] = refused;
-  const volume = firstVolumeToRecover(state, slot);
+  const volume = lostVolumeOfTask(state, slot);
   const home = volume ? volumeHome(state, volume) : homesOnOtherHosts(state, service, slot, host)[0];
   if (!home) return undefined;
   // A host that has joined again may have lost its labels too.

@@ -37,7 +37,7 @@ import {
 } from '../../model/volumes/way-back.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { fallbacksMounting, fallbacksNeeding } from './fallback-data.ts';
-import { lostJobWorkWarnings } from './lost-jobs.ts';
+import { olderDataWarnings } from './lost-jobs.ts';
 
 /** Volumes that have data, or a host that is to create them. */
 export const listVolumes = (state: State): VolumeInfo[] =>
@@ -154,6 +154,6 @@ export const undeletableVolumes = (state: State, volumes: readonly string[]): st
 function revertOf(state: State, aside: SetAsideVolume): NonNullable<VolumeInfo['revert']> {
   const all = volumesSetAsideWith(state, aside);
   const data = all.map(setAsideOriginAndTime);
-  const warnings = [...partialRevertWarnings(state, all), ...lostJobWorkWarnings(state, data)];
+  const warnings = [...partialRevertWarnings(state, all), ...olderDataWarnings(state, data)];
   return { volumes: data.map(({ volume }) => volume).sort(), warnings };
 }

@@ -9,8 +9,8 @@ import type { Service } from '../../model/services/read.ts';
 import {
   companionSets,
   homeOfSet,
-  type ProtectedVolumeSet,
   protectedVolumeSets,
+  type StackVolumeSet,
   sameImageSets,
 } from '../backups/companions.ts';
 
@@ -23,11 +23,7 @@ export function colocationMoves(state: State, services: readonly Service[]): Adv
 }
 
 /** Returns a move that would work. Of two sets, only one is advised to move to the other. */
-function moveOf(
-  state: State,
-  own: ProtectedVolumeSet,
-  sets: readonly ProtectedVolumeSet[],
-): AdvisedMove | undefined {
+function moveOf(state: State, own: StackVolumeSet, sets: readonly StackVolumeSet[]): AdvisedMove | undefined {
   const from = homeOfSet(state, own);
   const [volume] = own.volumes;
   if (from === undefined || volume === undefined) return undefined;
@@ -48,8 +44,8 @@ function moveOf(
 }
 
 /** Returns sets of other hosts whose tasks this host could run all at once. */
-function thoseThatFit(state: State, sets: readonly ProtectedVolumeSet[], host: HostId): ProtectedVolumeSet[] {
-  const fitting: ProtectedVolumeSet[] = [];
+function thoseThatFit(state: State, sets: readonly StackVolumeSet[], host: HostId): StackVolumeSet[] {
+  const fitting: StackVolumeSet[] = [];
   for (const set of sets.filter((one) => homeOfSet(state, one) !== host)) {
     const users = [...fitting, set].flatMap((one) => one.users);
     if (whyCannotRunVolumeTasks(state, host, users) === null) fitting.push(set);

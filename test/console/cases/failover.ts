@@ -20,7 +20,7 @@ export function cases(bed: () => Bed): void {
     JSON.parse(await bed().shoal('volume', 'inspect', 'till_rows', '--json')).data;
 
   const setAside = async (): Promise<string[]> => [
-    ...new Set((await bed().shoal('volume', 'ls')).match(/till_rows-aside-[\d-]+/g)),
+    ...new Set((await bed().shoal('volume', 'ls', '--all')).match(/till_rows-aside-[\d-]+/g)),
   ];
 
   async function leftAfterDelete(): Promise<string[]> {

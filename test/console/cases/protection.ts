@@ -2,7 +2,6 @@
 import type { ChildProcess } from 'node:child_process';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { createClient } from '../../../cli/connection/client/client.ts';
 import type { BackupInfo } from '../../../protocol/base/contract/backups.ts';
 import { createHost, endAgent, inviteOf, on, startAgent } from '../../cli/hosts.ts';
 import { usersFlags } from '../../cli/user-socket.ts';
@@ -64,20 +63,6 @@ const playRestic = (page: Page) =>
     });
   });
 
-/** Passes all requests on to the agent, and returns those that would change something. */
-async function listenTo(page: Page): Promise<object[]> {
-  const requests: object[] = [];
-  await page.routeWebSocket(/socket/, (tab) => {
-    const server = tab.connectToServer();
-    tab.onMessage((message) => {
-      const { route = '', input } = JSON.parse(String(message));
-      if (route.startsWith('POST')) requests.push({ route, ...input });
-      server.send(message);
-    });
-  });
-  return requests;
-}
-
 export function cases(bed: () => Bed): void {
   let agent: ChildProcess;
   const row = (name: RegExp) => bed().page.getByRole('row', { name }).waitFor();
@@ -110,69 +95,27 @@ export function cases(bed: () => Bed): void {
     await bed().shoal('host', 'rm', '--force', 'h4');
     const page = await bed().open('#/volumes');
     const dialog = page.getByRole('dialog');
-    await page.getByRole('button', { name: 'Recover safe_pages' }).click();
-    await dialog.getByText(/the copy on h1 of .* UTC/).waitFor();
-    await dialog.getByText('shoal volume use safe_pages h1').waitFor();
-    expect(await seriousFindings(page)).toEqual([]);
-    await page.keyboard.press('Escape');
     await page.getByRole('button', { name: 'Recover safe_keys' }).click();
     await dialog.getByText(/shoal volume forget safe_keys --host h4/).waitFor();
-    await bed().open('#/stacks/safe');
-    await page.getByRole('button', { name: 'Restore safe_files' }).click();
-    await dialog.getByText('You lose the writes since').waitFor();
     expect(await seriousFindings(page)).toEqual([]);
-    await dialog.getByRole('button', { name: 'Restore the volume' }).click();
-    // The agents of this test have the process engine.
-    await page.getByText(/The restore of safe_files: .*restic needs Docker/).waitFor();
-    await bed().open('#/volumes');
-    await page.getByRole('button', { name: 'Fail over safe' }).click();
-    await dialog.getByRole('button', { name: 'Fail over', exact: true }).click();
-    await row(/^safe_rows h[123] (in use|last pause)/);
+    await page.keyboard.press('Escape');
     await bed().open('#/alerts');
-    await page.getByRole('button', { name: 'Use this copy' }).click();
-    await dialog.getByText(/You lose all writes since .* UTC/).waitFor();
+    await page.getByRole('button', { name: 'Recover safe', exact: true }).first().click();
+    await dialog
+      .getByText(/safe_pages gets an earlier copy on h1. You lose all writes since .* UTC/)
+      .waitFor();
+    await dialog.getByText(/safe_rows gets the standby copy on h[123]/).waitFor();
+    // The agents of this test have the process engine.
+    await dialog.getByText(/safe_files keeps waiting: .*restic needs Docker/).waitFor();
     expect(await seriousFindings(page)).toEqual([]);
-    await dialog.getByRole('button', { name: 'Use this copy' }).click();
+    await dialog.getByRole('button', { name: 'Recover', exact: true }).click();
+    // The dialog closes with the problem that has opened it.
+    await dialog.waitFor({ state: 'hidden' });
     await bed().open('#/volumes');
+    await row(/^safe_rows h[123] (in use|last pause)/);
     await row(/^safe_pages h1 in use/);
     await bed().open('#/secrets');
     await row(/safe_pass.*restic key passwd/);
-  });
-
-  async function askToRestore(page: Page) {
-    onTestFinished(() => page.close());
-    await visit(page, bed().console.url);
-    await page.evaluate("location.hash = '#/alerts'");
-    const fix = page.getByRole('list', { name: 'Fixes' }).filter({ hasText: 'volume restore safe_files' });
-    await fix.getByRole('button', { name: 'Restore', exact: true }).click();
-    const dialog = page.getByRole('dialog');
-    await dialog.getByText('You lose all writes since that backup.').waitFor();
-    return dialog;
-  }
-
-  it('asks before the restore of a fix, and then sends what its command says', async () => {
-    const page = await newTab(bed().browser);
-    const requests = await listenTo(page);
-    const dialog = await askToRestore(page);
-    await dialog.getByText('shoal volume restore safe_files --at latest --host h1').waitFor();
-    expect(await seriousFindings(page)).toEqual([]);
-    expect(requests).toEqual([]);
-    await dialog.getByRole('button', { name: 'Restore', exact: true }).click();
-    // The agents of this test have the process engine.
-    await dialog.getByText(/restic needs Docker/).waitFor();
-    const { data: hosts } = await createClient(bed().hosts[0]!.socket).call('GET /hosts', {});
-    const body = { host: hosts.find(({ name }) => name === 'h1')?.id, overwrite: false };
-    expect(requests).toEqual([
-      { route: 'POST /volumes/:volume/restore', params: { volume: 'safe_files' }, body },
-    ]);
-  });
-
-  it('closes that question once the restore has succeeded', async () => {
-    const page = await newTab(bed().browser);
-    await playRestic(page);
-    const dialog = await askToRestore(page);
-    await dialog.getByRole('button', { name: 'Restore', exact: true }).click();
-    await dialog.waitFor({ state: 'hidden' });
   });
 
   it("shows the mesh's repository, and the result of a restore", async () => {

@@ -72,7 +72,7 @@ describe.skipIf(!available().ok)('shoal failover', () => {
     await bed.healAll();
     await expect
       .poll(async () => (await bed.shoal(third, 'why', 'shop_db')).stdout, WAIT)
-      .toContain('shoal failover shop --yes');
+      .toContain('shoal recover shop');
     const done = await failover(third);
     expect(ok(done)).toContain(`shop runs with its data on h${standbyHost}`);
     expect(done.stderr).toContain('shop_migrate has run again');

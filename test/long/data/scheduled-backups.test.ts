@@ -59,7 +59,8 @@ describe.skipIf(!available().ok)('backups on a schedule', { timeout: 2 * WAIT_MS
   /** Lets the schedule make at least one backup, and then ends it. */
   async function byTheSchedule(backup: object): Promise<BackupInfo> {
     const before = (await info('notes')).last?.id;
-    await notes({ ...backup, schedule: soon() });
+    // Another `keep` may delete backups.
+    await notes({ ...backup, schedule: soon() }, '-', '--yes');
     await until('a tick has its backup', WAIT_MS, async () => (await info('notes')).last?.id !== before);
     await notes(backup);
     await until('no backup runs', WAIT_MS, async () => (await info('notes')).state === 'ok');

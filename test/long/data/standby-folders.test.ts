@@ -100,7 +100,7 @@ describe.skipIf(!available().ok)('a standby and the folders of its hosts', () =>
     await untilCopied(bed, primary, 0);
     await bed.kill(primary);
     const advice = async () => (await problemsAt(bed.host(standbyHost), 'waits-for-data'))[0]?.command;
-    const failover = 'shoal failover pg';
+    const failover = 'shoal recover pg';
     await expect.poll(advice, POLL).toBe(failover);
     await sh(standbyHost, 'docker volume rm shoal-mirrors');
     await expect.poll(advice, POLL).not.toBe(failover);

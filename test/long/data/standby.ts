@@ -37,10 +37,11 @@ export function untilCopied(
   bed: Bed,
   index: number,
   sinceMs: number,
+  volume = VOLUME,
 ): Promise<{ standbyHost: number; takenAtMs: number }> {
   let seen: VolumeInfo['standby'];
   return until('a new standby', HEAL_MS, async () => {
-    seen = (await volumesAt(bed.host(index))).find(({ name }) => name === VOLUME)?.standby;
+    seen = (await volumesAt(bed.host(index))).find(({ name }) => name === volume)?.standby;
     const copy = seen?.copies.find(({ takenAt }) => Date.parse(takenAt ?? '') > sinceMs);
     return copy && { standbyHost: Number(copy.host.slice(1)), takenAtMs: Date.parse(copy.takenAt ?? '') };
   }).catch((cause) => {
@@ -66,7 +67,7 @@ export async function untilRandomMoment(bed: Bed, primary: number, load: Load): 
 export async function failOver(bed: Bed, index: number): Promise<{ standbyHost: number; takenAtMs: number }> {
   const host = bed.host(index);
   const { command } = await until('an alert names the takeover', HEAL_MS, async () =>
-    (await problemsAt(host, 'waits-for-data')).find((one) => one.command.startsWith('shoal failover')),
+    (await problemsAt(host, 'waits-for-data')).find((one) => one.command.startsWith('shoal recover')),
   );
   const copy = await untilCopied(bed, index, 0);
   await tell(host, ...command.split(' ').slice(1), '--yes', '--detach');

@@ -127,6 +127,6 @@ describe.skipIf(!ready.ok)('hosts that reboot in turn', () => {
     const lost = saved.filter((number) => !stored.has(number));
     expect({ failed, lost, alerts: hook.hooked('/hook') }).toEqual({ failed: [], lost: [], alerts: [] });
     expect(turnedAway.size).toBe(3);
-    expect(await tell(primary, 'volume', 'ls')).toContain('shop_data-aside-');
+    expect(await tell(primary, 'volume', 'ls', '--all')).toContain('shop_data-aside-');
   });
 });

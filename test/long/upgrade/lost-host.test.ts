@@ -90,9 +90,9 @@ describe.skipIf(!ready.ok)('three hosts of 0.8 in the middle of an upgrade', () 
     const restore = await until('a problem advises the restore', HEAL_MS, async () => {
       const problems = await problemsAt(bed.host(heir), 'waits-for-data');
       const commands = problems.flatMap(({ fixes = [] }) => fixes.map(({ command }) => command));
-      return commands.find((command) => command?.includes('restore'));
+      return commands.find((command) => command?.startsWith('shoal recover'));
     });
-    await paste(restore);
+    await paste(`${restore} --yes`);
     await expect.poll(() => running(bed, 'notes_app'), WAIT).toMatchObject([{ host: heir }]);
     await expect.poll(() => inNotes('cat /data/notes'), WAIT).toBe('a note');
   });

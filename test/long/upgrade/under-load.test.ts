@@ -3,6 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import { RELEASE_LEVEL } from '../../../protocol/membership/verdict/level.ts';
 import { REPO } from '../../hosts/agent.ts';
 import { type Customers, failuresOf, startCustomers } from '../../hosts/apps/customers.ts';
@@ -63,8 +64,8 @@ describe.skipIf(!ready.ok)('the shop on two hosts of 0.8', () => {
     (await api(live(bed)[0]!).call('GET /volumes/:volume', { params: { volume: 'shop_db' } })).data;
 
   /**
-   * Returns what an upgrade must keep: the shop's containers, and the files of the standby, which a first
-   * copy makes anew.
+   * Returns what an upgrade must keep: the shop's containers, the hosts of its volumes, and the files of the
+   * standby, which a first copy makes anew.
    */
   async function lasting() {
     const containers = await containersOf(bed);
@@ -75,7 +76,9 @@ describe.skipIf(!ready.ok)('the shop on two hosts of 0.8', () => {
       await bed.exec(standbyHost, ['find', folder, '-name', 'pg_hba.conf', '-printf', '%i %C@']),
     );
     const ids = tasks.map(({ task, host, id, running }) => `${task} h${host} ${id} running: ${running}`);
-    return { ids: ids.toSorted(), file };
+    const volumes = (await asked().call('GET /volumes', {})).data;
+    const homes = volumes.filter(({ name }) => /^shop_/.test(name)).map(({ name, host }) => [name, host]);
+    return { ids: ids.toSorted(), homes, file };
   }
 
   /** Waits for a sync from now on. */
@@ -170,11 +173,15 @@ describe.skipIf(!ready.ok)('the shop on two hosts of 0.8', () => {
     await expectUnchanged(primary, shoalOf());
   });
 
-  it('does the same when both are upgraded again, and is unchanged for the command of either release', async () => {
+  it('does the same when both are upgraded again, and the command of either release replaces nothing', async () => {
     await replaceAgent(standbyHost, upgradeHost);
     await replaceAgent(primary, upgradeHost);
-    await expectUnchanged(primary, TODAY);
     await expectUnchanged(standbyHost, shoalOf());
+    // Services without `restart` or `deploy` get today's default, which is a label.
+    const results: DeployResult[] = JSON.parse(ok(await deployShop(primary, TODAY))).data;
+    const updated = results.filter(({ result }) => result !== 'unchanged').map(({ service }) => service);
+    expect(updated).toEqual(['shop_db', 'shop_cache']);
+    await expectUnchanged(primary, TODAY);
     expect(failuresOf(customers.orders)).toEqual([]);
   });
 

@@ -189,7 +189,7 @@ describe.skipIf(!ready.ok)('volumes on two servers', () => {
   async function failOver(standbyHost: number): Promise<void> {
     const problems = async () => JSON.parse((await bed.shoal(standbyHost, 'alerts', '--json')).stdout).data;
     await poll(problems).toContainEqual(
-      expect.objectContaining({ kind: 'waits-for-data', command: 'shoal failover pg' }),
+      expect.objectContaining({ kind: 'waits-for-data', command: 'shoal recover pg' }),
     );
     await poll(() => copiedAt(standbyHost)).toBeGreaterThan(0);
     const rows = rowsUpTo(load!.rows, await copiedAt(standbyHost));

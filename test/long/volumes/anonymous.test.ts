@@ -81,10 +81,13 @@ const next = (service: string, before?: Container): Promise<Container> =>
     return isReady ? one : undefined;
   });
 
+/** Kills the container of a service, and waits until the same one runs again. */
 async function crashed(service: string): Promise<Container> {
   const before = await next(service);
   await docker(before.host, 'kill', before.id);
-  return next(service, before);
+  const after = await next(service);
+  expect(after.id).toBe(before.id);
+  return after;
 }
 
 /**
@@ -148,7 +151,8 @@ describe.skipIf(!ready.ok)('anonymous volumes', () => {
     await set(db, 'before the reboot');
     await Promise.all([bed.kill(1), bed.kill(2)]);
     await bed.raise(1);
-    expect(await value(await next('shop_db', db))).toBe('before the reboot');
+    const rebooted = await next('shop_db');
+    expect([rebooted.id, await value(rebooted)]).toEqual([db.id, 'before the reboot']);
     await bed.raise(2);
     await scene.untilAllAlive(bed);
     expect(await eventsAt(bed.host(1), 'task.emptied')).toEqual([]);
@@ -240,10 +244,10 @@ describe.skipIf(!ready.ok)('anonymous volumes', () => {
     const db = await next('shop_db');
     const [volume, tar] = [await volumeOf(db), join(bed.host(1).dir, 'data.tar')];
     const named = `${redis(3, 'volumes: [db-data:/data]')}volumes:\n  db-data:\n`;
-    const { after } = await replaced('shop_db', () => deploy('shop', named, '--yes'));
+    await replaced('shop_db', () => deploy('shop', named, '--yes'));
     const copy = `shoal volume backup ${volume} > ${tar} && shoal volume restore shop_db-data < ${tar}`;
     ok(await bed.exec(1, ['sh', '-c', copy]));
-    const copied = await next('shop_db', after);
+    const copied = await next('shop_db');
     expect(await value(copied)).toBe('pruned');
     await set(copied, 'copied');
     await deploy(

@@ -73,9 +73,9 @@ describe.skipIf(!available().ok)('PostgreSQL in ./data', () => {
     await db.sql('insert into ledger values (3)');
     await bed.kill(2);
 
-    const [first, next] = await printed(3, 'wait for it, and lose nothing');
-    expect([first, next]).toEqual([`shoal volume use ${data} h1`, expect.stringContaining('restore')]);
-    await paste(3, first);
+    const [first] = await printed(3, 'wait for it, and lose nothing');
+    expect(first).toBe('shoal recover pg');
+    await paste(3, `${first} --yes`);
     expect([await db.place(), await rows()]).toEqual([1, '1 2']);
     await db.check();
 
@@ -84,14 +84,14 @@ describe.skipIf(!available().ok)('PostgreSQL in ./data', () => {
     await tell(bed.host(1), 'backups', 'run', 'pg');
     await bed.partition([[1], [3]]);
     const [restore] = await printed(3, 'bring h1 back');
-    expect(await paste(3, restore)).toContain('make sure that h1 is off');
+    expect(await paste(3, `${restore} --yes`)).toContain('make sure that h1 is off');
     const [old] = (await running(bed, db.service)).filter(({ host }) => host === 1);
     ok(await bed.docker(1, 'exec', old!.id, 'psql', '-U', 'postgres', '-c', 'insert into ledger values (5)'));
     await bed.healAll();
 
     const [, back] = await printed(3, `${data} is missing the writes on h1`);
     expect([await db.place(), await rows()]).toEqual([3, '1 2 4']);
-    await paste(3, back);
+    await paste(3, `${back} --yes`);
     await expect.poll(db.place, { timeout: HEAL_MS }).toBe(1);
     expect(await rows()).toBe('1 2 4 5');
     expect(await problemsAt(bed.host(3), 'lost-writes')).toEqual([]);

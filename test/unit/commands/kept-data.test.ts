@@ -93,6 +93,28 @@ it.each([
   expect(ended).toMatchObject({ code, err: expect.stringMatching(said) });
 });
 
+it('a restore that asks first prints its table once', async () => {
+  const items = [{ type: 'volume', name: 'db', result: 'restored' }];
+  const result = {
+    data: { at: '2026-03-01T03:00:00Z', items, notes: [], services: [] },
+    freshness: freshness(),
+  };
+  const agent = await startFakeAgent({
+    'POST /stacks/:stack/restore': (_, response) => {
+      response.end(`${JSON.stringify({ result })}\n`);
+      return WRITTEN;
+    },
+  });
+  onTestFinished(agent.close);
+  const stdin = Object.assign(new PassThrough().end('y\n'), { isTTY: true });
+  const { code, out } = await shoal(['restore', 'desk', '-d', '--overwrite'], {
+    socket: agent.socket,
+    isTerminal: true,
+    stdin,
+  });
+  expect([code, out.match(/RESULT/g)?.length]).toEqual([0, 1]);
+});
+
 it('a revert fails while its task still has the previous container', async () => {
   const agent = await startFakeAgent({
     'POST /volumes/:volume/revert': () => ({ volumes: ['data'], host: 'alpha', restarting: [task()] }),

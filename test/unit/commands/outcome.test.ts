@@ -49,6 +49,18 @@ it.concurrent('the failure of a migration ends with the rollback of its stack', 
   expect(await run('deploy')).toMatchObject({ code: 1 });
 });
 
+it.concurrent('a first deploy ends with its failed migration, and not by a stall', async ({ expect }) => {
+  const run = project('first');
+  const { code, err } = await run('deploy', {
+    app: { image: 'app:1', depends_on: { migrate: { condition: 'service_completed_successfully' } } },
+    front: { image: 'front:1', depends_on: ['app'] },
+    migrate: { image: 'migrate', labels: { exit: '3' }, restart: 'no' },
+  });
+  expect([code, err]).toEqual([1, expect.stringMatching(/shoal: .*exited with code 3/)]);
+  expect(err).not.toMatch(/ after \d+ s/);
+  expect((await run('history first')).out).toMatch(/cause: .*first_migrate(\.1: exited| has failed)/);
+});
+
 it.concurrent('the rollback of a stack ends the failure of a job that has changed alone', async ({
   expect,
 }) => {
@@ -133,4 +145,9 @@ it.concurrent('an automatic rollback is a problem until the rest of its stack ha
   for (const line of ['rollback back', 'status back'])
     expect(await run(line), line).toMatchObject({ code: 0 });
   for (const line of ['deploy', 'status back']) expect(await run(line), line).toMatchObject({ code: 1 });
+});
+
+it.concurrent('a Redis that saves without a mount starts', async ({ expect }) => {
+  const queue = { image: 'redis:8', command: 'redis-server --appendonly yes' };
+  expect(await project('queue')('deploy --timeout 30s', { queue })).toMatchObject({ code: 0 });
 });

@@ -124,11 +124,12 @@ it('names one restore in the deploy and both histories, and after a failed fix s
   await release(deployOf('v2', ON));
   const { said } = await release(deployOf('bad', ON));
   const afterDamage = lastFixes();
-  await release(deployOf('bad-fix', ON));
+  const second = await release(deployOf('bad-fix', ON));
   const [fix, damage, , first] = (await history()).map(({ restore }) => restore);
   expect(said).toContain(fixText(damage!));
   expect(damage?.loses).toMatch(/^all writes to crm_db, crm_uploads since \S+Z$/);
   expect(fix).not.toEqual(damage);
+  expect(second.said.match(/(?<=`)shoal restore [^`]+/g)).toEqual([fix!.command, damage!.command]);
   expect(first).toBeUndefined();
   // The job has failed, and its update has stopped.
   for (const fixes of [afterDamage, lastFixes()]) expect(fixes).toEqual([damage, damage]);

@@ -4,7 +4,6 @@ import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { serviceNamed } from '../../../protocol/model/services/find.ts';
 import { withImage } from '../../../protocol/model/services/image.ts';
-import { hasLostHome, recoveriesOf } from '../../../protocol/model/volumes/recoveries.ts';
 import { swarmService } from '../../../protocol/views/swarm/services.ts';
 import { startAgent } from '../../../sim/machine/host.ts';
 import { CRM, fileOf, type Mesh, service, withCrm } from './crm.ts';
@@ -24,7 +23,7 @@ async function downgrade({ bed }: Mesh, name: string): Promise<void> {
   await play(bed, 15_000);
 }
 
-it('the volumes of a host that has died before its turn are restored by the advised commands', async () => {
+it('the volumes of a host that has died before its turn are recovered', async () => {
   const mesh = await withCrm(3);
   const lost = mesh.homeOf('crm_db');
   // A restore of the whole stack would have to bring this service back.
@@ -32,11 +31,7 @@ it('the volumes of a host that has died before its turn are restored by the advi
   await downgrade(mesh, lost.host.name);
   pullPlug(mesh.bed, mesh.bed.machines.get(lost.host.name)!);
   await play(mesh.bed, 60_000);
-  for (const volume of CRM) {
-    if (!hasLostHome(mesh.state(), volume)) continue;
-    const { route, body, params } = recoveriesOf(mesh.state(), volume)[0]!.request!;
-    await mesh.order(route, body, params);
-  }
+  await mesh.order('POST /stacks/:stack/recover', {}, { stack: 'crm' });
   expect([mesh.read(), mesh.running()]).toEqual([CRM.map(() => 'first'), ['crm_app v1', 'crm_db v1']]);
   await expect(mesh.deploy('crm', [service('crm_web', 'v1', [])])).rejects.toThrow(REFUSAL);
 });

@@ -136,8 +136,8 @@ describe('after the loss of the host with the data', () => {
     pullPlug(mesh.bed, home);
     await play(mesh.bed, 60_000);
     const operator = operatorAt(mesh.bed, other, []);
-    const fixes = operator.screen().match(/(?<=^ +)(fix|or|and): +(bring|shoal restore \w+)/gm);
-    expect(fixes?.join()).toMatch(/^fix: +bring,or: +shoal restore \w+,and: +shoal restore \w+$/);
+    const fixes = operator.screen().match(/(?<=^ +)(fix|or|and): +(bring|shoal recover \w+)/gm);
+    expect(fixes?.join()).toMatch(/^fix: +bring,or: +shoal recover \w+,and: +shoal recover \w+$/);
     await operator.pasteUntil(() => runsOn([other]).length === 2);
   });
 
@@ -151,7 +151,7 @@ describe('after the loss of the host with the data', () => {
       pullPlug(mesh.bed, home);
       await play(mesh.bed, 60_000);
       const other = [...mesh.bed.machines.values()].find((one) => one !== home)!;
-      expect(operatorAt(mesh.bed, other, []).screen()).not.toMatch(/shoal (volume )?restore/);
+      expect(operatorAt(mesh.bed, other, []).screen()).not.toMatch(/shoal (recover|(volume )?restore)/);
     },
   );
 

@@ -6,6 +6,7 @@
 import { expect, it } from 'vitest';
 import type { PlacementInfo } from '../../../protocol/base/contract/why.ts';
 import { fixText } from '../../../protocol/base/words/fixes.ts';
+import { formatUtc } from '../../../protocol/base/words/volume-info.ts';
 import { recoveriesOf } from '../../../protocol/model/volumes/recoveries.ts';
 import { listProblems } from '../../../protocol/views/problems/index.ts';
 import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
@@ -42,24 +43,25 @@ async function moved() {
   return { mesh, old, home, free, lose };
 }
 
-it('status, why and the volume name the same data: waiting, the newest, and the next with its time', async () => {
+it('status, why and the volume name the same fix: waiting, and then the newest data with its time', async () => {
   const { mesh, old, home, lose } = await moved();
   expect(volumeInfo(mesh.state(), volume)).not.toHaveProperty('recoveries');
   const done = await lose(home);
   expect(done).toMatch(
-    /wait for it, and lose nothing.* volume use .* restores the latest backup, and loses all writes since 2026-\S+ \S+ UTC/,
+    /wait for it, and lose nothing.* brings back the newest data of crm_db, and loses all writes since 2026-\S+ \S+ UTC/,
   );
   const { recoveries = [] } = volumeInfo(mesh.state(), volume);
   expect(recoveries).toMatchObject([{ kind: 'copy', host: old.host.id }, { kind: 'backup' }]);
   const [why] = await mesh.order<PlacementInfo[]>('GET /why/:target', undefined, { target: 'crm_db' });
   for (const text of [done, why!.fixes!.map(fixText).join()])
-    expect(commandsIn(text)).toEqual(recoveries.map(({ command }) => command));
+    expect(commandsIn(text)).toEqual(['shoal recover crm']);
+  expect(done).toContain(formatUtc(recoveries[0]!.until!));
 });
 
 it('newer data on a host that is down is named, but not offered', async () => {
   const { old, home, lose } = await moved();
   const done = await lose(home, old);
-  expect(commandsIn(done)).toEqual(['shoal restore crm']);
+  expect(commandsIn(done)).toEqual(['shoal recover crm']);
   expect(done).toMatch(new RegExp(`the copy on ${old.host.name} of .*, but ${old.host.name} is failed`));
 });
 
@@ -69,7 +71,10 @@ it('newer data on a drained host, or on one that the constraints rule out, is no
   const Placement = { Constraints: [`node.hostname!=${name}`] };
   await mesh.deploy('crm', [service('crm_db', 'v1', [volume], { Placement })]);
   const done = await lose(home);
-  expect(commandsIn(done)).toEqual([`shoal volume restore crm_db --at latest --host ${free.host.name}`]);
+  expect(commandsIn(done)).toEqual(['shoal recover crm']);
+  expect(await mesh.order('GET /stacks/:stack/recover', undefined, { stack: 'crm' })).toMatchObject({
+    volumes: [{ source: 'backup', host: free.host.name }],
+  });
   expect(done).toContain(`the constraints of its tasks rule out ${name}`);
   commandOk(mesh.bed.mesh, free.host, { command: 'setAvailability', host: name, availability: 'drain' });
   expect(await lose()).toContain(`${name} is drained`);

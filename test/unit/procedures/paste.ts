@@ -24,6 +24,7 @@ export function orderOf(command: string): Order {
   const { positionals, values } = parseArgs({ args, options: OPTIONS, allowPositionals: true });
   const { at = 'latest', host, to, overwrite } = values;
   const [first, second = '', volume = '', target] = positionals;
+  if (first === 'recover') return { route: 'POST /stacks/:stack/recover', params: { stack: second } };
   if (first === 'restore')
     return { route: 'POST /stacks/:stack/restore', params: { stack: second }, body: { resume: true } };
   if (first === 'failover')

@@ -24,7 +24,7 @@ const MOUNTS = [
   ['crm_db', '/project/data'],
 ];
 
-const markOf = (volume: string): string => `${volume.replace(/\W/g, '')}@`;
+export const markOf = (volume: string): string => `${volume.replace(/\W/g, '')}@`;
 
 /** Returns the numbers of a volume's writes among these names of files. */
 export const writesIn = (volume: string, files: readonly string[]): number[] =>
@@ -110,7 +110,7 @@ export const STEPS = {
 };
 
 /** Lists the writes of each copy on a live host, whatever it is called, and of each backup. */
-export function copiesOf({ bed, live }: Scene, volume: string): number[][] {
+export function copiesOf({ bed, live }: Pick<Scene, 'bed' | 'live'>, volume: string): number[][] {
   const entries = live().flatMap(({ docker: { root } }) =>
     existsSync(root) ? readdirSync(root, { recursive: true, withFileTypes: true }) : [],
   );

@@ -46,15 +46,12 @@ it.each(seeds(12))('the first offer brings the newest data that a live host has 
   );
   if (newest.includes(0)) return expect(home()).toBeUndefined();
 
-  for (let left = volumes.length; left > 0 && !home(); left--) {
-    const command = firstOffer(scene);
-    story.push(`${command}`);
-    expect(command, story.join('\n')).toBeDefined();
-    const { route, body, params } = orderOf(command!);
-    const refusal = await mesh.order(route, body, params).then(() => null, String);
-    expect(refusal, story.join('\n')).toBeNull();
-    await play(bed, 15_000);
-  }
+  const command = firstOffer(scene);
+  expect(command, story.join('\n')).toBe('shoal recover crm');
+  const { route, body, params } = orderOf(command!);
+  const refusal = await mesh.order(route, body, params).then(() => null, String);
+  expect(refusal, story.join('\n')).toBeNull();
+  await play(bed, 15_000);
   expect(home(), story.join('\n')).toBeDefined();
   const got = volumes.map((volume) => Math.max(...scene.inUse(volume).filter((one) => one <= lastBefore)));
   expect(got, story.join('\n')).toEqual(newest);

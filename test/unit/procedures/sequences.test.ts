@@ -100,18 +100,9 @@ it.each<[Protection, StepName[], StepName, string[]]>([
 
 it.each<[Protection, StepName[], string[]]>([
   ['none', [], []],
-  ['none', ['backup'], ['restore shop']],
-  [
-    'none',
-    ['backup', 'cut', 'obey', 'repair', 'cut', 'obey', 'repair'],
-    [`volume use ${DB} h1`, `volume restore ${DB} --at latest --host h1 --overwrite`],
-  ],
-  // The last one is the problem's key `command`.
-  [
-    'manual',
-    ['backup'],
-    ['failover shop --yes', `volume restore ${DB} --at latest --host h3`, 'failover shop'],
-  ],
+  ['none', ['backup'], ['recover shop']],
+  ['none', ['backup', 'cut', 'obey', 'repair', 'cut', 'obey', 'repair'], ['recover shop']],
+  ['manual', ['backup'], ['recover shop']],
 ])('names the way out for a failed primary with the standby %s: %j', async (protection, before, advice) => {
   const week = await beginWeek(0, protection);
   for (const name of [...before, 'cut'] as const) await take(week, name);

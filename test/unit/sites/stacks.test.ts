@@ -9,6 +9,7 @@ import { bestMoveTarget } from '../../../protocol/control/commands/volumes/move.
 import { serviceNamed } from '../../../protocol/model/services/find.ts';
 import { volumeHome } from '../../../protocol/model/volumes/home.ts';
 import { standbyPlan, standbysOf } from '../../../protocol/model/volumes/standbys.ts';
+import { planRecovery } from '../../../protocol/views/backups/recovery.ts';
 import { placementInfo } from '../../../protocol/views/queries/why.ts';
 import { listRisks } from '../../../protocol/views/risks/index.ts';
 import { boot, cutPower } from '../../../sim/machine/host.ts';
@@ -261,6 +262,17 @@ describe('a stack with data', () => {
     commandOk(mesh, hostOf(mesh, 1), { command: 'loseVolume', volume: 'db', hostName: 'former' });
     deployShop(mesh, at('home', stored('cache'), stored('db')));
     expect(chooseRestoreHost(first(mesh), 'db')).toBe(hostOf(mesh, 2).id);
+  });
+
+  it('is recovered from a backup at its own site', () => {
+    const mesh = twoSites(1, 2);
+    deployShop(mesh, at('home', stored('db')));
+    const [lost, other] = hostsOf(mesh, 'db') === 'h2' ? [2, 3] : [3, 2];
+    cutPower(hostOf(mesh, lost));
+    runFor(mesh, 60_000);
+    const sources = [1, other].map((n) => ({ kind: 'backup' as const, host: hostOf(mesh, n).id, until: 1 }));
+    const { groups } = planRecovery(first(mesh), 'shop', new Map([['db', sources]]));
+    expect(groups).toMatchObject([[{ host: hostOf(mesh, other).id }]]);
   });
 
   it('has its standby at another site whenever a host is there', () => {

@@ -72,9 +72,7 @@ describe('a failover by hand', () => {
     const { mesh, primary, standbyHost, other } = story(3, PATIENT);
     split(mesh, [primary], [standbyHost, other]);
     runFor(mesh, 8_000);
-    expect(dataAdviceAt(other)).toMatch(
-      /will fail over to \S+ by itself.*wait for it.*`shoal failover db --yes`/,
-    );
+    expect(dataAdviceAt(other)).toMatch(/will fail over to \S+ by itself.*wait for it.*`shoal recover db`/);
     expect(refusalOf(mesh, standbyHost, failOver(standbyHost))).toContain(
       'may not have paused its tasks yet',
     );
@@ -122,7 +120,7 @@ describe('a failover by hand', () => {
     cutPower(primary);
     runFor(mesh, 40_000);
     const [problem] = problemsAt(standbyHost, 'waits-for-data');
-    expect(problem?.command).toBe('shoal failover db');
+    expect(problem?.command).toBe('shoal recover db');
     expect(JSON.stringify(problem)).not.toMatch(/automatic|by itself/);
     commandOk(mesh, standbyHost, failOver(standbyHost));
     expect(watch(mesh, 10_000).at(-1)).toBe(standbyHost.name);

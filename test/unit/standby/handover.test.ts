@@ -83,7 +83,7 @@ it.each([3, 4])('the removal of the dead primary among %i hosts advises a failov
   expect(dataAdviceAt(other)).toContain('by itself');
   const said = JSON.stringify(commandOk(mesh, other, { command: 'removeHost', host: primary.name }).result);
   expect(said).not.toMatch(/by itself|restore/);
-  expect(said).toContain('`shoal failover db`');
+  expect(said).toContain('`shoal recover db`');
   runFor(mesh, 5_000);
   commandOk(mesh, standbyHost, failOver(standbyHost));
   expect(watch(mesh, 10_000).at(-1)).toBe(standbyHost.name);

@@ -8,6 +8,7 @@ import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { planUndoFailover } from '../../../protocol/control/commands/volumes/after-failover.ts';
 import { lostHomeAdvice, removedHostDataNotes } from '../../../protocol/model/volumes/advice.ts';
 import { setAsideVolumes } from '../../../protocol/model/volumes/aside.ts';
+import { planRecovery } from '../../../protocol/views/backups/recovery.ts';
 import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
@@ -123,9 +124,8 @@ it('advises set-aside data rather than an empty start, and that command works', 
   cutPower(standbyHost);
   runFor(mesh, 20_000);
   commandOk(mesh, primary, { command: 'removeHost', host: 'h2', force: false });
-  expect(lostHomeAdvice(stateOf(primary), 'data', standbyHost.id)).toContain(
-    `\`shoal volume revert ${aside}\``,
-  );
+  expect(lostHomeAdvice(stateOf(primary), 'data', standbyHost.id)).toContain('`shoal recover desk`');
+  expect(planRecovery(stateOf(primary), 'desk').groups).toMatchObject([[{ aside }]]);
   commandOk(mesh, primary, { command: 'revertVolume', volume: aside, confirm: 'all' });
   runFor(mesh, 30_000);
   expect(running(primary.engine)).toHaveLength(1);

@@ -1,15 +1,16 @@
-/** The protected volumes of a stack begin on one host, and are copied in one pause (rules D32, D33, D34). */
+/** The volumes of a stack begin on one host, and are copied in one pause (rules D32, D33, D34). */
 
 import { expect, it, vi } from 'vitest';
 import { findImagePlatforms } from '../../../agent/features/gather/platforms.ts';
 import { platformsCall } from '../../../agent/features/images/call-platforms.ts';
 import { jointlySyncedSet, splitSyncWarnings } from '../../../protocol/auction/standby/together.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { BACKUP_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { BACKUP_LABEL, BUILT_IMAGE_ID_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { hostBody } from '../../../protocol/membership/verdict/view.ts';
 import { listRisks } from '../../../protocol/views/risks/index.ts';
 import { cutPower } from '../../../sim/machine/host.ts';
+import { measureLoads } from '../../../sim/mesh/loads.ts';
 import { commandOk, type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { withStandbys } from '../../../sim/workload/standbys.ts';
 import { release } from '../mesh/releases.ts';
@@ -46,7 +47,7 @@ it('puts volumes with equal standbys on one host, also those of a later deploy',
   expect([hostsOf(mesh).length, risks(mesh)]).toEqual([1, []]);
 });
 
-it('puts the volumes of a backup on one host, except the excluded ones', () => {
+it('puts the volumes of a backup on one host, also the excluded ones', () => {
   const mesh = readyMesh(3);
   const backup = { to: '/srv/backups', schedule: '@daily', password: 'pw', exclude: ['cache'] };
   const Labels = { [BACKUP_LABEL]: JSON.stringify([backup]) };
@@ -54,7 +55,7 @@ it('puts the volumes of a backup on one host, except the excluded ones', () => {
   const password = { kind: 'secret', name: 'pw', bytes: Uint8Array.of(120), isFolder: false } as const;
   commandOk(mesh, mesh.hosts[0]!, { command: 'deploy', stack: 'shop', services, files: [password] });
   runFor(mesh, 10_000);
-  expect([hostsOf(mesh, ['db', 'uploads']).length, hostsOf(mesh).length]).toEqual([1, 2]);
+  expect(hostsOf(mesh)).toHaveLength(1);
 });
 
 it.each(['h1', 'h2', 'h3'])('follows a later service that is pinned to %s', (host) => {
@@ -114,8 +115,43 @@ it('keeps replicas and services of one image apart', () => {
   expect([hostsOf(mesh, ['db', 'db.2', 'peer']).length, risks(mesh)]).toEqual([3, []]);
 });
 
-it('spreads unprotected volumes, and names the moves once they are protected', () => {
-  const mesh = deployed(NAMES.map(plain));
+it.each([
+  ['one build', ['a', 'a', 'a'], 3],
+  ['different builds', ['a', 'b', 'c'], 1],
+])('tells the services of %s by their image id, since each has its own image name', (_, ids, count) => {
+  const services = NAMES.map(plain);
+  for (const [at, { TaskTemplate }] of services.entries())
+    TaskTemplate.ContainerSpec.Labels = { [BUILT_IMAGE_ID_LABEL]: `sha256:${ids[at]!.repeat(64)}` };
+  const mesh = readyMesh(3);
+  for (const { engine } of mesh.hosts) for (const name of NAMES) engine.images.add(`${name}:1`);
+  expect(hostsOf(deployed(services, mesh))).toHaveLength(count);
+});
+
+it('puts unprotected volumes on one host too, but not those of one image or of another stack', () => {
+  const mesh = deployed([...NAMES.map(plain), { ...copied('dump', { image: 'db:1' }), Labels: {} }]);
+  expect([hostsOf(mesh).length, hostsOf(mesh, ['db', 'dump']).length]).toEqual([1, 2]);
+  deployed([withStandbys('blog_db', ['blog'], null, { image: 'blog:1' })], mesh, 'blog');
+  expect(hostsOf(mesh, ['db', 'blog'])).toHaveLength(2);
+});
+
+it.each(['memory', 'disk'])('does not add a volume to a host that is short of %s', (what) => {
+  const mesh = deployed([plain('db')]);
+  const home = mesh.hosts.find(({ engine }) => engine.volumes.has('db'))!;
+  const short = what === 'memory' ? { memoryMille: 990 } : { disks: [{ usedBytes: 93e9, freeBytes: 7e9 }] };
+  measureLoads(mesh, { ofHost: (host) => (host === home ? short : {}), bytesOf: () => 1e6 });
+  runFor(mesh, 30_000);
+  deployed([plain('db'), plain('uploads')], mesh);
+  expect(hostsOf(mesh)).toHaveLength(2);
+});
+
+/** As 0.8 has placed them. */
+function scattered(): Mesh {
+  const mesh = deployed(NAMES.map((name, at) => pinned(plain(name), `h${at + 1}`)));
+  return deployed(NAMES.map(plain), mesh);
+}
+
+it('moves no volume that exists, and names the moves once they are protected', () => {
+  const mesh = scattered();
   expect([hostsOf(mesh).length, risks(mesh)]).toEqual([3, []]);
   const [host = ''] = hostsOf(mesh, ['db']);
   deployed([copied('cache'), pinned(copied('db'), host), copied('uploads')], mesh);
@@ -137,7 +173,7 @@ it('keeps the joint pause when another stack reads a volume', () => {
 });
 
 it.each(NAMES)('a deploy advises the same moves as `status`, if %s cannot move', (fixed) => {
-  const mesh = deployed(NAMES.map(plain));
+  const mesh = scattered();
   const [host = ''] = hostsOf(mesh, [fixed]);
   const services = NAMES.map((name) => (name === fixed ? pinned(copied(name), host) : copied(name)));
   const answer = commandOk(mesh, mesh.hosts[0]!, { command: 'deploy', stack: 'shop', services });

@@ -57,12 +57,18 @@ async function layerChains(connection: DockerApi, ms: number): Promise<string[]>
   return [...chains].slice(0, MAX_LAYER_CHAINS);
 }
 
-const saveImage = (
+function saveImage(
   connection: DockerApi,
-  image: string,
+  images: string | string[],
   signal: AbortSignal,
-): Promise<AsyncIterable<Uint8Array>> =>
-  connection.open(`save image ${image}`, MAX_TIMER_MS, signal, (docker) => docker.getImage(image).get());
+): Promise<AsyncIterable<Uint8Array>> {
+  const [first = '', ...others] = [images].flat();
+  const what = `save image ${first}`;
+  if (others.length === 0)
+    return connection.open(what, MAX_TIMER_MS, signal, (docker) => docker.getImage(first).get());
+  const names = new URLSearchParams([first, ...others].map((name): [string, string] => ['names', name]));
+  return connection.open(what, MAX_TIMER_MS, signal, { path: `/images/get?${names}` });
+}
 
 /**
  * The containerd image store accepts an archive that lacks layers. Such an image is removed again, since it

@@ -12,6 +12,7 @@ import { beginReplaceCompose } from '../../../data/replace-compose/begin.ts';
 import type { ComposeReplaceContext } from '../../../data/replace-compose/journal.ts';
 import { beginRepositoryListing } from '../../../data/restore/list.ts';
 import { beginMeshRestore } from '../../../data/restore/mesh.ts';
+import { beginRecovery } from '../../../data/restore/recover.ts';
 import { beginStackRestore } from '../../../data/restore/stack.ts';
 import { beginVolumeRestore } from '../../../data/restore/volume.ts';
 import type { ExecSession } from '../../../drivers/engine/engine.ts';
@@ -60,6 +61,7 @@ import { dnsEndpoints } from './names.ts';
 import { networkCheckEndpoints } from './network.ts';
 import { alertEndpoints } from './notify.ts';
 import { operationEndpoints, streamOperation } from './operations.ts';
+import { recoveryEndpoints } from './recovery.ts';
 import { serviceEndpoints } from './services.ts';
 import { stackEndpoints } from './stacks.ts';
 import { streamState } from './state.ts';
@@ -89,6 +91,7 @@ export const API_HANDLERS = {
   ...networkCheckEndpoints,
   ...encryptionEndpoints,
   ...volumeEndpoints,
+  ...recoveryEndpoints,
   ...imageEndpoints,
   ...configAndSecretEndpoints,
   ...domainEndpoints,
@@ -136,6 +139,8 @@ export const OPERATION_HANDLERS = {
   },
   'POST /stacks/:stack/restore': (request) =>
     beginStackRestore(memberOf(request), request, localApiFor(API_HANDLERS, request)),
+  'POST /stacks/:stack/recover': (request) =>
+    beginRecovery(memberOf(request), request, localApiFor(API_HANDLERS, request)),
   'POST /volumes/:volume/restore': (request) => beginVolumeRestore(memberOf(request), request),
   'POST /run': (request) => beginOneOffRun(memberOf(request), request, localApiFor(API_HANDLERS, request)),
   'POST /run/:service/resume': (request) =>

@@ -3,17 +3,18 @@
 import { useState } from 'preact/hooks';
 import type { FailoverSubcommand } from '../../../../protocol/base/contract/failovers.ts';
 import type { ConfirmOption } from '../../../../protocol/base/contract/findings.ts';
-import type { OperationLine } from '../../../../protocol/base/contract/operations.ts';
 import type { Fix, FixRequest } from '../../../../protocol/base/contract/problems.ts';
 import { describeFixEffect, mergeFixLists } from '../../../../protocol/base/words/fixes.ts';
 import { restoreFailure } from '../../../base/words/end-words.ts';
-import { call, link, stream } from '../connection/index.ts';
+import { type CallRoute, call, link } from '../connection/index.ts';
+import { runOperation } from '../connection/operation.ts';
 import { links } from '../frame/links.ts';
 import { isLive } from '../frame/view.ts';
 import { Button } from './button.tsx';
 import { Command, Sentence } from './command.tsx';
 import { Confirm } from './dialog.tsx';
 import { FailoverButton } from './failover.tsx';
+import { RecoverStackButton } from './recovery.tsx';
 
 const LABELS = { fix: 'Fix', or: 'Or', and: 'And' };
 
@@ -21,6 +22,7 @@ const VERBS: Record<FixRequest['route'], string> = {
   'POST /failovers/:stack': 'Fail over',
   'POST /hosts/:host/availability': 'Activate',
   'POST /services/:service/rollback': 'Roll back',
+  'POST /stacks/:stack/recover': 'Recover',
   'POST /stacks/:stack/restore': 'Restore',
   'POST /stacks/:stack/rollback': 'Roll back',
   'POST /start': 'Start',
@@ -31,21 +33,11 @@ const VERBS: Record<FixRequest['route'], string> = {
 };
 
 /** Resolves once the request has been carried out. The agent has paired the route with its input. */
-function send({ route, ...input }: FixRequest, query: ConfirmOption): Promise<unknown> {
+async function send({ route, ...input }: FixRequest, query: ConfirmOption): Promise<void> {
   if (route !== 'POST /stacks/:stack/restore' && route !== 'POST /volumes/:volume/restore')
-    return call(route, { ...input, query } as never);
-  return new Promise((resolve, reject) => {
-    stream(route, input as never, {
-      line(line: OperationLine<object>) {
-        if ('error' in line) reject(new Error(line.error.message));
-        if (!('result' in line)) return;
-        const failure = restoreFailure(line.result.data);
-        if (failure) reject(new Error(failure));
-        else resolve(line.result);
-      },
-      end: (error) => reject(error ?? new Error('the host did not report a result')),
-    });
-  });
+    return void (await call(route as CallRoute, { ...input, query } as never));
+  const failure = restoreFailure(await runOperation<object>(route, input));
+  if (failure) throw new Error(failure);
 }
 
 function RequestButton({ fix, request }: { fix: Fix; request: FixRequest }) {
@@ -74,10 +66,11 @@ function RequestButton({ fix, request }: { fix: Fix; request: FixRequest }) {
   );
 }
 
-/** Failovers and rollbacks have their own dialogs, which show the agent's plan. */
+/** Recoveries, failovers and rollbacks have their own dialogs, which show the agent's plan. */
 function FixButton({ fix, request }: { fix: Fix; request: FixRequest }) {
   const { route, params, body = {} } = request;
   const { stack = '', service } = params;
+  if (route === 'POST /stacks/:stack/recover') return <RecoverStackButton stack={stack} />;
   if (route === 'POST /failovers/:stack' && body['to'] === undefined)
     return <FailoverButton stack={stack} action={body['action'] as FailoverSubcommand} />;
   if (route !== 'POST /services/:service/rollback' && route !== 'POST /stacks/:stack/rollback')

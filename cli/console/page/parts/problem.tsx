@@ -76,11 +76,13 @@ export function GroupFixes({ group }: { group: ProblemGroup }) {
   return <Fixes lists={problems.map(({ fixes = [] }) => fixes)} hasButtons={isOwn} />;
 }
 
+const SWITCHES = ['POST /failovers/:stack', 'POST /stacks/:stack/recover'];
+
 export function ProblemButtons({ group }: { group: ProblemGroup }) {
   const logs = logsLink(mostActionableProblem(group));
   // A failover that could leave two writers is not listed as a fix, but its dialog lets an admin force it.
   const forced = [group.cause, ...group.effects].flatMap(({ failover, fixes }) =>
-    failover && !fixes?.some(({ request }) => request?.route === 'POST /failovers/:stack')
+    failover && !fixes?.some(({ request }) => request && SWITCHES.includes(request.route))
       ? failover.stack
       : [],
   );

@@ -21,7 +21,7 @@ import { describeLostWrites, isFailoverUndoable, stackOfFailover } from '../../.
 import { handoverWarnings, whyTwoWriters } from '../../../model/volumes/handover.ts';
 import { homeChosenAt, lastFailoverStamp } from '../../../model/volumes/home.ts';
 import { partialRevertWarnings, setAsideOriginAndTime } from '../../../model/volumes/way-back.ts';
-import { lostJobWorkWarnings } from '../../../views/queries/lost-jobs.ts';
+import { olderDataWarnings } from '../../../views/queries/lost-jobs.ts';
 import { failOverToSetAside, whyNotRevertible } from './aside.ts';
 import { stackHasNoneRefusal } from './failover.ts';
 
@@ -108,7 +108,7 @@ function formerData(state: State, stack: string): SetAsideVolume[] | Failure {
   if (!undoable.includes(last))
     return failure(
       'NOT_FOUND',
-      `the last failover of ${stack} is already undone: \`shoal volume ls\` lists the data that was set aside`,
+      `the last failover of ${stack} is already undone: \`shoal volume ls --all\` lists the data that was set aside`,
     );
   const together = undoable
     .filter(({ fromId }) => fromId === last.fromId)
@@ -152,7 +152,7 @@ export function planUndoFailover(
     cost: [
       loss,
       ...partialRevertWarnings(state, asides),
-      ...lostJobWorkWarnings(state, asides.map(setAsideOriginAndTime)),
+      ...olderDataWarnings(state, asides.map(setAsideOriginAndTime)),
     ].join('; '),
     danger: why === null ? null : forcedFailoverWarning(state, why, host),
     volumes: names.map((name) => ({ name, host: there })),

@@ -46,7 +46,7 @@ import {
 } from '../../../model/volumes/way-back.ts';
 import { volumeRowId } from '../../../rows/records/volume.ts';
 import { writeRow } from '../../../rows/records/write.ts';
-import { lostJobWorkWarnings } from '../../../views/queries/lost-jobs.ts';
+import { olderDataWarnings } from '../../../views/queries/lost-jobs.ts';
 import { requestFreshBackups } from './renew-backups.ts';
 import { reachableHome } from './volumes.ts';
 
@@ -102,7 +102,7 @@ export function whyNotRevertible(
  */
 export function revertToSetAside(
   state: State,
-  { volume: name, confirm }: { volume: string } & ConfirmOption,
+  { volume: name, only, confirm }: { volume: string; only?: string[] } & ConfirmOption,
 ): { volumes: string[]; host: string; notes: string[] } | Failure {
   const first = setAsideVolumeNamed(state, name);
   if (!first || first.isGone) {
@@ -117,13 +117,13 @@ export function revertToSetAside(
       `${name} is not a volume that this version of shoal has set aside: ${advice}`,
     );
   }
-  const all = volumesSetAsideWith(state, first);
+  const all = volumesSetAsideWith(state, first).filter((one) => only?.includes(one.name) ?? true);
   const [why] = all.flatMap((one) => whyNotRevertible(state, all, one) ?? []);
   if (why !== undefined) return failure('BUSY', why);
   const warnings = [
     ...new Set(all.flatMap(({ of, host }) => handoverWarnings(state, [of], host))),
     ...partialRevertWarnings(state, all),
-    ...lostJobWorkWarnings(state, all.map(setAsideOriginAndTime)),
+    ...olderDataWarnings(state, all.map(setAsideOriginAndTime)),
   ];
   const volumes = all.map(({ of }) => of).sort();
   const since = formatUtc(first.at);
@@ -133,7 +133,7 @@ export function revertToSetAside(
   const refusal = refuseTwoWriters(state, all) ?? refuseUnconfirmed(isLive ? [asked] : [], confirm);
   if (refusal) return refusal;
   const notes = [
-    `the data with the writes since ${since} is now set aside as a separate volume, which \`shoal volume ls\` shows`,
+    `the data with the writes since ${since} is now set aside as a separate volume, which \`shoal volume ls --all\` shows`,
     ...warnings,
   ];
   const byHost = Map.groupBy(all, ({ host }) => host);

@@ -35,6 +35,7 @@ import {
   type StandbySyncTimes,
   standbysOf,
 } from '../../../model/volumes/standbys.ts';
+import { newerValueWarnings } from '../../../views/queries/newer-values.ts';
 
 /**
  * What happens to one set of volumes. `volume` stands for the set; `isResume`: `host` is its primary, and
@@ -74,7 +75,7 @@ function isPaused(state: State, volume: string): boolean {
 
 /**
  * `wanted`: the host that the operator has named. `chosen`: the host of an earlier set, since a stack should
- * stay together.
+ * stay together unless that loses more.
  */
 function stepFor(state: State, set: VolumeSet, wanted?: HostId, chosen?: HostId): FailoverStep | Failure {
   const { volumes } = set;
@@ -85,8 +86,14 @@ function stepFor(state: State, set: VolumeSet, wanted?: HostId, chosen?: HostId)
     const danger = `if ${heirs.join(' or ')} is only disconnected and takes over, both hosts accept writes, and those on ${hostName(state, primary)} are set aside when the hosts reconnect`;
     return { volume, volumes, host: primary, isResume: true, danger };
   }
-  const isChosenFit = chosen !== undefined && refuseFailover(state, set, volume, chosen) === null;
-  const host = wanted ?? (isChosenFit ? chosen : bestStandby(state, volume)?.host);
+  const best = bestStandby(state, volume);
+  const isChosenFit = standbysOf(state, volume).some(
+    (one) =>
+      one.host === chosen &&
+      one.lostMs <= (best?.lostMs ?? 0) &&
+      refuseFailover(state, set, volume, one.host) === null,
+  );
+  const host = wanted ?? (isChosenFit ? chosen : best?.host);
   if (host === undefined)
     return failure(
       'UNREACHABLE',
@@ -142,7 +149,9 @@ function costOf(state: State, stack: string, steps: FailoverStep[], times: Stand
     since: isCurrent ? state.wall - lostMs : takenAt,
     until: Number.POSITIVE_INFINITY,
   }));
-  return [...parts, ...undoneRestoreWarnings(state, moments)].join('; ');
+  return [...parts, ...undoneRestoreWarnings(state, moments), ...newerValueWarnings(state, moments)].join(
+    '; ',
+  );
 }
 
 function notesOf(state: State, stack: string, steps: FailoverStep[]): string[] {

@@ -43,6 +43,7 @@ import {
   slotVolumes,
 } from '../../../model/volumes/of-slot.ts';
 import { mustInstallStandby } from '../../../model/volumes/volume-failover.ts';
+import { rateByCompanions } from '../../../views/backups/companions.ts';
 import { fallbackUsersOf, sourcesHiddenBy } from '../../../views/queries/fallback-data.ts';
 
 /** Volumes that move together, since their tasks need all of them. */
@@ -149,7 +150,10 @@ export function bestMoveTarget(state: State, volume: string): HostId | Failure {
   // A host refuses to replace a folder with writes of its own (rule D20).
   const volumes = [volume, ...tasksMovingWith(state, volume).flatMap(({ names }) => names)];
   const free = allowed.filter(({ host }) => !volumes.some((name) => mayCopyHaveDiverged(state, name, host)));
-  const takers = free.length > 0 ? free : allowed;
+  const usable = free.length > 0 ? free : allowed;
+  const rate = rateByCompanions(state, volume);
+  const most = Math.max(...usable.map(({ host }) => rate(host)));
+  const takers = usable.filter(({ host }) => rate(host) === most);
   const best = user ? bestCandidate(takers, singleTaskRequest(user.service, user.slot), hosts) : takers[0];
   if (best) return best.host;
   const others = liveHosts(state).filter((host) => host !== state.self);

@@ -28,9 +28,10 @@ import { assignAnonymousVolume } from '../../../model/volumes/anonymous-restore.
 import { refuseHandover } from '../../../model/volumes/handover.ts';
 import { copyHostsOf, volumeExists, volumeHome, writeHome } from '../../../model/volumes/home.ts';
 import { isOnEachHost } from '../../../model/volumes/known.ts';
-import { isLostHomeMarker } from '../../../model/volumes/lost.ts';
+import { isLostHomeMarker, lostHostName } from '../../../model/volumes/lost.ts';
 import { servicesUsingVolume } from '../../../model/volumes/of-slot.ts';
 import { failoverAdvice } from '../../../model/volumes/standbys.ts';
+import { rateByCompanions } from '../../../views/backups/companions.ts';
 import { copyState } from '../copy-state.ts';
 import { executeCommand } from '../execute.ts';
 import { labelHost } from '../hosts/host-settings.ts';
@@ -230,7 +231,11 @@ function place(
     neighbours.every((name) => feasibleRestoreHosts(after, name, (one) => canTake(name, one)).includes(host));
   const choose = (isWanted: (host: HostId) => boolean) =>
     chooseRestoreHost(after, volume, (one) => canTake(volume, one), isWanted);
-  const host = choose(hasNeighbour) ?? choose(suitsAll) ?? choose(() => true);
+  const rate = rateByCompanions(after, volume);
+  // A host with the former name has been meant for this volume.
+  const hasNamesake = liveHosts(after).some((one) => hostName(after, one) === lostHostName(after, volume));
+  const hasCompanion = (one: HostId): boolean => !hasNamesake && rate(one) > 0 && suitsAll(one);
+  const host = choose(hasNeighbour) ?? choose(hasCompanion) ?? choose(suitsAll) ?? choose(() => true);
   if (host === null) return withoutHost(after, volume, filled[volume] ?? []);
   writeHome(after, volume, host, true);
   const former = homeWithData(state, volume);

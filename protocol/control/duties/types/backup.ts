@@ -33,12 +33,28 @@ export interface BackupAction {
   at: number;
   /** only a backup of the schedule deletes old ones (rule G9) */
   isScheduled: boolean;
+  /** a person or a deploy has asked for it */
+  isAwaited?: boolean;
   /** only for a backup before a release: the checksum of the present release (rule G14) */
   release?: string | undefined;
 }
 
 /** `dataAt`: the moment of its newest data; absent if the backup does not record it */
-type Listed = { id: string; at: number; dataAt?: number | undefined; isBeforeRelease?: boolean | undefined };
+type Listed = {
+  id: string;
+  at: number;
+  dataAt?: number | undefined;
+  isBeforeRelease?: boolean | undefined;
+  coversAnonymous?: boolean | undefined;
+};
+
+export const toListedBackup = ({ id, at, dataAt, isBeforeRelease, coversAnonymous }: Listed) => ({
+  id,
+  at,
+  dataAt,
+  isBeforeRelease,
+  coversAnonymous,
+});
 
 export interface BackupResult {
   id: string;
@@ -92,7 +108,8 @@ export const backupDuty: Duty<BackupPlan, BackupMemory, BackupAction, BackupResu
     const next = { ...memory, begun, isForRelease, ...asked };
     const release = isForRelease ? stackReleaseChecksum(state, plan) : undefined;
     const isScheduled = isDue && !isUrgent && !isForRelease;
-    return { memory: next, isUrgent, action: { name: plan.name, at, isScheduled, release } };
+    const awaited = isUrgent && !request.isRenewal && { isAwaited: true };
+    return { memory: next, isUrgent, action: { name: plan.name, at, isScheduled, release, ...awaited } };
   },
 
   finish(state, { memory }, { name, at, isScheduled, release }, result) {
@@ -105,7 +122,6 @@ export const backupDuty: Duty<BackupPlan, BackupMemory, BackupAction, BackupResu
         detail: name,
         cause: shortList(cause, MAX_DELETED_BACKUPS),
       });
-    const withMoment = ({ id, at, dataAt, isBeforeRelease }: Listed) => ({ id, at, dataAt, isBeforeRelease });
     const tookMs = Math.max(0, scheduleNow(state) - at);
     return {
       ...memory,
@@ -119,12 +135,12 @@ export const backupDuty: Duty<BackupPlan, BackupMemory, BackupAction, BackupResu
         at,
         tookMs,
         warning: warning && elideMiddle(warning, MAX_DUTY_ERROR_LENGTH),
-        deleted: deleted.slice(-MAX_DELETED_BACKUPS).map(withMoment),
+        deleted: deleted.slice(-MAX_DELETED_BACKUPS).map(toListedBackup),
       },
       warnings: !isScheduled ? memory.warnings : warning === null ? 0 : memory.warnings + 1,
       gap: release ? memory.gap : gap && elideMiddle(gap, MAX_DUTY_ERROR_LENGTH),
       count: backups.length,
-      backups: backups.slice(-MAX_LISTED_BACKUPS).toReversed().map(withMoment),
+      backups: backups.slice(-MAX_LISTED_BACKUPS).toReversed().map(toListedBackup),
       ...(gone && {
         gone: [...(memory.gone ?? []), ...gone.map((id) => id.slice(0, SHORT_BACKUP_ID_LENGTH))].slice(
           -MAX_GONE_BACKUP_IDS,

@@ -118,6 +118,11 @@ export const DIFFERENCES: readonly Difference[] = [
     allows: isFinishedJob,
   },
   {
+    says: '`up` asks before it drops the value of a variable that is no longer set.',
+    scripts: ['up-lost-variable'],
+    allows: (seen) => has(seen, '# without the variable') && isRefused(seen, '1'),
+  },
+  {
     says: 'Ctrl-C only detaches from `up`, and stops nothing.',
     scripts: ['up-attached'],
     allows: (seen) => has(seen, 'interrupt') && is(seen, 'running', '', 'yes'),

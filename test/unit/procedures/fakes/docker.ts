@@ -123,7 +123,7 @@ function containerOf(life: Life, docker: Docker, name: string): object {
 
 export function fakeDocker(life: Life, docker: Docker): DockerApi {
   const dockerode = {
-    getImage: () => ({ inspect: () => ask(life, () => ({})) }),
+    getImage: (name: string) => ({ inspect: () => ask(life, () => ({ Id: name.split(':').at(-1) })) }),
     getContainer: (name: string) => containerOf(life, docker, name),
     listContainers: (query: { filters: string }) => ask(life, () => list(docker, query)),
     createContainer: ({ _body, _query: { name: id } }: { _body: Restic['body']; _query: { name: string } }) =>

@@ -5,6 +5,7 @@
 
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import {
   type FreezeMethod,
   StartBlocked,
@@ -209,6 +210,7 @@ export function fakeEngine(life: Life, dockerd: Dockerd, info: EngineInfo): Engi
     },
     readTag: async () => null,
     hasImage: async () => true,
+    saveImage: (images) => ask(life, () => Readable.from([]), `export ${[images].flat().join(' ')}`),
     volumes: (names) =>
       ask(life, () =>
         names

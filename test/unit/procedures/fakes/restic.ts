@@ -38,7 +38,8 @@ export function* restic(
 ): Generator<string, [number, unknown]> {
   const flags = (name: string): string[] =>
     args.flatMap((word) => (word.startsWith(`--${name}=`) ? word.slice(name.length + 3) : []));
-  const path = args.at(-1) ?? '';
+  const [stdinName] = flags('stdin-filename');
+  const path = stdinName ?? args.at(-1) ?? '';
   if (repository.isReadOnly && !args.includes('--no-lock')) return [1, ''];
   if (args[0] === 'init') repository.snapshots = [];
   const { snapshots } = repository;
@@ -53,10 +54,11 @@ export function* restic(
     case 'snapshots':
       return [0, snapshots];
     case 'dump':
-      return [0, JSON.parse(found!.files[path]!)];
+      // The archive of an image has no content here.
+      return found?.paths.includes(path) ? [0, JSON.parse(found.files[path] ?? '""')] : [1, ''];
     case 'backup': {
       const id = String(snapshots.length + (repository.forgotten ?? 0)).padStart(64, 'a');
-      const files = path in given ? { [path]: given[path]! } : readFiles(mounted);
+      const files = path in given ? { [path]: given[path]! } : stdinName ? {} : readFiles(mounted);
       snapshots.push({ id, hostname: flags('host')[0]!, paths: [path], tags: flags('tag'), files });
       return [0, { snapshot_id: id, total_bytes_processed: 1, data_added_packed: 1 }];
     }

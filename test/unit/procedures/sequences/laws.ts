@@ -147,7 +147,7 @@ export async function run(week: Week, line: string, { isAdvised = false } = {}):
   await checkPromise(week, text);
   await play(bed, SETTLE_MS);
   if (primaryOf(week) === primary) week.advice.push(...adviceIn(text));
-  if (!isDone || !/restore|revert|use|failover(?!.*--keep)/.test(line)) return isDone;
+  if (!isDone || !/recover|restore|revert|use|failover(?!.*--keep)/.test(line)) return isDone;
   const isRunning = await play(bed, FAILOVER_MS, () => isServed(week));
   // After the restore of one volume, the task may still wait for the other.
   if (!isRunning && !line.startsWith('volume'))

@@ -29,7 +29,7 @@ export const promisesFailover = (text: string): boolean =>
 export function adviceIn(text: string): string[] {
   const found = matches(
     text,
-    '[`"]shoal ((?:failover|restore|host rm|volume (?:restore|revert|use|move|rm)) [^`"]+)[`"](?!(?: |,"does":")restores a backup if)',
+    '[`"]shoal ((?:failover|recover|restore|host rm|volume (?:restore|revert|use|move|rm)) [^`"]+)[`"](?!(?: |,"does":")restores a backup if)',
   );
   return [...new Set(found.map(([, line]) => line!))];
 }
@@ -47,6 +47,13 @@ export function ordersOf(line: string): { order: Order; trial?: Order } {
     return {
       order: { route: 'POST /failovers/:stack', params, body: { action, force: has('force') } },
       trial: { route: 'GET /failovers/:stack/plan', params, query: { action } },
+    };
+  }
+  if (first === 'recover') {
+    const params = { stack: second };
+    return {
+      order: { route: 'POST /stacks/:stack/recover', params },
+      trial: { route: 'GET /stacks/:stack/recover', params },
     };
   }
   if (first === 'restore') {

@@ -1,5 +1,3 @@
-/** What an operator may do, and what may happen to a host. */
-import type { Problem } from '../../../../protocol/base/contract/problems.ts';
 import { isoText } from '../../../../protocol/base/time.ts';
 import { allVolumeFailovers, setAsideVolumes } from '../../../../protocol/model/volumes/aside.ts';
 import { boot } from '../../../../sim/machine/host.ts';
@@ -8,7 +6,6 @@ import { type Machine, play, pullPlug } from '../mesh.ts';
 import { DB, UPLOADS } from '../shop.ts';
 import { checkPromise, run } from './laws.ts';
 import { wallOf } from './oracle.ts';
-import { adviceIn } from './reading.ts';
 import {
   attempt,
   isWell,
@@ -121,11 +118,6 @@ export const STEPS = {
     async take(week, advice) {
       const line = week.pick(advice).replace('HOST', anyHost(week));
       await run(week, line, { isAdvised: true });
-      if (!/^volume (use|restore) /.test(line)) return;
-      // If that has brought back only one volume of the task, the status names the command for the other.
-      const waiting = JSON.parse(problemsIn(week)).filter(({ kind }: Problem) => kind === 'waits-for-data');
-      const [next] = adviceIn(JSON.stringify(waiting)).filter((one) => !one.includes('HOST'));
-      if (next) await run(week, next, { isAdvised: true });
     },
   },
   cut: mishap(cutPower, true),

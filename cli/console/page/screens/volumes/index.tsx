@@ -7,6 +7,11 @@ import type {
   VolumeInfo,
 } from '../../../../../protocol/base/contract/volume-info.ts';
 import { formatBytes } from '../../../../../protocol/base/text/bytes.ts';
+import {
+  describeDeletion,
+  isListedUnderOriginal,
+  otherCopyCount,
+} from '../../../../../protocol/base/words/volume-copies.ts';
 import { describeVolumeCopy, longPauseWarning } from '../../../../../protocol/base/words/volume-info.ts';
 import { mesh } from '../../connection/index.ts';
 import {
@@ -20,6 +25,7 @@ import {
   Page,
   type ScreenProps,
   Section,
+  Sentence,
   State,
   Table,
   useCall,
@@ -41,6 +47,8 @@ interface Row {
   standby?: StandbyListRow;
   size?: number | null | undefined;
   isFirst: boolean;
+  /** only where this row stands for all copies of its volume: the number of the others */
+  others?: number;
 }
 
 /** The copy in use comes first. `measured` adds what the hosts have answered. */
@@ -70,11 +78,38 @@ function CopyState({ volume, copy, standby }: Row) {
   const isNeeded = copy.isUsed && volume.usedBy.length > 0;
   const isAway = copy.state !== 'alive' || copy.isMissing;
   const warning = copy.isUsed && longPauseWarning(volume);
+  const deletion = describeDeletion(volume, copy);
   const tone = isAway && isNeeded ? 'bad' : isAway || warning ? 'warn' : isNeeded ? 'ok' : 'idle';
   return (
     <>
       <State tone={tone}>{describeVolumeCopy(volume, copy) || 'in use'}</State>
       {warning && <div class="muted">{warning}</div>}
+      {deletion && (
+        <div class="muted">
+          <Sentence text={deletion} />
+        </div>
+      )}
+    </>
+  );
+}
+
+function OtherCopies({ volume, others }: Row) {
+  if (others === undefined) return null;
+  return (
+    <>
+      {standbysOf(volume).map((line) => (
+        <div key={line.copy?.hostId}>
+          {line.copy && `${line.copy.host}: `}
+          <StandbyState volume={volume} line={line} />
+        </div>
+      ))}
+      {others > 0 && (
+        <div>
+          <a href={links.volumes({ name: volume.name })}>
+            {others === 1 ? '1 other copy' : `${others} other copies`}
+          </a>
+        </div>
+      )}
     </>
   );
 }
@@ -106,7 +141,15 @@ const columnsOf = (
       return host && <a href={links.host(host)}>{host}</a>;
     },
   },
-  { title: 'State', cell: (row) => <CopyState {...row} /> },
+  {
+    title: 'State',
+    cell: (row) => (
+      <>
+        <CopyState {...row} />
+        <OtherCopies {...row} />
+      </>
+    ),
+  },
   {
     title: 'Backup',
     cell: ({ volume, isFirst }) => isFirst && <BackupState protection={protectionOf(volume)} />,
@@ -154,10 +197,19 @@ export function Screen({ query }: ScreenProps) {
   ]);
   const name = query.get('name');
   const all = mesh.value?.volumes ?? [];
-  const volumes = all.filter((volume) => name === null || volume.name === name);
+  const volumes = all.filter((volume) =>
+    name === null ? !isListedUnderOriginal(volume, all) : [volume.name, volume.aside?.of].includes(name),
+  );
   const measured = new Map(sizes.data?.map((volume) => [volume.name, volume]));
   const asked = useStandbyDetails(volumes);
   const protectionOf = useProtection();
+  function shownRows(volume: VolumeInfo): Row[] {
+    const rows = rowsOf(volume, measured.get(volume.name));
+    if (name !== null) return [...rows, ...standbyRowsOf(volume, measured.get(volume.name))];
+    // A global service uses a copy on each host.
+    const used = rows.filter(({ isFirst, copy }) => isFirst || copy?.isUsed);
+    return used.map((row) => (row.isFirst ? { ...row, others: otherCopyCount(volume, all) } : row));
+  }
   const toMove = all.find((volume) => volume.name === moved);
   const measure = (
     <Button disabled={sizes.isLoading} onClick={() => setMeasuredAt(Date.now())}>
@@ -188,12 +240,7 @@ export function Screen({ query }: ScreenProps) {
       >
         <Table
           label="Copies of volumes"
-          rows={volumes
-            .map(asked)
-            .flatMap((volume): Row[] => [
-              ...rowsOf(volume, measured.get(volume.name)),
-              ...standbyRowsOf(volume, measured.get(volume.name)),
-            ])}
+          rows={volumes.map(asked).flatMap(shownRows)}
           keyOf={({ volume, copy, standby }) =>
             `${volume.name}/${standby ? `standby/${standby.copy?.hostId}` : copy?.hostId}`
           }

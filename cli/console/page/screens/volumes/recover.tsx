@@ -2,12 +2,13 @@
 
 import { useState } from 'preact/hooks';
 import type { ListedBackup } from '../../../../../protocol/base/contract/backups.ts';
-import type { VolumeInfo, VolumeRecoveryOption } from '../../../../../protocol/base/contract/volume-info.ts';
-import { describeRecovery, isRecoveryOffered } from '../../../../../protocol/base/words/volume-info.ts';
+import type { VolumeInfo } from '../../../../../protocol/base/contract/volume-info.ts';
+import { isRecoveryOffered } from '../../../../../protocol/base/words/volume-info.ts';
 import { mesh } from '../../connection/index.ts';
 import { FailoverButton } from '../../parts/failover.tsx';
 import { Fixes } from '../../parts/fixes.tsx';
-import { Button, Command, Dialog, Sentence } from '../../parts/index.ts';
+import { Button, Dialog } from '../../parts/index.ts';
+import { RecoverStackButton } from '../../parts/recovery.tsx';
 import { homeState, isUsable, type ProtectionProps } from './protection.tsx';
 import { isRestoring, RestoreDialog } from './restore.tsx';
 
@@ -43,50 +44,14 @@ function Advice({ volume, onClose }: { volume: VolumeInfo; onClose: () => void }
   );
 }
 
-function RecoveryLine({ recovery }: { recovery: VolumeRecoveryOption }) {
-  const { host, obstacle, isRejected, command } = recovery;
-  const name = mesh.value?.hosts.find(({ id }) => id === host)?.name ?? 'a lost host';
-  const why = obstacle ?? (isRejected ? 'a restore or an undo has replaced this data' : null);
-  return (
-    <li>
-      <p>
-        <Sentence text={`${describeRecovery(recovery, name)}${why === null ? '' : `, but ${why}`}`} />
-      </p>
-      {obstacle === null && <Command words={command} />}
-    </li>
-  );
-}
-
-function Recoveries({ volume, onClose }: { volume: VolumeInfo; onClose: () => void }) {
-  const { name, host, recoveries = [] } = volume;
-  return (
-    <Dialog title={`Recover ${name}`} onClose={onClose}>
-      {homeState(volume) === 'failed' && (
-        <p>
-          If {host} will come back, wait for it and lose nothing. Otherwise make sure that it is off, because
-          a disconnected host may still accept writes.
-        </p>
-      )}
-      <p>You can go on with this data, the newest first. You lose the writes since its time.</p>
-      <ol aria-label="Data to recover">
-        {recoveries.map((one) => (
-          <RecoveryLine key={`${one.kind} ${one.host} ${one.command}`} recovery={one} />
-        ))}
-      </ol>
-    </Dialog>
-  );
-}
-
 export function RecoverButton({ volume, protection }: ProtectionProps) {
   const [isOpen, setOpen] = useState(false);
   if (!isLost(volume)) return null;
-  const newest = volume.recoveries?.find((one) => isRecoveryOffered(one) && one.until !== null);
-  const isStandby = (newest?.kind ?? 'standby') === 'standby' && volume.standby?.copies.some(isUsable);
-  if (isStandby) return <FailoverButton stack={stackOf(volume)} />;
+  if (volume.recoveries?.some(isRecoveryOffered)) return <RecoverStackButton stack={stackOf(volume)} />;
+  // The dialog of a failover can force what a recovery refuses.
+  if (volume.standby?.copies.some(isUsable)) return <FailoverButton stack={stackOf(volume)} />;
   if (!protection) return null;
-  const isOnHost = newest !== undefined && newest.kind !== 'backup';
-  const backup = isOnHost ? undefined : protection.backup;
-  const Ways = isOnHost ? Recoveries : Advice;
+  const { backup } = protection;
   const verb = backup ? 'Restore' : 'Recover';
   const close = () => setOpen(false);
   return (
@@ -106,7 +71,7 @@ export function RecoverButton({ volume, protection }: ProtectionProps) {
           onClose={close}
         />
       )}
-      {isOpen && !backup && <Ways volume={volume} onClose={close} />}
+      {isOpen && !backup && <Advice volume={volume} onClose={close} />}
     </>
   );
 }

@@ -11,5 +11,5 @@ volumes:
   data:
 YAML
 fails 'CODE=3 $COMPOSE up -d'
-does '$COMPOSE up -d'
+does 'CODE=0 $COMPOSE up -d'
 prints '$COMPOSE exec -T app cat /data/schema'

@@ -136,13 +136,13 @@ it('the advice on a lost volume names the older copy, and no command that delete
 
   cutPower(third);
   runFor(mesh, 30_000);
-  expect(said(mesh, { command: 'removeHost', host: 'h3' })).toMatch(older);
+  expect(said(mesh, { command: 'removeHost', host: 'h3' })).toContain('`shoal recover s`');
   cutPower(first);
   boot(first);
   runFor(mesh, 30_000);
   expect(message()).toContain('waiting for h3, which has its data but is no longer in the mesh');
   expect(dataAdviceAt(first)).toMatch(
-    /`shoal volume use data h2` goes back to the copy on h2, and loses all writes since \d{4}-.* UTC/,
+    /`shoal recover s` brings back the newest data of data, and loses all writes since \d{4}-.* UTC/,
   );
 });
 

@@ -14,6 +14,7 @@ import {
 import type { Command } from '../../../../../protocol/base/input.ts';
 import { dryRunDeploy } from '../../../../../protocol/control/commands/dry-run.ts';
 import { volumeHome } from '../../../../../protocol/model/volumes/home.ts';
+import { planRecovery } from '../../../../../protocol/views/backups/recovery.ts';
 import { serviceTasks } from '../../../../../protocol/views/queries/tasks.ts';
 import { listVolumes } from '../../../../../protocol/views/queries/volumes.ts';
 import { noWriteLost } from '../../../../../sim/checks/anytime-no-write-lost.ts';
@@ -165,7 +166,7 @@ describe('a failover by command', () => {
     runFor(mesh, 30_000);
     expect(dataAdviceAt(other)).toMatch(
       new RegExp(
-        `waiting for ${primary.name}, which has its data; .*\`shoal failover db --yes\` .* the last \\d s of writes`,
+        `waiting for ${primary.name}, which has its data; .*\`shoal recover db\` .* the last \\d s of writes`,
       ),
     );
     expect(refusalOf(mesh, other, { command: 'forgetVolume', volume: 'data', host: primary.name })).toContain(
@@ -250,7 +251,10 @@ describe('a failover by command', () => {
     cutPower(standbyHosts[0]!);
     commandOk(mesh, other, failOver(standbyHosts[0]!));
     runFor(mesh, 10_000);
-    expect(dataAdviceAt(other)).toContain(`the standby copy on ${standbyHosts[1]!.name}`);
+    expect(planRecovery(stateOf(other), 'db').groups.flat()).toMatchObject([
+      { host: standbyHosts[1]!.id },
+      {},
+    ]);
     commandOk(mesh, other, failOver(standbyHosts[1]!));
     runsOn(mesh, standbyHosts[1]!);
   });

@@ -40,7 +40,7 @@ describe('a task that has written to an anonymous volume', () => {
     const { mesh, home, other, volumes } = filled(STORE);
     lose(mesh, home);
     expect([runners(mesh), problemsAt(other, 'waits-for-data').length]).toEqual([[], 1]);
-    expect(dataAdviceAt(other)).toContain(`\`shoal volume forget ${volumes[0]} --host ${home.name}\``);
+    expect(dataAdviceAt(other)).toContain('`shoal recover db` lets the tasks start empty');
     expect(dataAdviceAt(other)).toContain('tmpfs: /store');
     boot(home);
     runFor(mesh, 30_000);

@@ -1,0 +1,80 @@
+/** When data goes back in time, shoal names what its services have got since, and the way back (rule J10). */
+import { expect, it } from 'vitest';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { fileUses } from '../../../protocol/model/files/uses.ts';
+import { readFileContent } from '../../../protocol/model/objects/files/content.ts';
+import { serviceNamed } from '../../../protocol/model/services/find.ts';
+import { from, newMesh, service } from './crm.ts';
+import { endContainer, runningOn } from './fakes/engine.ts';
+import { enter } from './fakes/life.ts';
+import { fakeMachine } from './fakes/machine.ts';
+import { play, pullPlug } from './mesh.ts';
+import { operatorAt } from './operator.ts';
+
+fakeMachine();
+
+function specs(mode: string): ServiceSpec[] {
+  const all = [service('crm_db', 'v1', ['crm_db']), service('crm_web', 'v1', [])];
+  for (const { TaskTemplate } of all)
+    TaskTemplate.ContainerSpec['Secrets'] = [{ SecretName: 'pw', File: { Name: 'pw' } }];
+  all[1]!.TaskTemplate.ContainerSpec.Env = [`MODE=${mode}`, 'SAME=1'];
+  return all;
+}
+
+/** The backup has the old password if `isChanged`. Then the host of the database is lost. */
+async function lostDatabase(isChanged: boolean) {
+  const mesh = await newMesh(2);
+  const set = (text: string) =>
+    mesh.order('POST /files', { kind: 'secret', name: 'pw', content: btoa(text), stack: null });
+  await mesh.order('POST /backups', { repository: from });
+  await set('old');
+  await mesh.deploy('crm', specs('a'));
+  if (isChanged) await mesh.backUp('crm');
+  await set('new');
+  await mesh.deploy('crm', specs('b'));
+  if (!isChanged) await mesh.backUp('crm');
+  pullPlug(mesh.bed, mesh.homeOf('crm_db'));
+  await play(mesh.bed, 60_000);
+  return mesh;
+}
+
+it.each([
+  ['recover', true],
+  ['restore', true],
+  ['recover', false],
+] as const)(
+  '%s names the secret and the variable only if they have changed since (%s)',
+  async (verb, isChanged) => {
+    const mesh = await lostDatabase(isChanged);
+    const body = verb === 'restore' ? { resume: true } : {};
+    const { notes } = await mesh.order(`POST /stacks/:stack/${verb}`, body, { stack: 'crm' });
+    const said = notes.join('\n');
+    expect(/secret pw.*variable MODE/.test(said), said).toBe(isChanged);
+    expect(said).not.toContain('SAME');
+  },
+);
+
+it('a service that then fails says so first, and its fix brings the values of that moment back', async () => {
+  const mesh = await lostDatabase(true);
+  const { bed } = mesh;
+  const machine = [...bed.machines.values()].find(({ life }) => !life.isDead)!;
+  function password(): string {
+    const [use] = fileUses(serviceNamed(mesh.state(), 'crm_web')!.spec);
+    return Buffer.from(readFileContent(mesh.state(), use!.id)!.bytes).toString();
+  }
+  await mesh.order('POST /stacks/:stack/recover', {}, { stack: 'crm' });
+  bed.onStart = (_, container) => {
+    if (container.labels['run'] !== 'crm_web v1' || password() === 'old') return;
+    endContainer(container);
+    container.seen.exitCode = 1;
+  };
+  const web = runningOn(machine.docker).find(({ labels }) => labels['run'] === 'crm_web v1')!;
+  bed.onStart(machine, web);
+  enter(machine.life, () => machine.docker.report?.(web.seen.name));
+  await play(bed, 60_000);
+  const operator = operatorAt(bed, machine, []);
+  expect(operator.screen()).toMatch(/cause: +the data of crm_db went back to .*secret pw.*variable MODE/);
+  expect(operator.firstCommand()?.command, operator.told()).toMatch(/^shoal rollback crm_web --to \d$/);
+  await operator.paste();
+  expect([password(), mesh.running()], operator.told()).toEqual(['old', ['crm_db v1', 'crm_web v1']]);
+});
