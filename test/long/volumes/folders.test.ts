@@ -257,7 +257,8 @@ describe.skipIf(!available().ok)('the folders of hosts', () => {
 
     await sh(`cd ${project}; shoal stop carried; shoal volume backup ${data} >data.tar`);
     await sh(`shoal volume restore carried_files --host h1 <${project}/data.tar`);
-    await scene.deploy(bed, 1, 'carried', file({ deploy: {}, volumes: ['files:/data'] }, { files: {} }));
+    const named = file({ deploy: {}, volumes: ['files:/data'] }, { files: {} });
+    await scene.deploy(bed, 1, 'carried', named, '--yes');
     await expect.poll(() => inTask('carried'), POLL).toMatch(/customers\s+orders/);
   });
 
