@@ -17,7 +17,7 @@ volumes: { data: {} }
 export function cases(bed: () => Bed): void {
   beforeAll(() => bed().deploy('warned', STACK));
 
-  test("a service with data gets a warning of downtime, and can be scaled", async () => {
+  test('a service with data gets a warning of downtime, and can be scaled', async () => {
     const page = await bed().open('#/services/warned_db');
     const said = await openDialog(page, 'Change image', 'Downtime');
     expect(said).toMatch(

@@ -118,7 +118,7 @@ export const DIFFERENCES: readonly Difference[] = [
     allows: isFinishedJob,
   },
   {
-    says: '`up` asks before it drops the value of a variable that is no longer set.',
+    says: '`up` asks before it empties a variable that is now unset.',
     scripts: ['up-lost-variable'],
     allows: (seen) => has(seen, '# without the variable') && isRefused(seen, '1'),
   },
@@ -149,7 +149,7 @@ export const DIFFERENCES: readonly Difference[] = [
       has(seen, 'cp') && has(seen.earlier.at(-1) ?? seen, 'stop') && is(seen, 'exit', '0', '1'),
   },
   {
-    says: 'Other commands and some flags are refused with exit code 2, like a wrong command line.',
+    says: 'Other commands and some flags are refused with exit code 2.',
     scripts: ['refused'],
     allows: (seen) =>
       (seen.step.verb === 'fails' || has(seen, '--no-recreate', 'exec -d', 'top', '--rmi')) &&
