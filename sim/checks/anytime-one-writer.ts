@@ -1,6 +1,6 @@
 import type { ContainerPlan } from '../../protocol/base/engine.ts';
 import { SERVICE_NAME_LABEL } from '../../protocol/base/formats/labels.ts';
-import { type Slot, slotIndex, splitClaimId } from '../../protocol/base/slot.ts';
+import { type Slot, slotIndex, slotService, splitClaimId } from '../../protocol/base/slot.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import { volumesWrittenByPlan } from '../../protocol/model/volumes/written.ts';
 import { runningPlans } from '../engine/writers.ts';
@@ -36,16 +36,19 @@ export const oneWriter: Check = {
 
 const slotOf = ({ claim }: { claim: string }): Slot => splitClaimId(claim).slot;
 
+const serviceOf = (plan: ContainerPlan): string => slotService(slotOf(plan));
+
 /** Names a task as its operator does: the same after `rm` and a new deploy, and for twins. */
 const taskOf = (plan: ContainerPlan): string =>
   `${plan.labels[SERVICE_NAME_LABEL]?.replace(/~\d+$/, '')}.${slotIndex(slotOf(plan))}`;
 
 /**
- * Other containers may share a volume by design. This judges without the code of rule D16, whose faults it is
- * to find.
+ * Other containers may share a volume by design, as the replicas of a service do (rule D9). This judges
+ * without the code of rule D16, whose faults it is to find.
  */
 const areRivals = (a: ContainerPlan, b: ContainerPlan): boolean =>
-  taskOf(a) === taskOf(b) || ALONE_LABEL in a.labels || ALONE_LABEL in b.labels;
+  taskOf(a) === taskOf(b) ||
+  (serviceOf(a) !== serviceOf(b) && (ALONE_LABEL in a.labels || ALONE_LABEL in b.labels));
 
 const overlapsOn = ({ name, engine }: Host): string[] =>
   engine.overlaps

@@ -77,9 +77,17 @@ const scaledHereAt = (host: Host, { id }: Service): number =>
 const scaledAnywhereAt = (mesh: Mesh, service: Service): number =>
   Math.max(...alive(mesh).map((host) => scaledHereAt(host, service)));
 
-/** True if any host knows that the service was removed. The first host may not know yet. */
+/**
+ * True if any host knows that the service was removed, or that a deploy has pruned and stopped it (rule C91).
+ * The first host may not know yet.
+ */
 const isRemovedAnywhere = (mesh: Mesh, { id }: Service): boolean =>
-  alive(mesh).some((host) => isRemovedService(stateOf(host).table, id));
+  alive(mesh)
+    .map(stateOf)
+    .some(
+      ({ table, services }) =>
+        isRemovedService(table, id) || services.get(id)?.deferred?.pruned === 'stopped',
+    );
 
 function judge(
   kept: Map<string, Complete>,

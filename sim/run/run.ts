@@ -170,6 +170,7 @@ const judgesSoon = (mesh: Mesh): boolean =>
 
 /** Waits for the last moves, and then runs for `QUIET_MS`. Returns the counts of messages before that. */
 function runQuietly(mesh: Mesh): Map<string, number> {
+  let wasJudging = false;
   for (let ms = 0; ; ms += QUIET_MS) {
     const awaited = [
       endsQuarantineSoon,
@@ -180,7 +181,9 @@ function runQuietly(mesh: Mesh): Map<string, number> {
       hasUnsent,
       judgesSoon,
     ];
-    const isAnyDue = awaited.some((isDue) => isDue(mesh));
+    // The tasks that an undo replaces end a few seconds after its verdict.
+    const isAnyDue = wasJudging || awaited.some((isDue) => isDue(mesh));
+    wasJudging = judgesSoon(mesh);
     const before = new Map(mesh.net.sent);
     const [files, data, measured] = [filesHeld(mesh), dataRows(mesh), measuredRows(mesh)];
     runFor(mesh, QUIET_MS);
