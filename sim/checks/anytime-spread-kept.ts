@@ -5,6 +5,7 @@ import {
 } from '../../protocol/auction/candidates/candidates.ts';
 import { filterCandidates } from '../../protocol/auction/placement/nominate.ts';
 import { preferredSite } from '../../protocol/auction/placement/stack-site.ts';
+import { stoppedContainerClaim } from '../../protocol/auction/slots/stopped-container.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
 import { claimId, type Slot, slotService } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
@@ -51,7 +52,9 @@ export function sureTakers(state: State, service: Service, slot: Slot): HostId[]
   const item = singleTaskRequest(service, slot);
   if (item.spreadOver.length > 0 || state.groups.has(slot) || preferredSite(state, service) !== null)
     return [];
-  if (hasNewerLoad(state, slot)) return [];
+  // The host of the task's stopped container comes first (rule C70).
+  if (stoppedContainerClaim(state, service, slot)?.row.origin === state.self || hasNewerLoad(state, slot))
+    return [];
   // Other tasks that are being placed may take the room of a host.
   const needsRoom = item.memoryBytes + item.nanoCpus + item.ports.length > 0;
   if (needsRoom && state.openSlots.size > 1) return [];
