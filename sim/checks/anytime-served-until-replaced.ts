@@ -67,8 +67,10 @@ export const servedUntilReplaced: Check = {
         // A newer version may have come later in this turn.
         const { reason } = own.body;
         const wasDrainedAway = reason?.kind === 'drained' && reason.to === undefined;
+        // After an undo, a task of an earlier generation is wanted, and may still have to stop first.
+        const givesWay = reason?.kind === 'gives-way' && own.row.group < service.generation;
         const fault =
-          isWantedGeneration(state, service, own.row.id, own.row.group) || wasDrainedAway
+          (isWantedGeneration(state, service, own.row.id, own.row.group) && !givesWay) || wasDrainedAway
             ? faultOfGivingUp(state, service, own, isReached)
             : faultOfUpdate(state, service, own, isReached);
         const isUnwanted = reason?.kind === 'scaled-down' || reason?.kind === 'unsuitable';

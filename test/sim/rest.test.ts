@@ -4,11 +4,14 @@
 import { expect, it } from 'vitest';
 import { play } from '../../sim/run/run.ts';
 
-it.each([1, 2, 3, 5, 8, 16, 22, 27, 37, 53])('seed %i ends at rest, with every invariant kept', (seed) => {
-  const { faults, restless } = play(seed);
-  expect(faults).toEqual([]);
-  expect(restless).toEqual([]);
-});
+it.each([1, 2, 3, 5, 8, 16, 22, 27, 37, 53, 178])(
+  'seed %i ends at rest, with every invariant kept',
+  (seed) => {
+    const { faults, restless } = play(seed);
+    expect(faults).toEqual([]);
+    expect(restless).toEqual([]);
+  },
+);
 
 it('a seed has the same effects each time it is played, and another seed has others', () => {
   const { digest } = play(4);

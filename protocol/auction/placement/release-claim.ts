@@ -70,6 +70,9 @@ export function reasonToRelease(
   const rival = view.holder;
   // The holder has offered the task to this host, and decides itself which of the two stays (rule C41).
   if (rival && offerSuccessor(state, rival) === own) return null;
+  // After an undo this task counts as wanted (rule C23), but a successor that stops first waits for its end.
+  if (rival?.body.reason?.kind === 'awaits-end' && own.row.group < rival.row.group)
+    return { kind: 'gives-way', to: rival.row.origin };
   if (rival && rival !== own && rival.row.origin !== state.self) return yieldedTo(state, own, rival);
   if (isLeaving(state, own)) return drainedAway(state, service, view, own);
   return overReplicaLimit(state, service, own);
