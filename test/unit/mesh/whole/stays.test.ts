@@ -257,3 +257,13 @@ it('a restore fails an open deploy, whose undo does not take the restored releas
   runFor(mesh, 90_000);
   expect([runs(mesh, 'web'), runs(mesh, 'api'), isAnyOpen(mesh)]).toEqual([['app:1'], ['app:2'], false]);
 });
+
+it('another host undoes a failed deploy whose host stays lost', () => {
+  const mesh = started([app('web', 'web:1')]);
+  const taker = mesh.hosts[1]!;
+  begin(mesh, [app('web', 'web:late')], { host: taker });
+  runFor(mesh, 1_000);
+  cutPower(taker);
+  runFor(mesh, 120_000);
+  expect([wanted(mesh, 'web'), runs(mesh, 'web'), isAnyOpen(mesh)]).toEqual(['web:1', ['web:1'], false]);
+});
