@@ -14,7 +14,7 @@ const REPLICAS = Number(process.env.SHOAL_TEST_REPLICAS ?? 6);
 const REQUESTS = Number(process.env.SHOAL_TEST_REQUESTS ?? 1_000);
 const ready = available();
 
-/** `db` gets healthy, and `seed` ends, once a file is there. */
+/** `db` gets healthy, and `seed` ends, once a file is there. A power loss deletes that of `db`. */
 const SHOP = `
 services:
   web:
@@ -26,6 +26,7 @@ services:
   db:
     image: shoal/busybox:test
     healthcheck: { test: [CMD, test, -e, /tmp/ready], interval: 1s, retries: 1000 }
+    tmpfs: [/tmp]
     deploy: { placement: { constraints: [node.hostname == h1] } }
   seed:
     image: shoal/busybox:test
