@@ -266,12 +266,15 @@ function checks(): void {
     const timer = setInterval(() => pages.push(page()), 200);
     expect(await release('two', '80').finally(() => clearInterval(timer))).toMatchObject({ code: 0 });
     expect([...new Set([...(await Promise.all(pages)), await page()])]).toEqual(['one', 'two']);
-    expect(await release('three', '127.0.0.1:80', '--timeout', '15s')).toMatchObject({ code: 1 });
+    const third = release('three', '127.0.0.1:80', '--timeout', '15s');
     const limits = async () => {
       const starting = (await tasksAt(bed.host(1))).filter(({ state }) => state === 'starting');
       return Object.fromEntries(starting.map(({ service, startLimitMs }) => [service, startLimitMs]));
     };
     await expect.poll(limits, WAIT).toMatchObject({ late_web: 120_000, late_inner: 180_000 });
+    expect(await page()).toBe('two');
+    expect(await third).toMatchObject({ code: 1 });
+    await expect.poll(limits, WAIT).toEqual({});
     expect(await page()).toBe('two');
   });
 }
