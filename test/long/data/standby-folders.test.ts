@@ -64,13 +64,13 @@ describe.skipIf(!available().ok)('a standby and the folders of its hosts', () =>
       await untilCopied(bed, primary, sinceMs);
     };
     const before = await asides();
-    await scene.deploy(bed, primary, 'pg', file('4h', BUSYBOX_IMAGE, 0));
+    await scene.deploy(bed, primary, 'pg', file('4h', BUSYBOX_IMAGE, 0), '--yes');
     await expect.poll(mirrors, POLL).toBe('');
     expect(await asides()).toEqual(before);
 
     await copyOnce();
     await sh(primary, `data=${on(primary)}; mv $data $data.lost; mkdir $data; echo third >$data/rows`);
-    await scene.deploy(bed, primary, 'pg', file('4h', BUSYBOX_IMAGE, 0));
+    await scene.deploy(bed, primary, 'pg', file('4h', BUSYBOX_IMAGE, 0), '--yes');
     await expect.poll(mirrors, POLL).toBe('');
     const [aside = 'none'] = (await asides()).filter((name) => !before.includes(name));
     expect(await sh(standbyHost, `cat ${on(standbyHost, aside)}/rows`)).toBe('anew');
