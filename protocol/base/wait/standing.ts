@@ -26,8 +26,6 @@ export interface ServiceProgress {
   isReplaced: boolean;
   /** only the end of the monitoring period is still missing */
   isWatched: boolean;
-  /** the wait has seen a task of the wanted release run, so it may have taken writes */
-  hasServed?: boolean;
   update: ServiceInfo['update'];
   /** what the update does now, or why it has failed; null if there is nothing to say */
   progress: string | null;
