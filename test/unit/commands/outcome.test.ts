@@ -57,7 +57,8 @@ it.concurrent('a first deploy ends with its failed migration, and not by a stall
     migrate: { image: 'migrate', labels: { exit: '3' }, restart: 'no' },
   });
   expect([code, err]).toEqual([1, expect.stringMatching(/shoal: .*exited with code 3/)]);
-  expect(err).not.toMatch(/ after \d+ s/);
+  // After a stall, the cause would be that its task is still waiting.
+  expect((await run('history first_app')).out).toContain('first_migrate has failed');
   expect((await run('history first')).out).toMatch(/cause: .*first_migrate(\.1: exited| has failed)/);
 });
 
