@@ -105,7 +105,10 @@ describe.skipIf(!available().ok)('repositories', { timeout: 2 * WAIT_MS }, () =>
       '--json',
       '--host=shop',
     );
-    for (const { tags } of left) expect(tags).toContain(`run=${Date.parse(shop.last!.at)}`);
+    const ofImages = left.filter(({ tags }) => tags.includes('shared=stack'));
+    expect(ofImages).toHaveLength(1);
+    for (const { tags } of left.filter((one) => !ofImages.includes(one)))
+      expect(tags).toContain(`run=${Date.parse(shop.last!.at)}`);
     expect(left.flatMap(({ paths }) => paths)).toEqual(
       expect.arrayContaining(['/volumes/shop_data', '/backup/manifest.json']),
     );
