@@ -39,8 +39,8 @@ export const tasksToRestart = (state: State, volume: string, host: HostId): Rest
     // `volume forget`.
     if (lostVolumesOf(state, service, slot).some((name) => name !== volume || isGlobal(service.spec)))
       return [];
-    const { containerId = null, resumed } = onceHealthyClaim(state, slot)?.body ?? {};
-    return { serviceId: service.id, slot: slotIndex(slot), containerId, turn: resumed?.turn ?? 0 };
+    const containerId = onceHealthyClaim(state, slot)?.body.containerId ?? null;
+    return { serviceId: service.id, slot: slotIndex(slot), containerId };
   });
 
 /**

@@ -62,7 +62,7 @@ export async function untilTasksRun(
 }
 
 /**
- * Returns the tasks that do not run after `timeoutMs`. A run from before the restore does not count.
+ * Returns the tasks that do not run after `timeoutMs`. A container from before the restore does not count.
  */
 const untilRestarted = (
   context: Context,
@@ -97,12 +97,9 @@ const untilRestarted = (
 const isSame = (task: TaskInfo, { serviceId, slot }: RestartedTask): boolean =>
   task.serviceId === serviceId && task.slot === slot;
 
-const isLaterRun = ({ containerId, resumed }: TaskInfo, before: RestartedTask): boolean =>
-  containerId !== before.containerId || (resumed?.turn ?? 0) > (before.turn ?? Number.POSITIVE_INFINITY);
-
 const runsAnew = (task: TaskInfo, before: RestartedTask): boolean =>
   isSame(task, before) &&
-  (task.state === 'finished' || (task.state === 'running' && isLaterRun(task, before)));
+  (task.state === 'finished' || (task.state === 'running' && task.containerId !== before.containerId));
 
 /** Formats a task as one line of the progress display. */
 const taskLine = ({ name, host, state, message }: TaskInfo): string =>

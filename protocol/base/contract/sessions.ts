@@ -71,8 +71,6 @@ export interface RestartedTask {
   slot: string;
   /** its container before the restore */
   containerId: string | null;
-  /** `resumed.turn` of its TaskInfo before the restore, or 0; it grows if that container starts again */
-  turn?: number;
 }
 
 export interface ImageUploadRequest {

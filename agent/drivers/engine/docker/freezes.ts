@@ -106,7 +106,6 @@ export function createDockerFreezer(parts: Parts): DockerFreezer {
     fenced: new Set(),
   };
   const { frozen, starts, halted } = freezer;
-  const firstEnds = new Map<string, number>();
   return {
     freeze: (volume, means = 'pause') => freeze(freezer, volume, means),
     freezeWriters: (volumes, limitMs) => freezeWriters(freezer, volumes, limitMs),
@@ -128,9 +127,7 @@ export function createDockerFreezer(parts: Parts): DockerFreezer {
       // A container that the watchdog has started again may end by itself much later.
       const isHalted =
         state === 'exited' && endedAt <= (halted.get(id) ?? -Infinity) + stopGraceMs + timing.removeMs;
-      // The task starts this container again, and a later end is its own.
-      const isFirstEnd = isHalted && firstEnds.getOrInsert(`${id} ${halted.get(id)}`, endedAt) === endedAt;
-      return isFirstEnd ? { ...container, isHalted } : container;
+      return isHalted ? { ...container, isHalted } : container;
     },
     resume: () => resume(freezer),
     async close() {
