@@ -71,7 +71,7 @@ export const NOTE_ANSWERS: Record<NoteKind, WhyHarmless | KnownHarm> = {
   'kept-data': 'The user has asked to remove these services, and their volumes stay.',
   'lost-domain':
     'The user has asked to remove the service of these domains, and a guard asks if it may have a successor.',
-  'repeated-job': { knownHarm: 'A later deploy runs a finished job again, on the data that it has written.' },
+  'repeated-job': 'The file makes a service wait for this job, so Compose runs it at each `up` too.',
   'skipped-job': 'The job does not run again, so the data stays as it is.',
   'host-ports': 'The ports still open where the tasks run, which is on fewer hosts than the client allows.',
   'empty-start':

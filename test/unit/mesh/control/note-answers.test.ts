@@ -5,7 +5,7 @@ import { NOTE_ANSWERS } from '../../../../protocol/control/notes/answers.ts';
 import { NOTE_TABLE } from '../../../../protocol/control/notes/index.ts';
 
 /** This list only shrinks. */
-const KNOWN_HARMS = ['socket-access', 'ended-rule', 'opened-path', 'repeated-job'];
+const KNOWN_HARMS = ['socket-access', 'ended-rule', 'opened-path'];
 
 const ANSWERS = Object.entries({ ...NOTE_ANSWERS, ...CLIENT_NOTE_ANSWERS });
 
