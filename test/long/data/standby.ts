@@ -66,8 +66,9 @@ export async function untilRandomMoment(bed: Bed, primary: number, load: Load): 
  */
 export async function failOver(bed: Bed, index: number): Promise<{ standbyHost: number; takenAtMs: number }> {
   const host = bed.host(index);
+  // A host of the previous release names `failover`.
   const { command } = await until('an alert names the takeover', HEAL_MS, async () =>
-    (await problemsAt(host, 'waits-for-data')).find((one) => one.command.startsWith('shoal recover')),
+    (await problemsAt(host, 'waits-for-data')).find((one) => /^shoal (recover|failover) /.test(one.command)),
   );
   const copy = await untilCopied(bed, index, 0);
   await tell(host, ...command.split(' ').slice(1), '--yes', '--detach');
