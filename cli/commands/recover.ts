@@ -86,9 +86,7 @@ async function recover(context: Context, stack: string, options: Options): Promi
   if (context.json) sayJson(context, { ...answer, data, converged: waitsFor === null });
   else if (waitsFor === null) context.say(context.style.good(`${stack} is running`));
   if (waitsFor === null) return EXIT.done;
-  context.tell(
-    `shoal: ${stack} is not running yet, since ${oneLine(waitsFor)}: \`shoal status\` has the fix`,
-  );
+  context.tell(`shoal: ${stack} is not serving yet: ${oneLine(waitsFor)}; \`shoal status\` has the fix`);
   return EXIT.failed;
 }
 

@@ -35,9 +35,9 @@ export interface FailoverPlan {
 }
 
 export interface FailoverProgress {
-  /** null: all tasks run on the present data */
+  /** null: all tasks run on the present data, and visitors get no errors */
   waitsFor: string | null;
-  /** waiting does not help: a job that had to run again has failed, or a task has no host to run on */
+  /** waiting does not help: a repeated job has failed, a task has no host, or visitors keep getting errors */
   hasFailed: boolean;
   notes: string[];
 }

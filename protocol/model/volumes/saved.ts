@@ -90,3 +90,14 @@ export function latestBackupOf(state: State, volume: string): LatestVolumeBackup
   const possible = plans.find(({ isOfMesh }) => !isOfMesh || made.length > 0 || returns.length > 0);
   return possible ? { ...possible, until: null, isRejected: false } : null;
 }
+
+/** Returns the start of the stack's last backup that has the volume as it was at this moment, or before. */
+export function stackBackupBefore(
+  state: State,
+  stack: string,
+  volume: string,
+  moment: Millis,
+): Millis | undefined {
+  const plan = plansWith(state, volume).find(({ name }) => name === stack);
+  return plan && readDuty(state.table, LISTED, plan)?.memory?.backups.find(({ at }) => at <= moment)?.at;
+}

@@ -62,7 +62,7 @@ import { failingUrlPathProblem } from './path-fails.ts';
 import { proxyFaultProblem, proxyOverloadProblem } from './proxy-fault.ts';
 import { publicDnsProblem } from './public-dns.ts';
 import { hostRebootingProblem, rebootMutes } from './rebooting.ts';
-import { failingRequestsProblem } from './requests-fail.ts';
+import { failingRequestsProblem, lastRoutedService } from './requests-fail.ts';
 import { removalDisputeProblem } from './revocation.ts';
 import { rolledBackProblem } from './rolled-back.ts';
 import { jobRunFailedProblem, jobRunStuckProblem } from './run-failed.ts';
@@ -228,7 +228,12 @@ export function listProblems(
           name: one.info.name,
         }).map((problem) => withOlderDataFirst(state, one.service, problem)),
       ),
-    ...domainsOf(state).flatMap((one) => find(OF_DOMAINS, one, one.name, { type: 'domain', name: one.name })),
+    ...domainsOf(state).flatMap((one) =>
+      find(OF_DOMAINS, one, one.name, { type: 'domain', name: one.name }).map((problem) => {
+        const service = lastRoutedService(one);
+        return service ? withOlderDataFirst(state, service, problem) : problem;
+      }),
+    ),
     ...publicZones(state).flatMap((one) => find(OF_ZONES, one, one.name, { type: 'domain', name: one.name })),
     ...backupPlans(state).flatMap((one) =>
       find(OF_BACKUPS, one, one.name, { type: 'backup', name: one.name }),

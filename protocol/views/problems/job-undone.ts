@@ -1,20 +1,14 @@
 /** Older or empty data lacks the work of a job, and the release that needs it still runs (rule J10). */
 
-import { isDeployJob } from '../../auction/jobs/former-runs.ts';
 import { areDependantsRolledBack, currentJobRuns } from '../../auction/standby/repeat-jobs.ts';
 import { stackMates } from '../../auction/start-order/dependency-down.ts';
 import type { Fix, Problem } from '../../base/contract/problems.ts';
 import { causalRoleOf } from '../../base/formats/problem-kinds.ts';
 import type { State } from '../../base/state.ts';
 import { fixWithoutCommand } from '../../base/words/fixes.ts';
-import { rollbackFix } from '../../base/words/rollback.ts';
-import { formatUtc } from '../../base/words/volume-info.ts';
 import type { Service } from '../../model/services/read.ts';
-import type { Release } from '../../model/services/releases/record.ts';
-import { withSetup } from '../../model/services/releases/setup.ts';
 import { type LostJobWork, outstandingLostWork, recordedLostWork } from '../../model/volumes/lost-work.ts';
-import { sourcesHiddenBy } from '../queries/fallback-data.ts';
-import { valuesNewerThanData } from '../queries/newer-values.ts';
+import { newerValuesCause } from '../queries/newer-values.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type ProblemCheck, shoalCommand } from './finding.ts';
 
@@ -29,42 +23,32 @@ const runAgainFix = ({ name }: Service): Fix => ({
   loses: null,
 });
 
+const SET_AGAIN_FIX = fixWithoutCommand(
+  'give the data the present values again, such as the password of a database',
+);
+
 /**
  * If a service fails on data that went back after its release, what it has got since then is a likelier cause
  * than the release: the work of a job, a secret or a variable. So those come first, with their fixes.
  */
 export function withOlderDataFirst(state: State, service: Service, problem: Problem): Problem {
-  if (!['failure', 'answers'].includes(causalRoleOf(problem))) return problem;
+  if (!['failure', 'answers'].includes(causalRoleOf(problem)) && problem.kind !== 'requests-fail')
+    return problem;
   const isUndoneSince = (job: Service): boolean =>
     missingWork(state, job).some(({ at }) => at > service.updatedAt);
   const jobs = stackMates(state, service).filter(isUndoneSince);
-  const newer = valuesNewerThanData(state, service);
+  const newer = newerValuesCause(state, service);
   if (jobs.length === 0 && !newer) return problem;
   const causes = [
     jobs.length > 0 && `its data may lack the work of the job ${jobs.map(({ name }) => name).join(', ')}`,
-    newer &&
-      `the data of ${newer.volume} went back to ${formatUtc(newer.since)}, and is older than its ${newer.values}`,
+    newer?.text,
     problem.cause,
   ];
-  const first = [...jobs.map(runAgainFix), ...(newer ? valueFixes(state, service, newer.version) : [])];
+  const first = [...jobs.map(runAgainFix), ...(newer ? [...newer.fixes, SET_AGAIN_FIX] : [])];
   const others = (problem.fixes ?? []).filter(
     ({ command }) => !command || first.every((fix) => fix.command !== command),
   );
   return { ...problem, cause: causes.filter(Boolean).join('; '), fixes: [...first, ...others] };
-}
-
-function valueFixes(state: State, service: Service, version: Release): Fix[] {
-  const again = fixWithoutCommand(
-    'give the data the present values again, such as the password of a database',
-  );
-  // A job would run its earlier version, and other mounts would hide the data.
-  if (
-    isDeployJob(state, service) ||
-    sourcesHiddenBy(state, service, withSetup(service.spec, version)).length > 0
-  )
-    return [again];
-  const back = rollbackFix({ type: 'service', name: service.name, to: version.number });
-  return [{ ...back, does: 'goes back to the version and the values of that moment' }, again];
 }
 
 export const lostJobWorkProblem: ProblemCheck<ServiceReport> = (state, { service }) => {

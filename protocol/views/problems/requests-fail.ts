@@ -5,7 +5,7 @@ import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
 import { hostBody, liveHosts, sortedNames } from '../../membership/verdict/view.ts';
-import { isStopped } from '../../model/services/read.ts';
+import { isStopped, type Service } from '../../model/services/read.ts';
 import type { Domain } from '../../network/domains/routes.ts';
 import { hostsTimingOutFor } from '../../network/domains/visits.ts';
 import { isAlarmCurrent } from '../trial/failing-path.ts';
@@ -25,10 +25,13 @@ export function hostsWithAlarm(state: State, { name, routes }: Domain): HostId[]
   });
 }
 
+export const lastRoutedService = ({ routes }: Domain): Service | undefined =>
+  routes.findLast(({ redirect }) => redirect === null)?.service;
+
 export const failingRequestsProblem: ProblemCheck<Domain> = (state, domain) => {
   const { name, routes } = domain;
   const hosts = hostsWithAlarm(state, domain);
-  const service = routes.findLast(({ redirect }) => redirect === null)?.service;
+  const service = lastRoutedService(domain);
   if (hosts.length === 0 || !service || routes.some((route) => isStopped(route.service))) return null;
   if (hosts.every((host) => hostsTimingOutFor(state, name).includes(host))) return null;
   return {

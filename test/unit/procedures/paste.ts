@@ -14,6 +14,7 @@ const OPTIONS = {
   to: VALUE,
   overwrite: FLAG,
   keep: FLAG,
+  undo: FLAG,
   force: FLAG,
   yes: FLAG,
 } as const;
@@ -25,13 +26,15 @@ export function orderOf(command: string): Order {
   const { at = 'latest', host, to, overwrite } = values;
   const [first, second = '', volume = '', target] = positionals;
   if (first === 'recover') return { route: 'POST /stacks/:stack/recover', params: { stack: second } };
-  if (first === 'restore')
-    return { route: 'POST /stacks/:stack/restore', params: { stack: second }, body: { resume: true } };
+  if (first === 'restore') {
+    const body = overwrite ? { atMs: Date.parse(at), overwrite } : { resume: true };
+    return { route: 'POST /stacks/:stack/restore', params: { stack: second }, body };
+  }
   if (first === 'failover')
     return {
       route: 'POST /failovers/:stack',
       params: { stack: second },
-      body: { action: values.keep ? 'keep' : 'start', to },
+      body: { action: (['keep', 'undo'] as const).find((action) => values[action]) ?? 'start', to },
     };
   if (first === 'rollback')
     return second.includes('_')

@@ -9,7 +9,7 @@ import {
 } from '../../../../protocol/control/commands/volumes/after-failover.ts';
 import { planFailover } from '../../../../protocol/control/commands/volumes/failover.ts';
 import { volumeHome } from '../../../../protocol/model/volumes/home.ts';
-import { failoverProgress } from '../../../../protocol/views/queries/failover.ts';
+import { switchedStackProgress } from '../../../../protocol/views/release/switched-stack.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { askStandbyTimes } from '../../../data/standby/ask.ts';
 import { failOverByHand } from '../../../data/standby/fail-over.ts';
@@ -35,7 +35,7 @@ const stackIn = (request: ApiRequest): string => request.params['stack'] ?? '';
 
 export const failoverEndpoints = {
   'GET /failovers/:stack': async (request) => ({
-    data: readState(request, (state) => failoverProgress(state, stackIn(request))),
+    data: readState(request, (state) => switchedStackProgress(state, stackIn(request))),
   }),
   'GET /failovers/:stack/plan': async (request) => {
     const { action, to } = validateBody(planQuery, Object.fromEntries(request.query));

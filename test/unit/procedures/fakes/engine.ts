@@ -65,7 +65,7 @@ let ids = 0;
 
 export function addContainer(
   dockerd: Dockerd,
-  plan: Pick<ContainerPlan, 'name' | 'claim' | 'labels' | 'volumes' | 'files'>,
+  plan: Pick<ContainerPlan, 'name' | 'claim' | 'labels' | 'volumes' | 'files' | 'attach'>,
 ) {
   const { name, claim, labels, volumes = [] } = plan;
   for (const { name: volume, mayCreate } of volumes)
@@ -79,6 +79,7 @@ export function addContainer(
     state: 'running',
     health: 'none',
     ports: [],
+    ...(plan.attach?.address && { address: plan.attach.address }),
   };
   if (plan.files)
     seen.livePaths = plan.files.flatMap(({ version, livePath: path }) =>

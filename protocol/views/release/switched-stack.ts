@@ -1,0 +1,47 @@
+/** Tells whether a stack serves again after a failover, an undo or a recovery. */
+
+import type { FailoverProgress } from '../../base/contract/failovers.ts';
+import type { State } from '../../base/state.ts';
+import { hlcWall } from '../../base/time.ts';
+import { isStopped, type Service } from '../../model/services/read.ts';
+import { failoverArgOfService } from '../../model/volumes/failover-name.ts';
+import { domainsOf } from '../../network/domains/routes.ts';
+import { entriesOf } from '../../rows/records/table.ts';
+import { failingRequestsProblem } from '../problems/requests-fail.ts';
+import { unlistenedRoutePorts } from '../queries/closed-ports.ts';
+import { failoverProgress } from '../queries/failover.ts';
+import { describePageError } from '../queries/front-pages.ts';
+import { newerValuesCause } from '../queries/newer-values.ts';
+import { frontPageProbeResults } from '../queries/probed.ts';
+import { whyAwaitingProbe } from './front-page.ts';
+
+/** An app that has outlived its database answers with errors until it has connected again. */
+const RECONNECT_MS = 30_000;
+
+function whyVisitorsFail(state: State, service: Service): string | undefined {
+  const failed = frontPageProbeResults(state, service).find(({ answer }) => answer.flaw === 'server-error');
+  const [alarm] = domainsOf(state)
+    .filter(({ routes }) => routes.some((route) => route.service.id === service.id))
+    .flatMap((domain) => failingRequestsProblem(state, domain) ?? []);
+  const why = failed ? describePageError(service.name, failed.page, failed.answer.status) : alarm?.text;
+  const older = why && newerValuesCause(state, service);
+  return older ? `${why}; ${older.text}` : why;
+}
+
+export function switchedStackProgress(state: State, stack: string): FailoverProgress {
+  const ofTasks = failoverProgress(state, stack);
+  if (ofTasks.waitsFor !== null) return ofTasks;
+  const services = [...state.services.values()].filter(
+    (one) => failoverArgOfService(one) === stack && !isStopped(one) && !one.schedule,
+  );
+  const [closed] = services.flatMap((one) => unlistenedRoutePorts(state, one));
+  if (closed) return { ...ofTasks, waitsFor: closed.text, hasFailed: closed.isLasting };
+  const [awaited] = services.flatMap((one) => whyAwaitingProbe(state, one) ?? []);
+  if (awaited) return { ...ofTasks, waitsFor: awaited };
+  const [waitsFor = null] = services.flatMap((one) => whyVisitorsFail(state, one) ?? []);
+  const claims = services.flatMap(({ slots }) =>
+    slots.flatMap((slot) => entriesOf(state.table, 'claim', slot)),
+  );
+  const isSettled = claims.every(({ row }) => state.wall - hlcWall(row.hlc) >= RECONNECT_MS);
+  return { ...ofTasks, waitsFor, hasFailed: waitsFor !== null && isSettled };
+}
