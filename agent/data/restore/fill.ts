@@ -37,6 +37,8 @@ export interface VolumeFill {
    * superseded
    */
   rejectsNothing?: boolean;
+  /** true if an alert is to name the later writes of the lost host, once that returns */
+  reportsLoss?: boolean;
 }
 
 /**
@@ -53,6 +55,7 @@ export async function fillVolume(
     isShared,
     batch,
     rejectsNothing,
+    reportsLoss,
     isInner = false,
     mayReplace = isInner,
   }: VolumeFill,
@@ -75,6 +78,7 @@ export async function fillVolume(
     isThere: true,
     isShared,
     isImplied: true,
+    dataAt: reportsLoss ? saved.takenAt : undefined,
   });
   const { anonymous } = saved;
   if (anonymous && volume === saved.name)

@@ -67,9 +67,9 @@ export function beginRecovery(
       };
       if (ofImages) await restoreLostImages(run, ofImages, plan);
       // Its host may have returned meanwhile.
-      for (const { volume, host } of recovery.empty)
+      for (const { volume, host, since } of recovery.empty)
         if (member.loop.read((state) => hasLostHome(state, volume)))
-          await decide(run, { command: 'forgetVolume', volume, host });
+          await decide(run, { command: 'forgetVolume', volume, host, dataAt: since });
       for (const steps of recovery.groups.toSorted((a, b) => urgencyOf(run, a) - urgencyOf(run, b)))
         await recoverGroup(run, steps, plan);
       return { data: plan };
@@ -156,7 +156,7 @@ async function carryOut(run: RecoveryRun, step: RecoveryStep, group: RecoverySte
       user: caller.user,
     });
   if (kind === 'copy') {
-    await decide(run, { command: 'useVolume', volume, host, isThere: true });
+    await decide(run, { command: 'useVolume', volume, host, isThere: true, dataAt: step.until ?? 0 });
     return decide(run, { command: 'volumeRestored', volume, since: step.until ?? 0, rejectsNothing: true });
   }
   if (aside !== undefined)
@@ -170,7 +170,8 @@ async function carryOut(run: RecoveryRun, step: RecoveryStep, group: RecoverySte
   const isInner = group.some(
     (outer) => filled.includes(outer.volume) && volume.startsWith(`${outer.volume}/`),
   );
-  const fill = { ...backup, volume, host, isInner, mayReplace: setsAside || isInner, rejectsNothing: true };
+  const mayReplace = setsAside || isInner;
+  const fill = { ...backup, volume, host, isInner, mayReplace, rejectsNothing: true, reportsLoss: true };
   for (const note of await fillVolume(member, fill, report, cancelled)) report({ note });
   filled.push(volume);
   return submitCommand(member, { command: 'renewBackups', restored: [volume] });

@@ -20,14 +20,14 @@ export function volumesSetAsideWith(state: State, first: SetAsideVolume): SetAsi
 }
 
 /** Warns if the stack writes other volumes, which keep their present data. */
-export function partialRevertWarnings(state: State, asides: readonly SetAsideVolume[]): string[] {
-  const stacks = asides
-    .flatMap(({ of }) => servicesUsingVolume(state, of))
+export function partialRevertWarnings(state: State, going: readonly string[]): string[] {
+  const stacks = going
+    .flatMap((volume) => servicesUsingVolume(state, volume))
     .flatMap(({ stack }) => stack ?? []);
   const others = [...state.services.values()]
     .filter(({ stack }) => stack !== null && stacks.includes(stack))
     .flatMap((service) => service.slots.flatMap((slot) => writtenVolumesOf(state, service, slot)))
-    .filter((volume) => !asides.some(({ of }) => of === volume));
+    .filter((volume) => !going.includes(volume));
   if (others.length === 0) return [];
   return [
     `the data in ${[...new Set(others)].sort().join(', ')} does not go back, so it may not match the rest`,

@@ -31,6 +31,13 @@ function fitsUndo(state: State, one: FailoverWithAside): boolean {
   return isFailoverUndoable(state, one) && latestHomeRow(state.table, one.volume)?.isStandby === true;
 }
 
+export const revertFix = (aside: string, host: string): Fix => ({
+  command: shoalCommand('volume', 'revert', aside),
+  does: `goes back to the copy of ${host}`,
+  loses: 'the writes that other hosts have made since',
+  request: { route: 'POST /volumes/:volume/revert', params: { volume: aside } },
+});
+
 export const failedOverProblem: ProblemCheck<StackFailover> = (state, { stack, from, takeovers }) => {
   const asides = takeovers.flatMap(({ aside }) => aside?.name ?? []);
   const isBack = asides.length > 0;
@@ -53,6 +60,10 @@ export const failedOverProblem: ProblemCheck<StackFailover> = (state, { stack, f
   });
   const keep = fixBy('keep', 'accepts the loss', null);
   const undo = fixBy('undo', `goes back to the data of ${from}`, 'the writes since the failover');
+  // An undo cannot be undone (rule D31).
+  const reverts = [...Map.groupBy(takeovers, ({ stamp }) => stamp).values()].flatMap(([one]) =>
+    one?.isUndo && one.aside ? revertFix(one.aside.name, from) : [],
+  );
   const done = mayReturn ? [`shoal sets the data of ${from} aside when that host is back`] : [];
   return {
     kind: isBack ? 'set-aside' : 'taken-over',
@@ -60,7 +71,7 @@ export const failedOverProblem: ProblemCheck<StackFailover> = (state, { stack, f
     text: `${stack} has failed over from ${from} to ${hosts}, and is missing ${describeLostWrites(takeovers)}`,
     cause: [...jobs.failures, where, ...undoneRestoreWarnings(state, copies)].join('; '),
     done: [...done, ...jobs.notes].join('; ') || null,
-    fixes: canUndo ? [keep, undo] : [keep],
+    fixes: canUndo ? [keep, undo] : [keep, ...reverts],
     command: shoalCommand('volume', 'ls'),
     failover: { stack, actions: canUndo ? ['keep', 'undo'] : ['keep'] },
   };

@@ -1,53 +1,68 @@
-/** A host that was only cut off has written to a copy after an operator had given that copy up (rule D5). */
+/** A host has returned with writes to a copy that an operator has given up meanwhile (rule D5). */
 
+import type { Fix } from '../../base/contract/problems.ts';
+import type { State } from '../../base/state.ts';
 import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import { formatUtc } from '../../base/words/volume-info.ts';
 import { hostArgument, hostName } from '../../membership/verdict/view.ts';
-import type { AbandonedWrites } from '../../model/volumes/abandoned.ts';
-import { hasTaskLeftVolume } from '../../model/volumes/anonymous.ts';
+import { type AbandonedWrites, volumesLeftWith, wasLeftByTask } from '../../model/volumes/abandoned.ts';
+import { anonymousVolumesOf } from '../../model/volumes/anonymous.ts';
+import { oldestFailoverDataAt, openStackFailovers } from '../../model/volumes/failovers.ts';
 import { anonymousUseOf } from '../../model/volumes/of-slot.ts';
-import { type NonEmptyFixes, type ProblemCheck, shoalCommand } from './finding.ts';
+import { failedOverProblem, revertFix } from './failed-over.ts';
+import { type ProblemCheck, shoalCommand } from './finding.ts';
 
-export const lostWritesProblem: ProblemCheck<AbandonedWrites> = (
-  state,
-  { volume, host, at, wroteUntil, keptIn },
-) => {
+/** The volumes of a stack go back together, so the undo of its failover comes before a switch of one. */
+const undoFixes = (state: State, { volume, host }: AbandonedWrites): Fix[] =>
+  openStackFailovers(state)
+    .filter(({ takeovers }) => takeovers.some(({ fromId }) => fromId === host))
+    .filter(({ stack, takeovers }) =>
+      volumesLeftWith(state, stack, host, oldestFailoverDataAt(takeovers) ?? state.wall).includes(volume),
+    )
+    .flatMap((one) => failedOverProblem(state, one)?.fixes ?? [])
+    .filter(({ request }) => request?.body?.['action'] === 'undo');
+
+/** `save`: the command that prints the files of the copy. */
+function wayBack(state: State, writes: AbandonedWrites, save: string): Fix[] {
+  const { volume, host, keptIn } = writes;
+  const revert = revertFix(keptIn, hostName(state, host));
+  const use = anonymousUseOf(state, volume);
+  if (use && wasLeftByTask(state, volume)) {
+    const present = anonymousVolumesOf(state, use.slot).findLast(
+      (one) => one.path === use.path && !one.isFormer,
+    );
+    if (!present) return [];
+    const command = `${save} | ${shoalCommand('volume', 'restore', present.volume)}`;
+    return [{ command, does: revert.does, loses: revert.loses }];
+  }
+  if (keptIn !== volume) return [revert];
+  const command = shoalCommand('volume', 'use', volume, hostArgument(state, host));
+  const request = { route: 'POST /volumes/:volume/use', params: { volume }, body: { host } } as const;
+  return [undoFixes(state, writes)[0] ?? { ...revert, command, request }];
+}
+
+export const lostWritesProblem: ProblemCheck<AbandonedWrites> = (state, writes) => {
+  const { volume, host, at, wroteUntil, keptIn } = writes;
   const name = hostName(state, host);
-  const word = hostArgument(state, host);
-  const back =
-    keptIn === volume
-      ? shoalCommand('volume', 'use', volume, word)
-      : shoalCommand('volume', 'revert', keptIn);
-  const save = shoalCommand('volume', 'backup', keptIn, '--host', word);
-  const fixes: NonEmptyFixes = [
-    fixWithoutCommand(`save the copy of ${name} with \`${save} > FILE\``),
-    {
-      command: shoalCommand('volume', 'accept', volume),
-      does: 'accepts the loss',
-      loses: null,
-      request: { route: 'POST /volumes/:volume/accept', params: { volume } },
-    },
-  ];
+  const save = shoalCommand('volume', 'backup', keptIn, '--host', hostArgument(state, host));
   const anonymous = anonymousUseOf(state, volume);
-  // A task does not return to an anonymous volume that it has left.
-  if (!anonymous || !hasTaskLeftVolume(state, anonymous))
-    fixes.push({
-      command: back,
-      does: `goes back to the copy of ${name}`,
-      loses: 'the writes that other hosts have made since',
-      request:
-        keptIn === volume
-          ? { route: 'POST /volumes/:volume/use', params: { volume }, body: { host } }
-          : { route: 'POST /volumes/:volume/revert', params: { volume: keptIn } },
-    });
   const subject = anonymous ? `${anonymous.path} of ${anonymous.task}` : volume;
   return {
     kind: 'lost-writes',
     severity: 'warning',
     text: `${subject} is missing the writes on ${name} from ${formatUtc(at)} to ${formatUtc(wroteUntil + 999)}`,
-    cause: `${name} did not answer when its copy was given up, but went on writing to it; its earlier writes are missing too, unless the data in use has them`,
+    cause: `${name} did not answer when its copy was given up, and has returned with those writes; its earlier writes are missing too, unless the data in use has them`,
     done: null,
-    fixes,
+    fixes: [
+      fixWithoutCommand(`save the copy of ${name} with \`${save} > FILE\``),
+      {
+        command: shoalCommand('volume', 'accept', volume),
+        does: 'accepts the loss',
+        loses: null,
+        request: { route: 'POST /volumes/:volume/accept', params: { volume } },
+      },
+      ...wayBack(state, writes, save),
+    ],
     command: shoalCommand('volume', 'ls'),
   };
 };

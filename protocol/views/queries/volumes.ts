@@ -154,6 +154,6 @@ export const undeletableVolumes = (state: State, volumes: readonly string[]): st
 function revertOf(state: State, aside: SetAsideVolume): NonNullable<VolumeInfo['revert']> {
   const all = volumesSetAsideWith(state, aside);
   const data = all.map(setAsideOriginAndTime);
-  const warnings = [...partialRevertWarnings(state, all), ...olderDataWarnings(state, data)];
-  return { volumes: data.map(({ volume }) => volume).sort(), warnings };
+  const volumes = all.map(({ of }) => of).sort();
+  return { volumes, warnings: [...partialRevertWarnings(state, volumes), ...olderDataWarnings(state, data)] };
 }

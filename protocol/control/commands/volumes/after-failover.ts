@@ -1,5 +1,7 @@
 /** Keeps or undoes the failover of a stack (rules D28, D31). */
+
 import { forcedFailoverWarning } from '../../../auction/standby/fail-over.ts';
+import { recordVolumeRewinds } from '../../../auction/standby/older-data.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { FailoverPlan } from '../../../base/contract/failovers.ts';
 import { failure } from '../../../base/failures/errors.ts';
@@ -8,6 +10,11 @@ import { hlcWall } from '../../../base/time.ts';
 import { formatUtc } from '../../../base/words/volume-info.ts';
 import { hostName, hostState } from '../../../membership/verdict/view.ts';
 import { isFailure } from '../../../model/services/find.ts';
+import {
+  closeAbandonedWrites,
+  recordAbandonedCopy,
+  volumesLeftWith,
+} from '../../../model/volumes/abandoned.ts';
 import { isHostGone } from '../../../model/volumes/advice.ts';
 import {
   allVolumeFailovers,
@@ -19,11 +26,12 @@ import {
 } from '../../../model/volumes/aside.ts';
 import { describeLostWrites, isFailoverUndoable, stackOfFailover } from '../../../model/volumes/failovers.ts';
 import { handoverWarnings, whyTwoWriters } from '../../../model/volumes/handover.ts';
-import { homeChosenAt, lastFailoverStamp } from '../../../model/volumes/home.ts';
+import { copyLeftBehindAt, homeChosenAt, lastFailoverStamp, writeHome } from '../../../model/volumes/home.ts';
 import { partialRevertWarnings, setAsideOriginAndTime } from '../../../model/volumes/way-back.ts';
 import { olderDataWarnings } from '../../../views/queries/lost-jobs.ts';
 import { failOverToSetAside, whyNotRevertible } from './aside.ts';
 import { stackHasNoneRefusal } from './failover.ts';
+import { requestFreshBackups } from './renew-backups.ts';
 
 /** The failovers of volumes from one host count as one if they date its loss within this time. */
 const SAME_LOSS_MS = 60_000;
@@ -99,8 +107,14 @@ export function keepFailover(state: State, stack: string): FailoverPlan | Failur
   return plan;
 }
 
+interface FormerData {
+  asides: SetAsideVolume[];
+  /** the volumes that a backup or an earlier copy has replaced, and that their former host still has */
+  copies: string[];
+}
+
 /** Returns the former data of the newest open failover, or else of the last one, which was kept. */
-function formerData(state: State, stack: string): SetAsideVolume[] | Failure {
+function formerData(state: State, stack: string): FormerData | Failure {
   const all = failoversOf(state, stack);
   const undoable = all.filter((one) => isFailoverUndoable(state, one));
   const last = undoable.find(isOpenFailover) ?? all[0];
@@ -132,26 +146,29 @@ function formerData(state: State, stack: string): SetAsideVolume[] | Failure {
         : 'does not answer: try again when it is back';
     return failure('BUSY', `an undo needs the data on ${last.from}, which ${why}`);
   }
-  const [why] = asides.flatMap((one) => whyNotRevertible(state, asides, one) ?? []);
-  return why === undefined ? asides : failure('BUSY', why);
+  const copies = volumesLeftWith(state, stack, asides[0]!.host, last.since ?? hlcWall(last.stamp));
+  const going = [...asides.map(({ of }) => of), ...copies];
+  const [why] = asides.flatMap((one) => whyNotRevertible(state, going, one) ?? []);
+  return why === undefined ? { asides, copies } : failure('BUSY', why);
 }
 
 export function planUndoFailover(
   state: State,
   stack: string,
-): { plan: FailoverPlan; asides: SetAsideVolume[] } | Failure {
-  const asides = formerData(state, stack);
-  if (isFailure(asides)) return asides;
+): ({ plan: FailoverPlan } & FormerData) | Failure {
+  const former = formerData(state, stack);
+  if (isFailure(former)) return former;
+  const { asides, copies } = former;
   const { host } = asides[0]!;
   const there = hostName(state, host);
-  const names = asides.map(({ of }) => of).sort();
+  const names = [...asides.map(({ of }) => of), ...copies].sort();
   const since = Math.min(...asides.map(({ takeover = 0 }) => hlcWall(takeover)));
   const why = whyTwoWriters(state, names, host);
   const loss = `${stack} goes back to its data on ${there}, and loses the writes since ${formatUtc(since)}, in ${names.join(', ')}`;
   const plan = {
     cost: [
       loss,
-      ...partialRevertWarnings(state, asides),
+      ...partialRevertWarnings(state, names),
       ...olderDataWarnings(state, asides.map(setAsideOriginAndTime)),
     ].join('; '),
     danger: why === null ? null : forcedFailoverWarning(state, why, host),
@@ -162,11 +179,23 @@ export function planUndoFailover(
       ...(why === null ? handoverWarnings(state, names, host) : []),
     ],
   };
-  return { plan, asides };
+  return { plan, ...former };
 }
 
 export function undoFailover(state: State, stack: string, isForced: boolean): FailoverPlan | Failure {
   const planned = planUndoFailover(state, stack);
   if (isFailure(planned)) return planned;
-  return failOverToSetAside(state, planned.asides, isForced) ?? planned.plan;
+  const { plan, asides, copies } = planned;
+  const refusal = failOverToSetAside(state, asides, isForced);
+  if (refusal) return refusal;
+  const { host } = asides[0]!;
+  const rewinds = copies.map((volume) => ({ volume, since: copyLeftBehindAt(state, volume, host) }));
+  for (const volume of copies) {
+    closeAbandonedWrites(state, volume, host);
+    recordAbandonedCopy(state, volume);
+    writeHome(state, volume, host, true, { isByOperator: true });
+  }
+  recordVolumeRewinds(state, rewinds);
+  requestFreshBackups(state, copies);
+  return plan;
 }

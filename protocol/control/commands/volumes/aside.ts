@@ -37,6 +37,7 @@ import { handoverWarnings, repairOrRemoveAdvice, whyTwoWriters } from '../../../
 import { isCopySuperseded, volumeExists, volumeHome } from '../../../model/volumes/home.ts';
 import { isOnEachHost } from '../../../model/volumes/known.ts';
 import { servicesUsingVolume } from '../../../model/volumes/of-slot.ts';
+import { hasLostHome } from '../../../model/volumes/recoveries.ts';
 import { failoverAdvice, standbyRow } from '../../../model/volumes/standbys.ts';
 import { mustInstallStandby } from '../../../model/volumes/volume-failover.ts';
 import {
@@ -73,9 +74,10 @@ export function acceptVolumeFailover(state: State, name: string): { notes: strin
   return { notes };
 }
 
+/** `going`: all volumes that go back to that host together. */
 export function whyNotRevertible(
   state: State,
-  all: readonly SetAsideVolume[],
+  going: readonly string[],
   { name, of, host }: SetAsideVolume,
 ): string | null {
   const there = hostName(state, host);
@@ -88,8 +90,7 @@ export function whyNotRevertible(
     return `the failover of ${of} is not complete on both hosts: try again in a moment`;
   const { volumes, fixed, users } = volumeSetOf(state, of);
   const apart = [...volumes, ...fixed].find(
-    (one) =>
-      !all.some((aside) => aside.of === one) && volumeExists(state, one) && volumeHome(state, one) !== host,
+    (one) => !going.includes(one) && volumeExists(state, one) && volumeHome(state, one) !== host,
   );
   if (apart !== undefined)
     return `the tasks of ${of} also need ${apart}: run \`shoal volume move ${apart} --to ${hostArgument(state, host)}\` first`;
@@ -118,14 +119,14 @@ export function revertToSetAside(
     );
   }
   const all = volumesSetAsideWith(state, first).filter((one) => only?.includes(one.name) ?? true);
-  const [why] = all.flatMap((one) => whyNotRevertible(state, all, one) ?? []);
+  const volumes = all.map(({ of }) => of).sort();
+  const [why] = all.flatMap((one) => whyNotRevertible(state, volumes, one) ?? []);
   if (why !== undefined) return failure('BUSY', why);
   const warnings = [
     ...new Set(all.flatMap(({ of, host }) => handoverWarnings(state, [of], host))),
-    ...partialRevertWarnings(state, all),
+    ...partialRevertWarnings(state, volumes),
     ...olderDataWarnings(state, all.map(setAsideOriginAndTime)),
   ];
-  const volumes = all.map(({ of }) => of).sort();
   const since = formatUtc(first.at);
   const loss = [`this takes ${volumes.join(', ')} back to ${since}`, ...warnings].join('; ');
   const asked = question('older-data', { type: 'volume', name }, `${loss}. The later writes are set aside`);
@@ -203,7 +204,9 @@ function failOverWith(state: State, all: readonly SetAsideVolume[]): void {
   const taken = all.map((one) => {
     const fromAside = one.name;
     const how = doesFenceHold(state, one.of, host) ? { fromAside, awaitsLease: true } : { fromAside };
-    return { ...setAsideOriginAndTime(one), until: state.wall, how };
+    const back = setAsideOriginAndTime(one);
+    // An alert names all later writes of a lost host, once it has returned with them (rule D28).
+    return { ...back, until: hasLostHome(state, one.of) ? back.since : state.wall, how };
   });
   writeFailovers(state, host, taken);
 }

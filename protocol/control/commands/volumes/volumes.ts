@@ -51,7 +51,7 @@ function refuseLeftVolume(state: State, volume: string): Failure | null {
 /** Makes one host's copy the volume that tasks use. Other copies stay as they are. */
 export function useVolumeCopy(
   state: State,
-  { volume, host: name, isThere, isShared, isImplied, confirm }: CommandOf<'useVolume'>,
+  { volume, host: name, isThere, isShared, isImplied, dataAt, confirm }: CommandOf<'useVolume'>,
 ): Failure | null {
   const host = findHost(state, name);
   if (isFailure(host)) return host;
@@ -75,7 +75,7 @@ export function useVolumeCopy(
   if (!isImplied) closeAbandonedWrites(state, volume, host);
   if (volumeHome(state, volume) !== host) {
     closeFailoversOf(state, [volume]);
-    recordAbandonedCopy(state, volume);
+    recordAbandonedCopy(state, volume, dataAt);
     // A restore records the age of its data itself, and the age of an unrecorded copy is unknown.
     if (!isImplied && holders(state, volume).includes(host)) noteSwitch(state, volume, host);
   }
@@ -120,7 +120,7 @@ export function volumeHostFault(state: State, volume: string, host: HostId): str
 /** Gives up the copy of a lost host. Refused while that host is heard: its task may still write. */
 export function forgetVolumeCopy(
   state: State,
-  { volume, host: name }: CommandOf<'forgetVolume'>,
+  { volume, host: name, dataAt }: CommandOf<'forgetVolume'>,
 ): Failure | null {
   const former = lostHostName(state, volume);
   if (former !== null && (name ?? former) === former) {
@@ -146,7 +146,7 @@ export function forgetVolumeCopy(
   const advice = host === volumeHome(state, volume) ? failoverAdvice(state, volume) : null;
   if (advice !== null) return failure('BUSY', `${volume} does not need to start empty: ${advice}`);
   if (host === volumeHome(state, volume)) {
-    recordAbandonedCopy(state, volume);
+    recordAbandonedCopy(state, volume, dataAt);
     noteSwitch(state, volume, fallbackCopyHost(state, volume, host));
     // A host that is out of the mesh never answers again, so its copy must not take this one's place.
     const unreachable = copyHostsOf(state, volume).filter((one) => one !== host && isHostGone(state, one));
