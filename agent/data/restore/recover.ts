@@ -6,9 +6,10 @@ import type { Caller } from '../../../protocol/base/contract/rights.ts';
 import { failure } from '../../../protocol/base/failures/errors.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { Command } from '../../../protocol/base/input.ts';
+import type { State } from '../../../protocol/base/state.ts';
 import { refuseHandover } from '../../../protocol/model/volumes/handover.ts';
 import { anonymousUseOf } from '../../../protocol/model/volumes/of-slot.ts';
-import { hasLostHome } from '../../../protocol/model/volumes/recoveries.ts';
+import { hasLostHome, lostCompanionVolumes } from '../../../protocol/model/volumes/recoveries.ts';
 import { standbysOf } from '../../../protocol/model/volumes/standbys.ts';
 import type { RecoveryStep, StackRecovery } from '../../../protocol/views/backups/recovery.ts';
 import { withoutRecoveryAdvice } from '../../../protocol/views/problems/data-fixes.ts';
@@ -66,12 +67,14 @@ export function beginRecovery(
         filled: [],
       };
       if (ofImages) await restoreLostImages(run, ofImages, plan);
-      // Its host may have returned meanwhile.
-      for (const { volume, host, since } of recovery.empty)
-        if (member.loop.read((state) => hasLostHome(state, volume)))
-          await decide(run, { command: 'forgetVolume', volume, host, dataAt: since });
-      for (const steps of recovery.groups.toSorted((a, b) => urgencyOf(run, a) - urgencyOf(run, b)))
-        await recoverGroup(run, steps, plan);
+      const [first = [], ...others] = recovery.groups.toSorted(
+        (a, b) => urgencyOf(run, a) - urgencyOf(run, b),
+      );
+      // A task that starts empty follows the data of its stack, so some of that must be in place (rule D32).
+      await startEmpty(run, (state, volume) => lostCompanionVolumes(state, volume).length > 0);
+      await recoverGroup(run, first, plan);
+      await startEmpty(run);
+      for (const steps of others) await recoverGroup(run, steps, plan);
       return { data: plan };
     },
   };
@@ -104,6 +107,13 @@ function urgencyOf({ member }: RecoveryRun, steps: RecoveryStep[]): number {
 
 const decide = ({ member, caller }: RecoveryRun, command: Command): Promise<unknown> =>
   submitCommand(member, { ...command, caller: caller.name, user: caller.user });
+
+async function startEmpty(run: RecoveryRun, isDue = (_state: State, _volume: string) => true): Promise<void> {
+  // Its host may have returned meanwhile.
+  for (const { volume, host, since } of run.recovery.empty)
+    if (run.member.loop.read((state) => hasLostHome(state, volume) && isDue(state, volume)))
+      await decide(run, { command: 'forgetVolume', volume, host, dataAt: since });
+}
 
 /** A failover or a revert needs the other volumes of its tasks in place. */
 const ORDER = ['backup', 'copy', 'aside', 'standby'];

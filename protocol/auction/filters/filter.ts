@@ -122,6 +122,8 @@ export interface TaskRequest {
   keptOn?: HostId | undefined;
   /** the host on which the task mounts its project paths instead of copies (rule D6) */
   pathsOn?: HostId | undefined;
+  /** the host of each volume of its stack, if the task may keep anonymous data (rule D32) */
+  dataOn?: readonly HostId[];
   /** the site whose hosts come first; if it is binding, no other host may take the task (rules C61, C62) */
   site?: { name: string; isBinding: boolean } | undefined;
   /** constraint expressions as written, `node.labels.disk==ssd` */

@@ -76,6 +76,15 @@ const paths: Criterion = {
   measures: ({ pathsOn }) => (pathsOn ? [({ host }) => Number(host !== pathsOn)] : []),
 };
 
+const data: Criterion = {
+  name: 'data',
+  advantage: 'the data of its stack',
+  measures: ({ dataOn = [] }) =>
+    dataOn.length === 0
+      ? []
+      : [({ host, diskPressure }) => (diskPressure > 0 ? 0 : -dataOn.filter((one) => one === host).length)],
+};
+
 /** The first criterion in which two hosts differ decides. If they differ in none, their scores do. */
 export const RANK_CRITERIA: readonly Criterion[] = [
   container,
@@ -87,6 +96,7 @@ export const RANK_CRITERIA: readonly Criterion[] = [
   alike,
   well,
   paths,
+  data,
 ];
 /** The criteria that spread a service evenly. Only these may move running tasks at any time (rule C65). */
 export const SPREAD_CRITERIA: readonly Criterion[] = [zones, replicas];

@@ -6,7 +6,7 @@
 import { candidatesOf, singleTaskRequest } from '../../auction/candidates/candidates.ts';
 import { hasMemoryFor } from '../../auction/candidates/memory.ts';
 import { tasksTiedToVolume } from '../../auction/placement/volume-users.ts';
-import { standbySettingsOf, type VolumeSet, volumeSetsOf } from '../../auction/standby/sets.ts';
+import { standbySettingsOf, type VolumeSet, volumeSetOf, volumeSetsOf } from '../../auction/standby/sets.ts';
 import { stackWritingSet, writerImageOf } from '../../auction/standby/together.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
@@ -14,7 +14,12 @@ import { sameValue } from '../../base/wire/same.ts';
 import { stackServices } from '../../model/services/find.ts';
 import { isGlobal, isOneOff } from '../../model/services/read.ts';
 import { volumeHome } from '../../model/volumes/home.ts';
-import { hasVolumes, servicesUsingVolume, slotVolumes } from '../../model/volumes/of-slot.ts';
+import {
+  anonymousUseOf,
+  servicesUsingVolume,
+  slotVolumeNames,
+  slotVolumes,
+} from '../../model/volumes/of-slot.ts';
 import { whyNotBackedUp } from './contents.ts';
 import { backupPlans } from './plans.ts';
 
@@ -24,12 +29,22 @@ export interface StackVolumeSet extends VolumeSet {
   image: string;
 }
 
+/** An anonymous volume has no standby, so it is in no set, unless its tasks have no other data. */
+function setWithAnonymous(state: State, volume: string): VolumeSet {
+  if (!anonymousUseOf(state, volume)) return volumeSetOf(state, volume);
+  const users = tasksTiedToVolume(state, volume);
+  const names = [...new Set(users.flatMap((user) => user.names))].sort();
+  const named = names.find((name) => !anonymousUseOf(state, name));
+  return named ? volumeSetOf(state, named) : { users, volumes: names, fixed: [], settings: null };
+}
+
 export function stackVolumeSets(state: State, stack: string): StackVolumeSet[] {
   const plan = backupPlans(state).find((one) => one.kind === 'stack' && one.stack === stack);
   const services = [...state.services.values()].filter(
     (one) => one.stack === stack && !isGlobal(one.spec) && !isOneOff(one),
   );
-  if (services.filter(hasVolumes).flatMap(({ slots }) => slots).length < 2) return [];
+  const holding = services.flatMap(({ slots }) => slots.filter((slot) => slotVolumeNames(state, slot)[0]));
+  if (holding.length < 2) return [];
   const mounted = services.flatMap((service) =>
     service.slots
       .flatMap((slot) => slotVolumes(state, service, slot))
@@ -37,7 +52,7 @@ export function stackVolumeSets(state: State, stack: string): StackVolumeSet[] {
   );
   const saved = plan ? mounted.filter(({ source }) => !plan.settings.exclude?.includes(source)) : [];
   const sets = new Map<string, StackVolumeSet>();
-  for (const set of volumeSetsOf(state, mounted.map(({ name }) => name).sort())) {
+  for (const set of volumeSetsOf(state, mounted.map(({ name }) => name).sort(), setWithAnonymous)) {
     const isBackedUp = saved.some(({ name }) => volumesInSet(set).includes(name));
     if (stackWritingSet(state, set) === stack)
       sets.set(volumesInSet(set).join(), { ...set, isBackedUp, image: writerImageOf(state, set) });
@@ -45,12 +60,15 @@ export function stackVolumeSets(state: State, stack: string): StackVolumeSet[] {
   return [...sets.values()];
 }
 
-/** Lists the sets that have a standby or a backup. */
+/** Lists the sets of named volumes that have a standby or a backup. */
 export function protectedVolumeSets(state: State, stack: string): StackVolumeSet[] {
   const isProtected =
     backupPlans(state).some((plan) => plan.stack === stack) ||
     stackServices(state, stack).some(({ spec }) => standbySettingsOf(spec).size > 0);
-  return isProtected ? stackVolumeSets(state, stack).filter((set) => set.isBackedUp || set.settings) : [];
+  const sets = isProtected ? stackVolumeSets(state, stack) : [];
+  return sets.filter(
+    (set) => set.settings || (set.isBackedUp && !anonymousUseOf(state, volumesInSet(set)[0]!)),
+  );
 }
 
 export const volumesInSet = ({ volumes, fixed }: VolumeSet): string[] => [...volumes, ...fixed];
@@ -98,7 +116,7 @@ export function rateByCompanions(
 ): (host: HostId) => number {
   const stacks = new Set(servicesUsingVolume(state, volume).flatMap(({ stack }) => stack ?? []));
   const sets = [...stacks].flatMap((stack) => stackVolumeSets(state, stack));
-  const own = sets.find((set) => volumesInSet(set).includes(volume));
+  const own = sets.find(({ users }) => users.some(({ names }) => names.includes(volume)));
   const short = shortHostsFor(state, own ?? { users: tasksTiedToVolume(state, volume) });
   return (host) => {
     if (short.includes(host)) return -2;

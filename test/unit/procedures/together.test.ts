@@ -2,10 +2,15 @@
  * The law of rule D32: a stack's data begins on one host, its standbys choose one host, and a drain, a
  * recovery and a restore keep it together.
  */
+
 import { expect, it } from 'vitest';
+import { standbyLabels } from '../../../protocol/base/formats/standby.ts';
 import { hash32 } from '../../../protocol/base/random.ts';
 import { standbysOf } from '../../../protocol/model/volumes/standbys.ts';
+import { from, newMesh, service } from './crm.ts';
+import { folderOf, runningOn } from './fakes/engine.ts';
 import { fakeFileTimes } from './fakes/file-times.ts';
+import { writeFiles } from './fakes/files.ts';
 import { fakeMachine } from './fakes/machine.ts';
 import { play, pullPlug } from './mesh.ts';
 import { seeds } from './pasts.ts';
@@ -60,4 +65,59 @@ it.each(['recover', 'restore'] as const)('%s brings a lost volume to the rest of
   await play(bed, 60_000);
   await mesh.order(`POST /stacks/:stack/${verb}`, verb === 'restore' ? { resume: true } : {}, params);
   expect(homeOf('crm_db')?.host.name).toBe(rest!.host.name);
+});
+
+/** A database, and a queue and three replicas of an app that each have an anonymous volume. */
+async function withAnonymous(seed: number, hasStandby: boolean) {
+  const mesh = await newMesh(4, { seed });
+  const machines = () => [...mesh.bed.machines.values()].filter(({ life }) => !life.isDead);
+  const tasksOf = (name: string) =>
+    machines().flatMap((machine) =>
+      runningOn(machine.docker).flatMap(({ labels, seen }) =>
+        labels['run'] === `${name} v1` ? { machine, seen } : [],
+      ),
+    );
+  const hostsOf = (name: string) => tasksOf(name).map(({ machine }) => machine.host.name);
+  const standby = hasStandby ? standbyLabels({ crm_db: { copies: 1, everyMs: 5_000 } }) : {};
+  const [queue, web] = [service('crm_queue', 'v1', []), service('crm_web', 'v1', [])];
+  for (const { Name, TaskTemplate } of [queue, web])
+    Object.assign(TaskTemplate.ContainerSpec, {
+      Image: `${Name}:1`,
+      Mounts: [{ Type: 'volume', Target: '/data' }],
+    });
+  web.Mode = { Replicated: { Replicas: 3 } };
+  await mesh.order('POST /backups', { repository: from });
+  await mesh.deploy('crm', [queue, web, service('crm_db', 'v1', ['crm_db'], {}, standby)]);
+  return { mesh, tasksOf, hostsOf };
+}
+
+it.each(seeds(6))('an anonymous volume stays with its stack, and replicas spread (seed %i)', async (seed) => {
+  const { mesh, tasksOf, hostsOf } = await withAnonymous(seed, seed % 2 === 0);
+  function expectPlaced(): void {
+    expect(hostsOf('crm_db')).toHaveLength(1);
+    expect(hostsOf('crm_queue')).toEqual(hostsOf('crm_db'));
+    expect(new Set(hostsOf('crm_web')).size).toBe(3);
+  }
+  expectPlaced();
+  const { machine } = tasksOf('crm_queue')[0]!;
+  async function write(): Promise<void> {
+    for (const {
+      machine: { docker },
+      seen,
+    } of tasksOf('crm_queue'))
+      writeFiles(folderOf(docker, seen.unnamed![0]!.volume), { job: 'one' });
+    await play(mesh.bed, 60_000);
+  }
+  // The queue has its data in the backup, only on the lost host, or has none and moves at once.
+  const past = ['empty', 'saved', 'unsaved'][seed % 3];
+  if (past === 'unsaved') await mesh.backUp('crm');
+  if (past !== 'empty') await write();
+  if (past !== 'unsaved') await mesh.backUp('crm');
+  await play(mesh.bed, 10_000);
+  pullPlug(mesh.bed, machine);
+  await play(mesh.bed, 60_000);
+  expect([hostsOf('crm_web').length, hostsOf('crm_queue').length]).toEqual([3, Number(past === 'empty')]);
+  await write();
+  await mesh.order('POST /stacks/:stack/recover', {}, params);
+  expectPlaced();
 });
