@@ -65,7 +65,7 @@ async function waitForStack(
   answer: ApiEnvelope<FailoverPlan>,
   timeoutMs: number | undefined,
 ): Promise<number> {
-  const { waitsFor, notes } = await waitForSwitchedStack(context, stack, timeoutMs);
+  const { waitsFor, notes } = await waitForSwitchedStack(context, stack, answer.data.volumes, timeoutMs);
   const hosts = [...new Set(answer.data.volumes.map(({ host }) => host))].join(' and ');
   const data = { ...answer.data, notes: [...answer.data.notes, ...notes] };
   if (context.json) sayJson(context, { ...answer, data, converged: waitsFor === null });

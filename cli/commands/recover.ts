@@ -5,6 +5,7 @@ import {
   RECOVERY_COLUMNS,
   recoveredImageText,
   recoveryRow,
+  waitingVolumeLines,
 } from '../../protocol/base/words/recovery.ts';
 import { EXIT } from '../base/failure.ts';
 import { oneLine } from '../base/output/output.ts';
@@ -36,18 +37,15 @@ function showPlan(context: Context, { volumes, waiting, images, notes }: Recover
   const head = RECOVERY_COLUMNS.map((column) => column.toUpperCase());
   const rows = [
     ...volumes.map(recoveryRow),
-    ...waiting.map(({ name }) => [name, 'nothing: it keeps waiting', '-', '-']),
+    ...waiting.map(({ name, mountedAt = name }) => [mountedAt, 'nothing: it keeps waiting', '-', '-']),
   ];
   context.say(rows.length > 0 ? table(head, rows, context.style) : 'no volume is lost');
   tellNotes(context, [...images.map(recoveredImageText), ...notes]);
 }
 
-const waitingLines = ({ waiting }: RecoveryPlan): string[] =>
-  waiting.map(({ name, why }) => `${name} keeps waiting: ${oneLine(why)}`);
-
 function tellWaiting(context: Context, plan: RecoveryPlan): void {
   const { waiting } = plan;
-  for (const line of waitingLines(plan)) context.tell(`shoal: ${line}`);
+  for (const line of waitingVolumeLines(plan)) context.tell(`shoal: ${oneLine(line)}`);
   for (const line of fixLines(waiting.map(({ fixes }) => fixes))) context.tell(`  ${line}`);
 }
 
@@ -59,7 +57,7 @@ async function recover(context: Context, stack: string, options: Options): Promi
   showPlan(context, plan);
   if (plan.volumes.length + plan.images.length > 0 && !dryRun) {
     const mustAsk = !yes && plan.volumes.length > 0;
-    if (mustAsk) tellNotes(context, waitingLines(plan));
+    if (mustAsk) tellNotes(context, waitingVolumeLines(plan));
     if (
       mustAsk &&
       !(await ask(context, `recovers ${stack} and gives up its latest writes`, `Recover ${stack}?`))
@@ -80,7 +78,8 @@ async function recover(context: Context, stack: string, options: Options): Promi
     if (context.json) sayJson(context, { ...answer, dryRun });
     return isShort ? EXIT.failed : EXIT.done;
   }
-  const { waitsFor, notes } = await waitForSwitchedStack(context, stack, timeout);
+  const taken = answer.data.volumes.filter(({ source }) => source === 'standby');
+  const { waitsFor, notes } = await waitForSwitchedStack(context, stack, taken, timeout);
   const data = { ...answer.data, notes: [...answer.data.notes, ...notes] };
   tellNotes(context, notes);
   if (context.json) sayJson(context, { ...answer, data, converged: waitsFor === null });

@@ -1,5 +1,5 @@
 import { createInterface } from 'node:readline/promises';
-import { UsageError } from '../base/failure.ts';
+import { badRequest } from '../base/failure.ts';
 import { escaped } from '../base/output/harmless.ts';
 import type { Context } from './context.ts';
 
@@ -8,7 +8,7 @@ export const confirm = (context: Context, deleted: string, question: string): Pr
 
 /** Asks for confirmation on a terminal. Ctrl-D means no. Without a terminal `--yes` is required. */
 export const ask = async ({ io }: Context, what: string, question: string): Promise<boolean> => {
-  if (!io.stdin?.isTTY) throw new UsageError(`this ${what}: add --yes to confirm`);
+  if (!io.stdin?.isTTY) throw badRequest(`this ${what}: add --yes to confirm`);
   io.stderr.write(`${escaped(question)} [y/N] `);
   const lines = createInterface({ input: io.stdin });
   try {

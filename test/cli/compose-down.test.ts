@@ -110,7 +110,7 @@ it('deletes only its own volumes, after a confirmation, and also after an earlie
     { data: {}, files: {}, spool: {}, theirs: { external: true } },
   );
   expect(await run('deploy --profile mail')).toMatch(DONE);
-  expect(await run('compose down -v')).toMatch(/^exit 2.*blog_data \(on first\).*--yes/s);
+  expect(await run('compose down -v')).toMatch(/^exit 1.*blog_data \(on first\).*--yes/s);
   expect(await run('compose down -v', typing('n'))).toMatch(/^exit 1.*nothing was removed/s);
   expect(await running('blog')).toHaveLength(3);
 

@@ -143,7 +143,7 @@ it.each([
 it('the standby of a volume that its primary has lost is kept, and takes over', async () => {
   expect(await lose(first, 'pg')).toContain('`shoal failover pg`');
   expect(await shoal('volume', 'rm', 'pg_data')).toMatch(/^exit 1.*last copy/);
-  expect(await shoal('failover', 'pg')).toMatch(/^exit 2.*pg fails over to second, and loses .*add --yes/);
+  expect(await shoal('failover', 'pg')).toMatch(/^exit 1.*pg fails over to second, and loses .*add --yes/);
   expect(await shoal('failover', 'pg', '--yes')).toMatch(/^exit 0.*pg runs with its data on second/s);
   expect(await shoal('ps', 'pg_db')).toMatch(/second +running/);
   expect(await shoal('failover', 'pg', '--keep')).toMatch(/^exit 0: pg keeps its present data/);

@@ -47,7 +47,10 @@ it('the data outlives its service, and is deleted only on request', async () => 
   expect(lost).toMatchObject({ code: 1, err: expect.stringContaining('second is alive') });
   expect((await on(first, 'rm', 'shop_db')).out).toContain('kept the data in shop_db: ');
   expect(existsSync(join(volumeFolder(second, 'shop_db'), 'rows'))).toBe(true);
-  expect(await on(first, 'volume', 'prune')).toMatchObject({ code: 2 });
+  expect(await on(first, 'volume', 'prune')).toMatchObject({
+    code: 1,
+    err: expect.stringContaining('--yes'),
+  });
   const pruned = await on(first, 'volume', 'prune', '--yes');
   expect(pruned).toMatchObject({ code: 0, out: expect.stringContaining('deleted shop_db on second') });
   expect(existsSync(volumeFolder(second, 'shop_db'))).toBe(false);

@@ -8,7 +8,7 @@ import type { HostId } from '../../../protocol/base/identity.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { refuseHandover } from '../../../protocol/model/volumes/handover.ts';
-import { anonymousUseOf } from '../../../protocol/model/volumes/of-slot.ts';
+import { anonymousUseOf, volumeLabel } from '../../../protocol/model/volumes/of-slot.ts';
 import { hasLostHome, lostCompanionVolumes } from '../../../protocol/model/volumes/recoveries.ts';
 import { standbysOf } from '../../../protocol/model/volumes/standbys.ts';
 import type { RecoveryStep, StackRecovery } from '../../../protocol/views/backups/recovery.ts';
@@ -24,7 +24,12 @@ import { type ApiAnswer, submitCommand } from '../../loop/core.ts';
 import { failOverByHand } from '../standby/fail-over.ts';
 import { checkRestoreHost } from './data.ts';
 import { fillVolume } from './fill.ts';
-import { lookForRecovery, type RecoveryContext, type VolumeInBackup } from './recovery-plan.ts';
+import {
+  lookForRecovery,
+  plannedNamesOf,
+  type RecoveryContext,
+  type VolumeInBackup,
+} from './recovery-plan.ts';
 import { type RestoreRun, restoreImages, type StackBackup } from './steps.ts';
 
 const recoverBody = z.strictObject({ accepted: z.record(z.string(), z.number().nullable()).optional() });
@@ -50,7 +55,10 @@ export function beginRecovery(
     shortfall: ({ data: { waiting } }) =>
       waiting.length === 0
         ? null
-        : failure('NOT_RUNNING', `${waiting[0]!.name} is still waiting for its data`),
+        : failure(
+            'NOT_RUNNING',
+            `${waiting[0]!.mountedAt ?? waiting[0]!.name} is still waiting for its data`,
+          ),
     async run(report, cancelled) {
       const { recovery, backups, ofImages, plan } = await lookForRecovery(member, stack);
       cancelled.throwIfAborted();
@@ -139,7 +147,11 @@ async function recoverGroup(run: RecoveryRun, steps: RecoveryStep[], plan: Recov
     plan.volumes = plan.volumes.filter(({ name }) => !names.includes(name));
     for (const name of names) {
       const { fixes } = member.loop.read((state) => withoutRecoveryAdvice(state, name));
-      plan.waiting.push({ name, why: firstLineOf(error), fixes });
+      plan.waiting.push({
+        ...member.loop.read((state) => plannedNamesOf(state, name)),
+        why: firstLineOf(error),
+        fixes,
+      });
     }
   }
 }
@@ -154,7 +166,8 @@ function sparedByFailover({ member, recovery }: RecoveryRun, host: HostId): stri
 async function carryOut(run: RecoveryRun, step: RecoveryStep, group: RecoveryStep[]): Promise<unknown> {
   const { member, caller, report, cancelled, filled } = run;
   const { volume, kind, host, aside, setsAside } = step;
-  report({ step: `recovering ${volume} on ${calledHostOf(member, host).name}` });
+  const label = member.loop.read((state) => volumeLabel(state, volume));
+  report({ step: `recovering ${label} on ${calledHostOf(member, host).name}` });
   orFail(member.loop.read((state) => refuseHandover(state, volume, host)));
   if (kind === 'standby')
     return failOverByHand(member, {

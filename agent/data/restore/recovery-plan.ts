@@ -7,7 +7,7 @@ import { stackHasNoneRefusal } from '../../../protocol/control/commands/volumes/
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import { failoverArgOfService } from '../../../protocol/model/volumes/failover-name.ts';
 import { handoverWarnings } from '../../../protocol/model/volumes/handover.ts';
-import { anonymousUseOf } from '../../../protocol/model/volumes/of-slot.ts';
+import { volumeLabel } from '../../../protocol/model/volumes/of-slot.ts';
 import { type RecoverySource, recoverySourcesOf } from '../../../protocol/model/volumes/recoveries.ts';
 import { latestBackupOf } from '../../../protocol/model/volumes/saved.ts';
 import { standbysOf } from '../../../protocol/model/volumes/standbys.ts';
@@ -93,14 +93,17 @@ async function withBackup(
   return { sources: [...kept, ...able], backup };
 }
 
+export function plannedNamesOf(state: State, name: string): Pick<RecoveredVolume, 'name' | 'mountedAt'> {
+  const mountedAt = volumeLabel(state, name);
+  return mountedAt === name ? { name } : { name, mountedAt };
+}
+
 function describeStep(state: State, { volume, kind, host, until }: RecoveryStep): RecoveredVolume {
   const isFinal =
     kind === 'standby' && standbysOf(state, volume).some((one) => one.host === host && one.isFinal);
   const loses = isFinal ? null : `all writes since ${until === null ? 'an unknown time' : formatUtc(until)}`;
-  const use = anonymousUseOf(state, volume);
   return {
-    name: volume,
-    ...(use && { mountedAt: `${use.path} of ${use.task}` }),
+    ...plannedNamesOf(state, volume),
     source: kind,
     host: hostName(state, host),
     until,
@@ -117,12 +120,15 @@ function describe(state: State, recovery: StackRecovery, faults: ReadonlyMap<str
   const waiting = recovery.waiting.map(({ volume, lacking }) => {
     const { why, fixes } = withoutRecoveryAdvice(state, lacking);
     const cause = faults.get(lacking) ?? why;
-    return { name: volume, why: volume === lacking ? cause : `its tasks also need ${lacking}`, fixes };
+    const tied = `its tasks also need ${volumeLabel(state, lacking)}`;
+    return { ...plannedNamesOf(state, volume), why: volume === lacking ? cause : tied, fixes };
   });
   const notes = steps.flatMap(({ volume, host, until, setsAside }) => [
     ...handoverWarnings(state, [volume], host),
     ...newerDataOutOfReach(state, volume, until),
-    ...(setsAside ? [`the files that ${hostName(state, host)} has in ${volume} are set aside`] : []),
+    ...(setsAside
+      ? [`the files that ${hostName(state, host)} has in ${volumeLabel(state, volume)} are set aside`]
+      : []),
   ]);
   const taken = steps.flatMap(({ kind, volume, until }) =>
     kind === 'standby' ? { volume, since: until ?? 0 } : [],

@@ -20,6 +20,7 @@ import { isEmptyFolder } from '../../../protocol/base/formats/empty-folder.ts';
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
 import type { MeshId } from '../../../protocol/base/identity.ts';
 import { formatByteRate, formatBytes as size } from '../../../protocol/base/text/bytes.ts';
+import { volumeLabel } from '../../../protocol/model/volumes/of-slot.ts';
 import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
 import type { OnProgress, Operation } from '../../between/operations/operation.ts';
 import { stagingFolder } from '../../drivers/engine/replace-folder.ts';
@@ -107,6 +108,7 @@ async function restore(
   const { repository, snapshot, path } = wanted;
   refuseFull(source, bytes);
   const show = pacedLine(report);
+  const label = member.loop.read((state) => volumeLabel(state, volume));
   const flags = ['--no-lock', '--verify', '--sparse', '--json'];
   await runRestic(
     member,
@@ -117,7 +119,7 @@ async function restore(
       onOutput(output) {
         const text = Buffer.from(output).toString();
         const done = [...text.matchAll(/"bytes_restored":(\d+),/g)].at(-1)?.[1];
-        if (done) show(Number(done), `${size(bytes)} of ${volume}`);
+        if (done) show(Number(done), `${size(bytes)} of ${label}`);
       },
       signal,
       owner: ownerOf(volume),

@@ -10,10 +10,12 @@ const WAIT_MS = 180_000;
 export function waitForSwitchedStack(
   context: Context,
   stack: string,
+  failedOver: readonly { name: string }[],
   timeoutMs = WAIT_MS,
 ): Promise<FailoverProgress> {
   if (!context.json) context.tell(`waiting for the tasks of ${stack}`);
-  const look = async () => (await context.call('GET /failovers/:stack', { params: { stack } })).data;
+  const query = { volumes: failedOver.map(({ name }) => name).join() };
+  const look = async () => (await context.call('GET /failovers/:stack', { params: { stack }, query })).data;
   return detachable(context, () =>
     pollAgentUntil(look, (now) => now.waitsFor === null || now.hasFailed, { timeoutMs, everyMs: 500 }),
   );

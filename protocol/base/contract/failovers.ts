@@ -2,8 +2,11 @@
 import type { RecoveryRoutes } from './recovery.ts';
 
 export interface FailoverRoutes extends RecoveryRoutes {
-  /** Tells what a stack waits for after a failover, an undo or a recovery. `notes` are about its jobs. */
-  'GET /failovers/:stack': { out: FailoverProgress };
+  /**
+   * Tells what a stack waits for after a failover, an undo or a recovery. `notes` tell what the last failover
+   * of its volumes has meant for its jobs. `volumes` limits that to some of them, separated by commas.
+   */
+  'GET /failovers/:stack': { query: { volumes?: string }; out: FailoverProgress };
   /** Tells what `POST /failovers/:stack` would do and what it would cost, and changes nothing. */
   'GET /failovers/:stack/plan': { query: { action?: FailoverSubcommand; to?: string }; out: FailoverPlan };
   /**

@@ -22,7 +22,7 @@ interface RecoveryRequest {
 export interface RecoveryPlan {
   volumes: RecoveredVolume[];
   /** the volumes whose tasks go on waiting */
-  waiting: { name: string; why: string; fixes: Fix[] }[];
+  waiting: { name: string; mountedAt?: string; why: string; fixes: Fix[] }[];
   /** the images that the live hosts lack, and that come from the latest backup */
   images: string[];
   notes: string[];

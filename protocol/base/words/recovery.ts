@@ -18,6 +18,9 @@ export const recoveryRow = ({ name, mountedAt, source, host, loses }: RecoveredV
   loses ?? 'nothing',
 ];
 
+export const waitingVolumeLines = ({ waiting }: RecoveryPlan): string[] =>
+  waiting.map(({ name, mountedAt = name, why }) => `${mountedAt} keeps waiting: ${why}`);
+
 export const recoveredImageText = (image: string): string =>
   `the image ${image} comes from the latest backup`;
 

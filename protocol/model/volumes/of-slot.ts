@@ -239,6 +239,12 @@ export function anonymousUseOf(state: State, volume: string): AnonymousVolumeRec
   return use && !specsIn(state).some((spec) => volumeSources(spec).includes(volume)) ? use : undefined;
 }
 
+/** Names a volume for people: an anonymous one as `/data of shop_cache.1`. Commands need its real name. */
+export function volumeLabel(state: State, volume: string): string {
+  const use = anonymousUseOf(state, volume);
+  return use ? `${use.path} of ${use.task}` : volume;
+}
+
 function slotOfAnonymous(state: State, volume: string): Slot | undefined {
   const use = anonymousRecordOf(state, volume);
   return use?.isFormer === false ? use.slot : undefined;

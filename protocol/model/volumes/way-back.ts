@@ -3,7 +3,7 @@
 import type { State } from '../../base/state.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';
 import { type SetAsideVolume, setAsideVolumes } from './aside.ts';
-import { servicesUsingVolume, writtenVolumesOf } from './of-slot.ts';
+import { servicesUsingVolume, volumeLabel, writtenVolumesOf } from './of-slot.ts';
 
 /**
  * Returns the volumes that the same failover or restore has set aside. Their data is of one moment, so they
@@ -27,7 +27,8 @@ export function partialRevertWarnings(state: State, going: readonly string[]): s
   const others = [...state.services.values()]
     .filter(({ stack }) => stack !== null && stacks.includes(stack))
     .flatMap((service) => service.slots.flatMap((slot) => writtenVolumesOf(state, service, slot)))
-    .filter((volume) => !going.includes(volume));
+    .filter((volume) => !going.includes(volume))
+    .map((volume) => volumeLabel(state, volume));
   if (others.length === 0) return [];
   return [
     `the data in ${[...new Set(others)].sort().join(', ')} does not go back, so it may not match the rest`,

@@ -71,7 +71,10 @@ function neededServices(state: State, service: Service): Service[] {
 /** Returns the verdict for those addresses of a service at which a task accepts connections. */
 function judgeService(state: State, service: Service): Verdict {
   if (isStoppedOrScaledToZero(service)) return STOPPED;
-  const [missing] = neededServices(state, service).flatMap((one) => whyMissing(state, one) ?? []);
+  // A service with data is likelier to be the cause than a worker that misses it too.
+  const [missing] = neededServices(state, service)
+    .sort((a, b) => Number(isStateful(state, b)) - Number(isStateful(state, a)))
+    .flatMap((one) => whyMissing(state, one) ?? []);
   if (missing) return atRisk(missing);
   const hasErrorPage = frontPageProbeResults(state, service).some(
     ({ answer }) => answer.flaw === 'server-error',

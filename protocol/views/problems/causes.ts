@@ -6,6 +6,7 @@
 import { awaitedDependencyOfSlot } from '../../auction/slots/dependencies.ts';
 import { servingClaim } from '../../auction/slots/slots.ts';
 import { unmetDependency } from '../../auction/start-order/awaited.ts';
+import { stackMates, withDependencies } from '../../auction/start-order/dependency-down.ts';
 import type { Problem } from '../../base/contract/problems.ts';
 import { causalRoleOf, problemSubjectId } from '../../base/formats/problem-kinds.ts';
 import type { Slot } from '../../base/slot.ts';
@@ -61,7 +62,7 @@ function dependenciesDown(look: Look, report: ServiceReport): Causes {
   const { table } = look.state;
   const claims = slotsDown(look, report).flatMap((slot) => entriesOf(table, 'claim', slot));
   if (claims.some(({ body }) => body.lastFailure && isStartFailure(body.lastFailure))) return [];
-  return report.service.dependsOn
+  const named = report.service.dependsOn
     .filter(({ required, condition }) => required && condition !== 'service_completed_successfully')
     .flatMap(({ service }) => ofTopics(look, serviceIdOf(table, service), 'tasks'))
     .filter((problem) => {
@@ -70,6 +71,15 @@ function dependenciesDown(look: Look, report: ServiceReport): Causes {
       const isLooping = problem.kind === 'crashing' && tasks.every(({ restarts }) => restarts);
       return isLooping || problem.severity === 'critical' || tasks.every(({ state }) => state !== 'running');
     });
+  return [...named, ...dataOutOfReach(look, report)];
+}
+
+/** An app also needs the database that only its migration depends on. */
+function dataOutOfReach(look: Look, { service }: ServiceReport): Causes {
+  return [...withDependencies(service, stackMates(look.state, service))]
+    .filter(({ id }) => id !== service.id)
+    .flatMap(({ id }) => ofTopics(look, id, 'tasks'))
+    .filter(({ kind, severity }) => kind === 'waits-for-data' && severity === 'critical');
 }
 
 /** Lists what an update waits for. If there is nothing, the update has failed by itself. */

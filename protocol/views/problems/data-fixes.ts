@@ -31,7 +31,7 @@ import { failoverArgOfVolume } from '../../model/volumes/failover-name.ts';
 import { homesOnOtherHosts, volumeHome } from '../../model/volumes/home.ts';
 import { isOnEachHost } from '../../model/volumes/known.ts';
 import { lostHostName } from '../../model/volumes/lost.ts';
-import { anonymousUseOf } from '../../model/volumes/of-slot.ts';
+import { anonymousUseOf, volumeLabel } from '../../model/volumes/of-slot.ts';
 import { hasLostHome, recoveriesOf } from '../../model/volumes/recoveries.ts';
 import { bestStandby, lostWritesText, standbysOf, willAutoFailOver } from '../../model/volumes/standbys.ts';
 import { planRecovery, refuseRecovery, type StackRecovery } from '../backups/recovery.ts';
@@ -48,7 +48,7 @@ export const dataHostsOfTask = (state: State, service: Service, slot: Slot): Hos
   homesOnOtherHosts(state, service, slot, '');
 
 export function bringHostBackFix(state: State, host: HostId, name = hostName(state, host)): Fix {
-  const givenUp = volumesAbandonedOn(state, host);
+  const givenUp = volumesAbandonedOn(state, host).map((volume) => volumeLabel(state, volume));
   const effect =
     givenUp.length === 0
       ? 'and lose nothing'
@@ -74,14 +74,11 @@ function lossOf(state: State, steps: readonly Step[]): string | null {
   const until = Math.min(...older.map((one) => one.until ?? 0));
   const ofOlder = `all writes since ${until > 0 ? formatUtc(until) : 'an unknown time'}`;
   if (ofStandbys === null) return ofOlder;
-  return `${ofOlder} in ${namesOf(older)}; ${namesOf(taken)} will lose ${ofStandbys}`;
+  return `${ofOlder} in ${namesOf(state, older)}; ${namesOf(state, taken)} will lose ${ofStandbys}`;
 }
 
-const namesOf = (steps: readonly Step[]): string =>
-  shortList(
-    steps.map(({ volume }) => volume),
-    5,
-  );
+const namesOf = (state: State, steps: readonly Step[]): string =>
+  shortList(steps.map(({ volume }) => volumeLabel(state, volume)).sort(), 5);
 
 function recoverFix(state: State, stack: string, { groups, empty }: StackRecovery): Fix {
   const steps = groups.flat();
@@ -92,7 +89,7 @@ function recoverFix(state: State, stack: string, { groups, empty }: StackRecover
   const isGuess = steps.every(({ kind, until }) => kind === 'backup' && until === null);
   const does = isGuess
     ? 'restores a backup if you have made one'
-    : `brings back the newest data of ${namesOf(steps)}`;
+    : `brings back the newest data of ${namesOf(state, steps)}`;
   const losses = [empty.length > 0 && `all data in ${emptied}`, lossOf(state, steps)];
   return {
     command: shoalCommand('recover', stack),
@@ -210,7 +207,7 @@ export function newerDataOutOfReach(state: State, volume: string, until: Millis 
 
 /** For a lost volume that a recovery leaves waiting. The fixes lack the return of its host. */
 export function withoutRecoveryAdvice(state: State, volume: string): { why: string; fixes: NonEmptyFixes } {
-  const why = `shoal knows of no usable copy of ${volume}`;
+  const why = `shoal knows of no usable copy of ${volumeLabel(state, volume)}`;
   const home = volumeHome(state, volume);
   if (home === null || lostHostName(state, volume) !== null)
     return { why, fixes: [ownBackupFix(state, volume), emptyFix(state, volume)] };

@@ -8,6 +8,7 @@ import type { State } from '../../base/state.ts';
 import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import type { Service } from '../../model/services/read.ts';
 import { type LostJobWork, outstandingLostWork, recordedLostWork } from '../../model/volumes/lost-work.ts';
+import { volumeLabel } from '../../model/volumes/of-slot.ts';
 import { newerValuesCause } from '../queries/newer-values.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type ProblemCheck, shoalCommand } from './finding.ts';
@@ -52,7 +53,7 @@ export function withOlderDataFirst(state: State, service: Service, problem: Prob
 }
 
 export const lostJobWorkProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
-  const volumes = missingWork(state, service).map(({ volume }) => volume);
+  const volumes = missingWork(state, service).map(({ volume }) => volumeLabel(state, volume));
   if (volumes.length === 0) return null;
   return {
     kind: 'job-undone',

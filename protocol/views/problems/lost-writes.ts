@@ -8,7 +8,7 @@ import { hostArgument, hostName } from '../../membership/verdict/view.ts';
 import { type AbandonedWrites, volumesLeftWith, wasLeftByTask } from '../../model/volumes/abandoned.ts';
 import { anonymousVolumesOf } from '../../model/volumes/anonymous.ts';
 import { oldestFailoverDataAt, openStackFailovers } from '../../model/volumes/failovers.ts';
-import { anonymousUseOf } from '../../model/volumes/of-slot.ts';
+import { anonymousUseOf, volumeLabel } from '../../model/volumes/of-slot.ts';
 import { failedOverProblem, revertFix } from './failed-over.ts';
 import { type ProblemCheck, shoalCommand } from './finding.ts';
 
@@ -45,12 +45,10 @@ export const lostWritesProblem: ProblemCheck<AbandonedWrites> = (state, writes) 
   const { volume, host, at, wroteUntil, keptIn } = writes;
   const name = hostName(state, host);
   const save = shoalCommand('volume', 'backup', keptIn, '--host', hostArgument(state, host));
-  const anonymous = anonymousUseOf(state, volume);
-  const subject = anonymous ? `${anonymous.path} of ${anonymous.task}` : volume;
   return {
     kind: 'lost-writes',
     severity: 'warning',
-    text: `${subject} is missing the writes on ${name} from ${formatUtc(at)} to ${formatUtc(wroteUntil + 999)}`,
+    text: `${volumeLabel(state, volume)} is missing the writes on ${name} from ${formatUtc(at)} to ${formatUtc(wroteUntil + 999)}`,
     cause: `${name} did not answer when its copy was given up, and has returned with those writes; its earlier writes are missing too, unless the data in use has them`,
     done: null,
     fixes: [

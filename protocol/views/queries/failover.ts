@@ -57,12 +57,16 @@ function lateTasks(state: State, service: Service): { text: string; isStuck?: bo
   });
 }
 
-export function failoverProgress(state: State, stack: string): FailoverProgress {
+/** `noted`: the volumes that the notes are about, since those of an earlier outage would mislead. */
+export function failoverProgress(state: State, stack: string, noted?: string[]): FailoverProgress {
   const failovers = allVolumeFailovers(state).filter(
     (one) => stackOfFailover(state, one) === stack && one.stamp === lastFailoverStamp(state, one.volume),
   );
-  const jobs =
-    failovers.length > 0 ? describeFailoverJobs(state, failovers) : { running: [], failures: [], notes: [] };
+  const jobs = describeFailoverJobs(state, failovers);
+  const { notes } = describeFailoverJobs(
+    state,
+    failovers.filter(({ volume }) => noted?.includes(volume) ?? true),
+  );
   const services = [...state.services.values()].filter((one) => failoverArgOfService(one) === stack);
   const tasks = services.flatMap((service) => lateTasks(state, service));
   const volumes = failovers
@@ -71,5 +75,5 @@ export function failoverProgress(state: State, stack: string): FailoverProgress 
   const stuck = tasks.find(({ isStuck }) => isStuck);
   const [failure] = stuck && volumes.length === 0 ? [...jobs.failures, stuck.text] : jobs.failures;
   const [waitsFor = null] = [...tasks.map(({ text }) => text), ...volumes, ...jobs.running];
-  return { waitsFor: failure ?? waitsFor, hasFailed: failure !== undefined, notes: jobs.notes };
+  return { waitsFor: failure ?? waitsFor, hasFailed: failure !== undefined, notes };
 }

@@ -2,7 +2,7 @@
 
 import { isDeployJob } from '../../auction/jobs/former-runs.ts';
 import type { VolumeRewind } from '../../auction/standby/older-data.ts';
-import { stackMates } from '../../auction/start-order/dependency-down.ts';
+import { dependsOn, stackMates } from '../../auction/start-order/dependency-down.ts';
 import type { Fix } from '../../base/contract/problems.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
@@ -15,8 +15,14 @@ import { isOneOff, type Service } from '../../model/services/read.ts';
 import type { Release } from '../../model/services/releases/record.ts';
 import { withSetup } from '../../model/services/releases/setup.ts';
 import { versionsOf } from '../../model/services/releases/versions.ts';
+import { isDatabasePath } from '../../model/volumes/anonymous.ts';
 import { allVolumeFailovers } from '../../model/volumes/aside.ts';
-import { servicesUsingVolume, slotVolumeNames } from '../../model/volumes/of-slot.ts';
+import {
+  servicesUsingVolume,
+  slotVolumeNames,
+  sourcesByTarget,
+  volumeLabel,
+} from '../../model/volumes/of-slot.ts';
 import { dataRewindsOf } from '../../model/volumes/rewinds.ts';
 import { stackBackupBefore } from '../../model/volumes/saved.ts';
 import { sourcesHiddenBy } from './fallback-data.ts';
@@ -51,12 +57,32 @@ function valuesSince({ releases, spec }: Service, since: Millis): Pick<NewerValu
   return { values, version };
 }
 
-/** Returns what a service has got since the oldest of this data. */
-function newerThan(service: Service, data: readonly VolumeRewind[]): NewerValues | undefined {
-  return data
-    .toSorted((a, b) => a.since - b.since)
-    .map((one) => ({ ...one, service, ...valuesSince(service, one.since) }))
-    .find(({ values }) => values.length > 0);
+const valuesOf = ({ spec }: Service): string[] => [
+  ...fileUses(spec).map(({ kind, name }) => `${kind} ${name}`),
+  ...(spec.TaskTemplate.ContainerSpec.Env ?? []).map((entry) => `variable ${entry.split('=')[0]}`),
+];
+
+/**
+ * A value that a server shares with its clients, such as a password, is in the server's data, and not in
+ * their uploads. Without such a server, any volume may hold it.
+ */
+function mayHoldValue(state: State, service: Service, volume: string, value: string): boolean {
+  const holders = stackMates(state, service).filter((one) => valuesOf(one).includes(value));
+  const isServer = (one: Service): boolean =>
+    [...sourcesByTarget(one.spec).keys()].some(isDatabasePath) ||
+    (one.dependsOn.length === 0 && holders.some((client) => dependsOn(client, one)));
+  const servers = holders.filter(isServer);
+  return servers.length === 0 || servicesUsingVolume(state, volume).some((one) => servers.includes(one));
+}
+
+/** Returns what a service has got since the oldest of this data that may hold such a value. */
+function newerThan(state: State, service: Service, data: readonly VolumeRewind[]): NewerValues | undefined {
+  for (const { volume, since } of data.toSorted((a, b) => a.since - b.since)) {
+    const { values: all, version } = valuesSince(service, since);
+    const values = all.filter((value) => mayHoldValue(state, service, volume, value));
+    if (values.length > 0) return { service, volume, since, values, version };
+  }
+  return undefined;
 }
 
 /** The history has the way back that loses no data, and the backup has one that reaches further. */
@@ -84,7 +110,9 @@ const waysBack = (state: State, all: readonly NewerValues[]): Fix[] =>
 export function newerValueWarnings(state: State, data: readonly VolumeRewind[]): string[] {
   const users = data.flatMap(({ volume }) => servicesUsingVolume(state, volume));
   const services = new Set(users.flatMap((user) => stackMates(state, user)));
-  const newer = [...services].filter((one) => !isOneOff(one)).flatMap((one) => newerThan(one, data) ?? []);
+  const newer = [...services]
+    .filter((one) => !isOneOff(one))
+    .flatMap((one) => newerThan(state, one, data) ?? []);
   if (newer.length === 0) return [];
   const listed = (names: string[]): string => shortList([...new Set(names)], MAX_NAMED);
   const values = listed(newer.flatMap((one) => one.values).sort());
@@ -115,7 +143,7 @@ function rewindsSinceVersion(state: State, service: Service): VolumeRewind[] {
  * nothing, or the service was changed afterwards.
  */
 export const valuesNewerThanData = (state: State, service: Service): NewerValues | undefined =>
-  newerThan(service, rewindsSinceVersion(state, service));
+  newerThan(state, service, rewindsSinceVersion(state, service));
 
 /**
  * Explains the failure of a service by its newer values. A gateway fails through its backends, so the values
@@ -133,7 +161,7 @@ export function newerValuesCause(state: State, service: Service): { text: string
   const values = shortList([...new Set(all.flatMap((one) => one.values))], MAX_NAMED);
   const owners = shortList(all.map((one) => one.service.name).sort(), MAX_NAMED);
   return {
-    text: `the data of ${first.volume} went back to ${formatUtc(first.since)}, and is older than the ${values} of ${owners}`,
+    text: `the data of ${volumeLabel(state, first.volume)} went back to ${formatUtc(first.since)}, and is older than the ${values} of ${owners}`,
     fixes: waysBack(state, all),
   };
 }

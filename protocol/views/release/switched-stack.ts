@@ -28,8 +28,8 @@ function whyVisitorsFail(state: State, service: Service): string | undefined {
   return older ? `${why}; ${older.text}` : why;
 }
 
-export function switchedStackProgress(state: State, stack: string): FailoverProgress {
-  const ofTasks = failoverProgress(state, stack);
+export function switchedStackProgress(state: State, stack: string, noted?: string[]): FailoverProgress {
+  const ofTasks = failoverProgress(state, stack, noted);
   if (ofTasks.waitsFor !== null) return ofTasks;
   const services = [...state.services.values()].filter(
     (one) => failoverArgOfService(one) === stack && !isStopped(one) && !one.schedule,

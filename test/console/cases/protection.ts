@@ -109,8 +109,9 @@ export function cases(bed: () => Bed): void {
     await dialog.getByText(/safe_files keeps waiting: .*restic needs Docker/).waitFor();
     expect(await seriousFindings(page)).toEqual([]);
     await dialog.getByRole('button', { name: 'Recover', exact: true }).click();
-    // The dialog closes with the problem that has opened it.
-    await dialog.waitFor({ state: 'hidden' });
+    await dialog.getByText('safe_rows has got the standby copy').waitFor();
+    await dialog.getByText(/safe_files keeps waiting/).waitFor();
+    await page.keyboard.press('Escape');
     await bed().open('#/volumes');
     await row(/^safe_rows h[123] (in use|last pause)/);
     await row(/^safe_pages h1 in use/);

@@ -174,7 +174,7 @@ describe.skipIf(!installed.ok)('a mesh with two stacks, a zone and a deployer', 
     const migrations = await redis('get', 'migrations');
     await deploy(bed, 4, 'crm', crm('2'), ...FAST);
     const back = ['restore', 'crm', '--at', 'latest', '--overwrite'];
-    expect(await cli(bed.host(4), ...back)).toMatchObject({ code: 2 });
+    expect(await cli(bed.host(4), ...back)).toMatchObject({ code: 1, err: expect.stringContaining('--yes') });
     expect(await redis('get', 'migrations')).toBe(`${migrations}2`);
     console.info(await fresh(...back, '--yes'));
     expect(await redis('get', 'migrations')).toBe(migrations);

@@ -55,7 +55,7 @@ describe.skipIf(!installed.ok)('a zone', () => {
     });
     await untilNamed(bind, NAME, bed.hosts());
     expect(await cli(bed.host(2), 'domains', 'zone', 'take', 'old.z.test')).toMatchObject({
-      code: 2,
+      code: 1,
       err: expect.stringContaining('A 127.0.0.9'),
     });
     expect(await bind.transfer()).toEqual(expect.arrayContaining(before));

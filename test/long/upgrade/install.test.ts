@@ -224,7 +224,7 @@ describe.skipIf(!ready.ok)('a package', () => {
     expect(ok(await inside(first, 'getent ahostsv4 web.shop.shoal.internal'))).toContain(
       (await placed(bed, there!)).address,
     );
-    expect((await inside(first, 'shoal uninstall </dev/null')).code).toBe(2);
+    expect((await inside(first, 'shoal uninstall </dev/null')).code).toBe(1);
     ok(await inside(first, 'shoal uninstall --yes'));
     expect(ok(await inside(first, `find ${OWN.join(' ')} /run/shoal -mindepth 1 2>/dev/null || true`))).toBe(
       '',

@@ -97,7 +97,7 @@ describe.skipIf(!ready.ok)('the volumes of hosts in use', () => {
     await untilCopied(bed, primary, Date.now());
     await sh(primary, `docker run -d --init --name plain -v own:/data ${BUSYBOX_IMAGE} sleep 1d`);
     const asked = await volumes(primary, '1G');
-    expect(asked).toEqual({ code: 2, text: expect.stringMatching(/pg_db.*plain.*--yes/s) });
+    expect(asked).toEqual({ code: 1, text: expect.stringMatching(/pg_db.*plain.*--yes/s) });
     for (const index of [primary, 3 - primary]) {
       expect(await volumes(index, '1G --yes')).toMatchObject({
         code: 0,

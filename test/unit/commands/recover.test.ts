@@ -43,7 +43,11 @@ it('prints the plan, asks once, and ends with 0 when the stack runs', async () =
 
 it('changes nothing after a no, without a terminal, or in a dry run', async () => {
   expect(await recover([], {}, RUNS, '\n')).toMatchObject({ code: 1, recoveries: 0 });
-  expect(await recover([], {})).toMatchObject({ recoveries: 0, err: expect.stringContaining('add --yes') });
+  expect(await recover([], {})).toMatchObject({
+    code: 1,
+    recoveries: 0,
+    err: expect.stringContaining('add --yes'),
+  });
   expect(await recover(['--dry-run'], {})).toMatchObject({ code: 0, recoveries: 0 });
 });
 

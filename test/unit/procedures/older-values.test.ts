@@ -7,6 +7,7 @@ import { publishHost } from '../../../protocol/membership/verdict/self.ts';
 import { fileUses } from '../../../protocol/model/files/uses.ts';
 import { readFileContent } from '../../../protocol/model/objects/files/content.ts';
 import { serviceNamed } from '../../../protocol/model/services/find.ts';
+import { newerValuesCause } from '../../../protocol/views/queries/newer-values.ts';
 import { switchedStackProgress } from '../../../protocol/views/release/switched-stack.ts';
 import { latestStackReleaseId } from '../../../protocol/views/trial/failing-path.ts';
 import { from, newMesh, service } from './crm.ts';
@@ -142,4 +143,18 @@ describe('a site whose app stays healthy, but cannot log in', () => {
     await probe(10);
     expect([site.password(), progress().waitsFor]).toEqual(['old', null]);
   });
+});
+
+it('does not name a secret that the standby of the database has, although the uploads are older', async () => {
+  const { mesh, bed } = await website(true);
+  pullPlug(bed, mesh.homeOf('crm_db'));
+  await play(bed, 60_000);
+  const { volumes, notes } = await mesh.order<RecoveryPlan>(
+    'POST /stacks/:stack/recover',
+    {},
+    { stack: 'crm' },
+  );
+  expect(volumes.map(({ source }) => source)).toEqual(['standby', 'backup']);
+  expect(notes.join()).not.toContain('secret');
+  expect(newerValuesCause(mesh.state(), serviceNamed(mesh.state(), 'crm_app')!)).toBeNull();
 });

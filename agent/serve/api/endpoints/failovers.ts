@@ -35,7 +35,9 @@ const stackIn = (request: ApiRequest): string => request.params['stack'] ?? '';
 
 export const failoverEndpoints = {
   'GET /failovers/:stack': async (request) => ({
-    data: readState(request, (state) => switchedStackProgress(state, stackIn(request))),
+    data: readState(request, (state) =>
+      switchedStackProgress(state, stackIn(request), request.query.get('volumes')?.split(',')),
+    ),
   }),
   'GET /failovers/:stack/plan': async (request) => {
     const { action, to } = validateBody(planQuery, Object.fromEntries(request.query));

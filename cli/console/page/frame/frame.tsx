@@ -1,4 +1,5 @@
 /** The frame around every screen: navigation, search, the number of problems, and the age of the view. */
+import { RecoveryDialog } from '../parts/recovery.tsx';
 import './frame.css';
 import { useEffect, useErrorBoundary, useMemo, useRef } from 'preact/hooks';
 import { count, Empty, Failed, OnDemand, Page, State } from '../parts/index.ts';
@@ -73,6 +74,7 @@ export function Frame() {
         <LinkNotice />
         {hasView.value && <Screen key={`${screen}/${name}`} row={row} />}
       </main>
+      <RecoveryDialog />
     </div>
   );
 }

@@ -1,27 +1,66 @@
 /** The button that recovers a stack. It asks first, with the plan that the agent has made. */
-import { useState } from 'preact/hooks';
+
+import { signal } from '@preact/signals';
 import type { RecoveryPlan } from '../../../../protocol/base/contract/recovery.ts';
-import { acceptRecovery, recoveredImageText, recoveryRow } from '../../../../protocol/base/words/recovery.ts';
+import {
+  acceptRecovery,
+  recoveredImageText,
+  recoveryRow,
+  waitingVolumeLines,
+} from '../../../../protocol/base/words/recovery.ts';
 import { runOperation } from '../connection/operation.ts';
+import { now } from '../frame/clock.ts';
 import { Button } from './button.tsx';
 import { Sentence } from './command.tsx';
-import { Confirm } from './dialog.tsx';
+import { Confirm, Dialog } from './dialog.tsx';
 import { Notice } from './state.tsx';
 import { useCall } from './use-call.ts';
 import { messageOf } from './words.ts';
 
-const waitingLines = ({ waiting }: RecoveryPlan): string[] =>
-  waiting.map(({ name, why }) => `${name} keeps waiting: ${why}`);
+/** The dialog is not part of its button, which vanishes with the problem that the recovery ends. */
+const shown = signal<{ stack: string; result?: RecoveryPlan } | null>(null);
 
-function Question({ stack, onClose }: { stack: string; onClose: () => void }) {
+function close(): void {
+  shown.value = null;
+}
+
+const Warnings = ({ texts }: { texts: string[] }) =>
+  texts.map((text) => (
+    <Notice key={text} tone="bad">
+      <Sentence text={text} />
+    </Notice>
+  ));
+
+function Result({ stack, result }: { stack: string; result: RecoveryPlan }) {
+  const waiting = waitingVolumeLines(result);
+  const input = waiting.length > 0 ? null : { params: { stack } };
+  const { data, error } = useCall('GET /failovers/:stack', input, [now.value]);
+  const failure = error
+    ? messageOf(error)
+    : data?.hasFailed && `${stack} is not serving yet: ${data.waitsFor}`;
+  return (
+    <Dialog title={`Recovery of ${stack}`} onClose={close}>
+      {result.volumes.map(recoveryRow).map(([name, source]) => (
+        <p key={name}>
+          {name} has got {source}.
+        </p>
+      ))}
+      <Warnings texts={failure ? [failure] : waiting} />
+      {data?.waitsFor === null && <Notice tone="ok">{stack} is running</Notice>}
+      {data?.waitsFor && !failure && <p class="muted">Waiting: {data.waitsFor}</p>}
+    </Dialog>
+  );
+}
+
+function Question({ stack }: { stack: string }) {
   const params = { stack };
   const { data: plan, error } = useCall('GET /stacks/:stack/recover', { params });
   async function run(): Promise<void> {
     const body = plan ? acceptRecovery(plan) : {};
     const result = await runOperation<RecoveryPlan>('POST /stacks/:stack/recover', { params, body });
-    if (result.waiting.length > 0) throw new Error(waitingLines(result).join('; '));
+    shown.value = { stack, result };
   }
-  const warnings = error ? [messageOf(error)] : plan ? waitingLines(plan) : [];
+  const warnings = error ? [messageOf(error)] : plan ? waitingVolumeLines(plan) : [];
   const notes = plan ? [...plan.images.map(recoveredImageText), ...plan.notes] : [];
   return (
     <Confirm
@@ -29,7 +68,7 @@ function Question({ stack, onClose }: { stack: string; onClose: () => void }) {
       verb="Recover"
       command={['shoal', 'recover', stack]}
       run={run}
-      onClose={onClose}
+      onClose={() => shown.value?.result ?? close()}
       isDanger
       isReady={Boolean(plan?.volumes.length || plan?.images.length)}
     >
@@ -45,24 +84,25 @@ function Question({ stack, onClose }: { stack: string; onClose: () => void }) {
           <Sentence text={note} />
         </p>
       ))}
-      {warnings.map((warning) => (
-        <Notice key={warning} tone="bad">
-          <Sentence text={warning} />
-        </Notice>
-      ))}
+      <Warnings texts={warnings} />
     </Confirm>
   );
 }
 
+export function RecoveryDialog() {
+  if (!shown.value) return null;
+  const { stack, result } = shown.value;
+  return result ? <Result stack={stack} result={result} /> : <Question stack={stack} />;
+}
+
 /** `stack` may also be the name of a service that has no stack. */
 export function RecoverStackButton({ stack }: { stack: string }) {
-  const [isOpen, setOpen] = useState(false);
+  function open(): void {
+    shown.value = { stack };
+  }
   return (
-    <>
-      <Button changes="admin" aria-label={`Recover ${stack}`} onClick={() => setOpen(true)}>
-        Recover
-      </Button>
-      {isOpen && <Question stack={stack} onClose={() => setOpen(false)} />}
-    </>
+    <Button changes="admin" aria-label={`Recover ${stack}`} onClick={open}>
+      Recover
+    </Button>
   );
 }

@@ -27,6 +27,7 @@ import {
 import { describeLostWrites, isFailoverUndoable, stackOfFailover } from '../../../model/volumes/failovers.ts';
 import { handoverWarnings, whyTwoWriters } from '../../../model/volumes/handover.ts';
 import { copyLeftBehindAt, homeChosenAt, lastFailoverStamp, writeHome } from '../../../model/volumes/home.ts';
+import { volumeLabel } from '../../../model/volumes/of-slot.ts';
 import { partialRevertWarnings, setAsideOriginAndTime } from '../../../model/volumes/way-back.ts';
 import { olderDataWarnings } from '../../../views/queries/lost-jobs.ts';
 import { failOverToSetAside, whyNotRevertible } from './aside.ts';
@@ -164,7 +165,8 @@ export function planUndoFailover(
   const names = [...asides.map(({ of }) => of), ...copies].sort();
   const since = Math.min(...asides.map(({ takeover = 0 }) => hlcWall(takeover)));
   const why = whyTwoWriters(state, names, host);
-  const loss = `${stack} goes back to its data on ${there}, and loses the writes since ${formatUtc(since)}, in ${names.join(', ')}`;
+  const labels = names.map((name) => volumeLabel(state, name));
+  const loss = `${stack} goes back to its data on ${there}, and loses the writes since ${formatUtc(since)}, in ${labels.join(', ')}`;
   const plan = {
     cost: [
       loss,

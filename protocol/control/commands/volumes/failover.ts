@@ -27,7 +27,7 @@ import { fenceSuccessors, seesLiveMajority } from '../../../model/volumes/fenced
 import { handoverWriteRisk } from '../../../model/volumes/handover.ts';
 import { volumeHome } from '../../../model/volumes/home.ts';
 import { knownVolumeNames } from '../../../model/volumes/known.ts';
-import { isVolumeUsedBy, servicesUsingVolume } from '../../../model/volumes/of-slot.ts';
+import { isVolumeUsedBy, servicesUsingVolume, volumeLabel } from '../../../model/volumes/of-slot.ts';
 import {
   bestStandby,
   type KnownStandby,
@@ -173,9 +173,10 @@ function notesOf(state: State, stack: string, steps: FailoverStep[]): string[] {
   const awaited = left.filter((volume) =>
     servicesUsingVolume(state, volume).some((one) => isVolumeUsedBy(state, one, volume)),
   );
-  if (awaited.length > 0) notes.push(`the tasks that use ${awaited.join(', ')} go on waiting for their data`);
+  const listed = (names: string[]): string => names.map((name) => volumeLabel(state, name)).join(', ');
+  if (awaited.length > 0) notes.push(`the tasks that use ${listed(awaited)} go on waiting for their data`);
   if (current.length > 0)
-    notes.push(`the data in ${current.join(', ')} does not go back in time, so it may not match the rest`);
+    notes.push(`the data in ${listed(current)} does not go back in time, so it may not match the rest`);
   return notes;
 }
 
