@@ -57,7 +57,7 @@ function whyMissing(state: State, service: Service): string | null {
  * Many files leave `depends_on` out, so requests may need any service of the stack that does not depend on
  * this one. One that was switched off on purpose counts only if it may be a database.
  */
-function neededServices(state: State, service: Service): Service[] {
+export function neededServices(state: State, service: Service): Service[] {
   const stack = stackMates(state, service);
   const declared = withDependencies(service, stack);
   function mayBeNeeded(one: Service): boolean {

@@ -7,7 +7,7 @@ import { stackMates } from '../../auction/start-order/dependency-down.ts';
 import type { Fix, Problem } from '../../base/contract/problems.ts';
 import { MANUAL_FIXES } from '../../base/formats/cures.ts';
 import { groupProblems, problemsToFix } from '../../base/formats/problem-groups.ts';
-import { problemSubjectId } from '../../base/formats/problem-kinds.ts';
+import { causalRoleOf, problemSubjectId } from '../../base/formats/problem-kinds.ts';
 import { compareByKey } from '../../base/formats/state.ts';
 import type { State } from '../../base/state.ts';
 import { isDrillStack } from '../../base/words/clones.ts';
@@ -72,6 +72,7 @@ import { portOrNameClashProblem } from './service-fault.ts';
 import { stackExpiresProblem } from './stack-expires.ts';
 import { standbyLateProblem } from './standby-late.ts';
 import { stoppedDataGoneProblem } from './stopped-data.ts';
+import { withStoppedDependencyFirst } from './stopped-dependency.ts';
 import { alertTargetProblem } from './targets.ts';
 import { tasksMissingProblem } from './tasks-missing.ts';
 import { unencryptedHostProblem, unencryptedServiceProblem } from './unencrypted.ts';
@@ -189,6 +190,16 @@ export function serviceFixes(state: State, services: readonly Service[]): (servi
   };
 }
 
+/** A service may fail through no fault of its release. */
+function withLikelyCausesFirst(state: State, service: Service, problem: Problem): Problem {
+  const isFailing =
+    ['failure', 'answers'].includes(causalRoleOf(problem)) || problem.kind === 'requests-fail';
+  if (!isFailing) return problem;
+  const explained = withOlderDataFirst(state, service, problem);
+  // A fence pauses tasks, whatever they depend on.
+  return problem.kind === 'frozen' ? explained : withStoppedDependencyFirst(state, service, explained);
+}
+
 export function listProblems(
   state: State,
   reports: readonly ServiceReport[] = [...state.services.values()].map((one) => serviceReport(state, one)),
@@ -226,12 +237,12 @@ export function listProblems(
         find(isStopped(one.service) ? OF_STOPPED : ofServices, one, one.info.id, {
           type: 'service',
           name: one.info.name,
-        }).map((problem) => withOlderDataFirst(state, one.service, problem)),
+        }).map((problem) => withLikelyCausesFirst(state, one.service, problem)),
       ),
     ...domainsOf(state).flatMap((one) =>
       find(OF_DOMAINS, one, one.name, { type: 'domain', name: one.name }).map((problem) => {
         const service = lastRoutedService(one);
-        return service ? withOlderDataFirst(state, service, problem) : problem;
+        return service ? withLikelyCausesFirst(state, service, problem) : problem;
       }),
     ),
     ...publicZones(state).flatMap((one) => find(OF_ZONES, one, one.name, { type: 'domain', name: one.name })),

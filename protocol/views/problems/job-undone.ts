@@ -3,7 +3,6 @@
 import { areDependantsRolledBack, currentJobRuns } from '../../auction/standby/repeat-jobs.ts';
 import { stackMates } from '../../auction/start-order/dependency-down.ts';
 import type { Fix, Problem } from '../../base/contract/problems.ts';
-import { causalRoleOf } from '../../base/formats/problem-kinds.ts';
 import type { State } from '../../base/state.ts';
 import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import type { Service } from '../../model/services/read.ts';
@@ -33,8 +32,6 @@ const SET_AGAIN_FIX = fixWithoutCommand(
  * than the release: the work of a job, a secret or a variable. So those come first, with their fixes.
  */
 export function withOlderDataFirst(state: State, service: Service, problem: Problem): Problem {
-  if (!['failure', 'answers'].includes(causalRoleOf(problem)) && problem.kind !== 'requests-fail')
-    return problem;
   const isUndoneSince = (job: Service): boolean =>
     missingWork(state, job).some(({ at }) => at > service.updatedAt);
   const jobs = stackMates(state, service).filter(isUndoneSince);

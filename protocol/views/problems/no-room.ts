@@ -5,6 +5,7 @@
 
 import type { State } from '../../base/state.ts';
 import { list, nullable, object, text } from '../../base/wire/shape.ts';
+import { liveHosts } from '../../membership/verdict/view.ts';
 import { type DutyMemorySpec, readDuty } from '../../rows/records/duty.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type ProblemCheck, shoalCommand } from './finding.ts';
@@ -30,7 +31,8 @@ export function noSpareCapacityCheck(state: State): ProblemCheck<ServiceReport> 
   );
   return (_, { service }) => {
     const found = all.find((one) => one.service === service.id);
-    if (!found) return null;
+    // The loss of the last host needs no warning.
+    if (!found || liveHosts(state).length < 2) return null;
     return {
       kind: 'no-room',
       severity: 'warning',

@@ -2,7 +2,6 @@
 
 import { isDeployJob } from '../../auction/jobs/former-runs.ts';
 import { stackMates } from '../../auction/start-order/dependency-down.ts';
-import type { Fix } from '../../base/contract/problems.ts';
 import { WATCH_REQUESTS_HINT } from '../../base/formats/check.ts';
 import type { State } from '../../base/state.ts';
 import { isStopped, latestReleaseId, type Service } from '../../model/services/read.ts';
@@ -15,6 +14,7 @@ import { latestStackReleaseId } from '../trial/failing-path.ts';
 import { type ProblemCheck, shoalCommand } from './finding.ts';
 import { failingRequestsProblem } from './requests-fail.ts';
 import { failingReleaseFixes } from './rollback-offer.ts';
+import { startFix } from './stopped-dependency.ts';
 
 function isDown(state: State, service: Service): boolean {
   const { running, desired } = serviceReport(state, service).info;
@@ -25,13 +25,6 @@ const hasFailingDomain = (state: State, { id }: Service): boolean =>
   domainsOf(state).some(
     (one) => one.routes.some(({ service }) => service.id === id) && failingRequestsProblem(state, one),
   );
-
-const startFix = ({ name }: Service): Fix => ({
-  command: shoalCommand('start', name),
-  does: `starts ${name}, which is stopped`,
-  loses: null,
-  request: { route: 'POST /start', params: {}, body: { names: [name] } },
-});
 
 export const frontPageErrorProblem: ProblemCheck<ServiceReport> = (state, { service, info }) => {
   const failed = frontPageProbeResults(state, service).find(({ answer }) => answer.flaw === 'server-error');
