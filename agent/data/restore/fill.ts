@@ -4,6 +4,7 @@
  */
 
 import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
+import type { VolumePlan } from '../../../protocol/base/engine.ts';
 import { restoreOutcomeUnknownText } from '../../../protocol/base/formats/backups.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { volumeHome } from '../../../protocol/model/volumes/home.ts';
@@ -28,6 +29,8 @@ export interface VolumeFill {
   /** otherwise a volume that has data is refused */
   mayReplace?: boolean;
   isInner?: boolean;
+  /** the options of a volume that binds a folder, if its services may not exist yet */
+  made?: VolumePlan['made'];
   /**
    * volumes that are restored together have the same number, so that their previous files are kept as a set
    */
@@ -54,6 +57,7 @@ export async function fillVolume(
     host,
     isShared,
     batch,
+    made,
     rejectsNothing,
     reportsLoss,
     isInner = false,
@@ -63,7 +67,7 @@ export async function fillVolume(
   signal: AbortSignal,
 ): Promise<string[]> {
   const { snapshot, path, bytes, isFile = false, hostnames } = saved;
-  const target = { volume, bytes, isFile, mayReplace, isInner, batch, hostnames };
+  const target = { volume, bytes, isFile, mayReplace, isInner, batch, hostnames, made };
   const written = await writeAt(member, host, { repository, snapshot, path, target }, report, signal).catch(
     (error) => {
       if (error instanceof OutcomeUnknown) throw appendToError(error, restoreOutcomeUnknownText(volume));

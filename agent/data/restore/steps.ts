@@ -17,7 +17,7 @@ import { hasBuiltImage } from '../../../protocol/model/services/options/built.ts
 import { repairOrRemoveAdvice } from '../../../protocol/model/volumes/handover.ts';
 import { volumeExists, volumeHome } from '../../../protocol/model/volumes/home.ts';
 import { lostHostName } from '../../../protocol/model/volumes/lost.ts';
-import { isVolumeOfSource } from '../../../protocol/model/volumes/of-slot.ts';
+import { bindOptionsOf, isVolumeOfSource } from '../../../protocol/model/volumes/of-slot.ts';
 import { lastRewindAt } from '../../../protocol/model/volumes/rewinds.ts';
 import { volumesForBackup } from '../../../protocol/views/queries/backup.ts';
 import { ApiError } from '../../base/api-error.ts';
@@ -36,7 +36,7 @@ import {
   warnOfRestore,
 } from './data.ts';
 import type { SavedStack } from './definition.ts';
-import { fillVolume, loadImageFromBackup } from './fill.ts';
+import { fillVolume, loadImageFromBackup, type VolumeFill } from './fill.ts';
 import { type FoundBackup, type ManifestVolume, toIsoSecond } from './find.ts';
 import { type ExistingFiles, existingFilesError } from './found-files.ts';
 import type { RestoreContext } from './write.ts';
@@ -63,7 +63,9 @@ export type StackBackup = FoundBackup & { definition: SavedStack };
 export type VolumeBackup = BackedUpVolume & RestoreSource & { saved: ManifestVolume };
 
 /** One volume of the backup, and what becomes of it. */
-export type VolumeRestoreStep = Extract<RestoreDecision, { host: HostId }> & VolumeBackup;
+export type VolumeRestoreStep = Extract<RestoreDecision, { host: HostId }> &
+  VolumeBackup &
+  Pick<VolumeFill, 'made'>;
 
 export function incompleteRestoreFailure({ data: { items } }: ApiAnswer<{ items: RepoRestoreItem[] }>) {
   const missing = items.filter(({ result }) => result === 'missing').length;
@@ -108,7 +110,7 @@ export async function planRestoreSteps(
         `${keptDataNote(member, supply.name, refill)}: ${member.loop.read((state) => repairOrRemoveAdvice(state, [refill.host]))}`,
       );
     checkRestoreHost(member, supply, supply.name, refill.host);
-    return { ...supply, ...refill, action: 'fill' };
+    return { ...supply, ...refill, action: 'fill', made: bindOptionsOf(specs, supply.name) };
   });
   if (undecided.length > 0) throw await existingFilesError(member, undecided, work);
   const fills = steps.flatMap((step, at) =>

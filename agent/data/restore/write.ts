@@ -49,6 +49,8 @@ const volumeTarget = z.object({
   isInner: z.boolean().optional(),
   batch: z.number().int().nonnegative().optional(),
   hostnames: hostnamesShape.optional(),
+  /** for a volume that binds a folder, and whose services are restored after it */
+  made: z.object({ driver: z.string(), options: z.record(z.string(), z.string()) }).optional(),
 });
 type VolumeTarget = z.infer<typeof volumeTarget>;
 const wantedBody = z.object({
@@ -133,7 +135,7 @@ async function restore(
 async function writeFolder(writing: Writing, into: VolumeTarget): Promise<string | undefined> {
   const { member, wanted } = writing;
   const { volume, mayReplace, batch, hostnames = [] } = into;
-  const arrival = await beginVolumeArrival(member.engine, volume, true);
+  const arrival = await beginVolumeArrival(member.engine, volume, true, member.loop, into.made);
   const { real } = arrival;
   let isWhole = false;
   try {

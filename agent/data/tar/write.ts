@@ -5,6 +5,7 @@ import { PassThrough } from 'node:stream';
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
 import { saveBeforeDeleteAdvice } from '../../../protocol/base/words/volume-info.ts';
 import { hostArgForCopy, mayOwnCopyHaveDiverged } from '../../../protocol/model/volumes/advice.ts';
+import { bindOptionsOf, specsIn } from '../../../protocol/model/volumes/of-slot.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { BulkCarrier } from '../../between/bulk/session.ts';
 import { resultOnlySession } from '../../drivers/engine/copy.ts';
@@ -81,8 +82,9 @@ export async function beginVolumeArrival(
   volume: string,
   mayReplace: boolean,
   loop?: SetAsideContext['loop'],
+  made = loop?.read((state) => bindOptionsOf(specsIn(state), volume)),
 ): Promise<VolumeArrival> {
-  const arrival = await engine.arrive(volume);
+  const arrival = await engine.arrive(volume, made);
   try {
     if (!mayReplace && isBindPath(volume)) {
       await expectMountVisible(engine, volume);

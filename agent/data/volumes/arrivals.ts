@@ -7,7 +7,7 @@
 import { existsSync, readdirSync, readFileSync, realpathSync, renameSync, rmdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { EngineEvent } from '../../../protocol/base/engine.ts';
+import type { EngineEvent, VolumePlan } from '../../../protocol/base/engine.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
 import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
@@ -45,8 +45,8 @@ export interface VolumeArrival {
 }
 
 export interface VolumeArrivals {
-  /** Begins a copy into a volume, which is created if it does not exist. Rejects with a one-line error. */
-  arrive(volume: string): Promise<VolumeArrival>;
+  /** Begins a copy into a volume, which is created by `made` if it is missing. Rejects with one line. */
+  arrive(volume: string, made?: VolumePlan['made']): Promise<VolumeArrival>;
 }
 
 interface Entry {
@@ -133,7 +133,7 @@ function arrivalList(engine: Engine, file: string, note: Note) {
     for (const [volume, entry] of entries) if (!isClosed && !busy.has(volume)) void tidy(volume, entry);
   }
 
-  async function arrive(volume: string): Promise<VolumeArrival> {
+  async function arrive(volume: string, made?: VolumePlan['made']): Promise<VolumeArrival> {
     // Never start right after a copy that has completed: its source may be about to give its own files up.
     const end = ends.get(volume);
     const isTaken = end && (await Promise.race([end, sleep(CLEANUP_MS, true, { ref: false })]));
@@ -149,7 +149,7 @@ function arrivalList(engine: Engine, file: string, note: Note) {
     try {
       const stage = (await engine.volumes([volume], false)).length === 0 ? 'new' : 'existing';
       store(volume, { stage });
-      const folder = await engine.volumeFolder(volume);
+      const folder = await engine.volumeFolder(volume, undefined, made);
       const real = realpathSync(folder);
       store(volume, { stage, real });
       const { promise, resolve } = Promise.withResolvers<boolean>();

@@ -5,6 +5,7 @@ import type {
   EngineEvent,
   EngineOp,
   HostRequirement,
+  VolumePlan,
   VolumeWriterContainer,
 } from '../../../protocol/base/engine.ts';
 import type { TagLookup, TagQuery } from '../../../protocol/views/queries/tags.ts';
@@ -189,7 +190,7 @@ export interface Engine {
    * The folder of this host with the files of a volume, which is created, with `labels`, if it does not
    * exist. Rejects with one line.
    */
-  volumeFolder(name: string, labels?: Record<string, string>): Promise<string>;
+  volumeFolder(name: string, labels?: Record<string, string>, made?: VolumePlan['made']): Promise<string>;
   /** Pauses (by default) or stops the containers of a volume. Rejects with one line if that is impossible. */
   freezeVolume(name: string, means?: FreezeMethod): Promise<VolumeFreeze>;
   /**

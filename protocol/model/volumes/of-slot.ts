@@ -12,6 +12,7 @@ import { entriesOf, latestEntry, rowIds } from '../../rows/records/table.ts';
 import { isSystemPathOf } from '../services/data-folders.ts';
 import { containerJoins } from '../services/options/joins.ts';
 import {
+  bindDeviceOf,
   checkedMountsOf,
   driverOf,
   hasAnonymousVolumes,
@@ -169,6 +170,12 @@ export const multiHostVolumes = ({ spec }: Pick<Service, 'spec'>, slot: Slot): S
 export const volumeDrivers = (spec: ServiceSpec): [name: string, made: VolumePlan['made']][] =>
   allMountsOf(spec).flatMap((mount) => (mount.Type === 'volume' ? [[mount.Source, driverOf(mount)]] : []));
 
+/** Returns the options of a volume that binds a folder of its host, by which a new copy must be created. */
+export const bindOptionsOf = (specs: readonly ServiceSpec[], volume: string): VolumePlan['made'] =>
+  specs
+    .flatMap(volumeDrivers)
+    .find(([source, made]) => bindDeviceOf(made) && isVolumeOfSource(source, volume))?.[1];
+
 /** Volumes of this service that every host reaches, but only one may write. */
 export const remoteVolumesOf = ({ spec }: Pick<Service, 'spec'>): string[] =>
   mountsOf(spec).flatMap((mount) =>
@@ -196,7 +203,7 @@ const isOfReplica = (volume: string, source: string): boolean => {
   return index !== undefined && volume === [before, ...after].join(index);
 };
 
-const specsIn = ({ services }: State): ServiceSpec[] => [...services.values()].map(({ spec }) => spec);
+export const specsIn = ({ services }: State): ServiceSpec[] => [...services.values()].map(({ spec }) => spec);
 
 /** Returns whether all tasks share the volume, as a command has decided; null: not decided yet. */
 export const storedSharing = ({ table }: State, source: string): boolean | null =>

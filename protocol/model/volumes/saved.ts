@@ -1,4 +1,5 @@
 /** Finds the scheduled backups that should have a volume. */
+
 import type { BackupSettings } from '../../base/contract/backups.ts';
 import { fillSlotTemplate } from '../../base/formats/templates.ts';
 import type { State } from '../../base/state.ts';
@@ -8,6 +9,7 @@ import { readDuty } from '../../rows/records/duty.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import { meshBackupOf } from '../objects/mesh-backup.ts';
 import { backupPlanId, backupSettingsOf } from '../services/backups.ts';
+import { bindDeviceOf } from '../services/options/mounts.ts';
 import { excludedNameOf } from './anonymous.ts';
 import { dataCreatedAt, volumeHome } from './home.ts';
 import { isOnEachHost } from './known.ts';
@@ -38,8 +40,8 @@ export interface LatestVolumeBackup {
 }
 
 /**
- * Scheduled backups leave out a volume with a driver or options, and the mesh's repository leaves out those
- * of workers.
+ * Scheduled backups leave out a volume with a driver or options, unless it binds a folder. The mesh's
+ * repository leaves out those of workers.
  */
 function plansWith(state: State, volume: string) {
   const listed = anonymousUseOf(state, volume) ? excludedNameOf(state, volume) : volume;
@@ -49,7 +51,8 @@ function plansWith(state: State, volume: string) {
       : isVolumeOfSource(only, volume);
   const ofMesh = isWorker(state.table, volumeHome(state, volume) ?? '') ? null : meshBackupOf(state);
   return servicesUsingVolume(state, volume).flatMap(({ name, stack, spec }) => {
-    if (volumeDrivers(spec).some(([source, made]) => made && isVolumeOfSource(source, volume))) return [];
+    const made = volumeDrivers(spec).find(([source]) => isVolumeOfSource(source, volume))?.[1];
+    if (made && !bindDeviceOf(made)) return [];
     const own = backupSettingsOf(spec);
     const plans = own.filter(hasIt).map(({ volume: only, to }) => ({
       name: only === undefined ? (stack ?? name) : fillSlotTemplate(only, 'N'),

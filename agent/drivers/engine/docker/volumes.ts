@@ -96,6 +96,22 @@ async function againstPrune(
   };
 }
 
+/** A volume that binds a folder gets that folder, unless it has files that the mesh knows nothing about. */
+async function optionsOfNew(
+  connection: DockerApi,
+  name: string,
+  made: VolumePlan['made'],
+  ms: number,
+): Promise<Pick<VolumePlan, 'made'>> {
+  const device = bindDeviceOf(made);
+  if (!made || device === undefined) return againstPrune(connection, name, ms);
+  ensureBindFolder(device, true);
+  if (emptyFolderFlag(device).isEmpty) return { made };
+  throw new DockerFailed(
+    `${name} binds ${device}, which already has files on this host: move them away first`,
+  );
+}
+
 /** True if the files of the volume are in its own folder. */
 const isPlain = ({ Driver, Options, Mountpoint }: Inspected): boolean =>
   Driver === 'local' && (Object.keys(Options ?? {}).length === 0 || Options?.['device'] === Mountpoint);
@@ -109,7 +125,7 @@ export async function dockerVolumeFolder(
   name: string,
   { mesh, host }: ContainerOwner,
   ms: number,
-  given: Record<string, string> = {},
+  { labels: given, made }: { labels?: Record<string, string> | undefined; made?: VolumePlan['made'] } = {},
 ): Promise<string> {
   if (isBindPath(name)) {
     ensureBindFolder(name, true);
@@ -118,7 +134,7 @@ export async function dockerVolumeFolder(
   const labels = { ...given, [MESH_ID_LABEL]: mesh() ?? undefined, [HOST_ID_LABEL]: host };
   const found =
     (await inspect(connection, name, ms)) ??
-    (await create(connection, { name, labels, ...(await againstPrune(connection, name, ms)) }, ms));
+    (await create(connection, { name, labels, ...(await optionsOfNew(connection, name, made, ms)) }, ms));
   const device = isPlain(found)
     ? undefined
     : bindDeviceOf({ driver: found.Driver, options: found.Options ?? {} });

@@ -27,6 +27,7 @@ import type {
 } from '../../../../protocol/base/engine.ts';
 import { isBindPath } from '../../../../protocol/base/formats/folder.ts';
 import { CLAIM_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { bindDeviceOf } from '../../../../protocol/model/services/options/mounts.ts';
 import { volumeWriterFromLabels, whyBlockedByWriter } from '../../../../protocol/model/volumes/writers.ts';
 import { anonymousVolumesIn } from './anonymous.ts';
 import { ask, type Life, later } from './life.ts';
@@ -43,6 +44,8 @@ export interface Container {
 export interface Dockerd {
   root: string;
   containers: Map<string, Container>;
+  /** the folder that each volume would bind, if a copy has created it */
+  devices?: Record<string, string | undefined>;
   /** how long a task goes on after its stop signal, unless a copy stops it */
   stopMs?: number;
   /** is called when a container begins to run */
@@ -218,11 +221,14 @@ export function fakeEngine(life: Life, dockerd: Dockerd, info: EngineInfo): Engi
           .filter((name) => hasVolume(dockerd, name))
           .map((name) => ({ name, bytes: null, ...emptyFolderFlag(folderOf(dockerd, name)) })),
       ),
-    volumeFolder(name) {
+    volumeFolder(name, _labels, made) {
       const [folder, isNew] = [folderOf(dockerd, name), !hasVolume(dockerd, name)];
       const find = (): string => {
         recoverFolderSwap(folder);
-        if (!hasVolume(dockerd, name)) mkdirSync(folder, { recursive: true });
+        if (!hasVolume(dockerd, name)) {
+          mkdirSync(folder, { recursive: true });
+          dockerd.devices = { ...dockerd.devices, [name]: bindDeviceOf(made) };
+        }
         if (!existsSync(folder)) throw new Error(`the agent cannot see ${folder}`);
         return folder;
       };
