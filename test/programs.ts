@@ -106,17 +106,12 @@ export const OF_PLAIN_HOSTS: readonly Installed[] = [
   'ethtool',
   'conntrack',
   'musl-gcc',
-];
-
-/** The programs that any test on real hosts may use without asking for them. */
-export const OF_HOSTS: readonly Installed[] = [
-  ...OF_PLAIN_HOSTS,
-  'dockerd',
-  'dig',
-  'tcpdump',
   'wg',
   'wireguard-go',
 ];
+
+/** The programs that any test on real hosts may use without asking for them. */
+export const OF_HOSTS: readonly Installed[] = [...OF_PLAIN_HOSTS, 'dockerd', 'dig', 'tcpdump'];
 
 /** What the files below a path need besides real hosts. Long tests ask for most of theirs with `setUp`. */
 const NEEDS: Readonly<Record<string, readonly Program[]>> = {

@@ -21,6 +21,11 @@ import { executeCommand } from '../../protocol/control/commands/execute.ts';
 import { fileKey } from '../../protocol/control/commands/objects/new-files.ts';
 import { createStartNonce } from '../../protocol/membership/verdict/duplicate-key.ts';
 import { fileUses } from '../../protocol/model/files/uses.ts';
+import {
+  attachmentsOf,
+  hasOnlyInternalNetworks,
+  withAttachments,
+} from '../../protocol/model/services/attachments.ts';
 import { backupSecretsOf } from '../../protocol/model/services/backups.ts';
 import { routesOf } from '../../protocol/model/services/routes.ts';
 import { externalVolumesToFind } from '../../protocol/model/volumes/search.ts';
@@ -77,10 +82,12 @@ function storeStandIns(state: State, { services, files = [] }: DeployCommand): s
   ];
 }
 
-/** The mesh in memory has neither encryption nor sites. */
+/** The mesh in memory has no overlay network, encryption or sites. */
 function forOneHost(spec: ServiceSpec): ServiceSpec {
   const { [ENCRYPTED_NETWORKS_LABEL]: _encrypted, [STACK_SITE_LABEL]: _site, ...Labels } = spec.Labels ?? {};
-  return { ...spec, Labels };
+  if (!hasOnlyInternalNetworks(spec)) return { ...spec, Labels };
+  const open = attachmentsOf(spec).map((one) => ({ ...one, isInternal: false }));
+  return withAttachments({ ...spec, Labels }, open);
 }
 
 /** The notes that hold on every mesh. The others would speak of the stand-ins. */

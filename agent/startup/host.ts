@@ -8,6 +8,7 @@ import { inviteFromCertificate } from '../../protocol/control/invites/uses.ts';
 import { isBehindNat } from '../../protocol/membership/verdict/behind-nat.ts';
 import { meshLevel } from '../../protocol/membership/verdict/level.ts';
 import { hostState, knownHosts } from '../../protocol/membership/verdict/view.ts';
+import { awaitsFirstHandshake } from '../../protocol/model/leases.ts';
 import { decodeInvite } from '../../protocol/rows/trust/invite.ts';
 import { lastInviteRotation } from '../../protocol/views/swarm/rotation.ts';
 import { ApiError } from '../base/api-error.ts';
@@ -30,7 +31,7 @@ import { relaySocketPaths } from '../drivers/engine/docker/mesh-socket/paths.ts'
 import { removeOverlayLeftovers } from '../drivers/network/open.ts';
 import { deleteUsageHistory } from '../features/history/open.ts';
 import { resetAdvertisedAddress } from '../features/joining/advertised.ts';
-import { encryptNewMesh, waitForSiteTunnels } from '../features/joining/encryption.ts';
+import { encryptNewMesh, waitForTunnels } from '../features/joining/encryption.ts';
 import { keepPendingIdentity } from '../features/joining/invite-file.ts';
 import { addressesForInvite } from '../features/joining/invited.ts';
 import { performJoin, withdrawJoin } from '../features/joining/join.ts';
@@ -127,8 +128,8 @@ export async function startHostAgent(settings: Settings, log: Log): Promise<Agen
   async function enter(
     identity: Identity,
     addresses: string[],
-    { publicAddress, force = false, encrypt = false, range, site }: InitOrJoinOptions,
-  ): Promise<Pick<JoinResult, 'address' | 'notes' | 'isBehindNat'>> {
+    { publicAddress, force = false, encrypt, range, site }: InitOrJoinOptions,
+  ): Promise<Pick<JoinResult, 'address' | 'notes' | 'isBehindNat' | 'awaitsHandshake'>> {
     let started: RunningMember | undefined;
     let notes: string[] = [];
     try {
@@ -157,11 +158,12 @@ export async function startHostAgent(settings: Settings, log: Log): Promise<Agen
     }
     member = started;
     await firstLook(started, addresses.length > 0);
-    notes.push(...(await waitForSiteTunnels(started)));
+    notes.push(...(await waitForTunnels(started)));
     return {
       address: started.address.now(),
       notes,
       isBehindNat: started.loop.read(isBehindNat) || undefined,
+      awaitsHandshake: started.loop.read((state) => awaitsFirstHandshake(state, state.self)) || undefined,
     };
   }
 

@@ -5,6 +5,7 @@ import type { StateBackup } from '../../protocol/base/contract/api.ts';
 import { storedFileTitle } from '../../protocol/base/formats/files.ts';
 import { STACK_LABEL } from '../../protocol/base/formats/spec.ts';
 import { formatBytes } from '../../protocol/base/text/bytes.ts';
+import { shoalCommand } from '../../protocol/base/text/shell-word.ts';
 import { UsageError } from '../base/failure.ts';
 import { escaped } from '../base/output/harmless.ts';
 import { count } from '../base/output/output.ts';
@@ -23,7 +24,7 @@ const defaultName = ({ host, at }: StateBackup): string =>
 const backup = async (context: Context, [file, ...more]: readonly string[], keys: boolean): Promise<void> => {
   if (file !== undefined && WORDS_OF_BACKUPS.includes(file))
     throw new UsageError(
-      `did you mean \`shoal backups ${file}\`? \`shoal backup\` saves the mesh's configuration to a file, without volume data: write ./${file} if you meant a file name`,
+      `did you mean \`${shoalCommand('backups', file)}\`? \`shoal backup\` saves the mesh's configuration to a file, without volume data: write ./${file} if you meant a file name`,
     );
   if (more.length > 0) throw new UsageError('too many arguments: specify one file');
   const { backupText, writeBackup } = await import('../actions/backup/file.ts');
@@ -35,7 +36,7 @@ const backup = async (context: Context, [file, ...more]: readonly string[], keys
       );
   if (file !== undefined && data.services.some(({ spec }) => spec.Labels?.[STACK_LABEL] === file))
     context.tell(
-      `warning: this writes the mesh's configuration to the file ./${file}, without any data of the stack ${file}: \`shoal backups run ${file}\` backs up the stack`,
+      `warning: this writes the mesh's configuration to the file ./${file}, without any data of the stack ${file}: \`${shoalCommand('backups', 'run', file)}\` backs up the stack`,
     );
   const volumes = (data.volumes ?? []).map(({ name }) => name);
   if (volumes.length > 0)

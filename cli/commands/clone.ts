@@ -1,6 +1,8 @@
 /** `shoal clone STACK NAME`: starts an isolated copy of a stack with its data, and waits until it runs. */
+
 import { Option } from 'commander';
 import { CLONE_SOURCES, type CloneOptions } from '../../protocol/base/contract/clones.ts';
+import { shoalCommand } from '../../protocol/base/text/shell-word.ts';
 import { EXIT } from '../base/failure.ts';
 import { type Context, sayJson, tellFreshness } from '../connection/context.ts';
 import { tellClone } from '../follow/clone.ts';
@@ -22,7 +24,7 @@ async function clone(context: Context, stack: string, as: string, options: Optio
   if (!context.json) {
     tellClone(context, data);
     context.say(
-      `${as} is a clone of ${stack}: its services can reach only each other and DNS. Remove it with \`shoal stack rm ${as}\``,
+      `${as} is a clone of ${stack}: its services can reach only each other and DNS. Remove it with \`${shoalCommand('stack', 'rm', as)}\``,
     );
     tellFreshness(context, answer.freshness);
   }

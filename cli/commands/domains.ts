@@ -78,7 +78,7 @@ const set = async (context: Context, flags: Flags): Promise<void> => {
   );
   if (email && EXAMPLE_ADDRESS.test(email))
     context.tell(`note: Let's Encrypt rejects the address ${email}: use one of your own, or --email ''`);
-  if (image !== undefined && MOVING_TAG.test(familiarImageName(image)))
+  if (image !== undefined && image !== 'default' && MOVING_TAG.test(familiarImageName(image)))
     context.tell(
       `note: the tag of ${image} can change, so hosts may run different versions: use a full version, such as ${DEFAULT_PROXY_IMAGE}`,
     );
@@ -141,7 +141,10 @@ export const define: CommandModule['define'] = (command, act) => {
       '--email <address>',
       "contact address, for a CA that needs one; Let's Encrypt sends no expiry mails",
     )
-    .option('--image <image>', 'image of the proxy, with Caddy 2.6 or newer')
+    .option(
+      '--image <image>',
+      'image of the proxy, with Caddy 2.6 or newer; `default` follows the releases of shoal',
+    )
     .option(
       '--trusted-proxies <list>',
       "the CDN or load balancer in front of the hosts: addresses, CIDR ranges, `cloudflare` or `private`, comma-separated; '' for none",

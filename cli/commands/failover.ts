@@ -3,7 +3,7 @@
 import { Option } from 'commander';
 import type { ApiEnvelope } from '../../protocol/base/contract/api.ts';
 import type { FailoverPlan } from '../../protocol/base/contract/failovers.ts';
-import { shellQuote } from '../../protocol/base/text/shell-word.ts';
+import { shoalCommand } from '../../protocol/base/text/shell-word.ts';
 import { deleteVolumes } from '../actions/delete-volumes.ts';
 import { CommandError, EXIT, UsageError } from '../base/failure.ts';
 import { ask, confirm } from '../connection/confirm.ts';
@@ -54,7 +54,7 @@ async function keep(context: Context, stack: string, options: Options): Promise<
   tellNotes(context, answer.data.notes);
   if (plan.setAside.length > doomed.length)
     tellNotes(context, [
-      `the old data stays in ${plan.setAside.join(', ')} until \`shoal failover ${shellQuote(stack)} --keep --delete\` deletes it`,
+      `the old data stays in ${plan.setAside.join(', ')} until \`${shoalCommand('failover', stack, '--keep', '--delete')}\` deletes it`,
     ]);
   return EXIT.done;
 }

@@ -5,6 +5,7 @@
 
 import type { StoredFile } from '../../protocol/base/contract/files.ts';
 import { formatBytes } from '../../protocol/base/text/bytes.ts';
+import { shoalCommand } from '../../protocol/base/text/shell-word.ts';
 import { watchBackupTests } from '../actions/backup/trials.ts';
 import { tellIfExposed } from '../actions/files/exposed.ts';
 import { readContent } from '../actions/files/read.ts';
@@ -129,7 +130,7 @@ export const fileCommands = (kind: Kind): CommandModule => ({
     kind === 'config'
       ? ['shoal config set nginx.conf ./nginx.conf', 'create or update a config from a file']
       : ['shoal secret set db_password', 'create or update a secret, prompting for its value'],
-    [`openssl rand -hex 16 | shoal ${kind} set api_key -`, 'read it from standard input'],
+    [`openssl rand -hex 16 | ${shoalCommand(kind, 'set', 'api_key', '-')}`, 'read it from standard input'],
     [`shoal ${kind} ls`, 'list them, and the services that use them'],
   ],
   define(command, act) {

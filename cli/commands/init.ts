@@ -11,7 +11,10 @@ import type { CommandModule } from './command.ts';
 
 export const examples: CommandModule['examples'] = [
   ['shoal init', 'run this on the first host; the others join'],
-  ['shoal init --encrypt', 'also encrypt all traffic between containers of different hosts'],
+  [
+    'shoal init --no-encrypt',
+    'leave the traffic between containers unencrypted, on a network that you trust',
+  ],
 ];
 
 interface Options {
@@ -42,6 +45,7 @@ export const define: CommandModule['define'] = (command, act) => {
   command
     .addOption(publicAddressOption())
     .addOption(siteOption())
-    .option('--encrypt', 'encrypt the traffic between containers of different hosts with WireGuard')
+    .option('--encrypt', 'make no mesh unless this host has WireGuard, which it needs once another one joins')
+    .option('--no-encrypt', 'leave the traffic between containers of different hosts unencrypted')
     .action((options: Options) => act((context) => init(context, options)));
 };

@@ -10,6 +10,7 @@ import { durationText } from '../../protocol/base/text/duration-text.ts';
 import { UsageError } from '../base/failure.ts';
 import { oneLine } from '../base/output/output.ts';
 import { table } from '../base/output/table.ts';
+import { createConsent } from '../connection/consent.ts';
 import { type Context, sayJson, show, tellFreshness } from '../connection/context.ts';
 import type { InviteOptions } from '../setup/provision/cloud-init.ts';
 import { parseExpiry } from './arguments/expiry.ts';
@@ -31,10 +32,11 @@ const addOptions = (command: Command): Command =>
       ).choices(['operator', 'worker']),
     )
     .option('--expires <duration>', 'how long the invite is valid, such as 24h', parseExpiry)
-    .option('--uses <number>', 'how many hosts may join with it; by default any number', parseUses)
+    .option('--uses <number>', 'how many hosts may join with it (default: 1)', parseUses)
+    .option('--yes', 'do not ask if a new host can open the port of a service with data')
     .option(
       '--cloud-init',
-      'print user data that installs Docker and shoal on a new server, and joins it; needs --role',
+      'print user data that installs Docker and shoal on a new server, and joins it; needs --role, and for workers --uses',
     )
     .option('--script', "with --cloud-init: print a shell script, which keeps your provider's own steps")
     .option(
@@ -60,7 +62,9 @@ async function create(context: Context, options: Options): Promise<void> {
   if (options.script || options.package || options.seed)
     throw new UsageError('--script, --package and --seed need --cloud-init');
   const { role, expires, uses } = options;
-  const envelope = await context.call('POST /invite', { body: { role, expiresMs: expires, uses } });
+  const envelope = await createConsent(context, options.yes).send((confirm) =>
+    context.call('POST /invite', { query: { confirm }, body: { role, expiresMs: expires, uses } }),
+  );
   tellNotes(context, envelope.data.notes);
   if (context.json) return sayJson(context, envelope);
   context.say(envelope.data.invite);
@@ -102,8 +106,8 @@ async function remove(context: Context, given: string[]): Promise<void> {
 export const examples: CommandModule['examples'] = [
   ['shoal invite', 'invite one more host; valid for a day'],
   ['shoal invite --role worker --expires 7d', 'invite a host that cannot change anything in the mesh'],
-  ['shoal invite --uses 1 --expires 10m', 'invite exactly one host'],
-  ['shoal invite --cloud-init --script --role worker', 'print user data that turns a new server into a host'],
+  ['shoal invite --uses 5 --expires 10m', 'invite five hosts'],
+  ['shoal invite --cloud-init --script --role worker --uses 3', 'print user data for three new servers'],
   ['shoal invite ls', 'list the invites, and the hosts that joined with them'],
   ['shoal invite rm 3kq8x0v2m7ha', 'revoke an invite that has leaked'],
 ];

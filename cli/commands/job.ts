@@ -3,6 +3,7 @@
 import { calendar } from '../../agent/base/system/calendar.ts';
 import type { JobInfo, JobRun } from '../../protocol/base/contract/jobs.ts';
 import { durationText } from '../../protocol/base/text/duration-text.ts';
+import { shoalCommand } from '../../protocol/base/text/shell-word.ts';
 import {
   describeJobRun,
   isFailedJobResult,
@@ -82,7 +83,8 @@ async function run(context: Context, service: string, isDetached: boolean): Prom
   show(
     context,
     envelope,
-    (begun) => `a run of ${begun.service} is due: \`shoal job ls ${begun.service}\` will show its result`,
+    (begun) =>
+      `a run of ${begun.service} is due: \`${shoalCommand('job', 'ls', begun.service)}\` will show its result`,
   );
   return EXIT.done;
 }

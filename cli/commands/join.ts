@@ -1,7 +1,7 @@
 /** `shoal join INVITE`: makes this host a member of a mesh. */
 
 import { text } from 'node:stream/consumers';
-import { isOfKind, UsageError } from '../base/failure.ts';
+import { EXIT, isOfKind, UsageError } from '../base/failure.ts';
 import { oneLine } from '../base/output/output.ts';
 import { awaitAgent } from '../connection/client/await-agent.ts';
 import { type Context, show } from '../connection/context.ts';
@@ -49,7 +49,7 @@ const join = async (
   context: Context,
   given: string,
   { publicAddress, force, site }: Options,
-): Promise<void> => {
+): Promise<number> => {
   const body = { invite: await readInvite(context, given), publicAddress, force, site };
   await awaitAgent(context);
   if (context.io.stderr.isTTY) context.tell('joining ...');
@@ -64,7 +64,10 @@ const join = async (
       throw error;
     })
     .finally(() => clearTimeout(late));
-  if (envelope === null) return showRepeated(context, { publicAddress, site });
+  if (envelope === null) {
+    await showRepeated(context, { publicAddress, site });
+    return EXIT.done;
+  }
   show(
     context,
     envelope,
@@ -74,6 +77,9 @@ const join = async (
   if (site && !context.json)
     context.tell(`${envelope.data.host} is at the site ${site}, and encryption is on`);
   for (const note of envelope.data.notes ?? []) context.tell(`warning: ${oneLine(note)}`);
+  if (!envelope.data.awaitsHandshake || force) return EXIT.done;
+  context.tell(`shoal: ${envelope.data.host} is a member, but gets no tasks until its tunnel is up`);
+  return EXIT.failed;
 };
 
 export const define: CommandModule['define'] = (command, act) => {

@@ -13,6 +13,7 @@ import {
 } from '../../protocol/base/contract/notify.ts';
 import { STORED_FILE_NAME_PATTERN } from '../../protocol/base/formats/files.ts';
 import { durationText } from '../../protocol/base/text/duration-text.ts';
+import { shoalCommand } from '../../protocol/base/text/shell-word.ts';
 import { askHidden } from '../actions/files/read.ts';
 import { EXIT, UsageError } from '../base/failure.ts';
 import { oneLine, type Style } from '../base/output/output.ts';
@@ -63,7 +64,7 @@ async function add(context: Context, given: string[], { every, ...options }: Add
     context,
     envelope,
     (data) =>
-      `${data.replaced ? 'replaced' : 'added'} the target ${data.name} (${data.kind}); try it with \`shoal notify test ${data.name}\``,
+      `${data.replaced ? 'replaced' : 'added'} the target ${data.name} (${data.kind}); try it with \`${shoalCommand('notify', 'test', data.name)}\``,
   );
   for (const note of envelope.data.notes) context.tell(`note: ${oneLine(note)}`);
 }

@@ -1,6 +1,8 @@
 /** `shoal restore`: chooses between the restore of a stack, of a whole mesh, and of a file. */
+
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { shoalCommand } from '../../protocol/base/text/shell-word.ts';
 import { withChoiceOptions } from '../actions/recover/choice.ts';
 import { restoreFile } from '../actions/recover/file.ts';
 import { type MeshOptions, restoreMesh } from '../actions/recover/mesh.ts';
@@ -44,7 +46,7 @@ async function restore(context: Context, word: string | undefined, options: Opti
     );
     if (STACK_NAME.test(word))
       context.tell(
-        `note: ${word} is a file here, which has no volume data: \`shoal restore stack:${word}\` restores a stack`,
+        `note: ${word} is a file here, which has no volume data: \`${shoalCommand('restore', `stack:${word}`)}\` restores a stack`,
       );
     return restoreFile(context, word, options);
   }

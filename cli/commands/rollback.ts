@@ -3,6 +3,7 @@
  */
 
 import { InvalidArgumentError } from 'commander';
+import { shoalCommand } from '../../protocol/base/text/shell-word.ts';
 import { withGoneImages } from '../actions/services/gone-images.ts';
 import { stackNamed } from '../actions/services/stack-named.ts';
 import { CommandError, UsageError } from '../base/failure.ts';
@@ -28,7 +29,7 @@ export async function refuseGoneImage(context: Context, service: string, to: num
     data.filter(({ number, current }) => number === to && !current),
   );
   if (!version?.isImageGone) return;
-  const message = `no host has ${version.image}, the built image of version ${to}: choose another version from \`shoal history ${service}\`, or build its sources again with \`shoal deploy --build\``;
+  const message = `no host has ${version.image}, the built image of version ${to}: choose another version from \`${shoalCommand('history', service)}\`, or build its sources again with \`shoal deploy --build\``;
   throw new CommandError({ code: 'NOT_FOUND', message });
 }
 
@@ -53,7 +54,7 @@ async function rollbackStack(context: Context, stack: string, options: Options):
   if (!context.json)
     for (const { service, why } of done.stays) context.tell(`note: ${service}: ${oneLine(why)}`);
   if (services.length > 0) return followAll(context, services, waitOptions, envelope);
-  const message = `deploy ${plan.deploy.number} of ${stack} has nothing left to roll back: \`shoal history ${stack}\` lists what it changed, which you can undo by deploying the previous compose file`;
+  const message = `deploy ${plan.deploy.number} of ${stack} has nothing left to roll back: \`${shoalCommand('history', stack)}\` lists what it changed, which you can undo by deploying the previous compose file`;
   throw new CommandError({ code: 'BAD_REQUEST', message });
 }
 

@@ -1,4 +1,5 @@
 /** `shoal unexpose NAME...`: removes domains that `shoal expose` has added. */
+import { createConsent, YES_HELP } from '../connection/consent.ts';
 import { show } from '../connection/context.ts';
 import type { CommandModule } from './command.ts';
 
@@ -8,12 +9,17 @@ export const examples: CommandModule['examples'] = [
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
-  command.argument('<domains...>', 'NAME or NAME/PATH').action((names: string[]) =>
-    act(async (context) => {
-      const answer = await context.call('POST /unexpose', { body: { routes: names.join() } });
-      show(context, answer, ({ removed, notes = [] }) =>
-        [`removed ${removed.join(', ')}`, ...notes].join('\n'),
-      );
-    }),
-  );
+  command
+    .argument('<domains...>', 'NAME or NAME/PATH')
+    .option('--yes', YES_HELP)
+    .action((names: string[], { yes }: { yes?: boolean }) =>
+      act(async (context) => {
+        const answer = await createConsent(context, yes).send((confirm) =>
+          context.call('POST /unexpose', { query: { confirm }, body: { routes: names.join() } }),
+        );
+        show(context, answer, ({ removed, notes = [] }) =>
+          [`removed ${removed.join(', ')}`, ...notes].join('\n'),
+        );
+      }),
+    );
 };

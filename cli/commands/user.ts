@@ -158,7 +158,7 @@ export const define: CommandModule['define'] = (command, act) => {
     )
     .option(
       '--stack <stack>',
-      "a stack that the user may use; 'pr-*' matches all that start with pr- (repeatable)",
+      "a stack that the user may use; 'pr-*' matches all that start with pr-, and for the role read '*' matches all (repeatable)",
       collect,
     )
     .option(

@@ -4,6 +4,7 @@ import type { Command } from 'commander';
 import type { VolumeInfo } from '../../protocol/base/contract/api.ts';
 import { isBindPath } from '../../protocol/base/formats/folder.ts';
 import { isSetAsideName } from '../../protocol/base/formats/standby.ts';
+import { shoalCommand } from '../../protocol/base/text/shell-word.ts';
 import { untilTasksRun, withRestartOptions } from '../actions/copy/restored.ts';
 import { backupVolume, type MoveOptions, moveVolume } from '../actions/copy/volume.ts';
 import { deletedText, deleteVolume, deleteVolumes } from '../actions/delete-volumes.ts';
@@ -42,7 +43,7 @@ const prune = async (context: Context, isSure: boolean): Promise<number> => {
   const names = free.map(({ name }) => name).filter((name) => !isSetAsideName(name));
   for (const { name } of context.json ? [] : free.filter((one) => isSetAsideName(one.name)))
     context.tell(
-      `note: ${name} may have writes that no other copy has, so only \`shoal volume rm ${name}\` deletes it`,
+      `note: ${name} may have writes that no other copy has, so only \`${shoalCommand('volume', 'rm', name)}\` deletes it`,
     );
   if (names.length > 0 && !isSure) {
     const what = `the data of ${names.join(', ')}`;

@@ -139,6 +139,8 @@ export interface NetworkDraft {
   encrypted?: boolean;
   /** containers on this network cannot reach addresses outside of the mesh */
   internal?: boolean;
+  /** the host address of those ports of its services that name none */
+  portAddress?: string;
   /** shared by all stacks that use this name */
   external?: boolean;
   name?: string;
@@ -159,6 +161,8 @@ export interface PortDraft extends PortConfig {
   address?: string;
   /** the file names the address 0.0.0.0 */
   isIpv4?: true;
+  /** the file says `mode: ingress` */
+  saysIngress?: true;
 }
 
 /** An entry of `links`: a service that this service reaches by name. */

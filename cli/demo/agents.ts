@@ -104,7 +104,9 @@ export const formMesh = async (run: Run, signal: AbortSignal): Promise<void> => 
   first.id = made.data.id;
   run.mesh = made.data.mesh;
   saveRun(run);
-  const { data } = await createClient(first.socket).call('POST /invite', { body: {} });
+  const { data } = await createClient(first.socket).call('POST /invite', {
+    body: { uses: run.hosts.length },
+  });
   for (const host of others) {
     signal.throwIfAborted();
     const joined = await createClient(host.socket).call('POST /join', { body: data });

@@ -2,7 +2,9 @@
  * Explains an empty list of tasks, which would otherwise look like a fault of a scheduled job or a stopped
  * service.
  */
+
 import type { StackDetail } from '../../protocol/base/contract/stacks.ts';
+import { shoalCommand } from '../../protocol/base/text/shell-word.ts';
 import { stoppedMessage } from '../../protocol/base/words/stopped.ts';
 import type { Context } from '../connection/context.ts';
 
@@ -13,5 +15,8 @@ export async function tellIfScheduled(context: Context, service: string): Promis
   const services = type === 'stack' ? (object as StackDetail).services : [object];
   if (services.every((one) => 'stopped' in one)) return context.tell(`note: ${stoppedMessage(service)}`);
   const job = await context.call('GET /jobs/:service', { params: { service } }).catch(() => null);
-  if (job) context.tell(`note: ${service} runs on a schedule: \`shoal job ls ${service}\` shows its runs`);
+  if (job)
+    context.tell(
+      `note: ${service} runs on a schedule: \`${shoalCommand('job', 'ls', service)}\` shows its runs`,
+    );
 }

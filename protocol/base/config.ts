@@ -80,6 +80,8 @@ export const DEFAULT_TUNABLES = {
    * pause between the lease of a block and its use: a few rounds of gossip, in which other hosts may object
    */
   leaseSettleMs: 500,
+  /** time for a mesh without a setting to turn encryption on, before a missing handshake is a problem */
+  handshakeGraceMs: 20_000,
   /** time that a container has to become healthy, beyond that of its own health check */
   startDeadlineMs: 120_000,
   /** pause before a restart: the first one, doubled up to the limit */

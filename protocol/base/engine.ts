@@ -199,7 +199,7 @@ export interface VolumePlan {
  */
 export interface FileMountPlan {
   version: string;
-  /** a secret is never written to disk unencrypted */
+  /** a secret is not written to disk unencrypted, unless it is or contains a program */
   isSecret: boolean;
   target: string;
   uid: number;

@@ -349,7 +349,7 @@ export const EVENT_KINDS = {
     words: (it) => `network ${it.detail} was removed`,
   },
   'encryption.on': {
-    when: '`shoal network encrypt on`, `shoal init --encrypt` or a restore has turned encryption on. The hosts then switch to it.',
+    when: '`shoal network encrypt on`, `shoal init` or a restore has turned encryption on, or an upgraded mesh has done so by itself. The hosts then switch to it.',
     words: () => 'encryption between hosts was turned on',
   },
   'encryption.off': {

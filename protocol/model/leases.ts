@@ -5,9 +5,10 @@
 import { type IpBlock, ipBlockOf, isBlockInRange } from '../base/addresses/range.ts';
 import type { HostId } from '../base/identity.ts';
 import type { State } from '../base/state.ts';
-import { hostBody } from '../membership/verdict/view.ts';
+import { hostBody, liveHosts } from '../membership/verdict/view.ts';
 import type { BlockLease, BlockLeases } from '../network/overlay/state.ts';
 import { entriesOf, rowIds } from '../rows/records/table.ts';
+import { INGRESS_PORTS_FEATURE } from './services/needs.ts';
 
 /** Returns all leases, computed again when rows of leases or hosts have changed. */
 export function blockLeasesOf(state: State): BlockLeases {
@@ -55,3 +56,20 @@ export function leasedBlocks(state: State): IpBlock[] {
 /** True for an address in the present block of its host. No packets are sent to other addresses. */
 export const isAddressInHostBlock = (state: State, host: HostId, address: string | null): address is string =>
   address !== null && ipBlockOf(address) === blockOfHost(state, host);
+
+/**
+ * True for a new host of an encrypted mesh whose tunnel has not worked yet (rule X10). False if no earlier
+ * member is alive, since the host is then cut off from nothing.
+ */
+export function awaitsFirstHandshake(state: State, host: HostId): boolean {
+  const { of } = blockLeasesOf(state);
+  // A host that offers ports on every host has the overlay network, and is about to take a lease.
+  const isUntried = of.has(host)
+    ? of.get(host)?.isUntried
+    : hostBody(state, host)?.meets?.includes(INGRESS_PORTS_FEATURE);
+  if (!isUntried) return false;
+  return liveHosts(state).some((other) => {
+    const lease = of.get(other);
+    return lease?.settled && lease.plainWith && !lease.isUntried;
+  });
+}

@@ -1,5 +1,6 @@
 import { hasSites } from '../../protocol/membership/verdict/sites.ts';
 import type { ZoneService } from '../../protocol/network/dns/zone-view.ts';
+import { isMeshEncryptionOn } from '../../protocol/network/overlay/encrypted.ts';
 import type { Host } from '../machine/host.ts';
 import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
@@ -31,5 +32,6 @@ function zoneText(host: Host): string {
   const zone = host.agent?.process.zone;
   const whole = [[...(zone?.services ?? [])].sort(byId), zone?.hosts];
   const ignored = ['clients', ...(hasSites(stateOf(host)) ? BY_SITE : [])];
+  if (isMeshEncryptionOn(stateOf(host))) ignored.push('overlayOnly');
   return JSON.stringify(whole, (key, value) => (ignored.includes(key) ? undefined : value));
 }

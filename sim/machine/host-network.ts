@@ -28,6 +28,8 @@ export interface HostNet {
   mtu?: number;
   /** `blocked`: no handshake succeeds; null: the host lacks WireGuard's programs */
   wireGuard: 'works' | 'blocked' | null;
+  /** true if WireGuard has a session with the host of this block; absent: as `wireGuard` says */
+  hasSession?: (block: IpBlock) => boolean;
   /** the last plan */
   plan?: OverlayPlan;
 }
@@ -58,7 +60,10 @@ export function programNet(machine: Machine, later: Later, plan: OverlayPlan): v
 }
 
 /** A handshake succeeds with every peer that has a key, unless this host's port is blocked. */
-function wireGuardOf({ id, net: { wireGuard, plan } }: Machine): Partial<HostOverlay> {
+function wireGuardOf({
+  id,
+  net: { wireGuard, plan, hasSession = () => true },
+}: Machine): Partial<HostOverlay> {
   const blocks = (isMeant: (encryption: PeerEncryption) => boolean): IpBlock[] =>
     (plan?.peers ?? []).flatMap(({ block, encryption }) => (encryption && isMeant(encryption) ? block : []));
   const key = `${id
@@ -67,9 +72,16 @@ function wireGuardOf({ id, net: { wireGuard, plan } }: Machine): Partial<HostOve
     .slice(0, 42)}A=`;
   return {
     ...(wireGuard && { wireGuard: { key, isKernel: true } }),
-    greeted: blocks((peer) => wireGuard === 'works' && peer.key !== null),
+    greeted: blocks((peer) => wireGuard === 'works' && peer.key !== null).filter(hasSession),
     encryptedTo: blocks((peer) => peer.sends),
   };
+}
+
+/** Tells the agent of handshakes that have been made or have lapsed since its last plan. */
+export function reportHandshakes(machine: Machine, up: HostOverlay): void {
+  const next = { ...up, ...wireGuardOf(machine) };
+  if (next.greeted?.join() === up.greeted?.join()) return;
+  machine.agent?.loop.post({ kind: 'network', up: next, failure: null });
 }
 
 /** Polls the blocks in use, as the agent's driver does, and reports changes. */

@@ -21,7 +21,12 @@ export interface Process {
   nextTick: { at: Millis } | null;
   /** see `starts` of HeartbeatFeedFromCore */
   startsGiven: number | undefined;
-  zone: { services: Map<string, ZoneService>; hosts: readonly ZoneHost[]; flat: readonly IpBlock[] };
+  zone: {
+    services: Map<string, ZoneService>;
+    hosts: readonly ZoneHost[];
+    flat: readonly IpBlock[];
+    reserved?: readonly string[];
+  };
   /** the targets of ports and domains that this agent has programmed into the kernel */
   ports: Pick<OverlayPlan, 'entries' | 'backends'>;
   /** wraps every call that runs in this process, for measuring */

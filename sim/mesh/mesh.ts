@@ -98,6 +98,9 @@ export function createMesh(options: MeshOptions): Mesh {
   return mesh;
 }
 
+/** Simulated hosts lack WireGuard unless a test gives it to them, and that is to be no problem. */
+const WITHOUT_WIREGUARD = { handshakeGraceMs: Number.MAX_SAFE_INTEGER };
+
 /** Adds a host. Without `inviter`, the root key has signed its invite. `chain` replaces its certificates. */
 export function addHost(mesh: Mesh, inviter?: Host, chain?: Uint8Array): Host {
   const { options } = mesh;
@@ -105,7 +108,10 @@ export function addHost(mesh: Mesh, inviter?: Host, chain?: Uint8Array): Host {
   const { image, labels, memoryBytes, range, older = [], tooOld = [], workers = [] } = options;
   const isAtHome = options.home?.includes(`h${index}`);
   const flat = range && ({ path: 'vxlan', range, taken: [], mtu: 1_500 } as const);
-  const config: CoreConfig = { ...defaultCoreConfig(options.tunables), network: flat || null };
+  const config: CoreConfig = {
+    ...defaultCoreConfig({ ...WITHOUT_WIREGUARD, ...options.tunables }),
+    network: flat || null,
+  };
   const host = createHost(mesh.world, createWire(mesh.net), {
     name: `h${index}`,
     address: options.home && !isAtHome ? `203.0.113.${index}` : `10.0.0.${index}`,

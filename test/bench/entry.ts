@@ -27,7 +27,7 @@ const ONE = `
 services:
   web:
     image: ${APP_IMAGE}
-    ports: ["8080:80"]
+    ports: [{ target: 80, published: 8080, mode: ingress }]
     labels: { shoal.host: ${NAME} }
     deploy: { placement: { constraints: [node.hostname == h2] } }
 `;

@@ -116,7 +116,7 @@ export async function withWorld<T>(
   await registry.start();
   await publishImages(bed, registry);
   await Promise.all(bed.hosts().map(({ index }) => bed.startAgent(index, launchOf(isOlder))));
-  await formMesh(bed);
+  await formMesh(bed, { isEncrypted: true });
   await untilAllAlive(bed);
   await tell(bed.host(1), 'domains', 'set', '--image', `${registry.address}/caddy`);
   await tell(bed.host(1), 'notify', 'add', '--kind', 'webhook', `${receiver.url}/alerts`);

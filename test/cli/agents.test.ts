@@ -97,7 +97,7 @@ it('a second host joins after a failed try, shows up in a followed log, leaves, 
   const [first, second] = [await createHost('first'), await createHost('second')];
   const inviter = await startAgent(first);
   expect(await on(first, 'init')).toMatchObject({ code: 0 });
-  const invite = await inviteOf(first);
+  const invite = await inviteOf(first, 3);
 
   // The inviter stops answering, and the joining agent is killed while it waits.
   inviter.kill('SIGSTOP');

@@ -53,7 +53,7 @@ function servePackage(name: string, version: string, elfMachine = 62): string {
 
 const X64 = servePackage('x64', '0.9.0');
 const ARM64 = servePackage('arm64', '0.9.0', 183);
-const WORKER = ['--cloud-init', '--role', 'worker'];
+const WORKER = ['--cloud-init', '--role', 'worker', '--uses', '5'];
 
 const invite = (flags: string[], env = {}) => shoal(['invite', ...flags], { socket: agent.socket, env });
 const invitesMade = () => agent.asked.filter(({ path }) => path === '/invite').map(({ body }) => body);
@@ -72,7 +72,7 @@ afterAll(async () => {
 });
 
 describe('the command', () => {
-  it('needs a role, and admits one operator for at most an hour, with a warning', async () => {
+  it('needs a role, and --uses for workers, and admits one operator for at most an hour, with a warning', async () => {
     const asked = fc.record({
       role: fc.constantFrom(undefined, 'worker', 'operator', 'operator'),
       seconds: fc.constantFrom(undefined, 60, 3_600, 3_601, 86_400),
@@ -86,8 +86,8 @@ describe('the command', () => {
       if (uses) flags.push('--uses', `${uses}`);
       const { code, out, err } = await invite(flags);
       const expiresMs = seconds && seconds * 1_000;
-      if (role === 'worker') expect(invitesMade()).toEqual([{ role, expiresMs, uses }]);
-      else if (!role || uses === 2 || (seconds ?? 0) > 3_600)
+      if (role === 'worker' && uses) expect(invitesMade()).toEqual([{ role, expiresMs, uses }]);
+      else if (role !== 'operator' || uses === 2 || (seconds ?? 0) > 3_600)
         expect([code, out, invitesMade()]).toEqual([2, '', []]);
       else {
         expect(invitesMade()).toEqual([{ role, expiresMs: expiresMs ?? 3_600_000, uses: 1 }]);

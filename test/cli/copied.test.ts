@@ -15,7 +15,7 @@ it('the copy of a host leaves, keeps its old identity in a file, and can join as
   await startAgent(first);
   const before = await startAgent(original);
   await on(first, 'init');
-  const invite = await inviteOf(first);
+  const invite = await inviteOf(first, 2);
   expect(await on(original, 'join', invite)).toMatchObject({ code: 0 });
   await endAgent(before, 'SIGTERM');
   cpSync(join(original.dir, 'data'), join(copy.dir, 'data'), { recursive: true });

@@ -143,12 +143,12 @@ it('a change of the image warns of dropped headers, unless the mesh keeps some',
   expect(await on(host, 'domains', 'set', '--keep-headers', '')).toMatchObject({ code: 0, err: '' });
 });
 
-it('`access set` warns of a Caddy that is not safe for --ask, with a command that ends the warning', async () => {
+it('`access set` refuses --ask on a Caddy that is not safe for it, with a command that ends the refusal', async () => {
   const setRule = (...flags: string[]) => on(host, 'access', 'set', 'staff', ...flags);
   await on(host, 'domains', 'set', '--image', 'caddy:2.11.4');
   expect(await setRule('--allow', '192.0.2.0/24')).toMatchObject({ code: 0, err: '' });
   const { code, err } = await setRule('--ask', 'auth_proxy:4180');
-  expect([code, err]).toEqual([0, expect.stringMatching(/caddy:2\.11\.4 .* --ask \(GHSA-6365-7ppr-5r92\)/)]);
+  expect([code, err]).toEqual([1, expect.stringMatching(/caddy:2\.11\.4 .* --ask \(GHSA-6365-7ppr-5r92\)/)]);
   const [, remedy = ''] = /`shoal (.+)`/.exec(err) ?? [];
   await on(host, ...remedy.split(' '));
   expect(await setRule('--ask', 'auth_proxy:4180')).toMatchObject({

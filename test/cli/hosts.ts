@@ -99,7 +99,8 @@ export const endAgent = async (child: ChildProcess, signal: NodeJS.Signals): Pro
 
 export { on };
 
-export const inviteOf = async (host: Host): Promise<string> => (await on(host, 'invite')).out.trim();
+export const inviteOf = async (host: Host, uses = 1): Promise<string> =>
+  (await on(host, 'invite', '--uses', `${uses}`)).out.trim();
 
 /** Starts two agents in one mesh, and waits until the first one hears the second. */
 export async function twoHosts(): Promise<[Host, Host]> {

@@ -60,7 +60,7 @@ async function openWay(from: number, to: number): Promise<void> {
 it('join succeeds only when the new host knows the other members', async () => {
   [inviter] = await Promise.all([startAgent(first), startAgent(joiner)]);
   await on(first, 'init');
-  const text = await inviteOf(first);
+  const text = await inviteOf(first, 2);
   const { mesh, gone } = await briefMember(text);
   const parsed = decodeAndVerifyInvite(text, { verify: createVerifier(), hash: sha256 }, Date.now());
   if (!parsed.ok) throw new Error(parsed.why);
@@ -97,4 +97,12 @@ it('join goes on while the member is busy, and gives up meanwhile where nobody a
     inviter.kill('SIGCONT');
   }
   expect(await joining).toMatchObject({ code: 0, err: expect.not.stringContaining('not joined') });
+});
+
+it('an invite admits one host, unless it was made for more', async () => {
+  const [one, other] = (await Promise.all(['one', 'other'].map(createHost))) as [Host, Host];
+  await Promise.all([startAgent(one), startAgent(other)]);
+  const text = (await on(first, 'invite')).out.trim();
+  expect(await on(one, 'join', text)).toMatchObject({ code: 0 });
+  expect(await on(other, 'join', text)).toMatchObject({ code: 1, err: expect.stringContaining('used up') });
 });

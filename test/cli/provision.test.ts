@@ -5,8 +5,12 @@
 
 import { execFileSync, spawnSync } from 'node:child_process';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { publicAddressOf } from '../../cli/setup/provision/encrypt.ts';
-import { createMesh, joinMesh, labelPublicAddress } from '../../cli/setup/provision/enter.ts';
+import {
+  createMesh,
+  joinMesh,
+  labelPublicAddress,
+  publicAddressOf,
+} from '../../cli/setup/provision/enter.ts';
 import type { Facts } from '../../cli/setup/provision/facts.ts';
 import { mergeFlags, natAddress } from '../../cli/setup/provision/flags.ts';
 import { showProgress } from '../../cli/setup/provision/job.ts';
@@ -239,7 +243,7 @@ it.each([
     const run = async () => ({ code: 0, out: Buffer.from(answers.shift() ?? silence) });
     const agent = { version: '0.9.0', host: 'h1', id: '', mesh: null, ready: true };
     const host = {
-      context: { call: async () => ({ data: { invite: 'an invite' } }), tell: vi.fn() },
+      context: { call: async () => ({ data: { invite: 'an invite' } }), tell: vi.fn(), json: true },
       shell: { run, doing: vi.fn() },
       facts: facts({ agent } as never),
       options: {},

@@ -25,6 +25,36 @@ const SECRET = 'hush-hush';
 const CONTENT = Buffer.from(SECRET).toString('base64');
 const Env = [`PASSWORD=${SECRET}`];
 
+const command = ['serve', '--word', SECRET];
+/** What Docker says of a container, with a value in each place that has one. */
+const INSPECTED = {
+  Id: 'abc',
+  Name: '/web',
+  Path: SECRET,
+  Args: command,
+  State: { Status: 'running', Error: SECRET, Health: { Status: 'healthy', Log: [{ Output: SECRET }] } },
+  Config: {
+    Env,
+    Image: 'web:1',
+    Cmd: command,
+    Healthcheck: { Test: command },
+    Labels: { 'traefik.enable': 'true', 'shoal.create': JSON.stringify({ Domainname: SECRET }) },
+    Later: SECRET,
+  },
+  HostConfig: {
+    NetworkMode: 'bridge',
+    PortBindings: { '80/tcp': [{ HostIp: '127.0.0.1', HostPort: '8080' }] },
+    LogConfig: { Type: 'splunk', Config: { 'splunk-token': SECRET } },
+    Mounts: [{ VolumeOptions: { DriverConfig: { Options: { o: SECRET } } } }],
+  },
+};
+const EXEC_EVENT = {
+  Type: 'container',
+  Action: `exec_start: ${SECRET}`,
+  Actor: { ID: 'abc' },
+  timeNano: 1e9,
+};
+
 let host: Host;
 /** requests for the name `probe` that have reached the played engine */
 const reached: string[] = [];
@@ -33,8 +63,10 @@ const engine = createServer(({ method, url = '' }, response) => {
   response.setHeader('Api-Version', '1.41');
   if (url.endsWith('/_ping')) response.end('OK');
   else if (/\/(containers|images)\/json/.test(url)) response.end('[]');
+  else if (url.includes('/events?') && url.includes('until='))
+    response.end(`${JSON.stringify(EXEC_EVENT)}\n`);
   else if (url.includes('/containers/web/'))
-    response.end(url.endsWith('/json') ? JSON.stringify({ Id: 'abc', Name: '/web', Config: { Env } }) : url);
+    response.end(url.endsWith('/json') ? JSON.stringify(INSPECTED) : url);
   else response.writeHead(404).end('page not found');
 });
 
@@ -90,7 +122,7 @@ beforeAll(async () => {
   await on(host, 'init');
   const web = {
     Name: 'web',
-    TaskTemplate: { ContainerSpec: { Image: 'web:1', Env } },
+    TaskTemplate: { ContainerSpec: { Image: 'web:1', Env, Args: command } },
     Mode: { Replicated: { Replicas: 0 } },
   };
   expect(await own('POST /deploy', { body: { services: [web], pull: 'never' } })).toMatch(/^200/);
@@ -173,6 +205,17 @@ describe.each<[string, () => Asking]>([
     expect(await ask('GET /swarm')).toMatch(/"Manager":"[^"]/);
   });
 
+  it('gets what a proxy needs of a container, and its events without commands', async () => {
+    const answer = await ask('GET /containers/web/json', reader());
+    expect(JSON.parse(answer.replace(/^200 /, ''))).toMatchObject({
+      State: { Status: 'running', Health: { Status: 'healthy' } },
+      Config: { Image: 'web:1', Labels: { 'traefik.enable': 'true' } },
+      HostConfig: { NetworkMode: 'bridge', PortBindings: INSPECTED.HostConfig.PortBindings },
+    });
+    expect(await ask('GET /events?since=1&until=2', reader())).toContain('"Action":"exec_start"');
+    expect(await ask('GET /events?since=1&until=2')).toContain(EXEC_EVENT.Action);
+  });
+
   it('sends nothing to the engine by a body or an upgrade', async () => {
     const { headers, ...rest } = reader();
     const upgrade = { ...headers, connection: 'Upgrade', upgrade: 'tcp' };
@@ -241,7 +284,7 @@ describe('a worker', () => {
     expect(await answersTo('constructor')).toMatchObject([{ refused: { code: 'BAD_REQUEST' } }]);
   });
 
-  it('may make the calls that workers of earlier versions make, read past usage, and send standbys', async () => {
+  it('may make only the calls that give no settings or output of other hosts', async () => {
     const open = [
       'activity',
       'callBack',
@@ -250,7 +293,6 @@ describe('a worker', () => {
       'history',
       'image',
       'inService',
-      'logs',
       'oldTasks',
       'platforms',
       'proxy',

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { rclone, startS3 } from './backup-servers.ts';
 import { BUSYBOX_IMAGE, type Host, prepareImages, raiseBed } from './bed.ts';
-import { tell } from './mesh.ts';
+import { initMesh, tell } from './mesh.ts';
 import { prepareResticImage, testedRestic } from './restic.ts';
 import { deploy, freeName } from './scenario.ts';
 import { available } from './setup.ts';
@@ -27,7 +27,7 @@ it.skipIf(!ready.ok)('a stack that has lost its host comes back in a new mesh as
   const [old, fresh] = [bed.host(1), bed.host(2)];
   const s3 = await startS3(bed);
   onTestFinished(() => s3.close());
-  await Promise.all([prepareImages(bed), prepareResticImage(bed), tell(old, 'init'), tell(fresh, 'init')]);
+  await Promise.all([prepareImages(bed), prepareResticImage(bed), initMesh(old), initMesh(fresh)]);
 
   const secrets = { key: 'only for tests', access: s3.credentials, token: 'a token\n' };
   const db = { image: BUSYBOX_IMAGE, volumes: ['data:/data'] };

@@ -146,7 +146,7 @@ async function upHosts(size: number, options: UpOptions): Promise<void> {
   const sites = layoutOf(options);
   const raised = await raiseBed({ name: bedName(), hosts: size, agents, flags, apps, oldDocker, sites });
   await prepareImages(raised);
-  if (agents) await formMesh(raised);
+  if (agents) await formMesh(raised, { isEncrypted: true });
   if (!options.ssh) return;
   await makeServers(raised);
   printLogins('ubuntu');

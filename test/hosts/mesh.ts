@@ -14,15 +14,33 @@ export const siteFlags = (bedName: string, { index }: Host): string[] =>
 export const reachableHosts = (bed: Hosts): Host[] =>
   bed.hosts().filter(({ index }) => !isAtHome(load(bed.name), index));
 
+export interface MeshChoice {
+  /** true: the mesh is encrypted, as a user's is */
+  isEncrypted?: boolean;
+}
+
+/**
+ * Makes a host the first of a mesh, which is plain unless a test asks for encryption: `wireguard-go` would
+ * take processor time from every test. The command of release 0.8 has the other default, and no flag for off.
+ */
+export async function initMesh(host: Host, { isEncrypted = false }: MeshChoice = {}): Promise<void> {
+  if (otherTreeOf(host) === undefined) await tell(host, 'init', ...(isEncrypted ? [] : ['--no-encrypt']));
+  else if (isEncrypted) await tell(host, 'init', '--encrypt');
+  else {
+    await tell(host, 'init');
+    await tell(host, 'network', 'encrypt', 'off');
+  }
+}
+
 /**
  * Runs `shoal init` on the first reachable host, then `shoal join` on all others at once, each with its own
  * invite.
  */
-export async function formMesh(bed: Bed): Promise<void> {
+export async function formMesh(bed: Bed, choice: MeshChoice = {}): Promise<void> {
   const [first] = reachableHosts(bed);
   if (!first) return;
   const others = bed.hosts().filter(({ index }) => index !== first.index);
-  await tell(first, 'init');
+  await initMesh(first, choice);
   await Promise.all(
     others.map(async (host) => {
       const invite = await tell(first, 'invite');

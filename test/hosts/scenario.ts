@@ -6,7 +6,7 @@ import { type Client, createClient } from '../../cli/connection/client/client.ts
 import type { HostInfo, ServiceInfo, TaskInfo } from '../../protocol/base/contract/api.ts';
 import { type Bed, type BedOptions, type Host, type Hosts, prepareImages, raiseBed, until } from './bed.ts';
 import { type Container, running } from './containers.ts';
-import { formMesh, tell } from './mesh.ts';
+import { formMesh, type MeshChoice, tell } from './mesh.ts';
 import { answering, endpointsAt } from './names.ts';
 import { HEAL_MS } from './run.ts';
 
@@ -14,10 +14,14 @@ export { cli } from './mesh.ts';
 export { HEAL_MS } from './run.ts';
 
 /** Raises a bed whose agents form one mesh in which all hosts hear each other. */
-export async function mesh(name: string, hosts: number, more: Partial<BedOptions> = {}): Promise<Bed> {
+export async function mesh(
+  name: string,
+  hosts: number,
+  { isEncrypted = false, ...more }: Partial<BedOptions> & MeshChoice = {},
+): Promise<Bed> {
   const bed = await raiseBed({ ...more, name: freeName(name), hosts, agents: true });
   await prepareImages(bed);
-  await formMesh(bed);
+  await formMesh(bed, { isEncrypted });
   await untilAllAlive(bed);
   return bed;
 }

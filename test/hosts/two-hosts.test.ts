@@ -26,7 +26,7 @@ describe.skipIf(!ready.ok)('two hosts', () => {
   const both = scene.served('duo', 'web', 2);
 
   beforeAll(async () => {
-    bed = await scene.mesh('e2e-duo', 2);
+    bed = await scene.mesh('e2e-duo', 2, { isEncrypted: true });
     receiver = await startReceiver(gatewayOf(load(bed.name).subnet));
     await tell(bed.host(1), 'notify', 'add', receiver.url);
   });

@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import type { Bed } from './bed.ts';
 import { bridgeOf, gatewayOf } from './network.ts';
+import type { Placed } from './reach.ts';
 import { HEAL_MS, until } from './run.ts';
 import { load } from './state.ts';
 
@@ -44,4 +45,17 @@ export async function countOnWire(bed: Bed, text: string, action: () => Promise<
     tcpdump.kill();
     socket.close();
   }
+}
+
+/** Sends a mark from each of two web tasks to the other, and counts the packets that show it. */
+export function countMarksBetween(bed: Bed, tasks: readonly Placed[]): Promise<number> {
+  const mark = 'the-password-of-the-database';
+  return countOnWire(bed, mark, async () => {
+    for (const [at, { container }] of tasks.entries()) {
+      const ask = `printf 'GET /?${mark} HTTP/1.0\\r\\n\\r\\n' | busybox nc -w 2 ${tasks[1 - at]?.address} 80`;
+      await until(`the task on h${container.host} gets an answer`, HEAL_MS, async () =>
+        (await bed.docker(container.host, 'exec', container.id, 'sh', '-c', ask)).stdout.includes('HTTP/'),
+      );
+    }
+  });
 }

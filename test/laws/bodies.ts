@@ -195,6 +195,8 @@ export const ROWS: { [K in KindName]: KindRows<RecordBodies[K]> } = {
         backAt: undefined,
       }),
       proxyImage: fc.constantFrom(undefined, 'no image'),
+      readyProxyImage: fc.constantFrom(undefined, 'no image'),
+      refusedRequest: fc.constant(undefined),
       images: fc.constantFrom(undefined, [{ image: 'web:1', status: 'failed' as const }]),
       missingVolumes: fc.constantFrom(undefined, ['shop_db']),
       unreached: fc.constantFrom(undefined, [{ host: 'other', isSilent: true, domains: 'shop.test' }]),

@@ -2,7 +2,13 @@
 
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { createMask } from '../../agent/drivers/engine/masking.ts';
+import {
+  createMask,
+  maskCommandOutput,
+  maskOfClaim,
+  maskStartError,
+  storedLineMask,
+} from '../../agent/drivers/engine/masking.ts';
 import { withMaskedLastLines } from '../../agent/features/gather/with-masking.ts';
 import { running } from '../../sim/engine/engine.ts';
 import { deploy, runFor, serviceSpec, stateOf } from '../../sim/mesh/mesh.ts';
@@ -48,4 +54,55 @@ it.each(['lastLine', 'probe'] as const)('masks a %s before it shortens it', (key
   );
   const shown = expect.stringMatching(/^invalid key: \$TOKEN y{80}…y{199}$/);
   expect(reported).toMatchObject([{ container: { [key]: shown } }]);
+});
+
+/** Starts one container, and returns its claim and name with the state of its host. */
+function started(container: object, task: object = {}) {
+  const mesh = readyMesh(1);
+  const host = hostOf(mesh, 1);
+  const TaskTemplate = { ContainerSpec: { Image: 'web:1', ...container }, ...task };
+  deploy(mesh, host, serviceSpec('web', 1, { TaskTemplate }));
+  runFor(mesh, 5_000);
+  return { ...running(host.engine)[0]!, state: stateOf(host) };
+}
+
+it.each([
+  ['the program', ['gunicorn', 'shop:app'], 'gunicorn: not found'],
+  ['the program of a script', ['sh', '-c', 'gunicorn shop:app'], 'sh: gunicorn: not found'],
+  ['the words of a script', ['sh', '-c', 'echo "migration failed"; exit 1'], 'migration failed'],
+  ['a flag', ['serve', '--no-such-flag', '--port', '8080'], 'unknown flag --no-such-flag at 8080'],
+  ['the image', ['serve'], 'web:1 has failed'],
+])('leaves %s in a stored line', (_, Args, line) => {
+  const { state, claim } = started({ Args });
+  expect(storedLineMask(state, claim)!(line)).toBe(line);
+});
+
+it('leaves paths and other arguments in the lines of a failed deploy, but not in a stored line', () => {
+  const { state, claim } = started({
+    Args: ['node', 'server.js', '--word', 'open-sesame'],
+    Dir: '/usr/src/app',
+  });
+  const line = 'at /usr/src/app/server.js: open-sesame';
+  expect(maskOfClaim(state, claim)!(line)).toBe('at /usr/src/app/server.js: [value of --word]');
+  expect(storedLineMask(state, claim)!(line)).toBe('at [working directory]/[command]: [value of --word]');
+});
+
+it('masks a setting inside a variable', () => {
+  const Env = ['CONN=Host=db;Password=open-sesame;Pool=5', 'JAVA_OPTS=-Xmx1g -Ddb.word=second-word'];
+  const { state, claim } = started({ Env });
+  expect(maskOfClaim(state, claim)!('open-sesame or second-word')).toBe('$CONN or $JAVA_OPTS');
+});
+
+it("masks the output of a backup's or drill's command, and gives none for an unknown container", () => {
+  const { state, name } = started({ Env: ['DB=db://app:s3cret@db'] });
+  const [command, output] = ['dump --word open-sesame', 's3cret and open-sesame are wrong'];
+  expect(maskCommandOutput(state, name, command, output)).toBe('$DB and [value of --word] are wrong');
+  expect(maskCommandOutput(state, 'gone', command, output)).toBe('');
+});
+
+it('masks the options of drivers in the error of a start, and leaves the paths', () => {
+  const LogDriver = { Name: 'splunk', Options: { 'splunk-token': 'open-sesame' } };
+  const { state, claim } = started({ Args: ['serve', '--data', '/srv/shop/data'] }, { LogDriver });
+  const error = 'open-sesame is wrong, and /srv/shop/data is missing';
+  expect(maskStartError(state, claim, error)).toBe('[log driver] is wrong, and /srv/shop/data is missing');
 });

@@ -28,6 +28,8 @@ export const MTU_CHECK_PORTS = { first: 7948, last: 7957 };
 export const VXLAN_OVERHEAD = 50;
 /** protocol number that marks our routes */
 export const IP_ROUTE_PROTO = '250';
+/** metric of the routes straight into WireGuard, which beat our others, whose metric is that number */
+export const WIREGUARD_ROUTE_METRIC = '249';
 /** table of nftables, in the families ip, bridge and netdev */
 export const NFT_TABLE = 'shoal';
 /** table for ports that are open on every host */

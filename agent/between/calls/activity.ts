@@ -15,6 +15,8 @@ export interface StartProgressContext {
   loop: Pick<Loop, 'read'>;
   engine: Pick<Engine, 'logs'>;
   images: { transferOf(image: string): { text: string; moves: number } | undefined };
+  /** a worker asks, which gets no output of another host's tasks (rule A15) */
+  hidesOutput?: boolean;
 }
 
 export type SlotStartProgress = TaskStartProgress & { slot: string };
@@ -35,7 +37,8 @@ const task = object({
   moves: optional(integer()),
 });
 
-function ownActivity({ loop, engine, images }: StartProgressContext): Promise<SlotStartProgress[]> {
+function ownActivity(context: StartProgressContext): Promise<SlotStartProgress[]> {
+  const { loop, engine, images, hidesOutput } = context;
   let logs = 0;
   const activityOf = async ({
     slot,
@@ -48,7 +51,7 @@ function ownActivity({ loop, engine, images }: StartProgressContext): Promise<Sl
       const transfer = images.transferOf(image);
       return { ...about, isPulling: true, detail: transfer?.text, moves: transfer?.moves };
     }
-    if (container === undefined || ++logs > MAX_LOGS) return about;
+    if (container === undefined || hidesOutput || ++logs > MAX_LOGS) return about;
     const mask = loop.read((state) => maskOfClaim(state, state.local.containers.get(container)?.claim ?? ''));
     if (!mask) return about;
     const options = { follow: false, tail: LAST_LINE_LOOKBACK, signal: AbortSignal.timeout(LOG_MS) };

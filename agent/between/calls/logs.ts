@@ -20,6 +20,7 @@ const logLine = object({
   isPartial: optional(flag),
   at: optional(text(40)),
   failed: optional(text(2_000)),
+  refused: optional(object({ message: text(2_000) })),
 });
 
 /** The host answers, but the log of this container cannot be read. */
@@ -53,7 +54,8 @@ export async function* receiveLogLines(stream: CallStream): AsyncIterable<Engine
   for (;;) {
     const bytes = await stream.read();
     if (!bytes) return;
-    const { stream: name, line, isPartial, at = '', failed } = logLine(decode(bytes), 'line');
+    const { stream: name, line, isPartial, at = '', failed, refused } = logLine(decode(bytes), 'line');
+    if (refused) throw new LogReadFailed(refused.message);
     if (failed !== undefined) throw new LogReadFailed(failed);
     if (name && line !== undefined) yield { stream: name, line, at, ...(isPartial && { isPartial }) };
   }

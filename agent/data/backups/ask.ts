@@ -1,5 +1,7 @@
 /** Has a host take one step of a backup. */
+
 import type { HostId } from '../../../protocol/base/identity.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { calledHostOf } from '../../between/calls/reach.ts';
 import { runStepOnHost } from '../../between/operations/step.ts';
 import { expectRepoAccess } from './mesh-settings.ts';
@@ -26,7 +28,8 @@ interface Missing {
   init: string;
 }
 
-export const repoInitCommand = (name: string): string => `\`shoal backups run --init ${name}\``;
+export const repoInitCommand = (name: string): string =>
+  `\`${shoalCommand('backups', 'run', '--init', name)}\``;
 
 /** A repository that is gone is not created again, since its disk may only be unmounted (rule G6). */
 export function missingRepoError(member: BackupContext, { to, host, finder, init }: Missing): Error {

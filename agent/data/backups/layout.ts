@@ -23,10 +23,14 @@ export const pathInRepository = (volume: string): string =>
 const saved = { snapshot: z.string().regex(/^[0-9a-f]{64}$/), path: z.string().startsWith('/') };
 
 export const hostnamesShape = z.array(z.tuple([z.string(), z.string()]));
+const id = z.number().int().nonnegative();
+export const savedParentsShape = z.array(
+  z.object({ mode: id, uid: id, gid: id, shields: z.boolean().optional() }),
+);
 
 /**
  * `host`: the name of the host that had the volume; `takenAt`: the moment of the pause, in Unix ms; `isFile`:
- * a bind mount of a single file
+ * a bind mount of a single file; `parents`: the folders above a bind mount
  */
 export const manifestVolumeShape = z.object({
   ...saved,
@@ -36,6 +40,7 @@ export const manifestVolumeShape = z.object({
   bytes: z.number(),
   isFile: z.boolean().optional(),
   hostnames: hostnamesShape.optional(),
+  parents: savedParentsShape.optional(),
   anonymous: z
     .object({ task: z.string().max(180), path: z.string(), seededBy: z.string().optional() })
     .optional(),

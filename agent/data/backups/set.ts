@@ -13,7 +13,7 @@ import {
   DEFAULT_RETENTION,
   MESH_BACKUP_NAME,
 } from '../../../protocol/base/formats/backups.ts';
-import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import {
   isKnownMeshRepository,
   meshBackupNotes,
@@ -53,9 +53,9 @@ async function foreignNotes(
 ): Promise<string[]> {
   const newest = (await listResticSnapshots(member, repository, MESH_BACKUP_NAME, { signal })).at(-1);
   if (!newest || newest.mesh === member.identity.mesh) return [];
-  const keys = repository.credentials === null ? '' : ' --credentials-file FILE';
+  const keys = repository.credentials === null ? [] : ['--credentials-file', 'FILE'];
   return [
-    `this repository has backups of another mesh. To bring that mesh back, run \`shoal restore --from ${shellQuote(repository.to)}${keys}\` now, before a backup of this one becomes the newest`,
+    `this repository has backups of another mesh. To bring that mesh back, run \`${shoalCommand('restore', '--from', repository.to, ...keys)}\` now, before a backup of this one becomes the newest`,
   ];
 }
 

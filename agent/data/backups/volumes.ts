@@ -2,16 +2,19 @@
  * Saves the volumes of this host. restic reads a copy that was made in one short pause, so the tasks run on
  * meanwhile (rule G2).
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { withTimeout } from '../../base/waiting.ts';
 import type { VolumeFreeze } from '../../drivers/engine/engine.ts';
+import { maskCommandOutput } from '../../drivers/engine/masking.ts';
+import { readParentFolders } from '../../drivers/engine/parents.ts';
 import { expectVolumesHere } from '../mirror/snapshot.ts';
 import { freezeByHooks } from '../tar/commands.ts';
 import { type BackupCopier, fileCopier, folderCopier, isSingleFile } from './copies.ts';
 import type { BackupContext, BackupStepOf, BackupStepOptions } from './request.ts';
-import { backUpSources, type VolumeBackupResult } from './snapshot.ts';
+import { type BackupSource, backUpSources, type VolumeBackupResult } from './snapshot.ts';
 
 export const BACKUP_HOOK_TIMEOUT_MS = 3_600_000;
 const LOOK_MS = 250;
@@ -37,7 +40,10 @@ async function between<T>(
 ): Promise<T> {
   if (!first) return copy();
   signal.throwIfAborted();
-  const beginning = freezeByHooks(member.engine, first);
+  const { container, before = '', after = '' } = first;
+  const beginning = freezeByHooks(member.engine, first, (output) =>
+    member.loop.read((state) => maskCommandOutput(state, container, `${before}\n${after}`, output)),
+  );
   let begun: VolumeFreeze | undefined;
   try {
     begun = await awaitCommand(beginning, signal);
@@ -90,7 +96,11 @@ async function saveCopies(
   });
   expectVolumesHere(member, volumes);
   const host = member.loop.read((state) => hostName(state, state.self));
-  const sources = taken.flatMap((one) => one.sources.map((source) => ({ ...source, host })));
+  const sources: BackupSource[] = [];
+  for (const source of taken.flatMap((one) => one.sources)) {
+    const parents = await readParentFolders(member.engine, source.name);
+    sources.push({ ...source, host, ...(parents && { parents }) });
+  }
   const pauseMs = Math.round(Math.max(0, ...taken.map((one) => one.pauseMs)));
   return { ...(await backUpSources(member, request, sources, options)), pauseMs };
 }

@@ -1,6 +1,7 @@
 /** Removes what a clone or a drill has made (rule Q5). */
 
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { isLostHost } from '../../../protocol/membership/verdict/lost.ts';
 import { clonedFrom } from '../../../protocol/model/services/options/clone.ts';
 import { serviceTasks } from '../../../protocol/views/queries/tasks.ts';
@@ -27,7 +28,9 @@ export async function removeUnusedVolumes(
           await askCloneStep(member, host, { step: 'remove', volume });
         await submitCommand(member, { command: 'endVolume', volume, host });
       } catch (error) {
-        notes.push(`${volume} was not removed (${firstLineOf(error)}): run \`shoal volume rm ${volume}\``);
+        notes.push(
+          `${volume} was not removed (${firstLineOf(error)}): run \`${shoalCommand('volume', 'rm', volume)}\``,
+        );
       }
   }
   return notes;

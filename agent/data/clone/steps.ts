@@ -1,4 +1,5 @@
 /** The steps of a clone or drill that another host takes: the host of a volume, or of a task. */
+
 import { execFile } from 'node:child_process';
 import { statfsSync, statSync } from 'node:fs';
 import { promisify } from 'node:util';
@@ -14,6 +15,8 @@ import { oneLine } from '../../base/system/error-text.ts';
 import { until } from '../../base/waiting.ts';
 import type { OnProgress } from '../../between/operations/operation.ts';
 import { runStepOnHost } from '../../between/operations/step.ts';
+import { outputTail } from '../../drivers/engine/last-words.ts';
+import { maskCommandOutput } from '../../drivers/engine/masking.ts';
 import type { PlatformsContext } from '../../features/gather/platforms.ts';
 import { acquireMirrorCopy, type HeldMirrorCopy, installMirror } from '../mirror/copies.ts';
 import { expectVolumesHere, openSnapshot, type SnapshotContext } from '../mirror/snapshot.ts';
@@ -135,7 +138,7 @@ async function copyStandbys(member: CloneStepContext, pairs: Pair[], signal: Abo
 
 /** A command that hangs ends with its container. */
 async function check(
-  { engine }: CloneStepContext,
+  { engine, loop }: CloneStepContext,
   container: string,
   command: string,
 ): Promise<Results['check']> {
@@ -145,10 +148,9 @@ async function check(
     tty: false,
     input: false,
   });
-  let output = '';
-  for await (const piece of session.output)
-    output = (output + Buffer.from(piece.bytes).toString()).slice(-MAX_OUTPUT);
-  return { code: await session.exitCode(), output: oneLine(output) };
+  const said = await outputTail(session);
+  const output = loop.read((state) => maskCommandOutput(state, container, command, said));
+  return { code: await session.exitCode(), output: oneLine(output.slice(-MAX_OUTPUT)) };
 }
 
 /**

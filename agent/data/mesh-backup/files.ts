@@ -1,15 +1,19 @@
 /** Finds out which configs, secrets and logins of a backup the mesh lacks. Pure. */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { StateBackup } from '../../../protocol/base/contract/api.ts';
 import type { FileKind } from '../../../protocol/base/contract/files.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { type RestoreChange, type RestorePolicy, restoreAction } from './change.ts';
 import type { ParsedStateBackup } from './request.ts';
 
 const adviceFor = (kind: FileKind, name: string): string => {
   if (kind === 'account') return 'shoal generates a new one';
   if (kind === 'certificate') return 'shoal orders a new one, unless you store one with `shoal domain cert`';
-  return kind === 'login' ? `run \`shoal login ${name}\`` : `run \`shoal ${kind} set ${name}\``;
+  return kind === 'login'
+    ? `run \`${shoalCommand('login', name)}\``
+    : `run \`${shoalCommand(kind, 'set', name)}\``;
 };
 
 export const planConfigOrSecretRestore = (

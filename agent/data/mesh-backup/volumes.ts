@@ -5,6 +5,7 @@ import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { isRemoteVolumeDriver } from '../../../protocol/base/formats/folder.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { fillSlotTemplate, hasTemplate } from '../../../protocol/base/formats/templates.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { isSystemPathOf } from '../../../protocol/model/services/data-folders.ts';
 import { isGlobal } from '../../../protocol/model/services/parts.ts';
 import { sharedFoldersOf } from '../../../protocol/model/services/shared-folders.ts';
@@ -132,7 +133,7 @@ export function planVolumeRecordRestore(
   if (!now || now.isLost || saved.isGlobal)
     return { ...change, action: 'create', ...(found && { host: found.id }) };
   if (!isSameMesh && now.beganEmpty && !saved.isLost) {
-    const detail = `a deploy has created it empty on ${now.hostName}: run \`shoal volume restore ${name} < FILE\`, or \`shoal volume use ${name} ${now.hostName}\` to keep its current files`;
+    const detail = `a deploy has created it empty on ${now.hostName}: run \`${shoalCommand('volume', 'restore', name)} < FILE\`, or \`${shoalCommand('volume', 'use', name, now.hostName)}\` to keep its current files`;
     return { ...change, action: 'impossible', detail };
   }
   // `volume restore` ran before this restore, and could not know that the replicas share this volume.

@@ -2,7 +2,7 @@
 import { statfsSync } from 'node:fs';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
-import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { mountContaining } from '../../base/system/mounts.ts';
 
 /** xfs and btrfs */
@@ -40,5 +40,5 @@ export function shorterPauseAdvice(
   const cause = `on ${mountContaining(folder).type} each changed file is read in full`;
   return isBindPath(volume)
     ? `${cause}, so put ${volume} on xfs or btrfs`
-    : `${cause}, so move the volumes to xfs with \`shoal host volumes ${shellQuote(host)} ${roomFor(bytes)}\`${or}`;
+    : `${cause}, so move the volumes to xfs with \`${shoalCommand('host', 'volumes', host, roomFor(bytes))}\`${or}`;
 }

@@ -1,9 +1,11 @@
 /** Moves volumes as one tar each, where a host cannot copy blocks. The tasks are down for the whole copy. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { calledHostOf, openCallTo } from '../../between/calls/reach.ts';
 import { awaitSessionSuccess } from '../../drivers/engine/copy.ts';
 import type { ExecSession } from '../../drivers/engine/engine.ts';
+import { readParentFolders } from '../../drivers/engine/parents.ts';
 import { remoteVolumeData } from '../tar/call-data.ts';
 import { packVolume } from '../tar/pack.ts';
 import { type ActiveMove, type MoveTransfer, moveProgressReporter } from './way.ts';
@@ -43,7 +45,8 @@ export async function openTarTransfer(moving: ActiveMove): Promise<MoveTransfer>
 }
 
 async function open({ member, host, name, over }: ActiveMove, volume: string): Promise<ExecSession> {
-  const request = { volume, action: 'write', mayReplace: false, commands: undefined } as const;
+  const parents = await readParentFolders(member.engine, volume);
+  const request = { volume, action: 'write', mayReplace: false, commands: undefined, parents } as const;
   const stream = await openCallTo(member, host, over.signal);
   const session = await remoteVolumeData(stream, request, calledHostOf(member, host)).catch((error) => {
     throw new Error(`${name}: ${firstLineOf(error)}`);

@@ -2,6 +2,7 @@
  * The call `takeVolumes`: the target's side of a move. The target reserves the volumes before anything is
  * copied, and puts their mirrors in their place when the source says so.
  */
+
 import { dirname } from 'node:path';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { encode } from '../../../protocol/base/wire/codec.ts';
@@ -10,6 +11,7 @@ import { syncFolder } from '../../base/state-file.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { acceptCall, beginCall, receiveMessage, refuseCall } from '../../between/calls/opening.ts';
 import { calledHostOf, openCallTo } from '../../between/calls/reach.ts';
+import { parentFoldersShape, readParentFolders } from '../../drivers/engine/parents.ts';
 import { stagingFolder } from '../../drivers/engine/replace-folder.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import { moveMirrorTo } from '../mirror/copies.ts';
@@ -19,7 +21,10 @@ import { volumeNameShape } from '../volumes/call-volumes.ts';
 import { recordVolumeArrival } from '../volumes/decide.ts';
 import type { MoveContext } from './way.ts';
 
-const wanted = object({ volumes: list(volumeNameShape, 1_000) });
+const wanted = object({
+  volumes: list(volumeNameShape, 1_000),
+  parents: optional(list(parentFoldersShape, 1_000)),
+});
 const order = object({ install: flag });
 const outcome = object({ failed: optional(text(2_000)) });
 
@@ -28,12 +33,15 @@ export async function serveMoveTarget(
   request: unknown,
   stream: CallStream,
 ): Promise<void> {
-  const { volumes } = wanted(request, 'request');
+  const { volumes, parents } = wanted(request, 'request');
   const arrivals = new Map<string, VolumeArrival>();
   const endAll = () => Promise.all([...arrivals.values()].map((arrival) => arrival.end(false)));
   try {
-    for (const volume of volumes)
-      arrivals.set(volume, await beginVolumeArrival(member.engine, volume, false, member.loop));
+    for (const [at, volume] of volumes.entries())
+      arrivals.set(
+        volume,
+        await beginVolumeArrival(member.engine, volume, false, member.loop, { parents: parents?.[at] }),
+      );
   } catch (error) {
     await endAll();
     return refuseCall(stream, 'NOT_RUNNING', firstLineOf(error));
@@ -83,8 +91,11 @@ export async function reserveMoveTarget(
   over: AbortSignal,
 ): Promise<MoveTarget> {
   const peer = calledHostOf(member, host);
+  const parents = await Promise.all(
+    volumes.map(async (one) => (await readParentFolders(member.engine, one)) ?? []),
+  );
   const stream = await openCallTo(member, host, over);
-  await beginCall(stream, 'takeVolumes', { volumes }, peer);
+  await beginCall(stream, 'takeVolumes', { volumes, parents }, peer);
   const answered = receiveMessage(stream).then(
     (answer) => {
       const { failed } = outcome(answer, 'answer');

@@ -2,7 +2,9 @@
  * The operation that replaces a Compose project. The agent of the project's host does the work, so the loss
  * of this host does no harm.
  */
+
 import type { ReplaceComposeResult } from '../../../protocol/base/contract/operations.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { OutcomeUnknown } from '../../base/api-error.ts';
 import { appendToError, type Operation } from '../../between/operations/operation.ts';
 import type { RouteRequest } from '../../between/operations/own-routes.ts';
@@ -29,7 +31,7 @@ export function beginReplaceCompose(
     const step = { call: 'replaceCompose', body, caller, here, failure: keepOriginalError };
     return runStepOnHost<ApiAnswer<ReplaceComposeResult>>(member, host, step, report, member.closing).catch(
       (error) => {
-        const rest = `the agent on that host will finish or undo the replacement automatically: \`shoal ps ${stack}\` shows the result`;
+        const rest = `the agent on that host will finish or undo the replacement automatically: \`${shoalCommand('ps', stack)}\` shows the result`;
         throw error instanceof OutcomeUnknown || member.closing.aborted ? appendToError(error, rest) : error;
       },
     );

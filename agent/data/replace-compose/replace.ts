@@ -6,6 +6,7 @@ import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { Caller } from '../../../protocol/base/contract/rights.ts';
 import { refuseUnconfirmed } from '../../../protocol/base/failures/consent.ts';
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { pairSpecsWithResults } from '../../../protocol/base/wait/standing.ts';
 import type { WaitLimits } from '../../../protocol/base/wait/waiting.ts';
 import {
@@ -94,7 +95,7 @@ async function alone<T>(member: ComposeReplaceContext, stack: string, action: ()
   if (busy.has(stack))
     throw new ApiError(
       'BUSY',
-      `the Compose project ${stack} is already being replaced: \`shoal ps ${stack}\` shows the progress`,
+      `the Compose project ${stack} is already being replaced: \`${shoalCommand('ps', stack)}\` shows the progress`,
     );
   busy.add(stack);
   return action().finally(() => busy.delete(stack));

@@ -3,6 +3,7 @@
  * (rule D17).
  */
 
+import { CONFIRM_ALL } from '../../../protocol/base/failures/consent.ts';
 import { slotService } from '../../../protocol/base/slot.ts';
 import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
 import {
@@ -85,7 +86,7 @@ async function removeStack(member: ComposeReplaceContext, stack: string): Promis
   const isThere = member.loop.read(({ services }) =>
     [...services.values()].some((one) => one.stack === stack),
   );
-  if (isThere) await submitCommand(member, { command: 'removeStack', stack });
+  if (isThere) await submitCommand(member, { command: 'removeStack', stack, confirm: CONFIRM_ALL });
 }
 
 /**

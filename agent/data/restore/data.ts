@@ -8,6 +8,7 @@ import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { cleanPath, isBindPath } from '../../../protocol/base/formats/folder.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import {
   type BackedUpVolume,
   planVolumeRestore,
@@ -121,7 +122,7 @@ export function formerCopyNote(member: RestoreContext, volume: string, former: H
   const { name } = calledHostOf(member, former);
   if (member.loop.read((state) => isHostGone(state, former)))
     return `the copy of ${volume} on ${name}, which is no longer in the mesh, may be newer than the backup`;
-  return `the copy of ${volume} on ${name} may be newer than the backup. It is kept: if ${name} comes back, \`shoal volume use ${volume} ${name}\` switches to that copy`;
+  return `the copy of ${volume} on ${name} may be newer than the backup. It is kept: if ${name} comes back, \`${shoalCommand('volume', 'use', volume, name)}\` switches to that copy`;
 }
 
 /**

@@ -7,6 +7,7 @@ import type { StateBackup } from '../../../protocol/base/contract/api.ts';
 import { isWildcardDomain } from '../../../protocol/base/formats/route.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { shortList } from '../../../protocol/base/text/few-of.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { decode } from '../../../protocol/base/wire/codec.ts';
 import type { ObjectType } from '../../../protocol/model/objects/type.ts';
 import { domainRuleType, publishedConsoleType } from '../../../protocol/model/objects/types/access.ts';
@@ -68,7 +69,7 @@ export function narrowWildcardRule(
     if (isTaken || others.some((other) => domainCovers(name, other)))
       throw new ApiError(
         'NOT_ALLOWED',
-        `${stack} needs the access rule ${accessRule.rule} on ${domain}, which would also cover ${shortList(others)}: move those sites, or attach the rule first with \`shoal access set ${accessRule.rule} --domain '${domain}'\``,
+        `${stack} needs the access rule ${accessRule.rule} on ${domain}, which would also cover ${shortList(others)}: move those sites, or attach the rule first with \`${shoalCommand('access', 'set', accessRule.rule, '--domain', domain)}\``,
       );
     const detail = `instead of ${domain}, which would also cover ${shortList(others)}`;
     return { ...change, name: `${domainRuleType.type} ${name}`, detail };

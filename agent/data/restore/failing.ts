@@ -4,10 +4,10 @@ import type { RepoRestoreItem } from '../../../protocol/base/contract/recover.ts
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { STOPPED_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { State } from '../../../protocol/base/state.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { stackServices } from '../../../protocol/model/services/find.ts';
 import type { Service } from '../../../protocol/model/services/read.ts';
 import { takesPlaceOf } from '../../../protocol/model/volumes/successors.ts';
-import { shoalCommand } from '../../../protocol/views/problems/finding.ts';
 import { isServiceWorking } from '../../../protocol/views/problems/service-down.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { writesVolume } from '../mesh-backup/volumes.ts';
@@ -31,7 +31,7 @@ export function refuseFailingRelease(
     const ways = [
       'choose another backup with --at',
       ...dataOnlyAdvice(working, saved, manifest.at),
-      `or run \`shoal stop stack:${stack}\` first to restore that release anyway`,
+      `or run \`${shoalCommand('stop', `stack:${stack}`)}\` first to restore that release anyway`,
     ];
     throw new ApiError(
       'BAD_REQUEST',

@@ -66,8 +66,8 @@ export async function fillVolume(
   report: OnProgress,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const { snapshot, path, bytes, isFile = false, hostnames } = saved;
-  const target = { volume, bytes, isFile, mayReplace, isInner, batch, hostnames, made };
+  const { snapshot, path, bytes, isFile = false, hostnames, parents } = saved;
+  const target = { volume, bytes, isFile, mayReplace, isInner, batch, hostnames, made, parents };
   const written = await writeAt(member, host, { repository, snapshot, path, target }, report, signal).catch(
     (error) => {
       if (error instanceof OutcomeUnknown) throw appendToError(error, restoreOutcomeUnknownText(volume));

@@ -5,7 +5,7 @@
 
 import type { BackupSelector } from '../../../protocol/base/contract/recover.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
-import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { formatUtc } from '../../../protocol/base/words/volume-info.ts';
 import { hostArgument } from '../../../protocol/membership/verdict/view.ts';
 import { ApiError } from '../../base/api-error.ts';
@@ -37,13 +37,13 @@ async function choiceText(
   const changed = latest?.answer.at ? `, last changed at ${formatUtc(latest.answer.at)}` : '';
   const word = member.loop.read((state) => hostArgument(state, host));
   const restore = [
-    `shoal volume restore ${shellQuote(saved.name)}`,
-    name === saved.name ? [] : `--as ${shellQuote(name)}`,
-    from ? `--from ${shellQuote(from.to)}` : [],
-    `--at ${atMs === undefined ? 'latest' : toIsoSecond(saved.takenAt)} --host ${word} --overwrite`,
+    ['volume', 'restore', saved.name],
+    name === saved.name ? [] : ['--as', name],
+    from ? ['--from', from.to] : [],
+    ['--at', atMs === undefined ? 'latest' : toIsoSecond(saved.takenAt), '--host', word, '--overwrite'],
   ];
   const found = `${name} has files on ${calledHostOf(member, host).name}${changed}, and the backup is from ${formatUtc(saved.takenAt)}`;
-  return `${found}: \`shoal volume use ${shellQuote(name)} ${word}\` keeps these files, or \`${restore.flat().join(' ')}\` sets them aside and restores the backup`;
+  return `${found}: \`${shoalCommand('volume', 'use', name, word)}\` keeps these files, or \`${shoalCommand(...restore.flat())}\` sets them aside and restores the backup`;
 }
 
 export async function existingFilesError(

@@ -2,7 +2,7 @@
 
 import type { RepoRestoreItem } from '../../../protocol/base/contract/recover.ts';
 import { sampleDomainName } from '../../../protocol/base/formats/route.ts';
-import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { decode } from '../../../protocol/base/wire/codec.ts';
 import type { ObjectType } from '../../../protocol/model/objects/type.ts';
 import { publishedConsoleType } from '../../../protocol/model/objects/types/access.ts';
@@ -105,7 +105,7 @@ export async function takeOverOldDomain(
     result,
     detail,
   });
-  const later = `\`shoal domain zone take ${shellQuote(name)}\` takes it later`;
+  const later = `\`${shoalCommand('domain', 'zone', 'take', name)}\` takes it later`;
   if (records === 'own') return item('unchanged', null);
   if (records === 'manual')
     return item(

@@ -7,10 +7,12 @@ import { isServiceStopping, stopAllowanceMs } from '../../../protocol/auction/st
 import type { RepoRestoreItem } from '../../../protocol/base/contract/recover.ts';
 import type { DeployedService } from '../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { CONFIRM_ALL } from '../../../protocol/base/failures/consent.ts';
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
 import { STOPPED_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { STOP_MODES } from '../../../protocol/base/formats/stop.ts';
 import type { State } from '../../../protocol/base/state.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { unfinishedUpgradeFailure } from '../../../protocol/control/commands/during-upgrade.ts';
 import { newestFileVersion } from '../../../protocol/model/objects/files/versions.ts';
 import { stackServices } from '../../../protocol/model/services/find.ts';
@@ -69,7 +71,7 @@ function refuseShared({ member }: RestoreRun, { stack, stored, saved }: SavedSta
     if (writer && !stored.services.some(({ spec }) => declaresVolume(spec, volume)))
       throw new ApiError(
         'BAD_REQUEST',
-        `${writer.name} writes ${volume} too, and would lose its writes: to accept that, run \`shoal stop ${writer.name}\` first`,
+        `${writer.name} writes ${volume} too, and would lose its writes: to accept that, run \`${shoalCommand('stop', writer.name)}\` first`,
       );
   }
 }
@@ -104,13 +106,14 @@ async function startRelease(work: RestoreRun, definition: SavedStack, added: str
     mapSavedSpecs(definition, (spec) => withSpecLabels(spec, { [STOPPED_LABEL]: STOP_MODES.restored })),
     false,
   );
-  if (added.length > 0) await submitCommand(member, { command: 'removeServices', services: added });
+  if (added.length > 0)
+    await submitCommand(member, { command: 'removeServices', services: added, confirm: CONFIRM_ALL });
   const jobs = [...new Set([...before, ...jobsNow()])].filter((name) => !added.includes(name));
   await submitCommand(member, { command: 'settleRestore', stack, jobs, endedAt: Math.floor(backupAt) });
   const running = stored.services.filter(({ spec }) => !spec.Labels?.[STOPPED_LABEL]);
   const notes = jobs.map(
     (job) =>
-      `the job ${job} was not run again: if the restored data needs it, run \`shoal update --force ${job}\``,
+      `the job ${job} was not run again: if the restored data needs it, run \`${shoalCommand('update', '--force', job)}\``,
   );
   return { notes, services: await start(work, namesOf(running)) };
 }
@@ -121,7 +124,9 @@ async function startRelease(work: RestoreRun, definition: SavedStack, added: str
 function commandsToRepeat({ table }: State, items: readonly RepoRestoreItem[]): string[] {
   return items.flatMap(({ type, name, result }) => {
     if (result !== 'restored' || (type !== 'config' && type !== 'secret')) return [];
-    return newestFileVersion(table, type, name)?.stack === null ? `\`shoal ${type} set ${name}\`` : [];
+    return newestFileVersion(table, type, name)?.stack === null
+      ? `\`${shoalCommand(type, 'set', name)}\``
+      : [];
   });
 }
 
@@ -143,7 +148,7 @@ function undoNote(
     commands.length > 0
       ? `, replace the backup's values with the newer ones using ${commands.join(' and ')}`
       : '';
-  return `to undo this restore, run \`shoal stop stack:${stack}\`, ${back}${set}, and deploy the newer version again${prunes ? ' with --prune' : ''}`;
+  return `to undo this restore, run \`${shoalCommand('stop', `stack:${stack}`)}\`, ${back}${set}, and deploy the newer version again${prunes ? ' with --prune' : ''}`;
 }
 
 export async function revertStackToBackup(work: RestoreRun, backup: StackBackup, supplies: VolumeBackup[]) {

@@ -5,7 +5,7 @@
 
 import { STOPPED_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
-import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import type { BackupPauseForRestore } from '../../../protocol/model/objects/types/mesh-backup.ts';
 import { stackServices } from '../../../protocol/model/services/find.ts';
 import { withSpecLabels } from '../../../protocol/model/services/write.ts';
@@ -39,7 +39,7 @@ export function planRestorePoints(
   { stacks, steps }: MeshRestorePlan,
   held: BackupPauseForRestore['moments'] = [],
 ): BackupPauseForRestore['moments'] {
-  const overwrite = (stack: string): string => `shoal restore ${stack} --overwrite`;
+  const overwrite = (stack: string): string => shoalCommand('restore', stack, '--overwrite');
   const ofStacks = stacks.map(({ manifest: { name, at } }) => {
     const isKept = member.loop.read((state) => stackServices(state, name).length > 0);
     return { part: `stack:${name}`, at, isKept, command: overwrite(name) };
@@ -48,7 +48,7 @@ export function planRestorePoints(
     const stack = stacks.find(({ manifest }) => manifest.volumes.includes(saved))?.manifest.name;
     const command = stack
       ? overwrite(stack)
-      : `shoal volume restore ${shellQuote(name)} --at latest --overwrite`;
+      : shoalCommand('volume', 'restore', name, '--at', 'latest', '--overwrite');
     return { part: name, at: saved.takenAt, isKept: action === 'keep', command };
   });
   const moments = new Map(held);

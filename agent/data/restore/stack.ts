@@ -5,6 +5,7 @@
 
 import { z } from 'zod';
 import type { RepoRestoreItem, RestoredStack } from '../../../protocol/base/contract/recover.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { unfinishedUpgradeFailure } from '../../../protocol/control/commands/during-upgrade.ts';
 import { backupPausesOf } from '../../../protocol/model/objects/mesh-backup.ts';
 import { stackServices } from '../../../protocol/model/services/find.ts';
@@ -143,7 +144,8 @@ async function restore(work: StackWork, backup: Found): Promise<RestoredStack> {
 
 /** A release fits only the data of its own backup, so a person must choose one (rule G12). */
 function refuseMixed({ earlier = [], lackingAt, manifest, definition: { stack, saved } }: Found): void {
-  const command = (at: number): string => `\`shoal restore ${stack} --at ${toIsoSecond(at)} --overwrite\``;
+  const command = (at: number): string =>
+    `\`${shoalCommand('restore', stack, '--at', toIsoSecond(at), '--overwrite')}\``;
   if (lackingAt !== undefined)
     throw new ApiError(
       'BAD_REQUEST',
@@ -217,7 +219,7 @@ function refuseKept(member: RestoreContext, stack: string, steps: readonly Volum
   if (kept.length === 0) return;
   throw new ApiError(
     'BAD_REQUEST',
-    `${kept.join(', and ')}: add --keep-data to restore only the rest, or replace the data with \`shoal restore ${stack} --overwrite\``,
+    `${kept.join(', and ')}: add --keep-data to restore only the rest, or replace the data with \`${shoalCommand('restore', stack, '--overwrite')}\``,
   );
 }
 
@@ -225,7 +227,7 @@ function refuseKept(member: RestoreContext, stack: string, steps: readonly Volum
 function withLender(item: RepoRestoreItem, { manifest }: Found): RepoRestoreItem {
   if (item.type !== 'volume' || !manifest.volumes.some(({ name }) => name === item.name)) return item;
   const why = `it is an external volume of ${manifest.name}`;
-  const advice = `restore the stack that writes it, or run \`shoal volume restore ${item.name} --at latest\``;
+  const advice = `restore the stack that writes it, or run \`${shoalCommand('volume', 'restore', item.name, '--at', 'latest')}\``;
   return { ...item, detail: item.result === 'missing' ? `${why}: ${advice}` : why };
 }
 

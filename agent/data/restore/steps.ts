@@ -6,7 +6,7 @@ import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { failure } from '../../../protocol/base/failures/errors.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { formatBytes } from '../../../protocol/base/text/bytes.ts';
-import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import type {
   BackedUpVolume,
   RestoreDecision,
@@ -231,7 +231,7 @@ export function restoredVolumeItem(
     };
   if (!isForeign || !member.loop.read(volumesForBackup).some((one) => one.name === name && one.beganEmpty))
     return { ...item, result: 'kept', detail: `the current files on ${on}` };
-  const detail = `a deploy has created it empty: restore its stack with --overwrite, or keep its files with \`shoal volume use ${shellQuote(name)} ${on}\``;
+  const detail = `a deploy has created it empty: restore its stack with --overwrite, or keep its files with \`${shoalCommand('volume', 'use', name, on)}\``;
   return { ...item, result: 'missing', detail };
 }
 
@@ -261,7 +261,7 @@ export function newerDataNotes(
   for (const { action, saved } of steps)
     if (action === 'fill' && withOwn.some((source) => isVolumeOfSource(source, saved.name)))
       notes.push(
-        `${saved.name} also has backups of its own, which may be newer: \`shoal volume restore ${saved.name} --at ${timeBefore(work, saved.name)} --overwrite\` restores the newest`,
+        `${saved.name} also has backups of its own, which may be newer: \`${shoalCommand('volume', 'restore', saved.name, '--at', timeBefore(work, saved.name), '--overwrite')}\` restores the newest`,
       );
   return notes;
 }

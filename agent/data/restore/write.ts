@@ -23,13 +23,14 @@ import { formatByteRate, formatBytes as size } from '../../../protocol/base/text
 import { volumeLabel } from '../../../protocol/model/volumes/of-slot.ts';
 import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
 import type { OnProgress, Operation } from '../../between/operations/operation.ts';
+import { createParentFolders } from '../../drivers/engine/parents.ts';
 import { stagingFolder } from '../../drivers/engine/replace-folder.ts';
 import { waitForStreamDrain } from '../../drivers/engine/writing.ts';
 import type { RequirementsContext } from '../../features/gather/lacks.ts';
 import type { ImageManager } from '../../features/images/open.ts';
 import { validateBody } from '../../features/inputs/body.ts';
 import type { Core } from '../../loop/core.ts';
-import { hostnamesShape } from '../backups/layout.ts';
+import { hostnamesShape, savedParentsShape } from '../backups/layout.ts';
 import { resticRepoShape } from '../backups/request.ts';
 import { type ResticContext, runRestic, stopRestic } from '../backups/restic.ts';
 import { formerFilesNote, freePathBeside } from '../tar/former.ts';
@@ -51,6 +52,7 @@ const volumeTarget = z.object({
   hostnames: hostnamesShape.optional(),
   /** for a volume that binds a folder, and whose services are restored after it */
   made: z.object({ driver: z.string(), options: z.record(z.string(), z.string()) }).optional(),
+  parents: savedParentsShape.optional(),
 });
 type VolumeTarget = z.infer<typeof volumeTarget>;
 const wantedBody = z.object({
@@ -135,7 +137,7 @@ async function restore(
 async function writeFolder(writing: Writing, into: VolumeTarget): Promise<string | undefined> {
   const { member, wanted } = writing;
   const { volume, mayReplace, batch, hostnames = [] } = into;
-  const arrival = await beginVolumeArrival(member.engine, volume, true, member.loop, into.made);
+  const arrival = await beginVolumeArrival(member.engine, volume, true, member.loop, into);
   const { real } = arrival;
   let isWhole = false;
   try {
@@ -182,7 +184,7 @@ async function writeFile(writing: Writing, into: VolumeTarget): Promise<string |
   const source = stagingFolder(real);
   await stopRestic(member, ownerOf(volume));
   rmSync(source, { recursive: true, force: true });
-  mkdirSync(dirname(real), { recursive: true });
+  createParentFolders(real, into.parents);
   mkdirSync(source, { mode: 0o700 });
   let note: string | undefined;
   try {

@@ -5,6 +5,7 @@ import { type BulkCarrier, serveBulkSession } from '../../between/bulk/session.t
 import { remoteExecSession } from '../../between/calls/exec.ts';
 import type { CalledHost } from '../../between/calls/opening.ts';
 import type { ExecSession } from '../../drivers/engine/engine.ts';
+import { type ParentFolders, parentFoldersShape } from '../../drivers/engine/parents.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import type { SnapshotContext } from '../mirror/snapshot.ts';
 import type { VolumeArrivals } from '../volumes/arrivals.ts';
@@ -22,17 +23,20 @@ const wanted = object({
   action: oneOf('read', 'write'),
   mayReplace: flag,
   commands: optional(object({ container: text(300), before: command, after: command })),
+  parents: optional(parentFoldersShape),
 });
-export type VolumeDataRequest = ReturnType<typeof wanted>;
+export type VolumeDataRequest = Omit<ReturnType<typeof wanted>, 'parents'> & {
+  parents?: ParentFolders | undefined;
+};
 
 type Holder = SnapshotContext & SetAsideContext & { engine: VolumeArrivals };
 
 export function openVolumeSession(
   holder: Holder,
-  { volume, action, mayReplace, commands }: VolumeDataRequest,
+  { volume, action, mayReplace, commands, parents }: VolumeDataRequest,
   carrier: BulkCarrier<VolumeCarrier> | null = null,
 ): Promise<ExecSession> {
-  if (action === 'write') return writeVolume(holder.engine, volume, mayReplace, carrier, holder);
+  if (action === 'write') return writeVolume(holder.engine, volume, mayReplace, carrier, holder, parents);
   const snapshot = (over: AbortSignal) => takeExportSnapshot(holder, volume, over);
   return readVolume(holder.engine, volume, { commands, snapshot, carrier });
 }

@@ -5,6 +5,8 @@
 
 import { oneLine } from '../../base/system/error-text.ts';
 import type { Engine, ExecSession, VolumeFreeze } from '../../drivers/engine/engine.ts';
+import { outputTail } from '../../drivers/engine/last-words.ts';
+import type { Mask } from '../../drivers/engine/masking.ts';
 
 export interface BackupHooks {
   /** name of the container */
@@ -24,8 +26,12 @@ const AT_THE_END = 'read -r line || exec >/dev/null 2>&1; exec sh -c "$1"';
 const begin = (engine: Engine, container: string, script: string[], input: boolean): Promise<ExecSession> =>
   engine.exec(container, { command: ['sh', '-c', ...script], env: [], tty: false, input });
 
-/** Runs the commands instead of pausing the task. */
-export async function freezeByHooks(engine: Engine, commands: BackupHooks): Promise<VolumeFreeze> {
+/** Runs the commands instead of pausing the task. `mask` is for output that will be stored. */
+export async function freezeByHooks(
+  engine: Engine,
+  commands: BackupHooks,
+  mask: Mask = (text) => text,
+): Promise<VolumeFreeze> {
   const { container, before, after } = commands;
   const waiting =
     after === undefined ? undefined : await begin(engine, container, [AT_THE_END, 'sh', after], true);
@@ -35,11 +41,11 @@ export async function freezeByHooks(engine: Engine, commands: BackupHooks): Prom
     hasEnded = true;
     await waiting.write(Buffer.from('\n'));
     waiting.endInput();
-    await expectSuccess(waiting, '--after');
+    await expectSuccess(waiting, '--after', mask);
   };
   try {
     if (before !== undefined)
-      await expectSuccess(await begin(engine, container, [before], false), '--before');
+      await expectSuccess(await begin(engine, container, [before], false), '--before', mask);
   } catch (error) {
     await release().catch(() => undefined);
     throw error;
@@ -51,9 +57,8 @@ export async function freezeByHooks(engine: Engine, commands: BackupHooks): Prom
  * Throws a one-line error with the end of the command's output if it fails. The error omits the command,
  * which may contain a password.
  */
-async function expectSuccess(session: ExecSession, flag: string): Promise<void> {
-  let said = '';
-  for await (const { bytes } of session.output) said = (said + Buffer.from(bytes).toString()).slice(-1_000);
+async function expectSuccess(session: ExecSession, flag: string, mask: Mask): Promise<void> {
+  const said = mask(await outputTail(session)).slice(-1_000);
   const code = await session.exitCode();
   if (code !== 0)
     throw new Error(`the ${flag} command exited with code ${code}${said && `: ${oneLine(said)}`}`);

@@ -2,7 +2,7 @@
 import { existsSync, statfsSync } from 'node:fs';
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
 import { formatBytes } from '../../../protocol/base/text/bytes.ts';
-import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
+import { shellQuote, shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { hostArgument } from '../../../protocol/membership/verdict/view.ts';
 import { copyBackAdvice, setAsideName } from '../../../protocol/model/volumes/aside.ts';
 import { isOnEachHost } from '../../../protocol/model/volumes/known.ts';
@@ -50,9 +50,8 @@ function roomWarning(path: string, remedy: string): string {
 
 /** Returns the note that says where the previous files are, if they are not in a set-aside volume. */
 export function formerFilesNote(volume: string, path: string): string {
-  const word = shellQuote(path);
-  const warning = roomWarning(path, `run \`rm -r ${word}\` there`);
-  return `the previous files of ${volume} are now at ${word} on that host: to revert, stop the tasks that use it and rename the previous files back${warning}`;
+  const warning = roomWarning(path, `run \`rm -r ${shellQuote(path)}\` there`);
+  return `the previous files of ${volume} are now at ${shellQuote(path)} on that host: to revert, stop the tasks that use it and rename the previous files back${warning}`;
 }
 
 /**
@@ -91,12 +90,12 @@ function recordAside(
   const back = loop.read((state) =>
     isOnEachHost(state, volume)
       ? copyBackAdvice(name, volume, hostArgument(state, state.self))
-      : `\`shoal volume revert ${name}\` goes back to them`,
+      : `\`${shoalCommand('volume', 'revert', name)}\` goes back to them`,
   );
   const warning = roomWarning(path, 'delete them');
   return runCoreCommand(loop, { command: 'volumeAside', volume: name, of: volume, batch }).then(
     () =>
-      `the previous files of ${volume} are set aside: ${back}, and \`shoal volume rm ${name}\` deletes them${warning}`,
+      `the previous files of ${volume} are set aside: ${back}, and \`${shoalCommand('volume', 'rm', name)}\` deletes them${warning}`,
     () => formerFilesNote(volume, path),
   );
 }

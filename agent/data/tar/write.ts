@@ -8,8 +8,10 @@ import { hostArgForCopy, mayOwnCopyHaveDiverged } from '../../../protocol/model/
 import { bindOptionsOf, specsIn } from '../../../protocol/model/volumes/of-slot.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { BulkCarrier } from '../../between/bulk/session.ts';
+import type { VolumeShape } from '../../drivers/engine/contract.ts';
 import { resultOnlySession } from '../../drivers/engine/copy.ts';
 import type { Engine, ExecSession } from '../../drivers/engine/engine.ts';
+import type { ParentFolders } from '../../drivers/engine/parents.ts';
 import { stagingFolder, swapInStagingFolder } from '../../drivers/engine/replace-folder.ts';
 import { waitForStreamDrain } from '../../drivers/engine/writing.ts';
 import type { VolumeArrival, VolumeArrivals } from '../volumes/arrivals.ts';
@@ -32,9 +34,10 @@ export async function writeVolume(
   mayReplace: boolean,
   carrier: BulkCarrier<VolumeCarrier> | null = null,
   keeper?: SetAsideContext,
+  parents?: ParentFolders,
 ): Promise<ExecSession> {
   let note: string | undefined;
-  const arrival = await beginVolumeArrival(engine, volume, mayReplace, keeper?.loop);
+  const arrival = await beginVolumeArrival(engine, volume, mayReplace, keeper?.loop, { parents });
   const { real } = arrival;
   await createStagingFolder(real).catch(async (error) => {
     await arrival.end(false);
@@ -82,9 +85,9 @@ export async function beginVolumeArrival(
   volume: string,
   mayReplace: boolean,
   loop?: SetAsideContext['loop'],
-  made = loop?.read((state) => bindOptionsOf(specsIn(state), volume)),
+  { made = loop?.read((state) => bindOptionsOf(specsIn(state), volume)), parents }: VolumeShape = {},
 ): Promise<VolumeArrival> {
-  const arrival = await engine.arrive(volume, made);
+  const arrival = await engine.arrive(volume, { made, parents });
   try {
     if (!mayReplace && isBindPath(volume)) {
       await expectMountVisible(engine, volume);

@@ -7,11 +7,12 @@
 import { existsSync, readdirSync, readFileSync, realpathSync, renameSync, rmdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { EngineEvent, VolumePlan } from '../../../protocol/base/engine.ts';
+import type { EngineEvent } from '../../../protocol/base/engine.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
-import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
+import type { VolumeShape } from '../../drivers/engine/contract.ts';
 import { type Engine, VolumeInUse } from '../../drivers/engine/engine.ts';
 import {
   hasReplaceableMark,
@@ -45,8 +46,8 @@ export interface VolumeArrival {
 }
 
 export interface VolumeArrivals {
-  /** Begins a copy into a volume, which is created by `made` if it is missing. Rejects with one line. */
-  arrive(volume: string, made?: VolumePlan['made']): Promise<VolumeArrival>;
+  /** Begins a copy into a volume, which is created if it does not exist. Rejects with a one-line error. */
+  arrive(volume: string, shape?: VolumeShape): Promise<VolumeArrival>;
 }
 
 interface Entry {
@@ -133,7 +134,7 @@ function arrivalList(engine: Engine, file: string, note: Note) {
     for (const [volume, entry] of entries) if (!isClosed && !busy.has(volume)) void tidy(volume, entry);
   }
 
-  async function arrive(volume: string, made?: VolumePlan['made']): Promise<VolumeArrival> {
+  async function arrive(volume: string, shape?: VolumeShape): Promise<VolumeArrival> {
     // Never start right after a copy that has completed: its source may be about to give its own files up.
     const end = ends.get(volume);
     const isTaken = end && (await Promise.race([end, sleep(CLEANUP_MS, true, { ref: false })]));
@@ -143,13 +144,13 @@ function arrivalList(engine: Engine, file: string, note: Note) {
     // The disk would hide the new files when it comes back (rule D25).
     if (book?.isBare(volume))
       throw new Error(
-        `${volume} is on a mount point with nothing mounted: mount its disk, or run \`shoal volume accept ${shellQuote(volume)}\` first`,
+        `${volume} is on a mount point with nothing mounted: mount its disk, or run \`${shoalCommand('volume', 'accept', volume)}\` first`,
       );
     busy.add(volume);
     try {
       const stage = (await engine.volumes([volume], false)).length === 0 ? 'new' : 'existing';
       store(volume, { stage });
-      const folder = await engine.volumeFolder(volume, undefined, made);
+      const folder = await engine.volumeFolder(volume, undefined, shape);
       const real = realpathSync(folder);
       store(volume, { stage, real });
       const { promise, resolve } = Promise.withResolvers<boolean>();

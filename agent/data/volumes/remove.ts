@@ -1,9 +1,11 @@
 /**
  * Decides whether copies of a volume may be deleted, and says what follows from their deletion (rule D20).
  */
+
 import type { VolumeInfo } from '../../../protocol/base/contract/api.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { copyStaleSinceText, olderCopiesAdvice } from '../../../protocol/model/volumes/advice.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { HostAnswer } from '../../between/calls/ask-hosts.ts';
@@ -33,7 +35,7 @@ export function refuseUnsafeVolumeRemoval(
     if (one && 'reason' in one)
       throw new ApiError(
         'UNREACHABLE',
-        `${host}, which has ${name}, does not answer: ${one.reason}. If it is lost, run \`shoal volume forget ${name} --host ${host}\``,
+        `${host}, which has ${name}, does not answer: ${one.reason}. If it is lost, run \`${shoalCommand('volume', 'forget', name, '--host', host)}\``,
       );
     if (isUsed && usedBy.length > 0 && has(hostId))
       throw new ApiError('BUSY', `${usedBy.join(', ')} uses ${name}: remove the service first`);
@@ -45,7 +47,7 @@ export function refuseUnsafeVolumeRemoval(
   if (isHomeDoomed && has(home) && left.length > 0)
     throw new ApiError(
       'BUSY',
-      `${volume.host} has the copy of ${name} that is in use: \`shoal volume rm ${name}\` deletes all copies, and ${older}`,
+      `${volume.host} has the copy of ${name} that is in use: \`${shoalCommand('volume', 'rm', name)}\` deletes all copies, and ${older}`,
     );
   const last = doomed.filter(({ hostId }) => has(hostId)).map(({ host }) => host);
   if (has(home) === false && services.length > 0 && last.length > 0 && left.length === 0)

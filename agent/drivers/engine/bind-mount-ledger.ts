@@ -5,7 +5,7 @@
 import { mkdirSync, readFileSync, realpathSync, type Stats, statSync } from 'node:fs';
 import type { BindMountPlan, StaleBindMount } from '../../../protocol/base/engine.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { writeStateFile } from '../../base/state-file.ts';
 import { isMountResponsive, mountContaining, readActiveMounts } from '../../base/system/mounts.ts';
 import { StartBlocked } from './contract.ts';
@@ -96,7 +96,7 @@ export class BindMountLedger {
       return `the shared folder ${path} is not mounted`;
     const [before, now] = [this.entries.get(path), identifyPath(path)];
     if (!before || !now) return null;
-    const accept = `is its disk mounted? \`shoal volume accept ${shellQuote(path)} --host ${shellQuote(host)}\` starts the task on the folder that is there now`;
+    const accept = `is its disk mounted? \`${shoalCommand('volume', 'accept', path, '--host', host)}\` starts the task on the folder that is there now`;
     if (this.isBare(path)) return `${path} is on a mount point with nothing mounted: ${accept}`;
     // A tmpfs is new and empty after each boot.
     const isReplaced = isWritten && before.id && now.id && before.id !== now.id && now.type !== 'tmpfs';

@@ -18,6 +18,7 @@ import type { ExecOptions, ExecSession, TerminalSize } from './exec.ts';
 import type { HostUsage } from './host-usage.ts';
 import type { LinePiece } from './lines.ts';
 import type { ContainerOwner } from './owner.ts';
+import type { ParentFolders } from './parents.ts';
 import type { EngineTiming } from './timing.ts';
 
 /** `description`: the engine's answer about the image, for clients of Docker's API */
@@ -50,6 +51,14 @@ export interface ContainerUsage {
   /** CPU usage in thousandths of a core: two busy cores are 2000 */
   cpuMille: number;
   memoryBytes: number;
+}
+
+/** How a missing volume is created. */
+export interface VolumeShape {
+  /** for a volume that binds a folder */
+  made?: VolumePlan['made'] | undefined;
+  /** for a bind mount */
+  parents?: ParentFolders | undefined;
 }
 
 export interface StoredVolume {
@@ -190,7 +199,7 @@ export interface Engine {
    * The folder of this host with the files of a volume, which is created, with `labels`, if it does not
    * exist. Rejects with one line.
    */
-  volumeFolder(name: string, labels?: Record<string, string>, made?: VolumePlan['made']): Promise<string>;
+  volumeFolder(name: string, labels?: Record<string, string>, shape?: VolumeShape): Promise<string>;
   /** Pauses (by default) or stops the containers of a volume. Rejects with one line if that is impossible. */
   freezeVolume(name: string, means?: FreezeMethod): Promise<VolumeFreeze>;
   /**

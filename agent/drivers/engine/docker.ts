@@ -155,8 +155,8 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     writers: (names) => listVolumeWriters(connection, names, timing.callMs),
     removeVolume: (name) => removeDockerVolume(starter, name),
     folders: dockerBindMounts(starter),
-    volumeFolder: (name, labels, made) =>
-      dockerVolumeFolder(connection, name, owner, timing.createMs, { labels, made }),
+    volumeFolder: (name, labels, shape) =>
+      dockerVolumeFolder(connection, name, owner, timing.createMs, labels, shape),
     freezeVolume: freezes.freeze,
     freezeWriters: freezes.freezeWriters,
     isFrozen: observer.pauses.isOurs,

@@ -12,6 +12,20 @@ export async function lastLogLineOf(lines: AsyncIterable<EngineLogLine>): Promis
   return last;
 }
 
+/** Far more than anybody shows, so that no value is cut before it is masked. */
+const TAIL_CHARACTERS = 64_000;
+
+/** Waits for the end of a command's output, and returns its last part. */
+export async function outputTail({
+  output,
+}: {
+  output: AsyncIterable<{ bytes: Uint8Array }>;
+}): Promise<string> {
+  let said = '';
+  for await (const { bytes } of output) said = (said + Buffer.from(bytes).toString()).slice(-TAIL_CHARACTERS);
+  return said;
+}
+
 /** The line without colours, other control characters and changes of direction. Its indentation stays. */
 export const plainText = (line: string): string =>
   stripVTControlCharacters(line)

@@ -1,21 +1,19 @@
-/** Replaces values of variables and secrets by their names, in text that shoal shows unasked (rule C95). */
+/** Replaces values of secrets and settings by their names, in text that shoal shows unasked (rule C95). */
 
 import { unescape as unescapeUrl } from 'node:querystring';
-import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import type { TaskTemplate } from '../../../protocol/base/contract/spec.ts';
 import type { ClaimId } from '../../../protocol/base/engine.ts';
 import { slotService, splitClaimId } from '../../../protocol/base/slot.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { unpackFolder } from '../../../protocol/model/files/folder.ts';
-import { fileUses } from '../../../protocol/model/files/uses.ts';
-import { readFileContent } from '../../../protocol/model/objects/files/content.ts';
 import { serviceVersions } from '../../../protocol/model/services/releases/numbers.ts';
-
-export interface NamedValue {
-  /** what is shown instead */
-  name: string;
-  value: string;
-  isSecret: boolean;
-}
+import {
+  commandValues,
+  fileValues,
+  type NamedValue,
+  optionValues,
+  settingValues,
+  variableValues,
+} from './private-values.ts';
 
 /** Shorter variables, such as `80` or `true`, occur in most lines by chance. */
 const MIN_CHARACTERS = 8;
@@ -24,17 +22,26 @@ const URL_PASSWORD = /:\/\/[^\s:/]*:(\S+)@/g;
 const SETTING_VALUE = /[=:] *(?:"([^"\n]*)"|'([^'\n]*)'|([^\n]*))/g;
 const WORD = /[\p{L}\p{N}]/u;
 
+const settingsIn = (text: string): string[] =>
+  [...text.matchAll(SETTING_VALUE)]
+    .map(([, double, single, bare = '']) => (double ?? single ?? bare).trim())
+    .filter((setting) => setting.length >= MIN_CHARACTERS);
+
+/** Finds the settings inside a value, as in `password: VALUE` or `Host=db;Password=VALUE`. */
+const innerValues = (whole: NamedValue): NamedValue[] =>
+  [...settingsIn(whole.value), ...optionValues(whole.value).map(({ value }) => value)].map((value) => ({
+    ...whole,
+    value,
+  }));
+
 /** Programs print a value line by line, and a setting or the password of a URL by itself. */
 function partsOf({ value, isSecret }: NamedValue): string[] {
   const lines = value.split(/[\r\n]+/).map((line) => line.trim());
   const long = lines.filter((line) => line.length >= MIN_CHARACTERS);
   const passwords = [...value.matchAll(URL_PASSWORD)].map(([, password = '']) => password);
-  const settings = [...value.matchAll(SETTING_VALUE)]
-    .map(([, double, single, bare = '']) => (double ?? single ?? bare).trim())
-    .filter((setting) => setting.length >= MIN_CHARACTERS);
   const parts = [
     ...long,
-    ...(isSecret ? [value.trim(), ...settings] : []),
+    ...(isSecret ? [value.trim(), ...settingsIn(value)] : []),
     ...passwords,
     ...passwords.map((one) => unescapeUrl(one)),
   ];
@@ -70,7 +77,7 @@ export function createMask(values: readonly NamedValue[]): Mask {
   };
 }
 
-function taskTemplateOf(state: State, claim: ClaimId): ServiceSpec['TaskTemplate'] | undefined {
+function taskTemplateOf(state: State, claim: ClaimId): TaskTemplate | undefined {
   const service = state.services.get(slotService(claim));
   const { generation } = splitClaimId(claim);
   if (!service) return undefined;
@@ -79,24 +86,51 @@ function taskTemplateOf(state: State, claim: ClaimId): ServiceSpec['TaskTemplate
   return serviceVersions(state, service.id).find(({ generations }) => generations.includes(generation))?.task;
 }
 
-/** Returns the mask for a container's own release. Null: this host lacks some values, so show nothing. */
+const outputValues = (task: TaskTemplate, secrets: NamedValue[]): NamedValue[] => [
+  ...secrets,
+  ...variableValues(task).flatMap((variable) => [variable, ...innerValues(variable)]),
+  ...commandValues(task),
+];
+
+/**
+ * Returns the mask for lines that go to a reader of the logs, by the container's own release. Null: this host
+ * lacks some values, so show nothing.
+ */
 export function maskOfClaim(state: State, claim: ClaimId): Mask | null {
-  const TaskTemplate = taskTemplateOf(state, claim);
-  if (!TaskTemplate) return null;
-  const values: NamedValue[] = [];
-  for (const { kind, name, id } of fileUses({ TaskTemplate })) {
-    if (kind === 'config') continue;
-    const content = readFileContent(state, id);
-    if (!content) return null;
-    const files = content.isFolder
-      ? unpackFolder(content.bytes).flatMap((file) => file.content ?? [])
-      : [content.bytes];
-    for (const bytes of files)
-      values.push({ name: `[secret ${name}]`, value: new TextDecoder().decode(bytes), isSecret: true });
-  }
-  for (const variable of TaskTemplate.ContainerSpec.Env ?? []) {
-    const [name, ...value] = variable.split('=');
-    values.push({ name: `$${name}`, value: value.join('='), isSecret: false });
-  }
-  return createMask(values);
+  const task = taskTemplateOf(state, claim);
+  const secrets = task && fileValues(state, task, 'secret');
+  return task && secrets ? createMask(outputValues(task, secrets)) : null;
+}
+
+/**
+ * Like `maskOfClaim`, for a line that every host stores and that alerts carry, so it covers all settings and
+ * configs. `command` has printed the line, if the container's own program has not.
+ */
+export function storedLineMask(state: State, claim: ClaimId, command = ''): Mask | null {
+  const task = taskTemplateOf(state, claim);
+  const secrets = task && fileValues(state, task, 'secret');
+  const configs = task && fileValues(state, task, 'config');
+  if (!task || !secrets || !configs) return null;
+  return createMask([
+    ...outputValues(task, secrets),
+    ...optionValues(command),
+    ...settingValues(task),
+    ...configs,
+    ...configs.flatMap(innerValues),
+  ]);
+}
+
+/** Masks the output of a command that has run in a container of this host. */
+export function maskCommandOutput(state: State, container: string, command: string, output: string): string {
+  return storedLineMask(state, state.local.containers.get(container)?.claim ?? '', command)?.(output) ?? '';
+}
+
+/** The engine quotes the program and the options of drivers when it cannot start a container. */
+export function maskStartError(state: State, claim: ClaimId, error: string): string {
+  const task = taskTemplateOf(state, claim);
+  if (!task) return error;
+  const program = task.ContainerSpec.Command?.[0] ?? task.ContainerSpec.Args?.[0] ?? '';
+  // The device of a volume is its path, by which people and advice know it.
+  const isOption = (path: readonly string[]): boolean => path.includes('Options') && path.at(-1) !== 'device';
+  return createMask([...optionValues(program), ...settingValues(task, isOption)])(error);
 }

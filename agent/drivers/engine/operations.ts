@@ -7,7 +7,7 @@ import type {
   PullPolicy,
 } from '../../../protocol/base/engine.ts';
 import { type Semaphore, semaphore } from '../../base/semaphore.ts';
-import { oneLineOf } from '../../base/system/error-text.ts';
+import { errorText, oneLineOf } from '../../base/system/error-text.ts';
 import { createBackoff, delay } from '../../base/waiting.ts';
 import { StartBlocked } from './contract.ts';
 import { createKeyedQueue, type KeyedQueue } from './keyed-queue.ts';
@@ -214,7 +214,8 @@ async function start(context: OperationContext, plan: ContainerPlan): Promise<vo
     } catch (err) {
       if (err instanceof StartBlocked)
         events.tell({ event: 'startFailed', claim: plan.claim, reason: err.message, isBlocked: true });
-      else fail(oneLineOf(err));
+      // The error is not shortened, since the values in it must be masked first (rule C95).
+      else fail(errorText(err).replace(/\s+/g, ' ').trim());
     }
   });
   if (!inTurn) fail(`an earlier container ${plan.name} is still being removed`);

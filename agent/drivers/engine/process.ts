@@ -138,7 +138,7 @@ export function openProcessEngine(dir: string, { owner, log, timing }: EngineSet
       freezes.refuseUsed(name);
       removeProcessVolume(host.root, name);
     },
-    volumeFolder: async (name) => ensureVolumeFolder(host.root, name),
+    volumeFolder: async (name, _labels, shape) => ensureVolumeFolder(host.root, name, shape?.parents),
     freezeVolume: freezes.freeze,
     async close() {
       closing.abort();

@@ -7,6 +7,7 @@ import { existsSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync } fro
 import { dirname, join } from 'node:path';
 import type { ContainerPlan, EngineConfinement, EngineEvent } from '../../../protocol/base/engine.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
+import { unpackFolder } from '../../../protocol/model/files/folder.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { remappedRootIds, snapMountError } from '../engine/docker/confinement.ts';
 import type { Engine } from '../engine/engine.ts';
@@ -71,20 +72,34 @@ export function withConfigsAndSecrets(engine: Engine, places: ConfigFileStorage)
   };
 }
 
+const PROGRAM_STARTS = ['#!', '\x7fELF'];
+
+/**
+ * The folder in memory lets no program run, so a secret with one is written to the disk. A single key or
+ * password stays in memory, whatever its mode.
+ */
+function hasPrograms(content: FileContent | null, mode: number): boolean {
+  if (!content) return false;
+  if (content.isFolder) return unpackFolder(content.bytes).some((one) => one.content && one.mode & 0o111);
+  const start = String.fromCharCode(...content.bytes.subarray(0, 4));
+  return (mode & 0o111) !== 0 && PROGRAM_STARTS.some((one) => start.startsWith(one));
+}
+
 function withMounts(
   plan: ContainerPlan,
   places: ConfigFileStorage,
   confinement: EngineConfinement,
 ): ContainerPlan {
   const { files = [], options } = plan;
-  const all = files.map((file, at) => ({ file, name: String(at) }));
-  const Mounts = [true, false].flatMap((isSecret) => {
-    const own = all.filter(({ file }) => file.isSecret === isSecret);
+  const all = files.map((file, at) => ({ file, name: String(at), content: places.read(file.version) }));
+  const Mounts = [true, false].flatMap((isInMemory) => {
+    const own = all.filter(
+      ({ file, content }) => (file.isSecret && !hasPrograms(content, file.mode)) === isInMemory,
+    );
     if (own.length === 0) return [];
-    const folder = join(isSecret ? places.secrets() : places.configs, plan.name);
+    const folder = join(isInMemory ? places.secrets() : places.configs, plan.name);
     fill(folder, (into) => {
-      const livePaths = own.flatMap(({ file, name }) => {
-        const content = places.read(file.version);
+      const livePaths = own.flatMap(({ file, name, content }) => {
         if (!content) throw new Error(`this host cannot read the content of ${file.target} any more`);
         const live = linkDirectMount(join(into, name), file, content, confinement);
         if (!live || live.inode === null)

@@ -3,7 +3,8 @@
  * of iptables, since `base/system/accept-rules.ts` has added accept rules there. Those rules do not affect
  * other tables.
  */
-import { isOurNftChain, readNftChains } from './ruleset.ts';
+import { VXLAN_DEVICE, WIREGUARD_DEVICE } from '../../base/system/link-names.ts';
+import { isOurNftChain, type NftChain, readNftChains } from './ruleset.ts';
 
 /** Packets that must pass, in the syntax of each firewall. */
 export interface RequiredTraffic {
@@ -41,4 +42,21 @@ export async function firewallFixCommand(passage: RequiredTraffic): Promise<stri
         .map((rule) => `nft insert rule ${name} ${rule}`),
     )
     .join(' && ');
+}
+
+/**
+ * Says what this host has if a firewall's rules name the plain tunnel but not WireGuard, or returns null.
+ * Handshakes would then work, but the packets inside might be dropped (rule X11).
+ */
+export function firewallWithoutWireGuard(chains: readonly NftChain[]): string | null {
+  const theirs = chains.filter((one) => !isOurNftChain(one) && !OF_IPTABLES.test(`${one.table} ${one.name}`));
+  const tablesNaming = (device: string): string[] =>
+    theirs.flatMap(({ table, rules }) => (rules.some((rule) => rule.includes(`"${device}"`)) ? table : []));
+  const table = tablesNaming(VXLAN_DEVICE).find((one) => !tablesNaming(WIREGUARD_DEVICE).includes(one));
+  if (table === undefined) return null;
+  const fix =
+    table === `inet ${FIREWALLD}`
+      ? `run \`firewall-cmd --permanent --zone=docker --add-interface=${WIREGUARD_DEVICE} && firewall-cmd --reload\``
+      : `add the same ones to the table ${table}`;
+  return `firewall rules for ${VXLAN_DEVICE} but not for ${WIREGUARD_DEVICE}: ${fix}`;
 }

@@ -1,9 +1,9 @@
 /**
- * The firewall rules for an encrypted network. Only the tunnel's packets and calls between sites pass through
- * WireGuard, and no packet of a container leaves unencrypted (rule X3).
+ * The firewall rules for an encrypted network. Only containers' packets, the tunnel's and calls between sites
+ * pass through WireGuard, and no packet of a container leaves unencrypted (rule X3).
  */
 import { isIPv4 } from 'node:net';
-import { addressInBlock } from '../../../protocol/base/addresses/range.ts';
+import { addressInBlock, blockCidr } from '../../../protocol/base/addresses/range.ts';
 import type { OverlayPeer, OverlayPlan } from '../../../protocol/network/overlay/plan.ts';
 import { isWildcardAddress } from '../../base/system/address.ts';
 import {
@@ -48,6 +48,7 @@ export function encryptionNftRules(plan: OverlayPlan, links: readonly string[]):
   ${agents}
   chain decrypted {
     type filter hook prerouting priority -302; policy accept;
+    iifname "${WIREGUARD_DEVICE}" ip daddr ${blockCidr(block)} ip daddr != ${own} accept
     iifname "${WIREGUARD_DEVICE}" ip daddr ${own} udp dport ${VXLAN_PORT} udp checksum set 0 accept
     ${agents && `iifname "${WIREGUARD_DEVICE}" ip saddr @agents ip daddr ${own} meta l4proto tcp accept`}
     iifname "${WIREGUARD_DEVICE}" drop
@@ -60,11 +61,11 @@ export function encryptionNftRules(plan: OverlayPlan, links: readonly string[]):
   }
   chain passing {
     type filter hook forward priority -11; policy accept;
-    oifname "${WIREGUARD_DEVICE}" drop
+    ip daddr @ends drop
   }
   chain leaving {
     type filter hook postrouting priority 110; policy accept;
-    oifname "${VXLAN_DEVICE}" tcp flags & syn == syn tcp option maxseg size set rt mtu
+    tcp flags & syn == syn oifname { ${quotedList([VXLAN_DEVICE, WIREGUARD_DEVICE])} } tcp option maxseg size set rt mtu
     ${outside} ip saddr ${NFT_BLOCK_MASK} == @blocks drop
     ${outside} ip daddr ${NFT_BLOCK_MASK} == @blocks drop
     ${outside} meta l4proto icmp ct state related ct original ip daddr ${NFT_BLOCK_MASK} == @blocks drop
@@ -75,12 +76,12 @@ export function encryptionNftRules(plan: OverlayPlan, links: readonly string[]):
  * Lists the hosts of other sites, which may connect to this one inside WireGuard (rule X8). An agent that
  * listens on one address gets these connections too, since a refusal would mean that it is down.
  */
-function agentsOf({ peers, listen }: OverlayPlan): string {
+function agentsOf({ block, peers, listen }: OverlayPlan): string {
   const ends = wireGuardSources(peers.filter(({ way }) => way !== undefined));
   if (ends.length === 0 || !listen) return '';
   const toListener = `chain agent_address {
     type nat hook prerouting priority -120; policy accept;
-    iifname "${WIREGUARD_DEVICE}" tcp dport ${listen.port} dnat to ${listen.address}
+    iifname "${WIREGUARD_DEVICE}" ip daddr ${addressInBlock(block, 0)} tcp dport ${listen.port} dnat to ${listen.address}
   }`;
   return `${nftAddressSet('agents', ends)}
   ${isIPv4(listen.address) && !isWildcardAddress(listen.address) ? toListener : ''}`;

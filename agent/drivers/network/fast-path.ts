@@ -37,7 +37,9 @@ const OTHER_END = 'ip daddr & 255.255.255.0';
  */
 export function fastPathRules({ peers, circles, residents }: OverlayPlan, wiring: FastPathDevices): string {
   // Only routing tells a sender that its packet is too large for the way to a host.
-  const tunnelled = peers.filter(({ path, mtu }) => path === 'vxlan' && wiring.mtu <= mtu - VXLAN_OVERHEAD);
+  const tunnelled = peers.filter(
+    ({ path, mtu, isRouted }) => path === 'vxlan' && !isRouted && wiring.mtu <= mtu - VXLAN_OVERHEAD,
+  );
   const blocks = new Set(tunnelled.map(({ block }) => block));
   const isTunnelled = (address: string): boolean => blocks.has(ipBlockOf(address) ?? -1);
   // Connections to these ports may have come by a published one, and connection tracking must change their

@@ -14,6 +14,7 @@ import {
   quotedList,
   VXLAN_DEVICE,
   VXLAN_PORT,
+  WIREGUARD_DEVICE,
 } from '../../base/system/link-names.ts';
 import { waitingDnsRules } from '../dns/waiting.ts';
 import { CLONE_BRIDGE_CHAINS, CLONE_ROUTING_CHAINS, MATCH_FROM_CLONES } from './clones.ts';
@@ -158,7 +159,7 @@ const openToFailed = `ip daddr ${NFT_BLOCK_MASK} != @present ip daddr ${NFT_BLOC
  * sender's host checks the networks; the receiver's host checks that the sender is in the mesh.
  */
 function shortWays({ block }: OverlayPlan, links: readonly string[]): string {
-  const [own, others] = [quotedList(BRIDGES), quotedList([VXLAN_DEVICE, ...links])];
+  const [own, others] = [quotedList(BRIDGES), quotedList([VXLAN_DEVICE, WIREGUARD_DEVICE, ...links])];
   return `iifname { ${own} } oifname { ${others} } ip saddr vmap @residents
     iifname { ${others} } oifname { ${own} } ip saddr != ${blockCidr(block)} ip saddr ${NFT_BLOCK_MASK} == @blocks accept`;
 }

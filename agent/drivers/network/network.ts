@@ -190,7 +190,7 @@ export function openOverlayDriver(options: OverlayDriverOptions): OverlayDriver 
   ): Promise<Bridge> => {
     if (isBridgeSure && bridge?.block === block && bridge.former.length === 0 && !links) return bridge;
     isBridgeSure = false;
-    const mtu = underlay.mtu() - VXLAN_OVERHEAD - (isEncrypted ? WIREGUARD_OVERHEAD_BYTES : 0);
+    const mtu = underlay.mtu() - (isEncrypted ? WIREGUARD_OVERHEAD_BYTES : VXLAN_OVERHEAD);
     const found = await ensureBridgeNetwork(connection, block, mtu).catch(async (error) => {
       throw await explainLostChains(connection, error);
     });

@@ -2,6 +2,7 @@
  * Publishes ports on this host for tasks on any host: binds them, then programs the rules and the return
  * routes.
  */
+import { readFileSync } from 'node:fs';
 import type { IngressPort } from '../../../protocol/network/overlay/ingress-ports.ts';
 import type { OverlayPlan } from '../../../protocol/network/overlay/plan.ts';
 import { errorText } from '../../base/system/error-text.ts';
@@ -11,7 +12,7 @@ import { execTool } from '../../base/system/tools.ts';
 import type { DockerApi } from '../engine/docker/connection.ts';
 import { findPortPublisher } from '../engine/docker/port-taken.ts';
 import { openPortReservations, portWithProtocol } from './port-reservations.ts';
-import { NFT_DELETE_PORTS, onlyAddsPortTasks, publishedPortRules } from './ports.ts';
+import { dockerBridgesIn, NFT_DELETE_PORTS, onlyAddsPortTasks, publishedPortRules } from './ports.ts';
 import {
   addProxyBackendRoute,
   applyPortSysctls,
@@ -54,6 +55,7 @@ export function openPortsDriver(docker: DockerApi, log: Log, again: () => void):
   let putOff: NodeJS.Timeout | undefined;
   /** the plan that is in place, with all its ports */
   let done: OverlayPlan | null = null;
+  let bridges: string[] = [];
 
   const lead = async (plan: OverlayPlan, isTouched: boolean): Promise<void> => {
     const peers = JSON.stringify([plan.peers, plan.backends && plan.block]);
@@ -72,7 +74,7 @@ export function openPortsDriver(docker: DockerApi, log: Log, again: () => void):
     const isUsed = entries.length > 0 || plan.backends !== undefined || before !== undefined;
     const open = entries.filter((entry) => names.has(portWithProtocol(entry)));
     const rules = isUsed
-      ? publishedPortRules({ living: before?.living ?? [], ...plan }, open)
+      ? publishedPortRules({ living: before?.living ?? [], ...plan }, open, bridges)
       : NFT_DELETE_PORTS;
     const isLost = isUsed && isTouched && !(await isThere());
     if (rules !== programmed || isLost) {
@@ -90,7 +92,9 @@ export function openPortsDriver(docker: DockerApi, log: Log, again: () => void):
       if (!plan.entries) return;
       // A lost tunnel is not reported here, since the next check makes a new one.
       if (ways !== '') await loosenRpFilter().catch(() => undefined);
-      if (plan === done && !isTouched) return;
+      const known = bridges.join();
+      bridges = bridgesFor(plan.entries);
+      if (plan === done && !isTouched && bridges.join() === known) return;
       done = null;
       clearTimeout(putOff);
       const wait = changedAt + GROW_MS - performance.now();
@@ -112,6 +116,10 @@ export function openPortsDriver(docker: DockerApi, log: Log, again: () => void):
     close: held.close,
   };
 }
+
+/** Only the rules of a confined port name Docker's bridges. */
+const bridgesFor = (entries: readonly IngressPort[]): string[] =>
+  entries.some(({ isConfined }) => isConfined) ? dockerBridgesIn(readFileSync('/proc/net/dev', 'utf8')) : [];
 
 const isThere = async (): Promise<boolean> =>
   (await execTool('nft', ['list', 'tables'])).split('\n').includes(`table ip ${NFT_PORTS_TABLE}`);

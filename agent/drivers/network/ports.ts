@@ -31,11 +31,15 @@ import { blockMarkNumber } from './return-routes.ts';
  * Makes one transaction that replaces all rules. `open`: ports that this host may open, since nobody else has
  * them.
  */
-export function publishedPortRules(plan: OverlayPlan, open: readonly IngressPort[]): string {
+export function publishedPortRules(
+  plan: OverlayPlan,
+  open: readonly IngressPort[],
+  dockerBridges: readonly string[] = [],
+): string {
+  const barred = barredPacket(dockerBridges);
   const own = open.map((entry) => (entry.isSpread ? entry : { ...entry, to: nearest(plan, entry.to) }));
-  const portSet = (name: string, hasTasks: boolean): string => {
-    const ports = own.filter(({ to }) => to.length > 0 === hasTasks);
-    const elements = nftElements(ports.map(({ protocol, port }) => `${protocol} . ${port}`));
+  const portSet = (name: string, has: (entry: IngressPort) => unknown): string => {
+    const elements = nftElements(own.filter(has).map(({ protocol, port }) => `${protocol} . ${port}`));
     return `set ${name} { type inet_proto . inet_service; ${elements} }`;
   };
   return `
@@ -43,8 +47,9 @@ ${NFT_DELETE_PORTS}
 table ip ${NFT_PORTS_TABLE} {
   ${nftBlockSet('blocks', plan.leased)}
   set living { type ipv4_addr; ${nftElements(plan.living ?? [])} }
-  ${portSet('shut', false)}
-  ${portSet('served', true)}
+  ${portSet('shut', ({ to }) => to.length === 0)}
+  ${portSet('served', ({ to }) => to.length > 0)}
+  ${portSet('confined', ({ isConfined }) => isConfined)}
   ${own.map(chainOf).join('\n  ')}
   map entries { type inet_proto . inet_service : verdict; ${nftElements(own.map(leadOf))} }
   chain refuse { meta l4proto tcp reject with tcp reset; reject; }
@@ -63,7 +68,7 @@ table ip ${NFT_PORTS_TABLE} {
     ${fromPeers(plan, 'ct state new', 'ct mark set', (range, block) => MESH_PORT_FWMARK + blockMarkNumber(range, block))}
     ct direction reply ct mark ${MESH_PORT_FWMARK + 1}-${MESH_PORT_FWMARK + 0xffff} meta mark set ct mark
   }
-  chain arriving { type nat hook prerouting priority -110; policy accept; ${LEAD} }
+  chain arriving { type nat hook prerouting priority -110; policy accept; ${barred} return; ${LEAD} }
   chain backends {
     ${(plan.backends ?? []).flatMap(backendRules).join('\n    ')}
   }
@@ -75,7 +80,7 @@ table ip ${NFT_PORTS_TABLE} {
   chain tunnelled { type filter hook prerouting priority -90; policy accept; ${tunnelled(plan)} }
   chain forward { type filter hook forward priority -20; policy accept; ct mark ${MESH_PORT_FWMARK} jump refuse_ended; }
   chain output { type filter hook output priority -20; policy accept; ${DROP_MISSED} ${endShut(plan)}${endUnhealthy(plan)}ct mark ${MESH_PORT_FWMARK} jump refuse_ended; }
-  chain input { type filter hook input priority -20; policy accept; ${DROP_MISSED} meta l4proto . th dport @shut goto refuse; }
+  chain input { type filter hook input priority -20; policy accept; ${barred} goto refuse; ${DROP_MISSED} meta l4proto . th dport @shut goto refuse; }
   chain postrouting { type nat hook postrouting priority 80; policy accept; ct mark ${MESH_PORT_FWMARK} jump mask; }
   chain mask {
     ${masks(plan).join('\n    ')}
@@ -112,6 +117,10 @@ export function onlyAddsPortTasks(before: OverlayPlan, now: OverlayPlan): boolea
  * does not translate a reset.
  */
 const UNTRANSLATE = `iifname { ${quotedList(BRIDGES)} } meta l4proto tcp ip daddr set ct original ip daddr tcp dport set ct original proto-dst`;
+
+/** A packet from outside for a port that only this host and its containers may reach (rule E1). */
+const barredPacket = (dockerBridges: readonly string[]): string =>
+  `meta l4proto . th dport @confined iifname != { ${quotedList(['lo', 'docker0', ...BRIDGES, ...dockerBridges])} }`;
 
 const LEAD = 'fib daddr type local meta l4proto . th dport vmap @entries;';
 /**
@@ -199,10 +208,10 @@ function fromPeers(
 
 /**
  * Sends connections through the tunnel even to hosts with a direct route: only then can the task's host tell
- * which host has forwarded them.
+ * which host has forwarded them. A host with WireGuard may get such a route at any moment (rule X12).
  */
 function tunnelled({ peers, range }: OverlayPlan): string {
-  const direct = peers.filter(({ path }) => path === 'host-gw');
+  const direct = peers.filter(({ path, encryption }) => path === 'host-gw' || encryption);
   if (direct.length === 0) return '';
   const marks = direct.map(
     ({ block }) => `${blockCidr(block)} : ${MESH_PORT_FWMARK + blockMarkNumber(range, block)}`,
@@ -222,3 +231,10 @@ function masks({ block, peers }: OverlayPlan): string[] {
     ...peers.map((peer) => `ip saddr ${peer.address} ip daddr ${blockCidr(peer.block)} ${snat}`),
   ];
 }
+
+/**
+ * Finds the bridges of Docker's own networks in the text of /proc/net/dev. The rules name each, since `br-*`
+ * would also admit a LAN behind `br-lan`.
+ */
+export const dockerBridgesIn = (devices: string): string[] =>
+  (devices.match(/(?<=^\s*)br-[0-9a-f]{12}(?=:)/gm) ?? []).toSorted();

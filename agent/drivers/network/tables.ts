@@ -2,7 +2,9 @@
  * Keeps the tables of the firewall, the fast path and the addresses of services. They change in one
  * transaction, so all know the same containers.
  */
+
 import type { IpBlock } from '../../../protocol/base/addresses/range.ts';
+import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
 import { sameValue } from '../../../protocol/base/wire/same.ts';
 import type { OverlayPlan } from '../../../protocol/network/overlay/plan.ts';
 import type { VipTranslation } from '../../../protocol/network/overlay/translations.ts';
@@ -89,7 +91,8 @@ export function openNftTables(again: () => void): NftTables {
     return undefined;
   };
   const program = async (plan: OverlayPlan): Promise<void> => {
-    const used = wiring && veto === null ? withoutGone(wiring) : null;
+    const hasTunnels = !plan.isEncrypted || plan.peers.some(({ isRouted }) => !isRouted);
+    const used = wiring && veto === null && hasTunnels ? withoutGone(wiring) : null;
     const rules =
       firewallRules(plan, undefined, mac, links.follow(plan.residents)) +
       (used ? fastPathRules(plan, used) : '');
@@ -134,7 +137,7 @@ export function openNftTables(again: () => void): NftTables {
       }
       const skipped = chainSkippedByFastPath(chains, range);
       veto = skipped
-        ? `this host has its own firewall rules, which the fast path would skip (see \`nft list chain ${skipped.table} ${skipped.name}\`)`
+        ? `this host has its own firewall rules, which the fast path would skip (see \`nft list chain ${[...skipped.table.split(' '), skipped.name].map(shellQuote).join(' ')}\`)`
         : null;
       if (hasLegacyIptables())
         veto = 'this host uses iptables-legacy, whose firewall rules the fast path would skip';

@@ -6,7 +6,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { hasLegacyIptables } from '../../base/system/accept-rules.ts';
-import { IP_ROUTE_PROTO, OVERLAY_DEVICES } from '../../base/system/link-names.ts';
+import { IP_ROUTE_PROTO, OVERLAY_DEVICES, WIREGUARD_ROUTE_METRIC } from '../../base/system/link-names.ts';
 import type { FirewallMonitor } from './rule-changes.ts';
 import type { Underlay } from './underlay.ts';
 import { listContainerVeths } from './wiring.ts';
@@ -69,8 +69,8 @@ function changeOf(read: () => string): () => boolean {
   };
 }
 
-/** Matches the lines of `/proc/net/route` that have our metric in the seventh column. */
-const OUR_ROUTES = new RegExp(`^(?:\\S+\\t){6}${IP_ROUTE_PROTO}\\t.*`, 'gm');
+/** Matches the lines of `/proc/net/route` that have our metrics in the seventh column. */
+const OUR_ROUTES = new RegExp(`^(?:\\S+\\t){6}(?:${IP_ROUTE_PROTO}|${WIREGUARD_ROUTE_METRIC})\\t.*`, 'gm');
 
 /**
  * Reads the kernel's files on devices and routes, only to compare them with the last reading. The kernel

@@ -2,6 +2,7 @@
  * Tries the addresses of services for `shoal doctor`, from the network namespaces of this host's tasks. No
  * service gets a request.
  */
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { DISCARD_PORT } from '../../../protocol/membership/verdict/endpoints.ts';
 import type { VirtualIpTest } from '../../../protocol/views/queries/addresses.ts';
 import { semaphore } from '../../base/semaphore.ts';
@@ -54,7 +55,7 @@ async function tryFrom(docker: DockerApi, container: string, targets: VirtualIpT
       )
       .map(
         ({ service, address, client }) =>
-          `${client} can reach the tasks of ${service}, but not through its virtual IP ${address}: see \`shoal host logs HOST\` and \`shoal dns ${address}\``,
+          `${client} can reach the tasks of ${service}, but not through its virtual IP ${address}: see \`shoal host logs HOST\` and \`${shoalCommand('dns', address)}\``,
       );
   } catch (error) {
     // An agent in a container cannot enter the namespaces of other containers.

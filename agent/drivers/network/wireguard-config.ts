@@ -1,6 +1,6 @@
 /** Writes WireGuard's configuration, and reads what the device holds of it. */
 import { hkdfSync } from 'node:crypto';
-import { addressInBlock, type IpBlock } from '../../../protocol/base/addresses/range.ts';
+import { blockCidr, type IpBlock } from '../../../protocol/base/addresses/range.ts';
 import { WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
 import type { OverlayPlan } from '../../../protocol/network/overlay/plan.ts';
 import { publicKeyOf } from '../../base/keys/node-crypto.ts';
@@ -9,6 +9,9 @@ import { publicKeyOf } from '../../base/keys/node-crypto.ts';
 const KEEPALIVE_S = 25;
 /** Other sites learn a router's new address only from the next packet that comes through it (rule X6). */
 const BEHIND_NAT_KEEPALIVE_S = 2;
+
+/** Keepalives renew a session every two to three minutes, so an older handshake proves nothing. */
+const MAX_HANDSHAKE_AGE_S = 240;
 
 /** The private key (`secret`) and the public key (`key`), in base64. */
 export interface WireGuardKeys {
@@ -30,12 +33,12 @@ export interface WireGuardPeer {
   address: string | null;
   keepaliveS: number;
   isWaiting: boolean;
-  /** the only address that the peer may send from: its end of the tunnel */
-  end: string;
+  /** the MTU of the route that leads the peer's block into WireGuard; null: its packets take the tunnel */
+  routeMtu: number | null;
 }
 
 export const wireGuardPeers = ({ peers, isBehindNat }: OverlayPlan): WireGuardPeer[] =>
-  peers.flatMap(({ block, address, way, isWaiting = false, encryption }) => {
+  peers.flatMap(({ block, address, way, isWaiting = false, encryption, isRouted, mtu }) => {
     if (!encryption?.key) return [];
     return {
       block,
@@ -43,7 +46,7 @@ export const wireGuardPeers = ({ peers, isBehindNat }: OverlayPlan): WireGuardPe
       address: way === 'tunnel' ? null : address,
       keepaliveS: isBehindNat && way === 'public' ? BEHIND_NAT_KEEPALIVE_S : KEEPALIVE_S,
       isWaiting,
-      end: `${addressInBlock(block, 0)}/32`,
+      routeMtu: isRouted ? mtu : null,
     };
   });
 
@@ -62,8 +65,8 @@ export function wireGuardPeersToReset(
   );
 }
 
-function sectionOf({ key, address, end, keepaliveS }: WireGuardPeer): string {
-  const peer = `[Peer]\nPublicKey = ${key}\nAllowedIPs = ${end}\n`;
+function sectionOf({ key, address, block, keepaliveS }: WireGuardPeer): string {
+  const peer = `[Peer]\nPublicKey = ${key}\nAllowedIPs = ${blockCidr(block)}\n`;
   if (address === null) return peer;
   return `${peer}Endpoint = ${address}:${WIREGUARD_PORT}\nPersistentKeepalive = ${keepaliveS}\n`;
 }
@@ -79,7 +82,7 @@ export interface WireGuardState {
    * follows a peer that moves.
    */
   isRight: boolean;
-  /** blocks of the peers that have made a handshake */
+  /** blocks of the peers that have lately made a handshake */
   greeted: IpBlock[];
 }
 
@@ -88,16 +91,17 @@ export function parseWireGuardDump(
   dump: string,
   { key }: WireGuardKeys,
   peers: readonly WireGuardPeer[],
+  nowS = Date.now() / 1000,
 ): WireGuardState {
   const [own = [], ...lines] = dump
     .trimEnd()
     .split('\n')
     .map((line) => line.split('\t'));
   const handshakes = new Map(lines.map(([peer, , , allowed, at]) => [`${peer} ${allowed}`, Number(at)]));
-  const found = peers.map((peer) => handshakes.get(`${peer.key} ${peer.end}`));
+  const found = peers.map((peer) => handshakes.get(`${peer.key} ${blockCidr(peer.block)}`));
   const isOwn = own[1] === key && Number(own[2]) === WIREGUARD_PORT;
   return {
     isRight: isOwn && lines.length === peers.length && !found.includes(undefined),
-    greeted: peers.flatMap(({ block }, at) => (found[at] ? block : [])),
+    greeted: peers.flatMap(({ block }, at) => (nowS - (found[at] ?? 0) < MAX_HANDSHAKE_AGE_S ? block : [])),
   };
 }

@@ -1,19 +1,18 @@
-/**
- * Keeps the WireGuard device, its peers and the routes to their ends, through which the tunnel's packets
- * travel in an encrypted network.
- */
+/** Keeps the WireGuard device, its peers and the routes into it. */
 
 import { z } from 'zod';
-import { addressInBlock, type IpBlock } from '../../../protocol/base/addresses/range.ts';
+import { addressInBlock, blockCidr, type IpBlock } from '../../../protocol/base/addresses/range.ts';
 import { WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
 import { type OverlayPlan, WIREGUARD_OVERHEAD_BYTES } from '../../../protocol/network/overlay/plan.ts';
 import type { HostOverlay } from '../../../protocol/network/overlay/state.ts';
 import { errorText } from '../../base/system/error-text.ts';
-import { IP_ROUTE_PROTO, WIREGUARD_DEVICE } from '../../base/system/link-names.ts';
+import { IP_ROUTE_PROTO, WIREGUARD_DEVICE, WIREGUARD_ROUTE_METRIC } from '../../base/system/link-names.ts';
 import type { Log } from '../../base/system/log.ts';
 import { execTool } from '../../base/system/tools.ts';
+import { firewallWithoutWireGuard } from './blocked-by.ts';
 import { usesWireGuard } from './encrypted-rules.ts';
 import { runIpBatch } from './links.ts';
+import { readNftChains } from './ruleset.ts';
 import type { Underlay } from './underlay.ts';
 import {
   parseWireGuardDump,
@@ -40,6 +39,8 @@ import { applyWireGuardConfig, type WireGuardOptions } from './wireguard-file.ts
 const HANDSHAKE = { everyMs: 250, looks: 24 };
 /** Pause before `wireguard-go` is started again, in which the kernel deletes its device. */
 const RESTART_MS = 200;
+/** The host's own firewall is read at most this often. */
+const FIREWALL_MS = 30_000;
 
 export interface WireGuard {
   /**
@@ -72,6 +73,7 @@ export function openWireGuard(
   look: () => void,
 ): WireGuard {
   const findDriver = wireGuardDetector(options);
+  const findFirewallObstacle = firewallObstacleFinder();
   let found: WireGuardSupport | undefined;
   /** what the device was last brought to; '': unknown */
   let programmed = '';
@@ -111,9 +113,13 @@ export function openWireGuard(
   return {
     program: async (plan, isTouched) => {
       try {
-        found = await findDriver();
-        await (usesWireGuard(plan) ? bring(found, plan, isTouched) : takeDown());
-        if (problem !== '' && usesWireGuard(plan)) log('info', 'WireGuard works again');
+        const able = await findDriver();
+        const lack = 'driver' in able && !plan.isEncrypted ? await findFirewallObstacle() : null;
+        found = lack === null ? able : { lack };
+        // A single host needs no WireGuard.
+        const isUsed = usesWireGuard(plan) && ('driver' in found || plan.peers.length > 0);
+        await (isUsed ? bring(found, plan, isTouched) : takeDown());
+        if (problem !== '' && isUsed) log('info', 'WireGuard works again');
         problem = '';
       } catch (error) {
         const line = `encrypted packets cannot reach other hosts: ${causeOf(error)}`;
@@ -131,6 +137,15 @@ export function openWireGuard(
       unwatch();
       clearTimeout(timer);
     },
+  };
+}
+
+function firewallObstacleFinder(): () => Promise<string | null> {
+  let last = { at: Number.NEGATIVE_INFINITY, lack: null as string | null };
+  return async () => {
+    if (performance.now() - last.at >= FIREWALL_MS)
+      last = { at: performance.now(), lack: firewallWithoutWireGuard(await readNftChains().catch(() => [])) };
+    return last.lack;
   };
 }
 
@@ -181,8 +196,9 @@ const devices = z.array(z.object({ addr_info: z.array(z.object({ local: z.string
 const routes = z.array(z.object({ dst: z.string() }));
 
 /**
- * Gives the device this host's end of the tunnel, and a route to the end of each peer. The metric lets
- * `touched.ts` see these routes.
+ * Gives the device this host's end of the tunnel, and routes to each peer's end and block. The metrics let
+ * `touched.ts` see these routes. The block keeps its route into the tunnel too, which drops all packets if
+ * the device vanishes (rule X3).
  */
 async function route(block: IpBlock, mtu: number, peers: readonly WireGuardPeer[]): Promise<void> {
   const questions = `address show dev ${WIREGUARD_DEVICE}\nroute show dev ${WIREGUARD_DEVICE}\n`;
@@ -192,13 +208,16 @@ async function route(block: IpBlock, mtu: number, peers: readonly WireGuardPeer[
   const former = devices
     .parse(addresses)
     .flatMap(({ addr_info }) => addr_info.filter(({ local }) => local !== own));
-  const ends = new Set(peers.map(({ end }) => end));
-  const gone = routes.parse(ways).filter(({ dst }) => !ends.has(`${dst}/32`));
+  const wanted = new Map(peers.map((peer) => [addressInBlock(peer.block, 0), `metric ${IP_ROUTE_PROTO}`]));
+  const direct = `src ${addressInBlock(block, 1)} metric ${WIREGUARD_ROUTE_METRIC}`;
+  for (const { block: theirs, routeMtu } of peers)
+    if (routeMtu !== null) wanted.set(blockCidr(theirs), `${direct} mtu ${routeMtu}`);
+  const gone = routes.parse(ways).filter(({ dst }) => !wanted.has(dst));
   await runIpBatch('ip', [
     `link set ${WIREGUARD_DEVICE} mtu ${mtu} up`,
     `address replace ${own}/32 dev ${WIREGUARD_DEVICE}`,
     ...gone.map(({ dst }) => `route delete ${dst} dev ${WIREGUARD_DEVICE}`),
     ...former.map(({ local }) => `address delete ${local}/32 dev ${WIREGUARD_DEVICE}`),
-    ...[...ends].map((end) => `route replace ${end} dev ${WIREGUARD_DEVICE} metric ${IP_ROUTE_PROTO}`),
+    ...[...wanted].map(([to, rest]) => `route replace ${to} dev ${WIREGUARD_DEVICE} ${rest}`),
   ]);
 }

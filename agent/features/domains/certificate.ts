@@ -1,6 +1,8 @@
 /** Reads certificates and keys in PEM, and checks that they match each other and their domain. */
+
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { isWildcardDomain } from '../../../protocol/base/formats/route.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import type { TlsCertificate } from '../../../protocol/network/domains/documents.ts';
 import { utcMinuteText } from '../../../protocol/views/queries/domains.ts';
 
@@ -81,7 +83,7 @@ export function tlsChainWarnings(name: string, chain: string): string[] {
   const leaf = all[0]!;
   if (leaf.verify(leaf.publicKey))
     return [
-      `browsers reject a self-signed certificate unless it is installed there: \`shoal domain cert --rm '${name}'\` removes it`,
+      `browsers reject a self-signed certificate unless it is installed there: \`${shoalCommand('domain', 'cert', '--rm', name)}\` removes it`,
     ];
   if (all.some(({ publicKey }) => leaf.verify(publicKey))) return [];
   return [

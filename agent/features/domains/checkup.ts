@@ -31,7 +31,9 @@ export async function checkIngress({
     ...hosts
       .filter(({ hasPorts }) => hasPorts)
       .flatMap((host) =>
-        ports.map(({ port, target }) => tryPort(host, port, `its task does not listen on 0.0.0.0:${target}`)),
+        ports
+          .filter(({ port }) => !host.closed?.includes(port))
+          .map(({ port, target }) => tryPort(host, port, `its task does not listen on 0.0.0.0:${target}`)),
       ),
     ...hosts.filter(({ hasProxy }) => hasProxy && names.length > 0).map((host) => tryProxy(host, names)),
     ...backends.map(tryBackend),

@@ -2,7 +2,6 @@
 
 import type { DomainInfo } from '../../../protocol/base/contract/domains.ts';
 import type { KnownDomain } from '../../../protocol/base/contract/state.ts';
-import { DEFAULT_PROXY_IMAGE } from '../../../protocol/base/formats/domains.ts';
 import { RUNS_PROXY_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
@@ -14,7 +13,7 @@ import {
   knownHosts,
 } from '../../../protocol/membership/verdict/view.ts';
 import { challengeWaitFaults } from '../../../protocol/network/domains/challenges.ts';
-import { domainSettings, isProxyImageStored } from '../../../protocol/network/domains/documents.ts';
+import { domainSettings } from '../../../protocol/network/domains/documents.ts';
 import { entrancesDownFault } from '../../../protocol/network/domains/entrances.ts';
 import { formerAddresses } from '../../../protocol/network/domains/retired.ts';
 import { domainsOf } from '../../../protocol/network/domains/routes.ts';
@@ -59,7 +58,7 @@ export async function reportDomains({
     ofProxies.push(
       `no live host runs a proxy: remove the label ${RUNS_PROXY_LABEL}=false from at least one host`,
     );
-  const ofImages = loop.read(isProxyImageStored) ? loop.read(turnNotes) : imageNotes(proxies);
+  const ofImages = [...loop.read(turnNotes), ...imageNotes(proxies, loop.read(domainSettings).image)];
   const isCutOff = loop.read(entrancesDownFault) !== null;
   return known.map(({ isStuck, ...domain }, at) => {
     const serving = proxies.filter(({ sites }) =>
@@ -121,13 +120,16 @@ function turnNotes(state: State): string[] {
     : [];
 }
 
-/** Names the proxies that keep the image of an earlier version of shoal (rule E9). */
-const imageNotes = (proxies: readonly { host: string; image: string | undefined }[]): string[] =>
+/** Names the proxies that keep their image, since their hosts do not have the new default yet (rule E9). */
+const imageNotes = (
+  proxies: readonly { host: string; image: string | undefined }[],
+  wanted: string,
+): string[] =>
   [...Map.groupBy(proxies, ({ image }) => image)]
-    .filter(([image]) => image !== undefined && image !== DEFAULT_PROXY_IMAGE)
+    .filter(([image]) => image !== undefined && image !== wanted)
     .map(
       ([image, all]) =>
-        `${image} is still running on ${all.map(({ host }) => host).join(', ')}: \`shoal domain set --image ${DEFAULT_PROXY_IMAGE}\` switches all hosts to the default version, and restarts those proxies`,
+        `${image} keeps running on ${all.map(({ host }) => host).join(', ')}, until ${wanted} can be pulled there`,
     );
 
 function surroundingsOf(state: State): DomainCheckContext {

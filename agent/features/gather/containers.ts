@@ -9,6 +9,7 @@ import type { HostId } from '../../../protocol/base/identity.ts';
 import { slotOf } from '../../../protocol/base/slot.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { taskIdOfContainer } from '../../../protocol/base/task-id.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { stoppedMessage } from '../../../protocol/base/words/stopped.ts';
 import { findService, isFailure } from '../../../protocol/model/services/find.ts';
 import { isStopped, type Service } from '../../../protocol/model/services/read.ts';
@@ -104,7 +105,7 @@ function bestOf(state: State, { service, slot }: ServiceOrSlot, target: string):
   const isMeant = (task: string): boolean => slot === null || task === `${service.name}.${slot}`;
   const meant = tasks.filter(({ name }) => isMeant(name));
   const why = service.schedule
-    ? `it is a scheduled job; use \`shoal run ${service.name} -- COMMAND\` to run a command with its settings`
+    ? `it is a scheduled job; use \`${shoalCommand('run', service.name, '--', 'COMMAND')}\` to run a command with its settings`
     : 'it is scaled to 0';
   if (meant.length === 0 && isStopped(service))
     return failure('NOT_RUNNING', stoppedMessage(service.name), 'service-stopped');

@@ -1,13 +1,11 @@
-/**
- * Keeps a host that cannot encrypt from making or joining an encrypted mesh, and turns encryption on for
- * sites.
- */
+/** Encrypts a new mesh, and keeps a host that cannot encrypt from joining an encrypted one. */
 
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { shortList } from '../../../protocol/base/text/few-of.ts';
 import {
   ENCRYPT_COMMAND,
+  NO_ENCRYPTION_COMMAND,
   SITES_NEED_ENCRYPTION_TEXT,
   WIREGUARD_PORT,
 } from '../../../protocol/base/words/encryption.ts';
@@ -16,7 +14,9 @@ import { hasSites, siteOf } from '../../../protocol/membership/verdict/sites.ts'
 import { liveHosts, sortedNames } from '../../../protocol/membership/verdict/view.ts';
 import { blockOfHost } from '../../../protocol/model/leases.ts';
 import { ENCRYPTION_OBJECT_NAME, encryptionType } from '../../../protocol/model/objects/types/encryption.ts';
+import { whyNoMemberEncrypts } from '../../../protocol/network/overlay/changeover.ts';
 import { isMeshEncryptionOn } from '../../../protocol/network/overlay/encrypted.ts';
+import { wireGuardOf } from '../../../protocol/network/overlay/encryption.ts';
 import { errorText } from '../../base/system/error-text.ts';
 import { retry, until } from '../../base/waiting.ts';
 import type { FirewallCheck } from '../../drivers/network/firewall-check.ts';
@@ -43,34 +43,43 @@ async function lackOf({ network, firewall }: EncryptionContext): Promise<string 
 
 /** Returns a message if the mesh is encrypted and this host's containers would be cut off. */
 export async function whyCannotJoinEncrypted(member: EncryptionContext): Promise<string | null> {
-  const lack = member.loop.read(isMeshEncryptionOn) ? await lackOf(member) : null;
+  const { loop } = member;
+  if (!loop.read(isMeshEncryptionOn)) return null;
+  let lack = await lackOf(member);
+  if (lack === null) {
+    // The first host has needed no WireGuard so far, and may have got it only a moment ago.
+    await until(() => loop.read(whyNoMemberEncrypts) === null, { everyMs: LOOK_MS, forMs: FIND_MS });
+    lack = loop.read(whyNoMemberEncrypts);
+  }
   return (
     lack &&
-    `the mesh's network is encrypted, and this host's containers would be cut off from it, since ${lack}`
+    `the mesh's network is encrypted, and this host's containers would be cut off from it, since ${lack}; to do without encryption, run \`${NO_ENCRYPTION_COMMAND}\` on a member`
   );
 }
 
-const turnOn = (member: Core): Promise<unknown> =>
+const setEncryption = (member: Core, isOn: boolean): Promise<unknown> =>
   submitCommand(member, {
     command: 'putObject',
     type: encryptionType.type,
     name: ENCRYPTION_OBJECT_NAME,
-    value: { isOn: true },
+    value: { isOn },
   });
 
 /**
- * Turns encryption on for a new mesh before its network starts, so that containers get the smaller MTU from
- * the beginning.
+ * Stores the setting of a new mesh before its network starts, so that containers get the right MTU from the
+ * beginning. Unless encryption is asked for, a single host needs no WireGuard, and one without the overlay
+ * network stores nothing, since hosts like it could not join.
  */
-export async function encryptNewMesh(member: EncryptionContext, isAsked: boolean): Promise<void> {
+export async function encryptNewMesh(member: EncryptionContext, isAsked: boolean | undefined): Promise<void> {
   const hasSite = member.loop.read(hasSites);
-  if (!isAsked && !hasSite) return;
-  const lack = await lackOf(member);
+  if (hasSite && isAsked === false) throw new Error(`${SITES_NEED_ENCRYPTION_TEXT}: omit --no-encrypt`);
+  const lack = isAsked || hasSite ? await lackOf(member) : null;
   if (lack !== null)
     throw new Error(
       hasSite ? `${SITES_NEED_ENCRYPTION_TEXT}, but ${lack}` : `--encrypt cannot be used, since ${lack}`,
     );
-  await turnOn(member);
+  if (isAsked === false) await setEncryption(member, false);
+  else if (member.loop.read(({ config }) => config.network)) await setEncryption(member, true);
 }
 
 /**
@@ -84,25 +93,28 @@ export async function encryptForSite(member: EncryptionContext): Promise<void> {
   if (lack !== null) throw new Error(`${SITES_NEED_ENCRYPTION_TEXT}, but ${lack}`);
   if (loop.read(({ identity }) => identity.role) === 'worker')
     throw new Error(`${SITES_NEED_ENCRYPTION_TEXT}: run \`${ENCRYPT_COMMAND}\` on an operator host first`);
-  await retry(() => turnOn(member), { everyMs: LOOK_MS, forMs: FIND_MS }).catch((error) => {
+  await retry(() => setEncryption(member, true), { everyMs: LOOK_MS, forMs: FIND_MS }).catch((error) => {
     throw new Error(`${SITES_NEED_ENCRYPTION_TEXT}, but ${errorText(error)}`);
   });
 }
 
-/** Lists the live hosts of other sites with which WireGuard has made no handshake. */
+/** Lists the live hosts that are reached only through WireGuard, and with which it has made no handshake. */
 const withoutTunnel = (state: State): HostId[] =>
   liveHosts(state).filter((host) => {
-    const block = blockOfHost(state, host);
-    const isNeeded = block !== undefined && ['public', 'tunnel'].includes(reachabilityOf(state, host));
+    const [block, way] = [blockOfHost(state, host), reachabilityOf(state, host)];
+    if (host === state.self || block === undefined || way === 'none') return false;
+    const isNeeded = way !== 'local' || (isMeshEncryptionOn(state) && wireGuardOf(state, host) !== undefined);
     return isNeeded && !state.network.up?.greeted?.includes(block);
   });
 
-/** Waits for the tunnels of a new member to other sites. Returns a line if some stay down. */
-export async function waitForSiteTunnels({ loop, network }: EncryptionContext): Promise<string[]> {
-  const missing = (): string[] => loop.read((state) => sortedNames(state, withoutTunnel(state)));
-  if (!network || (await until(() => missing().length === 0, { everyMs: LOOK_MS, forMs: TUNNEL_MS })))
-    return [];
+/** Waits for the tunnels of a new member. Returns a line if some stay down. */
+export async function waitForTunnels(member: EncryptionContext): Promise<string[]> {
+  const missing = (): string[] => member.loop.read((state) => sortedNames(state, withoutTunnel(state)));
+  // A host that has joined by force has been told what it lacks.
+  if (missing().length === 0 || (await lackOf(member)) !== null) return [];
+  if (await until(() => missing().length === 0, { everyMs: LOOK_MS, forMs: TUNNEL_MS })) return [];
+  const where = member.loop.read(hasSites) ? 'on the hosts with public addresses' : 'between the hosts';
   return [
-    `the tunnel to ${shortList(missing())} is not up yet: open UDP ${WIREGUARD_PORT} on the hosts with public addresses, and check with \`shoal doctor --network\``,
+    `the tunnel to ${shortList(missing())} is not up yet: open UDP ${WIREGUARD_PORT} ${where}, and check with \`shoal doctor --network\``,
   ];
 }

@@ -8,6 +8,7 @@ import { z } from 'zod';
 import type { OneOffProgress, OneOffResult } from '../../../protocol/base/contract/run.ts';
 import { failure } from '../../../protocol/base/failures/errors.ts';
 import { restrictedUser } from '../../../protocol/base/formats/rights.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { isOneOff } from '../../../protocol/model/services/parts.ts';
 import { secondWriterWarning } from '../../../protocol/views/queries/second-server.ts';
 import { hasFailedUpdate } from '../../../protocol/views/queries/update-outcome.ts';
@@ -211,7 +212,7 @@ async function remove({ routes, name, report }: Run): Promise<void> {
   } catch (error) {
     if (error instanceof ApiError && error.failure.code === 'NOT_FOUND') return;
     report({
-      note: `${name} could not be removed (${firstLineOf(error)}): run \`shoal service rm ${name}\``,
+      note: `${name} could not be removed (${firstLineOf(error)}): run \`${shoalCommand('service', 'rm', name)}\``,
     });
   }
 }

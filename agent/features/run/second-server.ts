@@ -6,6 +6,7 @@
 
 import { runningClaims } from '../../../protocol/auction/slots/slots.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import type { Service } from '../../../protocol/model/services/read.ts';
 import { databasesSharedWithOneOff, startsDatabase } from '../../../protocol/views/queries/second-server.ts';
 import { ApiError } from '../../base/api-error.ts';
@@ -34,7 +35,7 @@ export async function refuseSecondDbServer(member: ImageQueryContext, oneOff: Se
     const { name } = server;
     throw new ApiError(
       'BAD_REQUEST',
-      `this would start a second server on ${volume}, which ${name} is writing: give another command, use \`shoal exec ${name} COMMAND\`, or run \`shoal stop ${name}\` first`,
+      `this would start a second server on ${volume}, which ${name} is writing: give another command, use \`${shoalCommand('exec', name, 'COMMAND')}\`, or run \`${shoalCommand('stop', name)}\` first`,
     );
   }
 }

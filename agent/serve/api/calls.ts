@@ -132,7 +132,9 @@ const moveCall: Call = forAdmins('move the volumes of other hosts', (context, re
 );
 
 export const HOST_CALLS: Record<string, Call> = {
-  activity: forReaders(onceStarted(startProgressCall.serve)),
+  activity: forReaders((context, request, stream, { right }) =>
+    startProgressCall.serve({ ...started(context), hidesOutput: right !== 'admin' }, request, stream),
+  ),
   oldTasks: forReaders(onceStarted(stoppingTasksCall.serve)),
   callBack: forReaders((context, request, stream, _caller, from) =>
     dialBackCall.serve({ loop: started(context).loop, from }, request, stream),
@@ -145,7 +147,6 @@ export const HOST_CALLS: Record<string, Call> = {
   // Workers fetch images too, since they run tasks.
   image: forReaders(({ engine }, request, stream) => serveImageDownload(engine, request, stream)),
   inService: forReaders(servingAddressesCall.serve),
-  logs: forReaders(({ engine }, request, stream) => serveLogs(engine, request, stream)),
   platforms: forReaders(onceStarted(platformsCall.serve)),
   proxy: forReaders(({ domains }, _request, stream) => serveProxyStatus(domains().status(), stream)),
   requests: forReaders(({ domains }, request, stream) =>
@@ -180,6 +181,9 @@ export const HOST_CALLS: Record<string, Call> = {
     serveIngressCheck(domains().check, stream),
   ),
   reach: forAdmins('check other hosts', onceStarted(probePublicIpsCall.serve)),
+  logs: forAdmins('read the logs of other hosts', ({ engine }, request, stream) =>
+    serveLogs(engine, request, stream),
+  ),
   failedOutput: forAdmins('ask other hosts why a task has failed', onceStarted(failedOutputCall.serve)),
   hostLogs: forAdmins('read the logs of other agents and proxies', onceStarted(serveHostLogs)),
   users: forAdmins('ask other hosts for their users', onceStarted(admittedUsersCall.serve)),

@@ -34,6 +34,7 @@ import { type DockerServerContext, serveDockerRequest, serveDockerUpgrade } from
 import { identifyCaller, jsonForCaller, missingRightError } from '../requests/caller.ts';
 import { type ApiRequest, memberOf, withFreshness } from '../requests/handler.ts';
 import type { AgentHost } from '../requests/host.ts';
+import { withoutOtherStacks } from '../requests/other-stacks.ts';
 import { parseJson, readBodyBytes } from '../requests/read-body.ts';
 import { createRouter, type RouteMatch } from '../requests/router.ts';
 import { readUpgradeBody, refuseUpgrade } from '../requests/upgrade.ts';
@@ -240,7 +241,7 @@ async function serve(ofSocket: Context, message: IncomingMessage, response: Serv
     }
     const answer = await API_HANDLERS[found.route](request);
     const envelope = withFreshness<unknown>(request, answer);
-    reply(response, 200, jsonForCaller(found.caller, envelope));
+    reply(response, 200, jsonForCaller(found.caller, withoutOtherStacks(found.route, request, envelope)));
   } catch (error) {
     fail(response, failureOf(error, message, context));
   }

@@ -7,10 +7,14 @@ import type { DialEngine } from '../../drivers/engine/docker/dial.ts';
 import type { EventsContext } from '../../features/gather/events.ts';
 import type { LogsContext } from '../../features/gather/log-reader.ts';
 import type { PlatformsContext } from '../../features/gather/platforms.ts';
+import type { Loop } from '../../loop/loop.ts';
 import type { ApiRequest } from '../requests/handler.ts';
 
 /** The parts of a member that Docker's API needs. */
-export type DockerParts = PlatformsContext & LogsContext & VolumeContext & EventsContext;
+export type DockerParts = PlatformsContext &
+  LogsContext &
+  VolumeContext &
+  EventsContext & { loop: Pick<Loop, 'post'> };
 
 export interface DockerRequest extends Omit<ApiRequest<DockerParts>, 'body'> {
   /** without version and query, and still escaped */
@@ -54,8 +58,8 @@ export interface DockerRoute {
 
 /**
  * Marks a route for callers who may only read. GET alone does not qualify: `archive`, `export`, `attach/ws`,
- * `top` and `/configs` show files, input or variables. If the answer has `Env`, the handler must return the
- * body, so that the values can be left out.
+ * `top` and `/configs` show files, input or variables. If the answer has settings, the handler must return
+ * the body, so that their values can be left out.
  */
 export const forReaders = (handler: DockerHandler): DockerRoute => ({ needs: 'read', handler });
 export const forAdmins = (handler: DockerHandler): DockerRoute => ({ needs: 'admin', handler });

@@ -12,7 +12,7 @@ import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
 import { DockerFailed } from '../../drivers/engine/docker/connection.ts';
 import { type DialEngine, EngineNotDocker } from '../../drivers/engine/docker/dial.ts';
-import { identifyCaller, jsonForCaller, missingRightError } from '../requests/caller.ts';
+import { dockerAnswerForReader, identifyCaller, missingRightError } from '../requests/caller.ts';
 import type { AgentHost } from '../requests/host.ts';
 import { readUpgradeBody } from '../requests/upgrade.ts';
 import { restrictToHost } from './fleet/engines.ts';
@@ -102,11 +102,13 @@ function admit(
   if (!route) throw new DockerError(404, 'page not found');
   // A body or an upgraded connection would carry bytes to the engine that no route has named.
   if (hasRight(caller.right, isUpgrade || hasBody(message) ? 'admin' : route.needs))
-    return caller.right === 'admin' ? route : { ...route, handler: withoutEnvValues(route.handler) };
+    return caller.right === 'admin' ? route : { ...route, handler: withoutValues(route.handler) };
   if (context.caller.right === 'admin') throw missingRightError(caller, 'admin', method, path);
+  if (context.isMounted)
+    context.host.member?.loop.post({ kind: 'socketRefused', request: `${method} ${path}` });
   throw new DockerError(
     403,
-    `${method} ${path} is refused: this socket is read-only (x-shoal: {socket: read-only})`,
+    `${method} ${path} is refused: this socket is read-only (:ro on its mount, or x-shoal: {socket: read-only})`,
   );
 }
 
@@ -201,15 +203,15 @@ function reply(response: ServerResponse, { status = 200, body }: DockerReply): v
   response.end(body === undefined || Buffer.isBuffer(body) ? body : `${JSON.stringify(body)}\n`);
 }
 
-/** Answers a caller that may only read: no values of environment variables (rule A3). */
-const withoutEnvValues =
+/** Answers a caller that may only read: no values of settings but those of labels (rule A3). */
+const withoutValues =
   (handler: DockerHandler): DockerHandler =>
   async (request) => {
-    const { path, query, caller } = request;
+    const { path, query } = request;
     // The details of a container's log lines may be values of its variables.
     if (/^\/(services|tasks)\//.exec(path) === null) query.delete('details');
     const reply = await handler(request);
     if (!reply || reply.body === undefined) return reply ?? undefined;
     const body = Buffer.isBuffer(reply.body) ? JSON.parse(String(reply.body)) : reply.body;
-    return { ...reply, body: Buffer.from(jsonForCaller(caller, body)) };
+    return { ...reply, body: dockerAnswerForReader(body) };
   };

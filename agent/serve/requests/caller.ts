@@ -9,7 +9,9 @@ import {
   MAX_CALLER_CHARACTERS,
   type Right,
 } from '../../../protocol/base/contract/rights.ts';
+import { REDACTED_TEXT } from '../../../protocol/base/formats/passwords.ts';
 import { hasRight } from '../../../protocol/base/formats/rights.ts';
+import { isLabelOfShoal, replaceValues } from '../../../protocol/model/services/values.ts';
 import { ApiError } from '../../base/api-error.ts';
 
 /**
@@ -44,9 +46,45 @@ export function missingRightError({ user }: Caller, needs: Right, method: string
   return new ApiError('NOT_ALLOWED', message);
 }
 
-const withoutValues = (key: string, value: unknown): unknown =>
-  key === 'Env' && Array.isArray(value) ? value.map((entry) => String(entry).replace(/=.*/s, '=')) : value;
+const nameOnly = (variable: unknown): string => String(variable).replace(/=.*/s, '=');
 
-/** Returns the JSON of an answer. Only an admin gets the values of environment variables. */
+const isVariable = (path: readonly string[]): boolean => path.at(-1) === 'Env' && !path.includes('Labels');
+
+const forDeployer = (key: string, value: unknown): unknown =>
+  key === 'Env' && Array.isArray(value) ? value.map(nameOnly) : value;
+
+const forReader = (key: string, value: unknown): unknown =>
+  key === 'spec'
+    ? replaceValues(value, (text, path) => (isVariable(path) ? nameOnly(text) : REDACTED_TEXT))
+    : forDeployer(key, value);
+
+const REPLACERS = { read: forReader, deploy: forDeployer, admin: undefined };
+
+/** Returns the JSON of an answer. Only an admin gets the values of variables, and a reader gets no value. */
 export const jsonForCaller = ({ right }: Caller, body: unknown): string =>
-  `${JSON.stringify(body, right === 'admin' ? undefined : withoutValues)}\n`;
+  `${JSON.stringify(body, REPLACERS[right])}\n`;
+
+/** The keys of Docker's answers that have settings, the output of a health check or the error of a start. */
+const DOCKER_SETTINGS = new Set([
+  ...['ContainerSpec', 'LogDriver', 'DriverOpts', 'HostConfig'],
+  ...['Path', 'Args', 'Command', 'Output', 'Error'],
+]);
+
+/** Values are left out, since clients parse some of them. Labels stay for proxies such as Traefik. */
+function dockerValue(text: string, path: readonly string[]): string | undefined {
+  const [key = '', parent] = path.toReversed();
+  if (isVariable(path)) return nameOnly(text);
+  return parent === 'Labels' && !isLabelOfShoal(key) ? text : undefined;
+}
+
+/** Returns an answer of Docker's API as a reader may see it (rule A3). */
+export function dockerAnswerForReader(answer: unknown): unknown {
+  if (Array.isArray(answer)) return answer.map(dockerAnswerForReader);
+  if (typeof answer !== 'object' || answer === null) return answer;
+  const entries = Object.entries(answer).map(([key, value]) => {
+    // A list under these keys has the subnets of a network, or the labels of an engine.
+    const hasValues = key === 'Labels' || key === 'Config' ? !Array.isArray(value) : DOCKER_SETTINGS.has(key);
+    return [key, hasValues ? replaceValues(value, dockerValue, [key]) : dockerAnswerForReader(value)];
+  });
+  return Object.fromEntries(entries);
+}

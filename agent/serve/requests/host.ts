@@ -11,7 +11,7 @@ export interface InitOrJoinOptions {
   publicAddress?: string | undefined;
   /** true: join although the check of the members fails */
   force?: boolean | undefined;
-  /** true: the new mesh encrypts its overlay network */
+  /** whether the new mesh encrypts its overlay network; absent: it does if it has one */
   encrypt?: boolean | undefined;
   site?: string | undefined;
   range?: AddressRange | undefined;

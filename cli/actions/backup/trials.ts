@@ -1,6 +1,8 @@
 /** Waits until the hosts have tried the backup settings that a command has changed (rule U10). */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BackupInfo } from '../../../protocol/base/contract/backups.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { CommandError, EXIT } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
 import type { Context } from '../../connection/context.ts';
@@ -19,7 +21,7 @@ function tellOutcome(context: Context, { name, to, trial, isHeld, error }: Backu
   const why = trial?.error ?? `no host has opened ${to} yet`;
   context.tell(oneLine(`shoal: ${name} cannot be backed up: ${why}`));
   context.tell(
-    `note: your change is stored, and no service was stopped. \`shoal backups run ${name}\` tries again`,
+    `note: your change is stored, and no service was stopped. \`${shoalCommand('backups', 'run', name)}\` tries again`,
   );
   return false;
 }

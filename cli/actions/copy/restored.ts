@@ -5,6 +5,7 @@ import type { Command } from 'commander';
 import type { ApiEnvelope, TaskInfo } from '../../../protocol/base/contract/api.ts';
 import type { RestartedTask } from '../../../protocol/base/contract/sessions.ts';
 import { durationText } from '../../../protocol/base/text/duration-text.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { DEFAULT_WAIT_TIMEOUT_MS } from '../../../protocol/base/wait/waiting.ts';
 import { EXIT } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
@@ -51,7 +52,7 @@ export async function untilTasksRun(
   if (context.json) sayJson(context, { ...answer, converged: isDone, tasks: late });
   else if (!isDone) {
     if (late.length > 0) context.say(taskTable(late, context));
-    const advice = late[0] ? `\`shoal why ${late[0].name}\`` : '`shoal ps`';
+    const advice = late[0] ? `\`${shoalCommand('why', late[0].name)}\`` : '`shoal ps`';
     const why = silence ?? `${advice} shows the reason`;
     context.tell(
       `shoal: ${volume} is ${done}, but not all its tasks are running after ${durationText(limitMs)}: ${why}; shoal keeps trying`,

@@ -7,6 +7,7 @@ import type { VolumeInfo } from '../../../protocol/base/contract/api.ts';
 import type { MoveProgressLine, WithRestartingTasks } from '../../../protocol/base/contract/moves.ts';
 import type { RestartedTask, VolumeTarRequest } from '../../../protocol/base/contract/sessions.ts';
 import { restoreOutcomeUnknownText } from '../../../protocol/base/formats/backups.ts';
+import { shellQuote, shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { CommandError, UsageError } from '../../base/failure.ts';
 import type { Context } from '../../connection/context.ts';
 import { watchMoves } from '../../follow/moving.ts';
@@ -25,7 +26,7 @@ export const backupVolume = async (
   const { stdout } = context.io;
   if (stdout.isTTY)
     throw new UsageError(
-      `cannot write a tar archive to a terminal: use \`shoal volume backup ${volume} > ${volume}.tar\``,
+      `cannot write a tar archive to a terminal: use \`${shoalCommand('volume', 'backup', volume)} > ${shellQuote(`${volume}.tar`)}\``,
     );
   const connection = await context.volumeData({
     volume,
@@ -44,7 +45,9 @@ export const restoreVolume = async (
 ): Promise<number> => {
   const { stdin } = context.io;
   if (!stdin || stdin.isTTY)
-    throw new UsageError(`there is no file to read: use \`shoal volume restore ${volume} < ${volume}.tar\``);
+    throw new UsageError(
+      `there is no file to read: use \`${shoalCommand('volume', 'restore', volume)} < ${shellQuote(`${volume}.tar`)}\``,
+    );
   const connection = await context.volumeData({ volume, action: 'write', ...at(options.host) });
   const stdout = collectingSink();
   await streamCopy(context, connection, volume, { stdin, stdout }).catch((error) => {

@@ -8,7 +8,6 @@ import { describeDeferredParts } from '../../../protocol/base/words/kept.ts';
 import { CommandError, EXIT, messageOf } from '../../base/failure.ts';
 import { oneLine, type Style } from '../../base/output/output.ts';
 import { table } from '../../base/output/table.ts';
-import { withoutPrivate } from '../../base/words/differences.ts';
 import { type Context, show } from '../../connection/context.ts';
 import { tellFindings } from '../../follow/findings.ts';
 import { changedFilesIn } from './copied-paths.ts';
@@ -16,7 +15,6 @@ import { type Deploy, type DeployBody, deployQuery } from './request.ts';
 import { sharedContextNotes } from './shared-contexts.ts';
 
 interface PlanOptions {
-  showValues?: boolean;
   /** paths of configs and secrets as the compose file has them, by `KIND NAME` */
   filePaths?: ReadonlyMap<string, string>;
 }
@@ -45,10 +43,10 @@ const SOURCES_KEY = `label ${BUILD_CHECKSUM_LABEL}`;
 const BUILD_KEYS = ['image', SOURCES_KEY, `container label ${BUILT_IMAGE_ID_LABEL}`];
 
 /** An image that is yet to be built has `none` as its id, and no name to show. */
-function differenceLines(differences: readonly SpecDifference[], showValues = false): string[] {
+function differenceLines(differences: readonly SpecDifference[]): string[] {
   const isUnbuilt = differences.some(({ key, after }) => key === SOURCES_KEY && after?.endsWith(' none'));
   const shown = differences.filter(({ key }) => !isUnbuilt || !BUILD_KEYS.includes(key));
-  const lines = shown.map((one) => differenceText(showValues ? one : withoutPrivate(one)));
+  const lines = shown.map(differenceText);
   return isUnbuilt ? ['  image: a new build, unless it turns out identical', ...lines] : lines;
 }
 
@@ -64,12 +62,12 @@ function effectLines({ effect, changeList = [] }: ServiceDeployPlan): string[] {
 const isQuestion = (findings: readonly Finding[], note: string): boolean =>
   findings.some(({ level, text }) => level === 'ask' && text === note);
 
-const servicesText = (plans: readonly ServiceDeployPlan[], { showValues, filePaths }: PlanOptions): string =>
+const servicesText = (plans: readonly ServiceDeployPlan[], { filePaths }: PlanOptions): string =>
   plans
     .flatMap(({ service, result, differences, kept, notes = [], findings = [] }, at) => [
       `${service}: ${result === 'unchanged' ? 'left alone' : result}`,
       ...effectLines(plans[at]!),
-      ...differenceLines(differences, showValues),
+      ...differenceLines(differences),
       ...changedFilesIn(plans[at]!).flatMap((key) =>
         filePaths?.has(key) ? `  the content of ${filePaths.get(key)} has changed` : [],
       ),
@@ -121,7 +119,7 @@ export const showPlan = async (deploy: Deploy, body: DeployBody): Promise<number
   const { context, loaded } = deploy;
   const options = { ...deploy.options, filePaths: loaded.filePaths };
   const envelope = await context
-    .call('POST /deploy/plan', { body, query: deployQuery(deploy) })
+    .call('POST /deploy/plan', { body, query: { ...deployQuery(deploy), showValues: options.showValues } })
     .catch((error) => tellOtherRefusals(context, error));
   tellFindings(context, sharedContextNotes(deploy, envelope.data));
   show(context, envelope, (plans) => planText(plans, context.style, options));

@@ -2,6 +2,7 @@
  * Names the services of a stack that a deploy leaves out: those that have left the file, and those of
  * inactive profiles.
  */
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import type { Loaded } from '../../compose/load.ts';
 import type { Context } from '../../connection/context.ts';
 import { type AnyFinding, notesOf, tellFindings } from '../../follow/findings.ts';
@@ -29,7 +30,7 @@ export function tellLeftovers(
   const how =
     flag !== null && (kept.length === 0 || flag !== '--prune')
       ? `repeat the command with ${flag}`
-      : `run \`shoal service rm ${gone.join(' ')}\``;
+      : `run \`${shoalCommand('service', 'rm', ...gone)}\``;
   const text = `${gone.join(', ')} ${are} no longer in the file but still ${run}: ${how} to remove ${them}`;
   tellFindings(context, notesOf('not-in-file', [text]));
 }

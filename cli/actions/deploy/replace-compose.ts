@@ -5,6 +5,8 @@ import type {
   ReplaceComposeRequest,
   ReplaceComposeResult,
 } from '../../../protocol/base/contract/operations.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
+import { plansAsShown } from '../../../protocol/base/words/differences.ts';
 import { EXIT } from '../../base/failure.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
 import { untilDeployProtected } from '../../follow/domains/access-rules.ts';
@@ -22,18 +24,13 @@ const anonymousLines = ({ unnamed }: ReplaceComposeResult, verb: string): string
     ({ task, path, volume }) => `${task} ${verb} the anonymous volume ${volume.slice(0, 12)} at ${path}`,
   );
 
-const dryText = (
-  context: Context,
-  stack: string,
-  data: ReplaceComposeResult,
-  options: DeployOptions,
-): string =>
+const dryText = (context: Context, stack: string, data: ReplaceComposeResult): string =>
   [
     `These containers of the Compose project ${stack} on ${data.host} would stop, in this order:`,
     ...data.stopped.map((name) => `  ${name}`),
     ...anonymousLines(data, 'would take over'),
     '',
-    planText(data.services as ServiceDeployPlan[], context.style, options),
+    planText(data.services as ServiceDeployPlan[], context.style, {}),
   ].join('\n');
 
 /** Returns the results of the services, or none if the client has detached. */
@@ -46,14 +43,15 @@ async function showReplacement(
   const envelope = await showOperation(context, lines, { isDetached: options.detach ?? false });
   if (!envelope) {
     if (context.json) sayJson(context, { data: [], converged: false });
-    else context.say(`the replacement continues: \`shoal ps ${body.stack}\` shows its progress`);
+    else context.say(`the replacement continues: \`${shoalCommand('ps', body.stack)}\` shows its progress`);
     return [];
   }
   const { data } = envelope;
   const { services, ...replaced } = data;
   const outcome = body.dryRun ? {} : { converged: true, tasks: [] };
-  if (context.json) sayJson(context, { ...envelope, data: services, ...outcome, replaced });
-  else if (body.dryRun) context.say(dryText(context, body.stack, data, options));
+  const shown = body.dryRun ? plansAsShown(services as ServiceDeployPlan[], options.showValues) : services;
+  if (context.json) sayJson(context, { ...envelope, data: shown, ...outcome, replaced });
+  else if (body.dryRun) context.say(dryText(context, body.stack, { ...data, services: shown }));
   else {
     context.say([resultTable(context, services), ...anonymousLines(data, 'has taken over')].join('\n'));
     context.say(

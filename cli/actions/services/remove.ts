@@ -1,6 +1,8 @@
 import type { ApiEnvelope } from '../../../protocol/base/contract/api.ts';
 import type { RemovalResult } from '../../../protocol/base/contract/stacks.ts';
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
+import { createConsent } from '../../connection/consent.ts';
 import { type Context, show } from '../../connection/context.ts';
 
 const domainLines = ({ domains = [] }: RemovalResult): string[] =>
@@ -20,7 +22,9 @@ const text = (removal: RemovalResult): string => {
     `${removed.length === 1 ? 'its' : 'their'} history is gone too`,
     ...domainLines(removal),
     ...(named.length > 0
-      ? [`kept the data in ${named.join(', ')}: \`shoal volume rm ${named.join(' ')}\` deletes ${them}`]
+      ? [
+          `kept the data in ${named.join(', ')}: \`${shoalCommand('volume', 'rm', ...named)}\` deletes ${them}`,
+        ]
       : []),
     ...(folders.length > 0 ? [`kept the files in ${folders.join(', ')}: shoal never deletes a folder`] : []),
     ...notes,
@@ -30,12 +34,15 @@ const text = (removal: RemovalResult): string => {
 /** Long, since the agent waits for dependent services and for writers of data, each for its grace period. */
 export const REMOVAL_TIMEOUT_MS = 3_600_000;
 
-export const removeStack = async (context: Context, stack: string): Promise<void> => {
-  show(
-    context,
-    await context.call('DELETE /stacks/:stack', { params: { stack }, deadlineMs: REMOVAL_TIMEOUT_MS }),
-    text,
+export const removeStack = async (context: Context, stack: string, yes?: boolean): Promise<void> => {
+  const answer = await createConsent(context, yes).send((confirm) =>
+    context.call('DELETE /stacks/:stack', {
+      params: { stack },
+      query: { confirm },
+      deadlineMs: REMOVAL_TIMEOUT_MS,
+    }),
   );
+  show(context, answer, text);
 };
 
 function joined(all: RemovalResult[]): RemovalResult {
@@ -52,15 +59,23 @@ function joined(all: RemovalResult[]): RemovalResult {
   };
 }
 
-export const removeServices = async (context: Context, services: readonly string[]): Promise<void> => {
+export const removeServices = async (
+  context: Context,
+  services: readonly string[],
+  yes?: boolean,
+): Promise<void> => {
+  const consent = createConsent(context, yes);
   const removals: RemovalResult[] = [];
   let last: ApiEnvelope<RemovalResult> | undefined;
   try {
     for (const service of services) {
-      last = await context.call('DELETE /services/:service', {
-        params: { service },
-        deadlineMs: REMOVAL_TIMEOUT_MS,
-      });
+      last = await consent.send((confirm) =>
+        context.call('DELETE /services/:service', {
+          params: { service },
+          query: { confirm },
+          deadlineMs: REMOVAL_TIMEOUT_MS,
+        }),
+      );
       removals.push(last.data);
     }
   } catch (error) {

@@ -1,5 +1,7 @@
 /** Checks before a restart for what it cannot do: send edited files, and start tasks that have ended. */
+
 import type { ServiceInfo, TaskInfo } from '../../../protocol/base/contract/api.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { badRequest, CommandError } from '../../base/failure.ts';
 import { isRestartable } from '../../base/words/restarting.ts';
 import type { Context } from '../../connection/context.ts';
@@ -16,7 +18,7 @@ export interface Checkout {
 
 export const checkoutHere = (context: Context): Checkout => ({
   findEdited: (services) => editedHere(context, services),
-  command: (words, stack) => `shoal compose -p ${stack} ${words}`,
+  command: (words, stack) => shoalCommand('compose', '-p', stack, ...words.split(' ')),
 });
 
 /**

@@ -1,5 +1,7 @@
 /** Restarts running tasks, in the order of `depends_on`. */
+
 import type { ApiEnvelope, ServiceInfo, TaskInfo } from '../../../protocol/base/contract/api.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { CommandError, EXIT, UsageError } from '../../base/failure.ts';
 import { isRestartable, RESTART_WATCH, unhealthyFirst } from '../../base/words/restarting.ts';
 import { type Context, sayJson, show } from '../../connection/context.ts';
@@ -98,7 +100,7 @@ async function followRestarted(
 export async function restartAll(context: Context, target: Target, options: RestartOptions): Promise<number> {
   const { names, services, tasks } = await choose(context, target, options);
   if (!options.startsStopped && !tasks.data.some(isRestartable)) {
-    const message = `no task of ${names.join(', ')} is running: \`shoal ps ${names.join(' ')}\` shows their states`;
+    const message = `no task of ${names.join(', ')} is running: \`${shoalCommand('ps', ...names)}\` shows their states`;
     throw new CommandError({ code: 'NOT_RUNNING', message });
   }
   const meant = services.map(({ name }) => name);

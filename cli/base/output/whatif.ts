@@ -1,5 +1,7 @@
 /** Shows the answer of `shoal whatif`: one case in full, or the loss of each host in one table. */
+
 import type { Outage, WhatIfCase, WhatIfReport, WhatIfTask } from '../../../protocol/base/contract/whatif.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import {
   caseSummary,
   notesOf,
@@ -106,11 +108,11 @@ export function summaryText(answer: WhatIfReport, style: Style): string {
 function summaryOf({ cases, fits, today }: WhatIfReport): string {
   const unfit = cases.filter((one) => !one.fits).flatMap(({ lose }) => lose);
   if (unfit.length > 0)
-    return `A task would have no host to run on if ${unfit.join(' or ')} failed: \`shoal whatif --lose ${unfit[0]}\` shows more.`;
+    return `A task would have no host to run on if ${unfit.join(' or ')} failed: \`${shoalCommand('whatif', '--lose', unfit[0]!)}\` shows more.`;
   if (!fits) return `Even now, no host can run ${count(having(today.tasks, 'no-host').length, 'task')}.`;
   const pausing = cases.filter(({ tasks }) => having(tasks, 'paused').length > 0).flatMap(({ lose }) => lose);
   if (pausing.length > 0)
-    return `Tasks on other hosts would be paused if ${pausing.join(' or ')} failed: \`shoal whatif --lose ${pausing[0]}\` shows more.`;
+    return `Tasks on other hosts would be paused if ${pausing.join(' or ')} failed: \`${shoalCommand('whatif', '--lose', pausing[0]!)}\` shows more.`;
   const hasData = cases.some(({ tasks }) => having(tasks, 'data').length > 0);
   return `After the loss of any one host, every task${hasData ? ' that does not wait for its data' : ''} would find a host.`;
 }

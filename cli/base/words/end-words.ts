@@ -5,6 +5,7 @@ import type { RepoRestoreItem } from '../../../protocol/base/contract/recover.ts
 import type { DeployVerdict } from '../../../protocol/base/contract/results.ts';
 import type { TaskInfo } from '../../../protocol/base/contract/services.ts';
 import { shortList } from '../../../protocol/base/text/few-of.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { problemLine } from '../../../protocol/base/wait/scope.ts';
 import type { ServiceProgress } from '../../../protocol/base/wait/standing.ts';
 import { taskMessage } from '../../../protocol/base/wait/wait-rows.ts';
@@ -223,7 +224,7 @@ const adviceFor = (causes: readonly ServiceProgress[]): string => {
   const fault = causes.find((one) => one.fault)?.fault;
   if (fault) return [`\`${fault.command}\` shows more`, fault.done].filter(Boolean).join('; ');
   if (over)
-    return `\`shoal logs ${over.name}\` shows its output, and \`shoal update --force ${over.service}\` runs it again`;
+    return `\`${shoalCommand('logs', over.name)}\` shows its output, and \`${shoalCommand('update', '--force', over.service)}\` runs it again`;
   const left = troubled.find(
     ({ state, isLeftRunning, isFormer }) => state === 'unhealthy' && isLeftRunning && !isFormer,
   );
@@ -231,17 +232,18 @@ const adviceFor = (causes: readonly ServiceProgress[]): string => {
   if (causes.some(isResumable)) return resumeAdvice(causes.filter(isResumable));
   const down = paused.find(({ running }) => running === 0);
   if (down)
-    return `the update has stopped, and no task is running: \`shoal why ${down.name}\` shows the reason`;
+    return `the update has stopped, and no task is running: \`${shoalCommand('why', down.name)}\` shows the reason`;
   if (paused.length > 0)
     return 'the update has stopped, and the old version is still running: deploy another one';
   if (causes.some(({ wentBack, running }) => wentBack && running > 0))
     return 'the previous version is running: repeat this command to try the new one again';
   const stopped = causes.find(({ wentBack, isStopped }) => wentBack && isStopped);
-  if (stopped) return `${stopped.name} was stopped, and \`shoal logs ${stopped.name}\` shows its output`;
+  if (stopped)
+    return `${stopped.name} was stopped, and \`${shoalCommand('logs', stopped.name)}\` shows its output`;
   const [first] = troubled;
-  if (!first) return `\`shoal ps ${causes.map(({ name }) => name).join(' ')}\` shows how it goes on`;
+  if (!first) return `\`${shoalCommand('ps', ...causes.map(({ name }) => name))}\` shows how it goes on`;
   const next = first.state === 'unhealthy' ? 'its container was left running' : 'shoal keeps trying';
-  return `\`shoal why ${first.name}\` shows the reason; ${next}`;
+  return `\`${shoalCommand('why', first.name)}\` shows the reason; ${next}`;
 };
 
 /** The previous version does not return by itself once the new one has had the data (rule C75). */
@@ -255,7 +257,7 @@ function resumeAdvice(paused: readonly ServiceProgress[]): string {
 
 /** A deploy with another `start_period` replaces the container, so that advice is for the next release. */
 function leftRunningAdvice({ name, isCheckRefused }: TaskInfo): string {
-  const other = `check \`shoal logs ${name}\``;
+  const other = `check \`${shoalCommand('logs', name)}\``;
   if (isCheckRefused)
     return `${name} is running, but refuses the request of its check: correct the check and deploy again, or ${other}`;
   return `${name} was left running, since it may only be slow: wait for it, or ${other}; if it needs this long, raise \`start_period\` in your next release`;

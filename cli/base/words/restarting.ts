@@ -1,5 +1,7 @@
 /** Judges the restart of a task, for the command line and the console. */
+
 import type { TaskInfo } from '../../../protocol/base/contract/services.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 
 export const isRestartable = ({ state }: TaskInfo): boolean => state === 'running' || state === 'unhealthy';
 
@@ -12,7 +14,7 @@ export const hasRestarted = (before: TaskInfo, now: TaskInfo): boolean =>
   (now.containerId !== before.containerId || now.resumed?.turn !== before.resumed?.turn);
 
 export const notRestartedText = ({ name }: TaskInfo): string =>
-  `${name} has not restarted yet: \`shoal why ${name}\` shows the reason; later tasks were not restarted`;
+  `${name} has not restarted yet: \`${shoalCommand('why', name)}\` shows the reason; later tasks were not restarted`;
 
 export const recreatedNote = ({ name, host }: TaskInfo): string =>
   `note: ${name} could not keep its container, so it has a new one on ${host}, without the files outside its volumes`;

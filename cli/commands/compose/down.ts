@@ -2,6 +2,7 @@
  * `shoal compose down [SERVICE...]`: removes services once their containers have ended, and with `-v` deletes
  * the project's volumes.
  */
+
 import type { ComposeDownPlan, ComposeDownRequest } from '../../../protocol/base/contract/stacks.ts';
 import { declaredVolumeNames } from '../../../protocol/base/formats/own-volumes.ts';
 import { tasksStoppedMessage } from '../../../protocol/base/words/stopped.ts';
@@ -11,6 +12,7 @@ import { REMOVAL_TIMEOUT_MS } from '../../actions/services/remove.ts';
 import { EXIT } from '../../base/failure.ts';
 import { endOnInterrupt } from '../../base/process/interrupt.ts';
 import { ask } from '../../connection/confirm.ts';
+import { createConsent } from '../../connection/consent.ts';
 import { type Context, sayJson, show } from '../../connection/context.ts';
 import { refuseBesideCompose } from './beside-compose.ts';
 import { isSwitchedOn, type Project } from './project.ts';
@@ -40,12 +42,11 @@ async function requestOf(project: Project, named: string[], options: Options): P
 }
 
 /** Lists the losses that no `up` can undo, each as the rest of a sentence that begins with "this". */
-function lossesOf({ domains, unprotected, deleted }: ComposeDownPlan): string[] {
+function lossesOf({ domains, deleted }: ComposeDownPlan): string[] {
   const volumes = deleted.map(({ name, hosts }) => `${name} (on ${hosts.join(', ')})`);
   const losses: [string[], (names: string) => string][] = [
     [volumes, (names) => `deletes the data in ${names}`],
     [domains, (names) => `removes ${names}, which only \`shoal domain add\` can bring back`],
-    [unprotected, (names) => `removes the access rule of ${names}, which the next \`up\` would make public`],
   ];
   return losses.flatMap(([names, words]) => (names.length > 0 ? words(names.join(', ')) : []));
 }
@@ -56,7 +57,7 @@ function tellRest(
   request: ComposeDownRequest,
   plan: ComposeDownPlan,
 ): void {
-  const { removed, left, domains, unprotected, inUse, mayRunOn = [] } = plan;
+  const { removed, left, domains, inUse, mayRunOn = [] } = plan;
   const note = (text: string): void => context.tell(`note: ${text}`);
   if (mayRunOn.length > 0) note(tasksStoppedMessage(mayRunOn));
   if (removed.length > 0 && left.length === 0)
@@ -64,7 +65,6 @@ function tellRest(
   else if (removed.length > 0) note(`the history of ${removed.join(', ')} is gone too`);
   if (domains.length > 0)
     note(`after the next \`up\`, run \`shoal domain add\` again for ${domains.join(', ')}`);
-  if (unprotected.length > 0) note(`the next \`up\` serves ${unprotected.join(', ')} without an access rule`);
   for (const text of plan.notes ?? []) note(text);
   for (const { name, services } of inUse) note(`kept ${name}, which is still used by ${services.join(', ')}`);
   if (project.isByName) return;
@@ -83,8 +83,16 @@ async function takeDown(context: Context, project: Project, named: string[], opt
   await refuseBesideCompose(context, project);
   const request = await requestOf(project, named, options);
   const params = { stack: project.stack };
+  const consent = createConsent(context, options.yes);
   const send = (body: ComposeDownRequest) =>
-    context.call('POST /stacks/:stack/down', { params, body, deadlineMs: REMOVAL_TIMEOUT_MS });
+    consent.send((confirm) =>
+      context.call('POST /stacks/:stack/down', {
+        params,
+        query: { confirm },
+        body,
+        deadlineMs: REMOVAL_TIMEOUT_MS,
+      }),
+    );
   const { data: plan } = await send({ ...request, dryRun: true });
   const losses = lossesOf(plan).join(', and ');
   if (losses && !options.yes && !(await ask(context, losses, `This ${losses}. Continue?`))) {
@@ -121,7 +129,7 @@ export const down: Subcommand = {
       .option('-v, --volumes', "also delete the project's volumes on all hosts, except for external ones")
       .option('--remove-orphans', 'also remove services that the files no longer have')
       .addOption(keepOrphansOption())
-      .option('-y, --yes', 'do not ask before volumes, or domains from `shoal domain add`, are lost')
+      .option('-y, --yes', 'do not ask before volumes or added domains are lost, or a private path opens')
       .action((named: string[], options: Options) =>
         act((context, project) => {
           const removeOrphans = isSwitchedOn(context.io.env['COMPOSE_REMOVE_ORPHANS']);

@@ -71,7 +71,7 @@ async function execute(
   const command = words[0] === '--' ? words.slice(1) : words;
   if (command[0]?.startsWith('-') ?? true)
     throw new UsageError(
-      `write the flags before the service, and a command after it: ${project.command(`exec [options] ${name} COMMAND`)}`,
+      `write the flags before the service, and a command after it: ${project.command(`exec FLAGS ${name} COMMAND`)}`,
     );
   await project.announce();
   const target = replicaOf(await serviceOf(project, name), options.index);

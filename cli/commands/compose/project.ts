@@ -4,7 +4,7 @@ import type { ServiceInfo } from '../../../protocol/base/contract/api.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { stackNameFault } from '../../../protocol/base/formats/stack-name.ts';
 import { didYouMean } from '../../../protocol/base/text/nearest.ts';
-import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { defaultsOf } from '../../actions/defaults.ts';
 import { loadFiles, withComposeErrors } from '../../actions/deploy/load-files.ts';
 import { shortNameOf } from '../../actions/services/stacks.ts';
@@ -90,9 +90,9 @@ export function composeCommand(given: ProjectFlags, words: string): string {
     '--project-directory': projectDirectory,
   };
   const flagWords = Object.entries(flags).flatMap(([flag, values = []]) =>
-    [values].flat().flatMap((value) => [flag, shellQuote(value)]),
+    [values].flat().flatMap((value) => [flag, value]),
   );
-  return ['shoal compose', ...flagWords, words].join(' ');
+  return shoalCommand('compose', ...flagWords, ...words.split(' '));
 }
 
 /**

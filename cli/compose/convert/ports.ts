@@ -4,8 +4,10 @@
  */
 
 import type { PortConfig } from '../../../protocol/base/contract/spec.ts';
-import { PORT_ADDRESSES_LABEL } from '../../../protocol/base/formats/labels.ts';
-import type { PortDraft } from '../draft.ts';
+import { INGRESS_PORTS_LABEL, PORT_ADDRESSES_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { ingressPortsText } from '../../../protocol/base/formats/ports.ts';
+import type { PortDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
+import { portId } from '../keys/ports.ts';
 import { compareText } from './by-text.ts';
 
 const byPublished = (a: PortConfig, b: PortConfig): number =>
@@ -18,7 +20,9 @@ export const PORT_ADDRESSES = `ContainerSpec.Labels.${PORT_ADDRESSES_LABEL}`;
 
 /** Lists a port only once, even if it is published at several addresses. */
 export const convertPorts = (ports: readonly PortDraft[]): PortConfig[] => {
-  const plain = ports.map(({ at: _at, address: _address, isIpv4: _isIpv4, ...port }): PortConfig => port);
+  const plain = ports.map(
+    ({ at: _at, address: _address, isIpv4: _isIpv4, saysIngress: _said, ...port }): PortConfig => port,
+  );
   return [...new Map(plain.map((port) => [JSON.stringify(port), port])).values()].sort(byPublished);
 };
 
@@ -31,3 +35,15 @@ export const portAddresses = (ports: readonly PortDraft[]): string | undefined =
   );
   return bound.length > 0 ? bound.sort(compareText).join() : undefined;
 };
+
+/** Only a service with constraints or a site needs the label, since any other belongs on all hosts. */
+export function ingressPortsLabel(
+  { ports = [], deploy }: ServiceDraft,
+  { site }: ProjectDraft,
+): [string, string][] {
+  const shared = ports.filter(({ PublishMode }) => PublishMode === 'ingress');
+  if (shared.length === 0 || !(site || deploy?.placement?.constraints?.length)) return [];
+  return [
+    [INGRESS_PORTS_LABEL, ingressPortsText(shared.filter(({ saysIngress }) => saysIngress).map(portId))],
+  ];
+}

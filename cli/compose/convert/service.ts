@@ -65,7 +65,7 @@ import {
   socketMounts,
   standbyCopiesLabel,
 } from './mounts.ts';
-import { convertPorts, PORT_ADDRESSES, portAddresses } from './ports.ts';
+import { convertPorts, ingressPortsLabel, PORT_ADDRESSES, portAddresses } from './ports.ts';
 
 /** network of services that list none */
 const DEFAULT = 'default';
@@ -310,6 +310,7 @@ export const convertService = (
     ...(draft.autoscale ? [[AUTOSCALE_LABEL, draft.autoscale] as [string, string]] : []),
     ...(port === undefined ? [] : [[DEFAULT_ROUTE_PORT_LABEL, String(port)] as [string, string]]),
     ...listensLabel(draft),
+    ...ingressPortsLabel(draft, project),
     ...selinuxLabel(draft),
     ...readsLabel(draft),
     ...dataLabel(draft),

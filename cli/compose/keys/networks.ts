@@ -1,4 +1,5 @@
 /** Reads `networks` of a service and of the file. They say which services reach each other. */
+import { isIP } from 'node:net';
 import { asksForEncryption } from '../../../protocol/base/words/encryption.ts';
 import type { NetworkDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
@@ -9,6 +10,8 @@ import {
   readLabels,
   readList,
   readText,
+  reject,
+  rejectUnsupported,
   type Scope,
   withDefinition,
   within,
@@ -58,11 +61,34 @@ export const SERVICE_NETWORKS: Key<ServiceDraft> = field('networks', readAttachm
 
 const isNo = (text: string): boolean => /^(|false)$/i.test(text);
 
-const readEncrypted = (value: Value, scope: Scope): boolean | undefined => {
+const BRIDGE = 'com.docker.network.bridge.';
+const HOST_BINDING = `${BRIDGE}host_binding_ipv4`;
+
+/** Options that restrict a network when they are false, with what to write instead. */
+const RESTRICTIONS = new Map([
+  [`${BRIDGE}enable_icc`, 'give the services networks of their own'],
+  [`${BRIDGE}enable_ip_masquerade`, 'write `internal: true`'],
+]);
+
+const readDriverOptions = (value: Value, draft: NetworkDraft, scope: Scope): void => {
   const options = readLabels(value, scope) ?? new Map<string, string>();
-  if ([...options.keys()].some((key) => key !== 'encrypted'))
-    note(scope.report, 'no-effect', value.at, scope.key, 'no effect here: only the option encrypted is used');
-  return options.has('encrypted') ? asksForEncryption(options.get('encrypted')) : undefined;
+  const ignored: string[] = [];
+  for (const [key, text] of options) {
+    const instead = /^(0|f|false)$/i.test(text) ? RESTRICTIONS.get(key) : undefined;
+    if (key === 'encrypted') draft.encrypted = asksForEncryption(text);
+    else if (key === HOST_BINDING && isIP(text)) draft.portAddress = text;
+    else if (key === HOST_BINDING) reject(value, scope, `${key}: expected an address such as 127.0.0.1`);
+    else if (instead) rejectUnsupported(value, scope, `${key} cannot be turned off: ${instead}`);
+    else ignored.push(key);
+  }
+  if (ignored.length > 0)
+    note(
+      scope.report,
+      'no-effect',
+      value.at,
+      scope.key,
+      'no effect here: only the options encrypted and host_binding_ipv4 are used',
+    );
 };
 
 export const NETWORK_KEYS: Keys<NetworkDraft> = {
@@ -70,7 +96,7 @@ export const NETWORK_KEYS: Keys<NetworkDraft> = {
   driver: noEffect('every network of the mesh spans all hosts', (text) =>
     /^(|default|bridge|overlay)$/.test(text),
   ),
-  driver_opts: field('encrypted', readEncrypted),
+  driver_opts: honoured(readDriverOptions),
   enable_ipv4: needless('containers have IPv4 addresses'),
   enable_ipv6: noEffect('containers only have IPv4 addresses', isNo),
   external: readExternal,

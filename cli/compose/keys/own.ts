@@ -175,7 +175,7 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
   socket: {
     about:
       '`read-only`: `/var/run/docker.sock` in the containers [is read-only](../from-swarm.md#make-the-socket-read-only), ' +
-      'and hides the values of environment variables. It is mounted there unless `volumes` mounts it.',
+      'and hides the values of all settings but labels. It is mounted there unless `volumes` mounts it.',
     read: (value, draft, scope) => {
       if (value.kind !== 'scalar' || readText(value, scope) !== 'read-only')
         return expected(value, scope, 'read-only');

@@ -1,7 +1,7 @@
 /**
- * Reads `ports` of a service. A port with a number is open on every host, as `docker stack deploy` means it.
- * One without a number, or with an address, opens only on the hosts that run a task, as with mode `host`.
- * `[::]` counts as an address, since ports on every host are IPv4 only.
+ * Reads `ports` of a service. A port with a number is open on every host where its service belongs. One
+ * without a number, or with an address, opens only on the hosts that run a task, as with mode `host`. `[::]`
+ * counts as an address, since ports on every host are IPv4 only.
  */
 
 import { isIP } from 'node:net';
@@ -90,6 +90,7 @@ const portDraft = (
   PublishMode: published === 0 || !isEverywhere(address) ? 'host' : (mode ?? 'ingress'),
   ...(address !== undefined && !isEverywhere(address) && { address }),
   ...(address === ANY_IPV4 && { isIpv4: true }),
+  ...(mode === 'ingress' && { saysIngress: true }),
 });
 
 const readLong = (value: Value, scope: Scope): PortDraft[] | undefined => {

@@ -31,12 +31,7 @@ const permissionsOf = ({ mode, uid, gid }: Stats): { mode: number; uid?: number;
   ...((mode & OTHERS_READ) === 0 && { uid, gid }),
 });
 
-/**
- * True if some file is not world-readable and none is executable. Executables cannot be secrets, since hosts
- * run no programs from there.
- */
-const arePrivate = (files: readonly { mode: number }[]): boolean =>
-  files.some(({ mode }) => (mode & OTHERS_READ) === 0) && files.every(({ mode }) => (mode & 0o111) === 0);
+export const isPrivateFile = ({ mode }: { mode: number }): boolean => (mode & OTHERS_READ) === 0;
 
 /**
  * Undefined if there is nothing to read at this path, or something else than files and folders, such as a
@@ -55,7 +50,7 @@ export const packPath = (path: string, most: number): Packed | undefined => {
       content: { content: content.toString('base64') },
       place: { mode, ...owner },
       bytes: content.length,
-      isPrivate: arePrivate([found]),
+      isPrivate: isPrivateFile(found),
     };
   } catch (error) {
     if (error instanceof TooLarge) throw error;
@@ -80,6 +75,6 @@ const packFolder = (root: string, most: number): Packed | undefined => {
         return folder.push({ ...about, content: readFileSync(join(root, path)).toString('base64') }) > 0;
       });
   if (!read('')) return undefined;
-  const isPrivate = arePrivate(folder.filter(({ content }) => content !== undefined));
+  const isPrivate = folder.some((one) => one.content !== undefined && isPrivateFile(one));
   return { content: { folder }, place: {}, bytes, isPrivate };
 };

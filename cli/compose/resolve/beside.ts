@@ -12,10 +12,11 @@ import { isPlaceholderFile } from '../../../protocol/base/formats/empty-folder.t
 import { MAX_BYTES_BY_FILE_KIND as MOST_OF_KIND } from '../../../protocol/base/formats/files.ts';
 import { isSystemPath } from '../../../protocol/base/formats/folder.ts';
 import { DUMP_FILE_PATTERN, DUMP_FOLDER_PATTERN } from '../../../protocol/base/formats/word-lists.ts';
+import { shortList } from '../../../protocol/base/text/few-of.ts';
 import type { FileDraft, MountDraft, ProjectDraft } from '../draft.ts';
 import type { LoadOptions } from '../names.ts';
-import { MAX_FILES, type Packed, packPath, TooLarge } from '../read/folder.ts';
-import { note, type Report } from '../report.ts';
+import { isPrivateFile, MAX_FILES, type Packed, packPath, TooLarge } from '../read/folder.ts';
+import { note, problem, type Report } from '../report.ts';
 import type { BindSource } from './folders.ts';
 import { type Writer, writersOf } from './writers.ts';
 
@@ -110,11 +111,27 @@ const canTravel = ({ type, source, target, readOnly, isShared, options }: MountD
   /[^/]/.test(target) &&
   !target.split('/').includes('..');
 
+/**
+ * A mount with a program belongs to the release, and no host has it by itself. So if a private file makes it
+ * too large, it must not become a bind mount.
+ */
+function whyProgramCannotTravel({ content, place }: Packed, source: string): string | null {
+  const files = content.folder?.filter((one) => one.content !== undefined) ?? [{ path: '', ...place }];
+  if (files.every(({ mode = 0 }) => (mode & 0o111) === 0)) return null;
+  const names = files
+    .filter(({ mode = 0 }) => isPrivateFile({ mode }))
+    .map(({ path }) => `${source}/${path}`.replace(/\/+/g, '/').replace(/\/$/, ''));
+  return `${source} is larger than the ${MOST_OF_KIND.secret / 1024} KB of a secret, and not everybody may read ${shortList(names)}: mount what is private separately, or run \`chmod o+r\` on it if it is no secret`;
+}
+
 const pack = (path: string, most: number, { at, source }: MountDraft, report: Report): Packed | undefined => {
   try {
     const packed = packPath(path, most);
-    if (packed?.isPrivate && packed.bytes > MOST_OF_KIND.secret) throw new TooLarge();
-    return packed;
+    if (!packed?.isPrivate || packed.bytes <= MOST_OF_KIND.secret) return packed;
+    const why = whyProgramCannotTravel(packed, source);
+    if (why === null) throw new TooLarge();
+    problem(report, at, 'volumes', why);
+    return undefined;
   } catch (error) {
     if (!(error instanceof TooLarge)) throw error;
     const limit = `only ${MAX_FILES} files of ${MAX_BYTES / 1024} KB in total can be copied with their services, and only ${MOST_OF_KIND.secret / 1024} KB if a file is not world-readable`;

@@ -3,18 +3,32 @@
  * only.
  */
 import { MAX_PUBLISHED_PORTS } from '../../../protocol/base/formats/ports.ts';
-import type { PortDraft, ProjectDraft } from '../draft.ts';
+import type { PortDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
 import { ANY_IPV4, ANY_IPV6, portId } from '../keys/ports.ts';
 import { note, type Report, unsupported } from '../report.ts';
 
-export function resolvePorts({ services }: ProjectDraft, report: Report): void {
+export function resolvePorts({ services, networks }: ProjectDraft, report: Report): void {
   for (const [name, draft] of services) {
     if (!draft.ports) continue;
     const key = `services.${name}.ports`;
-    draft.ports = withFamilies(draft.ports);
+    draft.ports = withFamilies(withNetworkAddress(draft, networks));
     noteIpv6(draft.ports, key, report);
     checkCount(draft.ports, key, report);
   }
+}
+
+/** Docker binds a port without an address to the `host_binding_ipv4` of the container's network. */
+function withNetworkAddress({ ports = [], networks }: ServiceDraft, declared: ProjectDraft['networks']) {
+  const names = networks?.size ? [...networks.keys()].sort() : ['default'];
+  const address = names
+    .map((name) => declared?.get(name)?.portAddress ?? ANY_IPV4)
+    .find((one) => one !== ANY_IPV4);
+  return ports.map(
+    (port): PortDraft =>
+      address && port.address === undefined && !port.isIpv4
+        ? { ...port, address, PublishMode: 'host' }
+        : port,
+  );
 }
 
 /**

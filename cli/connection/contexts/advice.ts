@@ -1,7 +1,7 @@
 /** Writes the commands with which this machine retires a host over ssh, and reaches the mesh afterwards. */
 
 import type { HostInfo, PingInfo } from '../../../protocol/base/contract/api.ts';
-import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { CommandError, isOfKind } from '../../base/failure.ts';
 import { createClient } from '../client/client.ts';
 import type { Context } from '../context.ts';
@@ -46,7 +46,7 @@ export async function adviseLeave(context: Context, names: string[], error: unkn
   if (!host) throw error;
   const { logins } = await savedLogins(context);
   const login = (await loginOf(context, [remote, ...logins], [host])) ?? likelyLogin(remote, host);
-  const advice = `run \`shoal -H ${shellQuote(login)} leave\``;
+  const advice = `run \`${shoalCommand('-H', login, 'leave')}\``;
   const message = host.self
     ? `you are connected to ${host.name}, which cannot remove itself: ${advice}`
     : `host ${host.name} is alive: ${advice}, or add --force to remove it anyway`;
@@ -63,6 +63,6 @@ export async function successorNote(context: Context): Promise<string | null> {
   const others = data.filter(({ id, state, confirmed }) => id !== own.id && state === 'alive' && !confirmed);
   const [next] = others;
   if (!next || (await loginOf(context, logins, others))) return null;
-  const login = shellQuote(likelyLogin(context.remote, next));
-  return `this machine has no login for another operator host: run \`shoal context add ${login}\` to use ${next.name}`;
+  const login = likelyLogin(context.remote, next);
+  return `this machine has no login for another operator host: run \`${shoalCommand('context', 'add', login)}\` to use ${next.name}`;
 }

@@ -7,7 +7,7 @@ import type { AnswerFreshness, HostInfo } from '../../../protocol/base/contract/
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { PUBLIC_ADDRESS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { readPublicAddresses } from '../../../protocol/base/formats/public-address.ts';
-import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import type { Client } from '../client/client.ts';
 import { readSshAddress } from '../ssh/address.ts';
 import { changeContexts, type SavedContext } from './store.ts';
@@ -57,6 +57,6 @@ export async function learnOperators(
 export function otherOperatorsAdvice({ hosts, operators }: SavedContext): string {
   const commands = Object.entries(operators ?? {})
     .filter(([, login]) => !hosts.includes(login))
-    .map(([name, login]) => `\`shoal context add ${shellQuote(String(login))}\` for ${name}`);
+    .map(([name, login]) => `\`${shoalCommand('context', 'add', String(login))}\` for ${name}`);
   return `to use another operator host, run ${commands.join(', or ') || '`shoal context add ssh://USER@HOST`'}`;
 }

@@ -9,6 +9,7 @@ import type {
   MoveProgressLine,
 } from '../../../protocol/base/contract/moves.ts';
 import { durationText } from '../../../protocol/base/text/duration-text.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import {
   containerCountOn,
   describeDrainRemainder,
@@ -72,7 +73,7 @@ export async function drain(
   if (context.json) sayJson(context, { ...drained, converged, tasks });
   else if (converged) context.say(context.style.good(`${name} has no tasks left`));
   else {
-    const more = tasks[0] ? `: \`shoal why ${tasks[0].name}\` shows the reason` : '';
+    const more = tasks[0] ? `: \`${shoalCommand('why', tasks[0].name)}\` shows the reason` : '';
     context.tell(
       `shoal: ${name} is not empty after ${durationText(waitedMs)}: ${describeDrainRemainder(data)}${more}`,
     );

@@ -32,7 +32,9 @@ export const awaitChangeover = (context: Context, timeoutMs: number): Promise<Ap
   );
 
 /** Says "encrypted" only if all pairs are. */
-export function trafficText({ isOn, traffic, hosts }: EncryptionInfo): string {
+export function trafficText({ isOn, isPending, traffic, hosts }: EncryptionInfo): string {
+  if (isPending && traffic === 'plain')
+    return 'traffic between hosts is not encrypted yet, but will be once WireGuard connects all hosts';
   if (traffic === 'mixed') return `encryption is ${isOn ? 'on' : 'off'}, but not all hosts have switched yet`;
   if (traffic === 'plain') return 'traffic between hosts is not encrypted';
   const between =

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ApiEnvelope } from '../../../protocol/base/contract/api.ts';
 import type { JobInfo, JobRunReceipt } from '../../../protocol/base/contract/jobs.ts';
 import { durationText } from '../../../protocol/base/text/duration-text.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import {
   decisiveTaskOfRun,
   describeJobRun,
@@ -43,7 +44,7 @@ async function awaitEnd(
     if (why === null) goodAt = performance.now();
     const waitedMs = performance.now() - goodAt;
     if (waitedMs >= TIMEOUT_MS) {
-      const message = `stopped waiting for ${service} after ${durationText(waitedMs)}: ${why}; the run is not cancelled, and \`shoal job ls ${service}\` shows it`;
+      const message = `stopped waiting for ${service} after ${durationText(waitedMs)}: ${why}; the run is not cancelled, and \`${shoalCommand('job', 'ls', service)}\` shows it`;
       throw new CommandError({ code: 'NOT_RUNNING', message });
     }
     if (why === null || why === told || waitedMs < TELL_AFTER_MS) continue;
@@ -86,7 +87,9 @@ function report(context: Context, { scheduledAt }: JobRunReceipt, answer: ApiEnv
 export async function followRun(context: Context, begun: JobRunReceipt): Promise<number> {
   const { service } = begun;
   const stopListening = endOnInterrupt(() =>
-    context.tell(`stopped waiting; the run continues: \`shoal job ls ${service}\` shows its result`),
+    context.tell(
+      `stopped waiting; the run continues: \`${shoalCommand('job', 'ls', service)}\` shows its result`,
+    ),
   );
   const over = new AbortController();
   const printed = printOutput(context, begun, over.signal);
@@ -96,7 +99,7 @@ export async function followRun(context: Context, begun: JobRunReceipt): Promise
     const isLost = firstRunSince(answer.data, begun.scheduledAt).some(({ result }) => result === 'lost');
     const late = isLost ? [sleep(LAST_LINES_MS, false, { ref: false })] : [];
     if (!(await Promise.race([printed, ...late])))
-      context.tell(`shoal: the output is not complete here: \`shoal logs ${service}\` shows it`);
+      context.tell(`shoal: the output is not complete here: \`${shoalCommand('logs', service)}\` shows it`);
     return report(context, begun, answer);
   } finally {
     over.abort();

@@ -7,7 +7,7 @@ import type { ConnectedHost } from './members.ts';
 export interface AddOptions extends JobOptions, FlagOptions {
   installPackages?: boolean;
   newMesh?: boolean;
-  /** undefined: a new mesh encrypts if the host has a public address */
+  /** undefined: a new mesh encrypts, but its first host may lack WireGuard */
   encrypt?: boolean;
   role?: 'operator' | 'worker';
   site?: string | undefined;

@@ -3,14 +3,15 @@
 import type { HostInfo, JoinResult } from '../../../protocol/base/contract/api.ts';
 import { HOST_SITE_LABEL, PUBLIC_ADDRESS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { isPublicIpv4 } from '../../../protocol/base/formats/public-address.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
 import { badRequest } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
+import { createConsent } from '../../connection/consent.ts';
 import type { Context } from '../../connection/context.ts';
 import type { Addition } from './addition.ts';
-import { publicAddressOf } from './encrypt.ts';
-import { dataOf, readFacts, runWithAgent } from './facts.ts';
-import { addressesOf, isSet, natAddress } from './flags.ts';
+import { dataOf, type Facts, readFacts, runWithAgent } from './facts.ts';
+import { addressesOf, flagValue, isSet, natAddress } from './flags.ts';
 import type { ConnectedHost, Mesh } from './members.ts';
 import { firewallAdvice } from './needs.ts';
 import { quote, reasonOf } from './shell.ts';
@@ -19,9 +20,15 @@ import { agentPort, hasSites, isForwarded } from './site.ts';
 const INVITE_MS = 15 * 60_000;
 
 /** A host behind NAT cannot know its public address. Returns the one that ssh has used. */
-export async function outerAddress({ context, shell, facts }: Addition): Promise<string | undefined> {
+async function outerAddress({ context, shell, facts }: Addition): Promise<string | undefined> {
   if (!shell.address || isSet('--advertise', facts.flags, facts)) return undefined;
   return natAddress(await addressesOf(shell.address, context.io.env), facts);
+}
+
+/** Returns a public address at which other hosts may reach this one. `outer`: its address outside of NAT. */
+export function publicAddressOf(facts: Facts, flags: readonly string[], outer?: string): string | undefined {
+  const advertised = flagValue('--advertise', flags);
+  return (advertised === undefined ? [...facts.addresses, outer ?? ''] : [advertised]).find(isPublicIpv4);
 }
 
 const usesSites = ({ options }: Addition, hosts: readonly HostInfo[]): boolean =>
@@ -45,20 +52,15 @@ async function noteMembership(host: Addition, answer: JoinResult | undefined): P
 }
 
 export async function createMesh(host: Addition): Promise<void> {
-  const { context, shell, options, encrypts } = host;
+  const { context, shell, options } = host;
   const outer = await outerAddress(host);
   const isInDoubt = outer !== undefined && options.site !== undefined;
   const flags = flagsOf(host, isInDoubt ? undefined : outer);
   shell.doing('creating the mesh');
-  const ran = await runWithAgent(
-    shell,
-    `shoal ${encrypts === undefined ? 'init' : 'init --encrypt'} ${flags}`,
-    '',
-  );
-  if (ran.code !== 0) {
-    const why = reasonOf(ran).includes('--encrypt') ? ` (encryption is needed ${encrypts})` : '';
-    throw badRequest(`${shell.name} is installed, but cannot create a mesh: ${reasonOf(ran)}${why}`);
-  }
+  const choice = options.encrypt === undefined ? '' : options.encrypt ? '--encrypt ' : '--no-encrypt ';
+  const ran = await runWithAgent(shell, `shoal init ${choice}${flags}`, '');
+  if (ran.code !== 0)
+    throw badRequest(`${shell.name} is installed, but cannot create a mesh: ${reasonOf(ran)}`);
   host.changes.push('created');
   await noteMembership(host, dataOf<JoinResult>(ran.out));
   if (!isInDoubt || (await isForwarded(outer, host.facts))) await labelPublicAddress(host, outer, true);
@@ -74,16 +76,19 @@ export async function joinMesh(host: Addition, { hosts }: Mesh): Promise<void> {
   const address = publicAddressOf(facts, facts.flags, outer);
   const dial = address && usesSites(host, hosts) ? { address, port: agentPort(facts) } : undefined;
   const body = { role: options.role, expiresMs: INVITE_MS, uses: 1, dial };
-  const { invite } = (await context.call('POST /invite', { body })).data;
+  const { data } = await createConsent(context, options.yes).send((confirm) =>
+    context.call('POST /invite', { query: { confirm }, body }),
+  );
   const flags = flagsOf(host, outer);
   context.tell(`${shell.name}: joining`);
   shell.doing('joining');
-  const ran = await runWithAgent(shell, `shoal join - ${flags}`, invite);
-  if (ran.code !== 0) {
+  const ran = await runWithAgent(shell, `shoal join - ${flags}`, data.invite);
+  const membership = dataOf<JoinResult>(ran.out);
+  // A host without a tunnel is a member, and the check of the network names its fault.
+  if (ran.code !== 0 && !membership?.awaitsHandshake) {
     tellFirewall(host, hosts);
     throw badRequest(`${shell.name} is installed, but cannot join: ${reasonOf(ran)}`);
   }
-  const membership = dataOf<JoinResult>(ran.out);
   const { notes = [], isBehindNat } = membership ?? {};
   for (const note of notes) context.tell(`note: ${oneLine(note)}`);
   host.changes.push('joined');
@@ -126,7 +131,7 @@ export async function labelPublicAddress(
 ): Promise<void> {
   const [host, address] = [facts.agent?.id ?? '', [outer ?? '', ...facts.addresses].find(isPublicIpv4)];
   if (!address || given.some((flag) => flag.includes(PUBLIC_ADDRESS_LABEL))) return;
-  const command = `shoal host label ${quote(host)} ${PUBLIC_ADDRESS_LABEL}=${address}`;
+  const command = shoalCommand('host', 'label', host, `${PUBLIC_ADDRESS_LABEL}=${address}`);
   const body = { set: { [PUBLIC_ADDRESS_LABEL]: address } };
   const labelling = isFirst
     ? runWithAgent(shell, command).then(({ code }) => code === 0)

@@ -2,7 +2,7 @@
 
 import type { HostInfo } from '../../../protocol/base/contract/api.ts';
 import { isOlderVersion, oldestCompatibleRelease } from '../../../protocol/base/formats/releases.ts';
-import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { badRequest } from '../../base/failure.ts';
 import { versionText } from '../../base/process/own-version.ts';
 import type { Processor } from '../../install/archive.ts';
@@ -74,7 +74,13 @@ function oldHostsText(hosts: readonly Host[], { version, processor = 'x64' }: In
   const old = hosts.filter((host) => isTooOldFor(host.version, version));
   const names = old.map(({ name }) => name).sort();
   const versions = [...new Set(old.map(versionText))].join(' and ');
-  const command = `shoal host upgrade ${names.map(shellQuote).join(' ')} --package shoal-${oldest}.0-linux-${processor}.tgz`;
+  const command = shoalCommand(
+    'host',
+    'upgrade',
+    ...names,
+    '--package',
+    `shoal-${oldest}.0-linux-${processor}.tgz`,
+  );
   return (
     `${names.join(', ')} ${old.length > 1 ? 'run' : 'runs'} ${versions}, and ${version} can share a mesh only with ${oldest} or later: ` +
     `install ${oldest} first, with \`${command}\``

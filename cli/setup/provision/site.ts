@@ -1,17 +1,20 @@
 /** The steps of `shoal host add` in a mesh with sites. */
+
 import { connect } from 'node:net';
 import type { HostInfo } from '../../../protocol/base/contract/api.ts';
 import { HOST_SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
 import { SITES_NEED_ENCRYPTION_TEXT } from '../../../protocol/base/words/encryption.ts';
 import { badRequest, CommandError } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
 import type { Context } from '../../connection/context.ts';
+import type { AddOptions } from './addition.ts';
 import { dataOf, type Facts, runWithAgent } from './facts.ts';
 import { flagValue } from './flags.ts';
 import type { Job } from './job.ts';
 import { type ConnectedHost, type Mesh, memberFinder } from './members.ts';
 import { installMissing, missingPackages } from './needs.ts';
-import { quote, reasonOf } from './shell.ts';
+import { reasonOf } from './shell.ts';
 
 const DEFAULT_PORT = 7946;
 const CONNECT_MS = 3_000;
@@ -33,17 +36,18 @@ async function turnEncryptionOn(context: Context): Promise<void> {
 }
 
 /**
- * Gives the members WireGuard, since the new host's `join` turns encryption on. That `join` names those that
- * still lack it.
+ * Gives the members WireGuard, if the new host's `join` turns encryption on or is the first to need it. That
+ * `join` names those that still lack it.
  */
 export async function prepareMembers(
   job: Job,
   mesh: Mesh,
-  { installPackages, role }: { installPackages?: boolean; role?: string },
+  { installPackages, role, site }: Pick<AddOptions, 'installPackages' | 'role' | 'site'>,
 ): Promise<void> {
   const { context } = job;
   const { isOn, hosts } = (await context.call('GET /networks/encryption', {})).data;
-  if (isOn) return;
+  if (isOn ? hosts.some(({ wireGuard }) => wireGuard !== null) : !site) return;
+  const why = isOn ? "the mesh's network is encrypted" : SITES_NEED_ENCRYPTION_TEXT;
   const unable = hosts.filter(({ wireGuard }) => wireGuard === null).map(({ host }) => host);
   const find = memberFinder(job, mesh);
   for (const member of mesh.hosts.filter(({ name, state }) => state === 'alive' && unable.includes(name))) {
@@ -55,7 +59,7 @@ export async function prepareMembers(
       await installMissing(
         context,
         reached.shell,
-        { ...lack, what: `${lack.what} (${SITES_NEED_ENCRYPTION_TEXT})` },
+        { ...lack, what: `${lack.what} (${why})` },
         installPackages,
       );
   }
@@ -76,10 +80,7 @@ export async function moveToSite(
   const all = mesh?.hosts ?? dataOf<HostInfo[]>((await runWithAgent(shell, 'shoal hosts --json')).out);
   if (all?.find(({ id }) => id === host)?.labels[HOST_SITE_LABEL] === site) return false;
   if (!mesh) {
-    const ran = await runWithAgent(
-      shell,
-      `shoal host label ${quote(host)} ${quote(`${HOST_SITE_LABEL}=${site}`)}`,
-    );
+    const ran = await runWithAgent(shell, shoalCommand('host', 'label', host, `${HOST_SITE_LABEL}=${site}`));
     if (ran.code !== 0) throw badRequest(`${shell.name}: ${reasonOf(ran)}`);
     return true;
   }

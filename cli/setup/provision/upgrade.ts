@@ -5,6 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HostInfo } from '../../../protocol/base/contract/api.ts';
+import { STORED_DEFAULT_PROXY_IMAGES } from '../../../protocol/base/formats/domains.ts';
 import { isOlderVersion } from '../../../protocol/base/formats/releases.ts';
 import { badRequest, CommandError, EXIT, UsageError } from '../../base/failure.ts';
 import { OWN_VERSION, type Versioned, versionText } from '../../base/process/own-version.ts';
@@ -181,6 +182,18 @@ async function confirmWithoutAway(context: Context, steps: Step[], { hosts }: Me
   return ask(context, effect, `This upgrade ${effect}. Continue?`);
 }
 
+/** Asks before the upgrade replaces an old proxy, since the new one drops some headers (rule E9). */
+async function confirmNewProxy(context: Context, steps: Step[]): Promise<boolean> {
+  if (steps.every(({ found }) => found === null)) return true;
+  const { image, keptHeaders } = (await context.call('GET /domain-settings', {})).data;
+  if (!STORED_DEFAULT_PROXY_IMAGES.includes(image) || keptHeaders?.length) return true;
+  const { risks } = (await context.call('GET /status', {})).data;
+  if (!risks.some(({ kind }) => kind === 'old-proxy')) return true;
+  const effect =
+    'replaces your proxy with a Caddy that drops request headers with _ or . in their names, unless `shoal domain set --keep-headers` lists them';
+  return ask(context, effect, `This upgrade ${effect}. Continue?`);
+}
+
 export function upgradeHosts(context: Context, names: string[], options: UpgradeOptions): Promise<number> {
   const { all = false, package: sources = [], user, timeout = COME_BACK_MS } = options;
   if (all === names.length > 0)
@@ -207,7 +220,10 @@ export function upgradeHosts(context: Context, names: string[], options: Upgrade
       steps.map(({ host, facts }) => ({ id: host.id, name: host.name, version, processor: facts.processor })),
     );
     for (const step of steps) step.found = await packageFor(step, packages, sources.length > 0);
-    if (!options.yes && !(await confirmWithoutAway(context, steps, mesh)))
+    if (
+      !options.yes &&
+      !((await confirmWithoutAway(context, steps, mesh)) && (await confirmNewProxy(context, steps)))
+    )
       throw badRequest('nothing was changed');
     await upgradeAll(context, steps, mesh, timeout);
     return EXIT.done;

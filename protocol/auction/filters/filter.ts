@@ -21,6 +21,7 @@ export interface Candidate extends HostAttributes {
   isShuttingDown?: boolean;
   paused: boolean;
   engineUp: boolean;
+  awaitsHandshake?: boolean;
   memoryBytes: number;
   nanoCpus: number;
   usedMemoryBytes: number;

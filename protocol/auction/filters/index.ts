@@ -11,6 +11,7 @@ import { engineFilter } from './engine.ts';
 import { constraintFilter } from './expression.ts';
 import { configAndSecretFilter } from './files.ts';
 import type { Candidate, HostNeeds, PlacementFilter, StaticHostFacts, TaskRequest } from './filter.ts';
+import { handshakeFilter } from './handshake.ts';
 import { groupLeaderFilter } from './leader.ts';
 import { globalSlotFilter } from './own-host.ts';
 import { backOffFilter } from './pause.ts';
@@ -25,6 +26,7 @@ const TEMPORARY = [
   configAndSecretFilter,
   availabilityFilter,
   engineFilter,
+  handshakeFilter,
   diskFilter,
   backOffFilter,
   maxReplicasFilter,

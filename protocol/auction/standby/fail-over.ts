@@ -6,6 +6,7 @@ import { failoverModeOf } from '../../base/formats/standby.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Command } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import type { Millis } from '../../base/time.ts';
 import { isLostHost } from '../../membership/verdict/lost.ts';
 import { emitEvent } from '../../membership/verdict/mesh-event.ts';
@@ -183,7 +184,7 @@ export function whyForceIsNeeded(state: State, set: VolumeSet, host: HostId): st
   if (primary === null || !liveHosts(state).includes(primary)) return null;
   const [writer] = set.volumes.flatMap((one) => writingServiceOf(state, one) ?? []);
   if (!writer) return null;
-  return `${writer.name} still runs on ${hostName(state, primary)} and may accept writes, which a failover loses: \`shoal volume move ${volume} --to ${hostArgument(state, host)}\` loses none`;
+  return `${writer.name} still runs on ${hostName(state, primary)} and may accept writes, which a failover loses: \`${shoalCommand('volume', 'move', volume, '--to', hostArgument(state, host))}\` loses none`;
 }
 
 function refuseUnsafe(state: State, set: VolumeSet, volume: string, host: HostId): Failure | null {
@@ -232,7 +233,7 @@ export function refuseFailover(state: State, set: VolumeSet, volume: string, hos
   if (primary && isHealthyOnPrimary(state, set, volume))
     return failure(
       'BUSY',
-      `${hostName(state, primary)} is alive and has ${volume}, so a failover would lose writes: \`shoal volume move ${volume} --to ${hostArgument(state, host)}\` loses none`,
+      `${hostName(state, primary)} is alive and has ${volume}, so a failover would lose writes: \`${shoalCommand('volume', 'move', volume, '--to', hostArgument(state, host))}\` loses none`,
     );
   const outdated = set.volumes.find((one) => isStandbySuperseded(state, one, host));
   if (outdated !== undefined && primary && liveHosts(state).includes(primary))
@@ -249,7 +250,7 @@ export function whyNoFailover(state: State, set: VolumeSet, volume: string, host
   for (const one of [...set.volumes, ...set.fixed]) {
     const home = volumeHome(state, one);
     if (home === null || home === host || !volumeExists(state, one) || hasStandby(state, one, host)) continue;
-    return `the tasks that use ${volume} also need ${one}, and ${hostName(state, host)} has no standby copy of it: \`shoal volume forget ${one} --host ${hostArgument(state, home)}\` lets that volume start empty`;
+    return `the tasks that use ${volume} also need ${one}, and ${hostName(state, host)} has no standby copy of it: \`${shoalCommand('volume', 'forget', one, '--host', hostArgument(state, home))}\` lets that volume start empty`;
   }
   const database = anonymousDataOfSet(state, set).find((one) => one.host !== host && holdsDatabase(one));
   if (database)

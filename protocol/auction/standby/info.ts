@@ -3,6 +3,7 @@
 import type { StandbyInfo } from '../../base/contract/standby.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { isLostHost } from '../../membership/verdict/lost.ts';
 import { hostName, hostState, liveHosts } from '../../membership/verdict/view.ts';
 import { isHostGone } from '../../model/volumes/advice.ts';
@@ -68,7 +69,7 @@ export function standbyInfoOf(state: State, volume: string): StandbyInfo | null 
     : undefined;
   const ofStandbyHost =
     unready &&
-    `${hostName(state, unready)} does not accept copies: \`shoal host logs ${hostName(state, unready)}\` says why`;
+    `${hostName(state, unready)} does not accept copies: \`${shoalCommand('host', 'logs', hostName(state, unready))}\` says why`;
   return { ...about, isLate, why: why ?? ofStandbyHost ?? null };
 }
 

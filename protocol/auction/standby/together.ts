@@ -2,10 +2,12 @@
  * Decides which volume sets of a stack are copied in one pause, so that a database and its uploads fail over
  * to the same point in time (rule F9).
  */
+
 import { withoutDigest } from '../../base/formats/image-name.ts';
 import { BUILT_IMAGE_ID_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { hostArgument, hostName, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
 import { volumeHome } from '../../model/volumes/home.ts';
@@ -136,7 +138,7 @@ function moveCommand(state: State, sets: readonly VolumeSet[], advised: readonly
   const to = move?.to ?? primaryOf(state, sets[0]!)!;
   return sets
     .filter((set) => primaryOf(state, set) !== to)
-    .map((set) => `shoal volume move ${firstVolume(set)} --to ${hostArgument(state, to)}`)
+    .map((set) => shoalCommand('volume', 'move', firstVolume(set), '--to', hostArgument(state, to)))
     .join(' && ');
 }
 

@@ -21,6 +21,7 @@ export interface DomainApiRoutes {
   };
   /** Takes domains away. A name without a path stands for all its paths, and for the redirects to it. */
   'POST /unexpose': {
+    query: ConfirmOption;
     body: { routes: string };
     out: { removed: string[]; notes?: string[]; findings?: Finding[] };
   };

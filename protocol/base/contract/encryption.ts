@@ -29,6 +29,8 @@ export interface ListedNetwork {
 export interface EncryptionInfo {
   /** the setting */
   isOn: boolean;
+  /** present if no setting is stored: encryption turns on once all pairs of hosts have made a handshake */
+  isPending?: true;
   traffic: TrafficEncryption;
   /** why encryption cannot be turned on now; null: it can */
   obstacle: string | null;

@@ -1,6 +1,6 @@
 /** Answers about hosts, and about the network between them. */
 
-import type { HostId } from '../identity.ts';
+import type { HostId, MeshId } from '../identity.ts';
 import type { HostLoad } from '../load.ts';
 import type { HostEncryption } from './encryption.ts';
 
@@ -104,4 +104,18 @@ export interface NetworkCheckInfo {
   }[];
   /** possible future faults, one line each */
   advice: string[];
+}
+
+export interface JoinResult {
+  mesh: MeshId;
+  host: string;
+  id: HostId;
+  /** the address at which other hosts reach this one */
+  address?: string;
+  /** lines about the members that `join` has not reached, such as those that are starting or down */
+  notes?: string[];
+  /** true if the members across the internet cannot connect to this host directly */
+  isBehindNat?: boolean | undefined;
+  /** true if the host is a member, but gets no tasks until WireGuard connects it to the others */
+  awaitsHandshake?: boolean | undefined;
 }

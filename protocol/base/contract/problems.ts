@@ -39,6 +39,8 @@ export type ProblemKind =
   | 'job-undone'
   | 'container-replaced'
   | 'service-fault'
+  | 'port-closed'
+  | 'socket-refused'
   | 'update-stopped'
   | 'rolled-back'
   | 'image-check'

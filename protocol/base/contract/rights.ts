@@ -1,7 +1,7 @@
 /** Callers and their rights (rule A5). */
 
 /**
- * `read` changes nothing, and sees no secret, key, content of a file or value of a variable. `deploy` also
+ * `read` changes nothing, and sees no secret, key, content of a file or value of a setting. `deploy` also
  * changes the stacks of a user. `admin` may do everything.
  */
 export const RIGHTS = ['read', 'deploy', 'admin'] as const;

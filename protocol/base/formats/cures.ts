@@ -16,7 +16,7 @@ export const MANUAL_FIXES = {
   'disk-full': FIXES,
   'no-memory': 'add memory or a host, or stop or move a service',
   'cut-off': 'make WireGuard work on that host',
-  unencrypted: 'turn encryption on, and make WireGuard work on every host',
+  unencrypted: FIXES,
   'proxy-fault': 'remove the cause on that host',
   'overlay-fault': 'repair the network between the hosts',
   'behind-nat': FIXES,
@@ -43,6 +43,10 @@ export const MANUAL_FIXES = {
   'container-replaced':
     'on that host, save what you need from the old container with `docker cp`, and remove it with `docker rm`. A `tmpfs` on the folder of the pid file avoids this',
   'service-fault': 'remove one of the two services, or give it another name or port',
+  'port-closed':
+    'bring one of those hosts back, or give the port `mode: ingress` to open it on every host, and deploy again',
+  'socket-refused':
+    'remove `:ro` to give the service full access to the mesh, or add `x-shoal: {socket: read-only}` if it needs none, and deploy again',
   'update-stopped': FIXES,
   'rolled-back': FIXES,
   'image-check': 'remove the cause, and wait for the next check',

@@ -9,9 +9,12 @@ export const ACME_DIRECTORIES = {
   staging: 'https://acme-staging-v02.api.letsencrypt.org/directory',
 } as const;
 
-/** A mesh gets this Caddy with its first domain, and keeps it through upgrades of shoal (rule E9). */
+/** A mesh runs this Caddy, unless an operator has named an image (rule E9). */
 export const DEFAULT_CADDY_VERSION = '2.11.9';
 export const DEFAULT_PROXY_IMAGE = `caddy:${DEFAULT_CADDY_VERSION}`;
+
+/** Releases up to 0.8 have stored their default as if an operator had named it. */
+export const STORED_DEFAULT_PROXY_IMAGES = ['caddy:2.11.3', 'caddy:2.11.9'];
 
 /** Returns one line for each fault, prefixed with all names that have this fault. */
 export function domainFaultLines(all: readonly { name: string; faults: readonly string[] }[]): string[] {

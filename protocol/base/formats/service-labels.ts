@@ -108,10 +108,14 @@ export const PULL_POLICY_LABEL = 'shoal.pull-policy';
 export const EXTERNAL_VOLUMES_LABEL = 'shoal.external'; // A mark in the mounts would replace containers.
 /** the numbers that the mesh has chosen for ports of Docker's clients, separated by commas */
 export const CHOSEN_PORTS_LABEL = 'shoal.chosen-ports';
+/** the ports that say `mode: ingress`, or `none`; the others open only where the service belongs */
+export const INGRESS_PORTS_LABEL = 'shoal.ingress-ports'; // rule E1
 /** `attachable`: those of its networks that plain containers may join, separated by commas */
 export const ATTACHABLE_NETWORKS_LABEL = 'shoal.attachable';
 /** `driver_opts: {encrypted: ...}`: those of its networks that need encryption, separated by commas */
 export const ENCRYPTED_NETWORKS_LABEL = 'shoal.encrypted';
+/** written by a deploy if all networks of the service are internal: its tasks need the overlay network */
+export const ENCLOSED_LABEL = 'shoal.enclosed'; // rule D10
 /** the routes of `shoal domain add`; a deploy keeps them */
 export const ADDED_ROUTES_LABEL = 'shoal.exposed';
 /** the proxy options of `shoal domain add`; a deploy keeps them */

@@ -2,6 +2,7 @@
  * Decides whose output a wait follows, and how long it waits for the last lines. The command line and the
  * agent read the logs.
  */
+import { shoalCommand } from '../text/shell-word.ts';
 import type { ServiceProgress } from './standing.ts';
 
 /** Longest wait for the last lines of a job that has ended, and of one that goes on or starts again. */
@@ -40,6 +41,9 @@ export function createJobLogTracker(): JobOutput {
     notes: () =>
       [...jobs.values()]
         .filter(isCut)
-        .map(({ name }) => `the output of ${name} is not complete here: \`shoal logs ${name}\` shows it`),
+        .map(
+          ({ name }) =>
+            `the output of ${name} is not complete here: \`${shoalCommand('logs', name)}\` shows it`,
+        ),
   };
 }

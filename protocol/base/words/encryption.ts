@@ -6,6 +6,7 @@ import { shortList } from '../text/few-of.ts';
 export const WIREGUARD_PORT = 7949;
 
 export const ENCRYPT_COMMAND = 'shoal network encrypt on';
+export const NO_ENCRYPTION_COMMAND = 'shoal network encrypt off';
 
 export const SITES_NEED_ENCRYPTION_TEXT = 'a mesh with sites needs encryption';
 
@@ -36,6 +37,8 @@ export const slowWireGuardWarning = (hosts: readonly string[]): string =>
 /** The fix for a host without WireGuard's programs. */
 export const INSTALL_WIREGUARD_ADVICE =
   'install wireguard-tools there, and wireguard-go too if the kernel has no WireGuard';
+
+export const INSTALL_WIREGUARD_COMMAND = 'apt install --no-install-recommends wireguard-tools';
 
 /** Reads the value of Docker's option `encrypted`, which is usually empty. */
 export const asksForEncryption = (value: string | undefined): boolean =>

@@ -1,7 +1,9 @@
 /** Words for a change that waits for the disruption budget. */
+
 import type { Fix } from '../contract/problems.ts';
 import type { UpdateBlockingTask } from '../contract/services.ts';
 import { shortList } from '../text/few-of.ts';
+import { shoalCommand } from '../text/shell-word.ts';
 import { fixWithoutCommand } from './fixes.ts';
 
 const MAX_NAMED = 3;
@@ -15,7 +17,7 @@ export function blockedUpdateMessage(awaited: readonly UpdateBlockingTask[]): st
 }
 
 export const allowDowntimeFix = (services: readonly string[]): Fix => ({
-  command: `shoal update --allow-downtime ${services.join(' ')}`,
+  command: shoalCommand('update', '--allow-downtime', ...services),
   does: 'goes ahead anyway',
   loses: 'requests while too few tasks run',
 });

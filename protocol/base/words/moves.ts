@@ -5,7 +5,7 @@ import type { DrainRemainder, MoveProgressLine } from '../contract/moves.ts';
 import type { VolumeInfo } from '../contract/volume-info.ts';
 import type { WhatIfCase } from '../contract/whatif.ts';
 import { formatBytes } from '../text/bytes.ts';
-import { shellQuote } from '../text/shell-word.ts';
+import { shoalCommand } from '../text/shell-word.ts';
 
 export const MIN_MOVE_BANDWIDTH = 65_536;
 /** The target of a broken move keeps what has arrived for this long. */
@@ -24,7 +24,7 @@ export function describeMoveProgress(copied: MoveProgressLine['copied']): string
 /** Says what a move that broke off after this progress has left on its target; null if nothing. */
 export const partialMoveMessage = (copied: MoveProgressLine['copied'] | undefined): string | null =>
   copied?.isKept
-    ? `${copied.to} keeps the data copied so far for ${PARTIAL_MOVE_KEPT_HOURS} hours, so the same command resumes from there; \`shoal volume rm ${shellQuote(copied.volume)} --host ${copied.to}\` deletes it`
+    ? `${copied.to} keeps the data copied so far for ${PARTIAL_MOVE_KEPT_HOURS} hours, so the same command resumes from there; \`${shoalCommand('volume', 'rm', copied.volume, '--host', copied.to ?? 'HOST')}\` deletes it`
     : null;
 
 /** True if a move has failed because it filled the target's disk. The target then keeps nothing. */
@@ -88,13 +88,13 @@ export function pinnedTaskLines(
   const lines = staying.map(({ name, usedBy, unnamed }) => {
     const advice = isHeld(name)
       ? 'it cannot move while an update to other volumes has not succeeded'
-      : `\`shoal volume move ${shellQuote(name)} --to HOST\` moves it`;
+      : `\`${shoalCommand('volume', 'move', name, '--to', 'HOST')}\` moves it`;
     return `${usedBy.join(', ')} stops, since its data is in ${unnamed?.path ?? name} on ${host}: ${advice}`;
   });
-  const drain = `\`shoal host drain ${host} --with-data\``;
+  const drain = `\`${shoalCommand('host', 'drain', host, '--with-data')}\``;
   if (staying.some(({ name }) => isHeld(name)))
     lines.push(
-      `to move the data, run \`shoal host activate ${host}\`, roll back or deploy a working release, and then run ${drain}`,
+      `to move the data, run \`${shoalCommand('host', 'activate', host)}\`, roll back or deploy a working release, and then run ${drain}`,
     );
   else if (staying.length > 0) lines.push(`${drain} moves all of them`);
   return lines;

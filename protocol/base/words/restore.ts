@@ -3,7 +3,7 @@
 import type { RestoreOffer } from '../contract/backups.ts';
 import type { StateRestoreItem } from '../contract/restore.ts';
 import { truncateToSeconds } from '../formats/backups.ts';
-import { shellQuote } from '../text/shell-word.ts';
+import { shoalCommand } from '../text/shell-word.ts';
 import { isoText, type Millis } from '../time.ts';
 
 export const isNotRestored = ({ action, error, waits }: StateRestoreItem): boolean =>
@@ -20,9 +20,9 @@ export function createRestoreOffer(
   from?: string,
 ): RestoreOffer {
   const time = truncateToSeconds(isoText(backupAt));
-  const address = from === undefined ? '' : ` --from ${shellQuote(from)}`;
+  const address = from === undefined ? [] : ['--from', from];
   return {
-    command: `shoal restore ${shellQuote(stack)} --at ${time} --overwrite${address}`,
+    command: shoalCommand('restore', stack, '--at', time, '--overwrite', ...address),
     does: `takes the data and services of ${stack} back to before the release`,
     loses: `all writes to ${volumes} since ${time}`,
   };

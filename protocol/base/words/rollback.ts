@@ -1,10 +1,10 @@
 import type { Fix, RollbackOffer } from '../contract/problems.ts';
-import { shellQuote } from '../text/shell-word.ts';
+import { shoalCommand } from '../text/shell-word.ts';
 
 export function rollbackFix(offer: RollbackOffer): Fix {
   const { type, name, to, isAmbiguous, firstDeploy, loses = null } = offer;
-  const target = shellQuote(isAmbiguous ? `stack:${name}` : name);
-  const command = `shoal rollback ${target}${to === undefined ? '' : ` --to ${to}`}`;
+  const target = isAmbiguous ? `stack:${name}` : name;
+  const command = shoalCommand('rollback', target, ...(to === undefined ? [] : ['--to', to]));
   if (type === 'stack') {
     const request = { route: 'POST /stacks/:stack/rollback', params: { stack: name } } as const;
     const does = firstDeploy

@@ -1,7 +1,8 @@
 /** Words for a service or stack that an operator has stopped. */
+import { shoalCommand } from '../text/shell-word.ts';
 
 export const stoppedMessage = (name: string): string =>
-  `${name} is stopped: \`shoal start ${name}\` starts it`;
+  `${name} is stopped: \`${shoalCommand('start', name)}\` starts it`;
 
 export const tasksStoppedMessage = (mayRunOn: readonly string[]): string =>
   mayRunOn.length === 0

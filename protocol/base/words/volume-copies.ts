@@ -1,6 +1,6 @@
 /** Counts the copies of a volume that no task uses, and says whether each can be deleted. */
 import type { VolumeCopy, VolumeInfo } from '../contract/volume-info.ts';
-import { shellQuote } from '../text/shell-word.ts';
+import { shoalCommand } from '../text/shell-word.ts';
 
 /** True for set-aside data that no service mounts, which a short list only counts. */
 export const isListedUnderOriginal = ({ aside, services }: VolumeInfo, all: readonly VolumeInfo[]): boolean =>
@@ -26,7 +26,7 @@ export function describeDeletion(
     return `It cannot be deleted while its host is ${copy.state === 'left' ? 'out of the mesh' : 'away'}`;
   const isSpare = copies.some(({ isUsed, state, isMissing }) => isUsed && state === 'alive' && !isMissing);
   if (!isAside && !isSpare) return 'Keep it, since the copy in use is out of reach';
-  const command = `\`shoal volume rm ${shellQuote(name)}${isAside ? '' : ` --host ${copy.host}`}\``;
+  const command = `\`${shoalCommand('volume', 'rm', name, ...(isAside ? [] : ['--host', copy.host]))}\``;
   return isAside || copy.hasLostWrites || copy.mayHaveOwnWrites
     ? `Delete it with ${command} only if you can spare writes that no other copy has`
     : `You can delete it with ${command}`;

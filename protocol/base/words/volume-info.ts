@@ -7,7 +7,7 @@ import type {
   VolumeRecoveryOption,
 } from '../contract/volume-info.ts';
 import { isSetAsideName } from '../formats/standby.ts';
-import { shellQuote } from '../text/shell-word.ts';
+import { shoalCommand } from '../text/shell-word.ts';
 import { isoText } from '../time.ts';
 
 /** Describes the standbys of a volume. `ageOf` turns an ISO time into a span such as `40 s`. */
@@ -77,8 +77,8 @@ const OWN_WRITES = 'may have writes that no other copy has';
  * the sentence.
  */
 export function saveBeforeDeleteAdvice(volume: string, host = 'HOST'): string {
-  const copy = `${shellQuote(volume)} --host ${host}`;
-  return `${OWN_WRITES}: save it with \`shoal volume backup ${copy} > FILE\` before you delete it with \`shoal volume rm ${copy}\``;
+  const copy = [volume, '--host', host];
+  return `${OWN_WRITES}: save it with \`${shoalCommand('volume', 'backup', ...copy)} > FILE\` before you delete it with \`${shoalCommand('volume', 'rm', ...copy)}\``;
 }
 
 function unusedText({ hasLostWrites, mayHaveOwnWrites, unusedSince }: VolumeCopy): string {

@@ -1,5 +1,5 @@
 /** The note on a name with foreign DNS records. Zones list it, and a deploy prints it for its own domains. */
-import { shellQuote } from '../text/shell-word.ts';
+import { shoalCommand } from '../text/shell-word.ts';
 
 export const foreignDnsRecordsNote = (name: string): string =>
-  `${name} has DNS records that this mesh did not create, and shoal leaves them alone: \`shoal domain zone take ${shellQuote(name)}\` replaces them`;
+  `${name} has DNS records that this mesh did not create, and shoal leaves them alone: \`${shoalCommand('domain', 'zone', 'take', name)}\` replaces them`;

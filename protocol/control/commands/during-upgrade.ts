@@ -9,6 +9,7 @@ import type { HostId } from '../../base/identity.ts';
 import type { Command, DeployCommand } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { readIfValid } from '../../base/wire/shape.ts';
 import { hostsToUpgrade } from '../../membership/verdict/level.ts';
@@ -136,19 +137,15 @@ export function unfinishedUpgradeFailure(state: State): Failure | null {
   const hosts = hostsToUpgrade(state);
   if (hosts.length === 0) return null;
   const names = (some: HostId[]): string => shortList(sortedNames(state, some), MAX_NAMED_HOSTS);
-  const words = (some: HostId[]): string =>
-    some
-      .map((host) => hostArgument(state, host))
-      .sort()
-      .join(' ');
+  const words = (some: HostId[]): string[] => some.map((host) => hostArgument(state, host)).sort();
   const alive = hosts.filter((host) => hostState(state, host) === 'alive');
   const away = hosts.filter((host) => !alive.includes(host));
   const fixes = [];
   if (away.length > 0)
     fixes.push(
-      `start and upgrade ${names(away)}, or remove ${away.length > 1 ? 'them' : 'it'} with \`shoal host rm ${words(away)}\``,
+      `start and upgrade ${names(away)}, or remove ${away.length > 1 ? 'them' : 'it'} with \`${shoalCommand('host', 'rm', ...words(away))}\``,
     );
-  if (alive.length > 0) fixes.push(`run \`shoal host upgrade ${words(alive)}\``);
+  if (alive.length > 0) fixes.push(`run \`${shoalCommand('host', 'upgrade', ...words(alive))}\``);
   const verb = hosts.length > 1 ? 'run' : 'runs';
   return failure(
     'NOT_ALLOWED',

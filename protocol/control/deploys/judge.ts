@@ -16,12 +16,13 @@ import { NO_REMOVALS, STOPPED_BY_DEPLOY } from '../../model/services/deferred.ts
 import type { Service } from '../../model/services/read.ts';
 import type { Release, Verdict } from '../../model/services/releases/record.ts';
 import { isOpen } from '../../model/services/releases/record.ts';
-import { beginCommandWrites, removeService } from '../../model/services/write.ts';
+import { beginCommandWrites } from '../../model/services/write.ts';
 import { servingClaims } from '../../network/domains/served.ts';
 import { recordRowEvents } from '../../views/events/rows.ts';
 import { claimAgeMs } from '../../views/queries/update.ts';
 import { rewriteDeferredRemovals } from '../change/defer.ts';
 import { judgeOf, writeVerdict } from '../change/record.ts';
+import { writeServiceRemovals } from '../change/remove.ts';
 import type { Part } from './fate.ts';
 import { putBackRelease } from './stays.ts';
 import { keepUndoneRelease, overruledUndo, repairUndo, undoReleases } from './undo.ts';
@@ -163,7 +164,7 @@ function takeAway(state: State, parts: readonly Part[], lost: readonly HostId[])
     .filter(({ deferred }) => deferred);
   const pruned = keeping.filter(({ deferred }) => deferred?.pruned);
   const removed = lost.some((host) => isOperator(state, host)) ? [] : pruned;
-  for (const { id } of removed) removeService(state, id);
+  writeServiceRemovals(state, removed);
   for (const service of keeping.filter((one) => !removed.includes(one)))
     rewriteDeferredRemovals(state, service, pruned.includes(service) ? STOPPED_BY_DEPLOY : NO_REMOVALS);
 }

@@ -11,11 +11,12 @@ import { restrictedUser } from '../../base/formats/rights.ts';
 import { routeKey } from '../../base/formats/route.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { isFailure, serviceNamed, stackServices } from '../../model/services/find.ts';
 import type { Service } from '../../model/services/read.ts';
 import { copyHostsOf } from '../../model/volumes/home.ts';
 import { anonymousUseOf, isVolumeOfSource } from '../../model/volumes/of-slot.ts';
-import { routesProtectedByCommand, rulesEndingWithService } from '../../network/domains/access/kept.ts';
+import { routesProtectedByCommand } from '../../network/domains/access/former.ts';
 import { domainsAddedByCommand } from '../../network/domains/routes.ts';
 import { listVolumes } from '../../views/queries/volumes.ts';
 import { copyState } from '../commands/copy-state.ts';
@@ -33,13 +34,14 @@ export function planComposeDown(
   stack: string,
   request: ComposeDownRequest,
   user: User | undefined,
+  confirm?: string,
 ): ComposeDownPlan | Failure {
   const members = stackServices(state, stack);
   const meant = members.filter(({ name }) => request.services?.includes(name) ?? true);
   const others = members.filter((one) => !meant.includes(one));
   const orphans = others.filter(({ name }) => request.inFile?.includes(name) === false);
   const removed = request.removeOrphans ? [...meant, ...orphans] : meant;
-  const refused = refuseDown(state, { stack, meant, removed }, request, user);
+  const refused = refuseDown(state, { stack, meant, removed }, request, user, confirm);
   if (refused) return refused;
   const volumes = request.deleteVolumes ? ownVolumes(state, stack, removed, request) : [];
   if (isFailure(volumes)) return volumes;
@@ -49,7 +51,7 @@ export function planComposeDown(
     removed: namesOf(removed),
     left: namesOf(members.filter((one) => !removed.includes(one))),
     domains: removed.flatMap(domainsAddedByCommand),
-    unprotected: meant.flatMap((one) => unprotectedDomains(state, one, removed)),
+    unprotected: [],
     deleted: volumes
       .filter((volume) => staysWith(volume).length === 0)
       .map((volume) => ({ name: volume.name, hosts: hostsOf(volume) })),
@@ -76,19 +78,25 @@ function refuseDown(
   { stack, meant, removed }: Chosen,
   { deleteVolumes, services }: ComposeDownRequest,
   user: User | undefined,
+  confirm: string | undefined,
 ): Failure | null {
   const deployer = restrictedUser(user);
   const barred =
     deployer && firstRefusal(removed, (one) => refuseServiceAccess(state, deployer, one, 'remove'));
   if (barred) return barred;
   const isWhole = services === null || meant.length === stackServices(state, stack).length;
-  const stop = `\`shoal stop ${isWhole ? `stack:${stack}` : namesOf(meant).join(' ')}\``;
+  const stop = `\`${shoalCommand('stop', ...(isWhole ? [`stack:${stack}`] : namesOf(meant)))}\``;
   const advice = meant.length > 0 ? `use ${stop} instead, or ask an admin` : 'ask an admin';
   if (deployer && deleteVolumes) return userRefusal(deployer, 'delete volumes', advice);
   if (removed.length === 0) return null;
   if (state.commands.readOnly !== null) return readOnlyRefusal(state.commands);
   const after = copyState(state);
-  const tried = executeCommand(after, { command: 'removeServices', services: namesOf(removed), user });
+  const tried = executeCommand(after, {
+    command: 'removeServices',
+    services: namesOf(removed),
+    user,
+    confirm,
+  });
   if (isFailure(tried)) return deployer && tried.code === 'NOT_ALLOWED' ? advised(tried, '', advice) : tried;
   if (!deployer) return null;
   for (const { id } of removed) after.services.delete(id);
@@ -113,11 +121,6 @@ function refuseReopening(after: State, deployer: User, specs: ServiceSpec[]): Fa
 /** Replaces the advice of a deployer's refusal, which concerns a deploy. */
 const advised = ({ code, message }: Failure, lead: string, advice: string): Failure =>
   failure(code, `${lead}${message.replace(/: (ask an admin|write ).*$/, '')}: ${advice}`);
-
-const unprotectedDomains = (state: State, service: Service, removed: Service[]): string[] =>
-  rulesEndingWithService(state, service, removed).flatMap(({ route, canStay }) =>
-    canStay ? [] : routeKey(route),
-  );
 
 /** A host that was removed from the mesh holds nothing that could be deleted. */
 function hostsOf({ copies, standby }: VolumeInfo): string[] {
@@ -145,7 +148,7 @@ function ownVolumes(
   if (declared === undefined && removed.length === 0 && unused.length > 0)
     return failure(
       'BAD_REQUEST',
-      `${stack} has no services, so only its compose file can tell which volumes are its own: add -f FILE, or run \`shoal volume rm ${namesOf(unused).join(' ')}\``,
+      `${stack} has no services, so only its compose file can tell which volumes are its own: add -f FILE, or run \`${shoalCommand('volume', 'rm', ...namesOf(unused))}\``,
     );
   // `docker stack deploy` does not mark external volumes, so without the file only those with the stack's
   // prefix count.

@@ -33,7 +33,7 @@ export interface Duty<
   timeoutMs: Millis;
   /** The pause after a failed action doubles up to this. */
   longestPauseMs: Millis;
-  /** True if it changes services. It is then suspended during an upgrade (rule K6). */
+  /** True if it changes services or settings. It is then suspended during an upgrade (rule K6). */
   changesServices?: boolean;
   /**
    * True if, among hosts that hear each other but exchange no rows, each side does this duty for itself

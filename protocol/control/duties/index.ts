@@ -10,6 +10,7 @@ import { backupDuty } from './types/backup.ts';
 import { deliveryDuty } from './types/delivery.ts';
 import { drillDuty } from './types/drill.ts';
 import { drillCleanupDuty } from './types/drill-remains.ts';
+import { encryptionDuty } from './types/encryption.ts';
 import { stackExpiryDuty } from './types/expiry.ts';
 import { imageCheckDuty } from './types/image-check.ts';
 import { newerImageDuty } from './types/newer-image.ts';
@@ -33,4 +34,5 @@ export const DUTIES: AnyDuty[] = [
   stackExpiryDuty,
   testVisitDuty,
   autoscaleDuty,
+  encryptionDuty,
 ];

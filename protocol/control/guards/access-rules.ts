@@ -25,6 +25,7 @@ import {
 import { type DomainRoute, routeKey } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
 import { nearestName } from '../../base/text/nearest.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { declaredProxyOptions, routesOf } from '../../model/services/routes.ts';
 import { currentAccessPolicy, whyRuleUnsuitable } from '../../network/domains/access/fit.ts';
 import { domainAccessRulesOf, hasDomainRule, nonRedirectRoutes } from '../../network/domains/access/names.ts';
@@ -38,7 +39,7 @@ export const accessRulesGuard: ChangeGuard = (state, change) => [
   ...openingFaults(state, change),
 ];
 
-/** The opened paths that are not refused here get a note. */
+/** The opened paths that are not refused here need consent. */
 const openingFaults: ChangeGuard = (state, change) =>
   newlyPublicPaths(state, change).flatMap((opened) => {
     const { path, former, heir } = opened;
@@ -93,7 +94,7 @@ export function newlyPublicDomain(state: State, { held, spec }: ChangeStep): str
 function openNameFault(state: State, step: ChangeStep): string | null {
   const name = newlyPublicDomain(state, step);
   if (name === undefined) return null;
-  return `it is private now, but ${name} has no access rule: an admin can run \`shoal access set RULE --domain '${name}'\`, or deploy it with \`${DOMAIN_ACCESS_LABEL}: ${PUBLIC_ACCESS}\``;
+  return `it is private now, but ${name} has no access rule: an admin can run \`${shoalCommand('access', 'set', 'RULE', '--domain', name)}\`, or deploy it with \`${DOMAIN_ACCESS_LABEL}: ${PUBLIC_ACCESS}\``;
 }
 
 function labelFault(state: State, spec: ServiceSpec): string | null {

@@ -5,6 +5,7 @@ import { isUnplaceable } from '../../auction/slots/unplaceable.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import type { Service } from '../../model/services/read.ts';
 import { askedRelease } from '../../model/services/releases/list.ts';
@@ -50,7 +51,7 @@ function staleCopyFault(state: State, change: Change, step: ChangeStep): string 
   const [old, copy] = [shortList(found.hidden, 3), shortList(found.stale, 3)];
   const steps = stepsBeforeReturn(state, change, { held, spec, copies: found.stale });
   // A stopped service has no task that could go back (rule D8).
-  const risk = `if that fails too, it may stay down until you run \`shoal rollback ${held.name}\``;
+  const risk = `if that fails too, it may stay down until you run \`${shoalCommand('rollback', held.name)}\``;
   const wayBack = halfSwitchOf(state, held) ? '' : `; or keep ${old} mounted`;
   return `its update to ${copy} has failed, and ${old} may have later writes: ${steps}, then ${retryAdvice(change, held, spec)} (${risk})${wayBack}`;
 }
@@ -72,10 +73,10 @@ function staleRenameFaults(state: State, change: Change, { held, spec }: ChangeS
 function retryAdvice({ origin }: Change, held: Service, spec: ServiceSpec): string {
   // The same containers get no second try once the earlier version has the slot again (rules C75, D8).
   if (sameValue(spec.TaskTemplate, held.spec.TaskTemplate))
-    return `run \`shoal update --force ${held.name}\` and \`shoal start ${held.name}\``;
+    return `run \`${shoalCommand('update', '--force', held.name)}\` and \`${shoalCommand('start', held.name)}\``;
   return origin === 'file' || origin === 'automatic'
     ? 'deploy again'
-    : `repeat this command and run \`shoal start ${held.name}\``;
+    : `repeat this command and run \`${shoalCommand('start', held.name)}\``;
 }
 
 /** True if a restart of the service would try a failed update to an outdated copy again. */

@@ -6,6 +6,7 @@ import { accessRuleOf, allLabelKeys, domainAccessLabelOf, PUBLIC_ACCESS } from '
 import { DOMAIN_ACCESS_LABEL, DOMAINS_LABEL } from '../../base/formats/labels.ts';
 import { routeKey } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import {
   explicitlyPublicRoutes,
   hasDomainRule,
@@ -50,7 +51,7 @@ export const openPathGuard: ChangeGuard = (state, change) => {
     const name = accessRuleOf(step.spec)?.only && newlyPublicDomain(state, step);
     return (
       name &&
-      `it is private now, but anyone could visit ${name} outside the paths of 'only': \`shoal access set RULE --domain '${name}'\` protects all paths`
+      `it is private now, but anyone could visit ${name} outside the paths of 'only': \`${shoalCommand('access', 'set', 'RULE', '--domain', name)}\` protects all paths`
     );
   });
   return [...ofPaths, ...ofNames];

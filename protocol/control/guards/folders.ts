@@ -11,7 +11,7 @@ import { hasTemplate } from '../../base/formats/templates.ts';
 import type { HostId } from '../../base/identity.ts';
 import { slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { shellQuote } from '../../base/text/shell-word.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { hostArgument, hostName } from '../../membership/verdict/view.ts';
 import { readPathListLabel, readSharedFolders } from '../../model/services/shared-folders.ts';
 import { bindMountPlansOf } from '../../model/volumes/folders.ts';
@@ -89,7 +89,8 @@ function lossOf(state: State, source: OriginAndFacts, step: ChangeStep): string 
   if (!first) return null;
   const { path, host, change } = first;
   const isOnSeveral = change !== 'bare' && lost.some((one) => one.path === path && one.host !== host);
-  const accept = `shoal volume accept ${shellQuote(path)}${isOnSeveral ? '' : ` --host ${shellQuote(hostArgument(state, host))}`}`;
+  const hostFlag = isOnSeveral ? [] : ['--host', hostArgument(state, host)];
+  const accept = shoalCommand('volume', 'accept', path, ...hostFlag);
   const back =
     change === 'bare' ? 'mount its disk again' : `put the old one back, or copy it out with \`shoal cp\``;
   return `${path} on ${hostName(state, host)} ${STALE_MOUNT_TEXTS[change]}, and the task is still writing to the old one, which may have its data: ${back}. To continue with what is there now, run \`${accept}\``;

@@ -4,6 +4,7 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { clonedFrom } from '../../model/services/options/clone.ts';
 import { routesOf } from '../../model/services/routes.ts';
 import { cloneIsolationBreaches } from '../../views/clone/isolation.ts';
@@ -30,7 +31,7 @@ function faultsOf(state: State, spec: ServiceSpec): string | string[] | null {
   if (of === undefined) return null;
   if (clone === null) return `service ${spec.Name} is not in a stack, so it cannot be a clone`;
   if (clonedFrom(spec) === undefined || stack !== clone)
-    return `${clone} is a clone of ${of}, and this would break its isolation: change its services with \`shoal update\`, or run \`shoal stack rm ${clone}\` first`;
+    return `${clone} is a clone of ${of}, and this would break its isolation: change its services with \`shoal update\`, or run \`${shoalCommand('stack', 'rm', clone)}\` first`;
   return cloneIsolationBreaches(spec, clone).map(
     (breach) => `${clone} is a clone of ${of} and stays isolated, but the new ${spec.Name} ${breach}`,
   );

@@ -3,6 +3,7 @@
 import { ENV_FILE_MARK, type ServiceVariables } from '../../base/contract/partial-deploy.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
+import { shellQuote } from '../../base/text/shell-word.ts';
 import { describeSpecChanges } from '../../model/services/changes.ts';
 import type { Service } from '../../model/services/read.ts';
 import { setVariablesOf } from '../../model/services/set-variables.ts';
@@ -78,8 +79,10 @@ function emptiedMessage(held: Service, spec: ServiceSpec, isOfDocker: boolean): 
     .map(({ entry }) => nameOf(entry));
   if (names.length === 0) return null;
   const loss = `${spec.Name} would lose its value for ${names.join(', ')}, as it does if a variable is not set here`;
-  const flags = names.map((name) => `--env-add ${name}=`).join(' ');
-  return isOfDocker ? `${loss}: set it, or first run \`docker service update ${flags} ${spec.Name}\`` : loss;
+  const flags = names.flatMap((name) => ['--env-add', `${name}=`]);
+  return isOfDocker
+    ? `${loss}: set it, or first run \`docker service update ${[...flags, spec.Name].map(shellQuote).join(' ')}\``
+    : loss;
 }
 
 export const missingVariablesGuard: ChangeGuard = (state, change) =>

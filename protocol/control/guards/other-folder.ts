@@ -9,6 +9,7 @@ import { cleanPath, isBindPath } from '../../base/formats/folder.ts';
 import { imageRepository } from '../../base/formats/image-name.ts';
 import { ONE_OFF_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import { serviceNamed } from '../../model/services/find.ts';
 import { specImage } from '../../model/services/image.ts';
@@ -120,7 +121,7 @@ function unmountFaults(state: State, change: Change, held: Service, spec: Servic
       sourcesByTarget(spec).get(target) === old &&
       (isDatabasePath(cleanPath(target)) || settings.includes(cleanPath(target)));
     if (mounts.some(({ Target }) => cleanPath(Target) === path || isMoved(Target))) return [];
-    return `its database would start empty, since ${old} is no longer mounted at ${path}: mount it there to keep the data, or run \`shoal service rm ${held.name}\` first to go on without that mount`;
+    return `its database would start empty, since ${old} is no longer mounted at ${path}: mount it there to keep the data, or run \`${shoalCommand('service', 'rm', held.name)}\` first to go on without that mount`;
   });
 }
 
@@ -142,14 +143,14 @@ function swapFault(
   if (isBindPath(old) && isBindPath(source)) {
     // The operator has moved or copied the folder on its host, and no other host has files at the new path.
     if (filled.length === 1 && filled[0] === home) return null;
-    return `${where}. Use that path, or run \`shoal stop ${stack ?? spec.Name}\` first so that no write is lost, then copy the folder, run \`shoal volume use ${source} ${host}\` and deploy again`;
+    return `${where}. Use that path, or run \`${shoalCommand('stop', stack ?? spec.Name)}\` first so that no write is lost, then copy the folder, run \`${shoalCommand('volume', 'use', source, host)}\` and deploy again`;
   }
   // A Docker client swaps mounts explicitly, and a volume that exists was created by an operator. Both only
   // need consent.
   const holders = isBindPath(source) ? filled : volumes.found[source];
   const isMeant = change.origin === 'docker' || holders?.length !== 0;
   if (isMeant || volumeSources(spec).includes(old)) return null;
-  return `${where}, and ${source} would start empty: ${keepVolumeAdvice(old)}, or run \`shoal service rm ${spec.Name}\` first to start empty`;
+  return `${where}, and ${source} would start empty: ${keepVolumeAdvice(old)}, or run \`${shoalCommand('service', 'rm', spec.Name)}\` first to start empty`;
 }
 
 /** Tells how a compose file mounts existing data. */

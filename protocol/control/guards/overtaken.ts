@@ -2,6 +2,7 @@
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { describeSpecChanges } from '../../model/services/changes.ts';
 import { isTakenBack, stackDeploys } from '../../views/queries/deploys.ts';
 import type { ChangeGuard, ChangeStep } from './change.ts';
@@ -18,7 +19,7 @@ export const staleDeployGuard: ChangeGuard = (state, { stack, plannedAt, service
     if (!undone) return [];
     return failure(
       'STALE_VERSION',
-      `${caller ?? by} began a deploy after this one, which has changed ${undone.service} already: see \`shoal history ${stack}\`, and repeat this command if your version should replace it`,
+      `${caller ?? by} began a deploy after this one, which has changed ${undone.service} already: see \`${shoalCommand('history', stack)}\`, and repeat this command if your version should replace it`,
     );
   });
 };

@@ -7,6 +7,7 @@
 
 import { hasLiveTasks } from '../../auction/slots/task-hosts.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { hasBuiltImage } from '../../model/services/options/built.ts';
 import { isOneOff, shortName } from '../../model/services/read.ts';
 import { writtenSourcesOf } from '../../model/volumes/of-slot.ts';
@@ -28,6 +29,6 @@ export const renamedStackGuard: ChangeGuard = (state, change) =>
     return twins.map((twin) => {
       const volume = writtenSourcesOf(spec).find((source) => writtenSourcesOf(twin.spec).includes(source));
       if (volume === undefined || !hasLiveTasks(state, twin)) return null;
-      return `${twin.name} already writes to ${volume}, and seems to be the same program. If you have renamed the project, run \`shoal stack rm ${twin.stack}\` first, which keeps the data. If both may write there, add \`x-shoal: {allow_other_writers: true}\``;
+      return `${twin.name} already writes to ${volume}, and seems to be the same program. If you have renamed the project, run \`${shoalCommand('stack', 'rm', twin.stack!)}\` first, which keeps the data. If both may write there, add \`x-shoal: {allow_other_writers: true}\``;
     });
   });

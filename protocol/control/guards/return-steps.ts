@@ -1,6 +1,7 @@
 /** Lists the steps that a service needs before it gets a copy which it has had before (rule D20). */
 
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import { describeVolumesOf } from '../../views/queries/hidden-writes.ts';
 import type { Change } from './change.ts';
@@ -9,7 +10,7 @@ import { refreshAdvice, type SwitchToCopies } from './task-volumes.ts';
 
 export function stepsBeforeReturn(state: State, change: Change, planned: SwitchToCopies): string {
   const steps = [
-    `run \`shoal stop ${planned.held.name}\``,
+    `run \`${shoalCommand('stop', planned.held.name)}\``,
     `save any writes that are only in ${describeVolumesOf(state, planned.copies)}`,
     refreshAdvice(state, change, planned),
   ];

@@ -5,7 +5,7 @@
 
 import { failure } from '../../base/failures/errors.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
-import { shellQuote } from '../../base/text/shell-word.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { meshBackupOf } from '../../model/objects/mesh-backup.ts';
 import { backupSettingsOf } from '../../model/services/backups.ts';
 import { isOneOff } from '../../model/services/read.ts';
@@ -33,7 +33,7 @@ export const skippedBackupGuard: ChangeGuard = (state, change) => {
     // A stack that is deployed gets its backup.
     const plan = stackBackupPlan(state, stack);
     if (volume === undefined || (plan && backupContents(state, plan).volumes.length > 0)) continue;
-    const advice = `\`shoal volume backup ${shellQuote(volume)} > FILE\` saves a volume by hand`;
+    const advice = `\`${shoalCommand('volume', 'backup', volume)} > FILE\` saves a volume by hand`;
     const text = `${stack} would start on its existing data without the backup of \`before_release\`, since only a deployed stack can be backed up: ${advice}`;
     return [failure('BAD_SPEC', text)];
   }

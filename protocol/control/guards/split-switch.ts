@@ -14,6 +14,7 @@ import { isBindPath, isPathWithin } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import { slotIndex, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import {
   hasJobMode,
@@ -107,9 +108,9 @@ export function findSwitchObstacle(
 }
 
 function stopAdvice(change: Change, { name }: Service, refresh: string): string {
-  const start = change.origin === 'file' ? '' : ` and run \`shoal start ${name}\``;
-  const wayBack = `if the new version then fails, run \`shoal rollback ${name}\``;
-  return `run \`shoal stop ${name}\`, ${refresh}, then deploy again${start} (${wayBack})`;
+  const start = change.origin === 'file' ? '' : ` and run \`${shoalCommand('start', name)}\``;
+  const wayBack = `if the new version then fails, run \`${shoalCommand('rollback', name)}\``;
+  return `run \`${shoalCommand('stop', name)}\`, ${refresh}, then deploy again${start} (${wayBack})`;
 }
 
 function describeObstacle(state: State, { claim, copy, reason }: Obstacle, steps: string): string {

@@ -8,6 +8,7 @@ import { failure } from '../../base/failures/errors.ts';
 import { isBindPath } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
+import { shellQuote, shoalCommand } from '../../base/text/shell-word.ts';
 import { sortedNames } from '../../membership/verdict/view.ts';
 import { hostsWithData, type VolumeFindings } from '../../model/volumes/search.ts';
 import type { Change, GuardFault } from './change.ts';
@@ -29,7 +30,7 @@ function absentFault(state: State, { absent = [], silent }: VolumeFindings): Fai
   const unsure = hosts.length > 0 ? ` that answered (${hosts.join(', ')} did not)` : '';
   return failure(
     'BAD_SPEC',
-    `external volume ${name} does not exist on any host${unsure}: correct its name, or run \`docker volume create ${name}\` on a host to start empty`,
+    `external volume ${name} does not exist on any host${unsure}: correct its name, or run \`docker volume create ${shellQuote(name)}\` on a host to start empty`,
   );
 }
 
@@ -53,6 +54,8 @@ function severalFault(state: State, facts: VolumeFindings): Failure | null {
   const empty = namesOf(facts.empty?.[name] ?? []);
   const what = `${isBindPath(name) ? 'bind mount' : 'volume'} ${name} exists on ${namesOf(hosts).join(' and ')}`;
   const but = empty.length > 0 && filled.length > 0 ? `, and is empty on ${empty.join(' and ')}` : '';
-  const ways = (filled.length > 0 ? filled : empty).map((host) => `\`shoal volume use ${name} ${host}\``);
+  const ways = (filled.length > 0 ? filled : empty).map(
+    (host) => `\`${shoalCommand('volume', 'use', name, host)}\``,
+  );
   return failure('BAD_REQUEST', `${what}${but}: choose one with ${ways.join(' or ')}, then try again`);
 }

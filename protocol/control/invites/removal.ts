@@ -1,8 +1,10 @@
 /** Decides which invites end when hosts are removed (rule T10). */
+
 import type { Failure } from '../../base/contract/errors.ts';
 import { failure } from '../../base/failures/errors.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { isRevoked } from '../../membership/verdict/revoked.ts';
 import { hostName, sortedNames } from '../../membership/verdict/view.ts';
 import { knownInvites } from './list.ts';
@@ -40,7 +42,9 @@ export function revokeInvitesOfHosts(state: State, removed: HostId[], keepInvite
       );
     else if (isUsed && !keepInvite) notes.push(`${used} can no longer be used`);
     else if (isUsed && hasUsesLeft)
-      notes.push(`${used} still admits anyone who has it: \`shoal invite rm ${invite.id}\` revokes it`);
+      notes.push(
+        `${used} still admits anyone who has it: \`${shoalCommand('invite', 'rm', invite.id)}\` revokes it`,
+      );
     else if (isUsed) notes.push(`${used} is used up: create another with \`shoal invite --role worker\``);
   }
   return notes;

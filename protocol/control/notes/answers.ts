@@ -8,19 +8,15 @@ import type { NoteKind } from '../../base/contract/findings.ts';
 /** One sentence that says why the note describes no harm. */
 type WhyHarmless = `${string}.`;
 
-/** A fault that has only a note so far. No new kind may have this answer. */
-interface KnownHarm {
-  knownHarm: string;
-}
-
 /** The order is that of `NOTE_TABLE`. */
-export const NOTE_ANSWERS: Record<NoteKind, WhyHarmless | KnownHarm> = {
+export const NOTE_ANSWERS: Record<NoteKind, WhyHarmless> = {
   'second-copy': 'The command names the new stack, and the first one keeps its services, data and addresses.',
   'unresolved-tag': 'A running service keeps an image that it has, or else a guard refuses the change.',
   'kept-port': 'The port stays open exactly where it was.',
   'unknown-setting':
     'The label changes nothing, and a guard refuses one that is meant to protect the service.',
-  'socket-access': { knownHarm: 'A socket that is mounted read-only gives full access to the mesh.' },
+  'socket-access':
+    'The service had that access before, or the file asks for it by a mount or by `engine-socket`.',
   'kept-image': 'The service keeps the image that it runs.',
   'silent-host':
     'No service of the mesh has had that volume, and any files on the silent host stay as they are.',
@@ -32,6 +28,7 @@ export const NOTE_ANSWERS: Record<NoteKind, WhyHarmless | KnownHarm> = {
   'ignored-option': 'These options only tune a container, and Docker ignores them in the same cases.',
   'ipv4-only':
     "The file asks for a port on every host, and a guard asks before Compose's IPv6 clients lose theirs.",
+  'confined-port': 'The port opens where the file places its service, and a guard asks before one closes.',
   'moved-route':
     'The domain gets the port that the file exposes, and a guard refuses one that is known to be closed.',
   'unlikely-port':
@@ -61,11 +58,8 @@ export const NOTE_ANSWERS: Record<NoteKind, WhyHarmless | KnownHarm> = {
   'release-backup': 'The release has its backup, or the user has chosen to go without.',
   'open-port':
     "The file itself publishes these ports, and a guard refuses one that leads around a service's rule.",
-  'ended-rule': {
-    knownHarm:
-      'An access rule that a command has given ends with its service, and the next deploy is public.',
-  },
-  'opened-path': { knownHarm: 'Another service answers a path for everybody that was private.' },
+  'ended-rule': 'The access rule stays with its name, or returns with the next service of its stack there.',
+  'opened-path': 'Unless its pages stay closed, a guard has asked first, or the user restores a backup.',
   'no-metrics': 'The service cannot read metrics, and nothing else changes.',
   'no-virtual-ip': 'Clients keep getting the kind of address that they have always got.',
   'kept-data': 'The user has asked to remove these services, and their volumes stay.',

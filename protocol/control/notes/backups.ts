@@ -5,6 +5,7 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { repositoryKind } from '../../base/formats/backups.ts';
 import { BACKUP_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { presentHosts } from '../../membership/verdict/view.ts';
 import { meshBackupOf } from '../../model/objects/mesh-backup.ts';
 import { isOperator } from '../../model/objects/readers.ts';
@@ -40,7 +41,7 @@ const isAskedOnlyBy = (state: State, name: string, deployed: readonly ChangeStep
     ?.members.every(({ service }) => deployed.some(({ held }) => held === service)) ?? true;
 
 const newNotes = (state: State, name: string, { to, password, volume }: BackupSettings): string[] => [
-  `run \`shoal backups run ${name}\` to make a backup now. Keep a copy of the secret ${password} outside of this mesh: nothing can be restored without it`,
+  `run \`${shoalCommand('backups', 'run', name)}\` to make a backup now. Keep a copy of the secret ${password} outside of this mesh: nothing can be restored without it`,
   ...(repositoryKind(to) === 'folder'
     ? [
         `the backups of ${name} go to ${to} on the same host as the data: unless that folder is a mounted share, they are lost if that host is lost`,

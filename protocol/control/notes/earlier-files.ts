@@ -1,6 +1,7 @@
 /** Says when a rollback brings back an earlier value of a secret. */
 
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { fileUses } from '../../model/files/uses.ts';
 import { newestFileVersion } from '../../model/objects/files/versions.ts';
 import type { ChangeStep } from '../guards/change.ts';
@@ -14,6 +15,6 @@ export function earlierSecretNotes({ table }: State, { held, spec }: ChangeStep)
     )
     .map(
       ({ name }) =>
-        `${spec.Name} gets back an earlier value of the secret ${name}: if that is no longer valid, run \`shoal secret set ${name} FILE\``,
+        `${spec.Name} gets back an earlier value of the secret ${name}: if that is no longer valid, run \`${shoalCommand('secret', 'set', name, 'FILE')}\``,
     );
 }

@@ -9,6 +9,7 @@ import { imageRepository } from '../../base/formats/image-name.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { isDrillStack } from '../../base/words/clones.ts';
 import { hostName, sortedNames } from '../../membership/verdict/view.ts';
 import { specImage } from '../../model/services/image.ts';
@@ -140,7 +141,7 @@ export function bindDataElsewhereNotes(state: State, { spec }: ChangeStep, { fac
     if (home === null || others.length === 0) return [];
     const names = sortedNames(state, others);
     const own = hostsWithData(volumes, folder).includes(home) ? 'uses' : 'starts empty in';
-    return `${spec.Name} ${own} ${folder} on ${hostName(state, home)}, and ignores the files in that folder on ${names.join(' and ')}: \`shoal volume use ${folder} ${names.length > 1 ? 'HOST' : names[0]}\` switches to those files`;
+    return `${spec.Name} ${own} ${folder} on ${hostName(state, home)}, and ignores the files in that folder on ${names.join(' and ')}: \`${shoalCommand('volume', 'use', folder, names.length > 1 ? 'HOST' : names[0]!)}\` switches to those files`;
   });
 }
 

@@ -8,14 +8,24 @@ import { unmetConstraintMessage } from '../../auction/filters/expression.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
-import { hostBody, hostName, knownHosts, liveHosts, sortedNames } from '../../membership/verdict/view.ts';
+import {
+  displayedAddress,
+  hostBody,
+  hostName,
+  knownHosts,
+  liveHosts,
+  presentHosts,
+  sortedNames,
+} from '../../membership/verdict/view.ts';
 import { fileUses } from '../../model/files/uses.ts';
 import { hasObjectKey } from '../../model/objects/keys.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { confirmWorkerAdvice, unconfirmedConstraints } from '../../model/services/constraints/confirmed.ts';
 import { unmetConstraint } from '../../model/services/constraints/parse.ts';
+import { isPortConfined, portKey } from '../../model/services/published.ts';
 import { ingressPortsOf, isGlobal } from '../../model/services/read.ts';
 import { cannotRunSideBySide } from '../../model/volumes/replacement.ts';
+import { hostsOpeningPort } from '../../network/overlay/port-hosts.ts';
 
 export function constraintNotes(state: State, { Name, TaskTemplate }: ServiceSpec): string[] {
   const constraints = TaskTemplate.Placement?.Constraints ?? [];
@@ -82,3 +92,16 @@ export function ipv4OnlyPortNotes(state: State, spec: ServiceSpec): string[] {
 const NAMED = 3;
 
 const firstOf = (all: readonly string[]): string => shortList(all, NAMED);
+
+/** Names the addresses of those ports that some hosts keep closed (rule E1). */
+export function confinedPortNotes(state: State, spec: ServiceSpec): string[] {
+  const ports = ingressPortsOf(spec).filter((port) => isPortConfined(spec, port));
+  const hosts = ports[0] && hostsOpeningPort(state, spec, ports[0]);
+  if (!hosts || hosts.length === presentHosts(state).length) return [];
+  const places = hosts.map(
+    (host) => `${hostName(state, host)} (${displayedAddress(state, host)?.address ?? '?'})`,
+  );
+  return [
+    `${spec.Name}: port ${shortList(ports.map(portKey))} is open only on ${shortList(places.sort()) || '127.0.0.1'}, because of its constraints or site`,
+  ];
+}

@@ -1,6 +1,7 @@
 /** The notes that follow from what the client tells about its compose files. */
 
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { stackServices } from '../../model/services/find.ts';
 import type { Change } from '../guards/change.ts';
 
@@ -13,6 +14,6 @@ export function duplicateStackNotes(state: State, { stack, facts }: Change): str
   const isDeployed = (name: string): boolean => stackServices(state, name).length > 0;
   if (!stack || !own || isDeployed(stack) || !isDeployed(own)) return [];
   return [
-    `this project is already deployed as ${own}, so the stack ${stack} is a second copy: if that is a mistake, run \`shoal stack rm ${stack}\``,
+    `this project is already deployed as ${own}, so the stack ${stack} is a second copy: if that is a mistake, run \`${shoalCommand('stack', 'rm', stack)}\``,
   ];
 }

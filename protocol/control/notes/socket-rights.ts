@@ -4,7 +4,7 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { cleanPath } from '../../base/formats/folder.ts';
 import { READ_ONLY_SOCKET_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
-import { asksReadOnlySocket, isDockerSocket, rawMountsOf } from '../../model/services/options/mesh-socket.ts';
+import { hasReadOnlySocket, isDockerSocket, rawMountsOf } from '../../model/services/options/mesh-socket.ts';
 import type { SpecMount } from '../../model/services/options/mounts.ts';
 import type { ChangeStep } from '../guards/change.ts';
 
@@ -19,7 +19,7 @@ export function dockerSocketNotes(_state: State, { held, spec }: ChangeStep): st
   const binds = rawMountsOf(spec).filter(
     (mount): mount is SpecMount & { Type: 'bind' } => mount.Type === 'bind',
   );
-  if (asksReadOnlySocket(labelsOf(spec)))
+  if (hasReadOnlySocket(labelsOf(spec)))
     return binds
       .filter(({ Source }) => WITH_SOCKETS.test(cleanPath(Source)))
       .map(
@@ -27,9 +27,9 @@ export function dockerSocketNotes(_state: State, { held, spec }: ChangeStep): st
           `${spec.Name} has full access to the socket of Docker or shoal through its bind mount of ${Source}`,
       );
   const sockets = binds.filter(isDockerSocket);
-  if (sockets.length > 0 && held && asksReadOnlySocket(labelsOf(held.spec)))
+  if (sockets.length > 0 && held && hasReadOnlySocket(labelsOf(held.spec)))
     return [`the docker.sock of ${spec.Name} is no longer read-only, so it can deploy anything; ${REMEDY}`];
   return sockets.some(({ ReadOnly }) => ReadOnly)
-    ? [`:ro on docker.sock protects nothing, and ${spec.Name} can deploy anything; ${REMEDY}`]
+    ? [`${spec.Name} has full access to docker.sock in spite of :ro, so it can deploy anything; ${REMEDY}`]
     : [];
 }

@@ -7,7 +7,7 @@ import { HOST_SITE_LABEL, PUBLIC_ADDRESS_LABEL } from '../../base/formats/labels
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
-import { shellQuote } from '../../base/text/shell-word.ts';
+import { shellQuote, shoalCommand } from '../../base/text/shell-word.ts';
 import { publicIpOf, reachabilityBetween } from './reachability.ts';
 import { confirmedSiteOf, hasSites, isSameSite, siteOf } from './sites.ts';
 import { hostArgument, hostBody, labelsOf, presentHosts, sortedNames } from './view.ts';
@@ -35,10 +35,10 @@ export function hostsCutOffByNat(state: State, host: HostId): HostId[] {
   return hostsBehindNat(state).filter((other) => !isSameSite(state, host, other));
 }
 
-/** Returns the site to suggest for a host behind NAT, quoted for a shell. */
+/** Returns the site to suggest for a host behind NAT. */
 export function suggestedNatSite(state: State): string {
   const sites = hostsBehindNat(state).map((host) => siteOf(state, host));
-  return shellQuote(sites.find((site) => site !== '') ?? 'home');
+  return sites.find((site) => site !== '') ?? 'home';
 }
 
 /** Returns why this host cannot join at its site, or null. */
@@ -54,15 +54,16 @@ export function secondNatSiteError(state: State): string | null {
 /** Says what to do about a host that no member can connect to (rule V35). */
 export function unreachableHostAdvice(state: State, host: HostId): string {
   const ports = `open TCP and UDP ${hostBody(state, host)?.port} to it`;
-  const command = `shoal host label ${hostArgument(state, host)}`;
+  const label = ['host', 'label', hostArgument(state, host)];
   const hasPublicPeer = presentHosts(state).some((other) => other !== host && publicIpOf(state, other));
   const isAddressGiven = labelsOf(state, host)[PUBLIC_ADDRESS_LABEL] || hostBody(state, host)?.publicAddress;
   if (!hasPublicPeer) return `${ports}, since --site helps only if another host has a public address`;
-  const removal = isAddressGiven ? ` --rm ${PUBLIC_ADDRESS_LABEL}` : '';
+  const removal = isAddressGiven ? ['--rm', PUBLIC_ADDRESS_LABEL] : [];
   if (siteOf(state, host) === '') {
     const site = `${HOST_SITE_LABEL}=${suggestedNatSite(state)}`;
-    return `it is behind NAT or a firewall, and has joined without --site. Run \`${command} ${site}${removal}\`, or ${ports}`;
+    return `it is behind NAT or a firewall, and has joined without --site. Run \`${shoalCommand(...label, site, ...removal)}\`, or ${ports}`;
   }
-  if (removal) return `its public address lets no connections in. Run \`${command}${removal}\`, or ${ports}`;
+  if (isAddressGiven)
+    return `its public address lets no connections in. Run \`${shoalCommand(...label, ...removal)}\`, or ${ports}`;
   return `${ports}, or give hosts on different networks different sites`;
 }

@@ -6,6 +6,7 @@
 import { NODE_ROLE_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { hostArgument, hostName, knownHosts, labelsOf } from './view.ts';
@@ -16,7 +17,7 @@ export const isDemotedOperator = (state: State, host: HostId): boolean =>
   !isRemovedHost(state.table, host);
 
 export const revokeDemotedAdvice = (state: State, host: HostId): string =>
-  `to revoke those rights, run \`shoal host rm --force ${hostArgument(state, host)}\` on another host, and let the removed host join again as a worker`;
+  `to revoke those rights, run \`${shoalCommand('host', 'rm', '--force', hostArgument(state, host))}\` on another host, and let the removed host join again as a worker`;
 
 export const demotedKeyWarning = (state: State, host: HostId, subject = hostName(state, host)): string =>
   `${subject} is demoted, but keeps the rights of an operator: ${revokeDemotedAdvice(state, host)}`;

@@ -97,6 +97,8 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     proxyFault: state.local.proxyFault?.slice(0, 300),
     proxyImage:
       state.local.proxyImage === undefined ? held?.proxyImage : (state.local.proxyImage ?? undefined),
+    readyProxyImage: state.local.readyProxyImage,
+    refusedRequest: state.local.refusedRequest,
     locks: state.local.locks?.length === 0 ? undefined : (state.local.locks ?? held?.locks),
     failingDomains: ifAny(state.local.requests.failing.map(({ domain }) => domain)),
     domainAlarms: ifAny(state.local.requests.failing),

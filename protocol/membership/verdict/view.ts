@@ -8,7 +8,6 @@ import type { HostId } from '../../base/identity.ts';
 import type { HostLoad } from '../../base/load.ts';
 import { ID_LIST_KIND, isInSortedList, updateSorted } from '../../base/sorted-list.ts';
 import type { State } from '../../base/state.ts';
-import { shellQuote } from '../../base/text/shell-word.ts';
 import type { HostBody } from '../../rows/records/host.ts';
 import { isLabelGroup, labelGroup, labelKeyOfGroup } from '../../rows/records/label.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
@@ -234,7 +233,7 @@ export function hostArgument(state: State, host: HostId): string {
   const isAmbiguous =
     !/^\w/.test(name) ||
     knownHosts(state).some((one) => one !== host && [one, hostName(state, one)].includes(name));
-  return shellQuote(isAmbiguous ? host : name);
+  return isAmbiguous ? host : name;
 }
 
 /**

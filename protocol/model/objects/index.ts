@@ -3,7 +3,7 @@
 import type { FileKind } from '../../base/contract/files.ts';
 import type { ObjectType } from './type.ts';
 import { abandonedCopyType } from './types/abandoned-copy.ts';
-import { accessRuleType, domainRuleType, publishedConsoleType } from './types/access.ts';
+import { accessRuleType, domainRuleType, keptRulesType, publishedConsoleType } from './types/access.ts';
 import { acmeAccountType } from './types/account.ts';
 import { alertPauseType } from './types/alert-pause.ts';
 import { backedUpReleasesType } from './types/backed-up-releases.ts';
@@ -26,6 +26,7 @@ import { networkType } from './types/network.ts';
 import { acmeOrderType } from './types/order.ts';
 import { removedFoldersType } from './types/removed-folders.ts';
 import { removedJobsType } from './types/removed-jobs.ts';
+import { removedNamesType } from './types/removed-names.ts';
 import { secretType } from './types/secret.ts';
 import { stackDeploysType } from './types/stack-deploys.ts';
 import { composeFileType } from './types/stack-file.ts';
@@ -68,12 +69,14 @@ export const OBJECT_TYPES: ObjectType[] = [
   abandonedCopyType,
   removedFoldersType,
   removedJobsType,
+  removedNamesType,
   stackDeploysType,
   composeFileType,
   publicZoneType,
   zoneRereadRequestType,
   accessRuleType,
   domainRuleType,
+  keptRulesType,
   publishedConsoleType,
   meshUserType,
   removedUserType,

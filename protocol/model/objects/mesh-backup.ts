@@ -3,7 +3,7 @@ import type { MeshBackupSettings, ResticRepo } from '../../base/contract/backups
 import { isSameResticPassword, normalizeRepository } from '../../base/formats/backups.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { shellQuote } from '../../base/text/shell-word.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { isOperator } from './readers.ts';
 import { loadObject } from './store.ts';
 import {
@@ -46,6 +46,6 @@ export function whyBackupsPaused(state: State, to: string): string | null {
     addresses.some((one) => normalizeRepository(one) === normalizeRepository(to)),
   );
   if (!hold) return null;
-  const command = `shoal restore --from ${shellQuote(hold.addresses[0] ?? to)} --force`;
+  const command = shoalCommand('restore', '--from', hold.addresses[0] ?? to, '--force');
   return `backups are paused until the restore is complete: once the previous mesh is off, run \`${command}\` with the same flags as before`;
 }

@@ -2,17 +2,16 @@
 
 import type { SpecDifference } from '../../base/contract/results.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import * as labels from '../../base/formats/labels.ts';
 import { looksSecret, REDACTED_TEXT } from '../../base/formats/passwords.ts';
-import { IMAGE_LABEL, STACK_LABEL } from '../../base/formats/spec.ts';
 import { compareByKey } from '../../base/formats/state.ts';
 import { elideMiddle } from '../../base/text/shorten.ts';
+import { withoutPrivate } from '../../base/words/differences.ts';
 import { specKeyInWords } from './changes.ts';
 import { type ChangedKey, changedKeys, compareSpecs } from './compare.ts';
 import { isPlainObject } from './parts.ts';
+import { isPrivateLabel, replaceValues } from './values.ts';
 
 const MAX_VALUE = 200;
-const OWN_LABELS = new Set<unknown>([...Object.values(labels), IMAGE_LABEL, STACK_LABEL]);
 const COMMANDS = ['Args', 'Command', 'Test'];
 const DRIVER_OPTIONS = ['Options', 'DriverOpts'];
 
@@ -38,6 +37,15 @@ export function specDifferences(
   ].sort(compareByKey);
 }
 
+/** Like `specDifferences`, for a reader who gets no value of a setting (rule A5). */
+export function differencesOfNames(before: ServiceSpec | undefined, after: ServiceSpec): SpecDifference[] {
+  const [old, now] = [before, after].map((spec) => replaceValues(spec, () => undefined) as ServiceSpec);
+  const ofNames = specDifferences(old, now);
+  return specDifferences(before, after).map(
+    (one) => ofNames.find(({ key }) => key === one.key) ?? withoutPrivate({ ...one, isPrivate: true }),
+  );
+}
+
 /** Goes down to the single values, whose keys are paths such as `restart policy delay`. */
 function leavesOf({ key, before, after }: ChangedKey, path: string, isInPrivate: boolean): Leaf[] {
   const at = path + specKeyInWords(key);
@@ -58,10 +66,6 @@ function holdsPrivate(key: string, value: unknown): boolean {
   const isPrivate = key === 'Labels' ? isPrivateLabel : holdsPrivate;
   return Object.entries(value).some(([name, inner]) => isPrivate(name, inner));
 }
-
-/** Those of shoal's labels that hold JSON may have commands and options in it. */
-const isPrivateLabel = (name: string, value: unknown): boolean =>
-  !OWN_LABELS.has(name) || String(value).includes('{');
 
 function labelLeaf(noun: string, { key, before, after }: ChangedKey): Leaf {
   return {

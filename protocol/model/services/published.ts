@@ -4,13 +4,22 @@
  */
 
 import type { PortConfig, ServiceSpec } from '../../base/contract/spec.ts';
-import { ADDED_ROUTES_LABEL, DEFAULT_ROUTE_PORT_LABEL, DOMAINS_LABEL } from '../../base/formats/labels.ts';
+import {
+  ADDED_ROUTES_LABEL,
+  DEFAULT_ROUTE_PORT_LABEL,
+  DOMAINS_LABEL,
+  INGRESS_PORTS_LABEL,
+} from '../../base/formats/labels.ts';
 import { type DomainRoute, routeKey, routeText } from '../../base/formats/route.ts';
 import { ingressPortsOf, portsOf } from './parts.ts';
 import { defaultRoutePort, routesInLabel, routesOf } from './routes.ts';
 
 export const portKey = ({ PublishedPort = 0, Protocol = 'tcp' }: PortConfig): string =>
   `${PublishedPort}/${Protocol}`;
+
+/** True if outside clients reach this port only on the hosts where the service belongs (rule E1). */
+export const isPortConfined = ({ Labels }: ServiceSpec, port: PortConfig): boolean =>
+  Labels?.[INGRESS_PORTS_LABEL]?.split(',').includes(portKey(port)) === false;
 
 /** Returns the container port behind each address. */
 export const containerPortsByAddress = (spec: ServiceSpec): Map<string, number> =>

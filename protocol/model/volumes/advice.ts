@@ -9,7 +9,7 @@ import { isBindPath } from '../../base/formats/folder.ts';
 import { isSetAsideName } from '../../base/formats/standby.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { shellQuote } from '../../base/text/shell-word.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import type { Millis } from '../../base/time.ts';
 import { fixText, fixWithoutCommand } from '../../base/words/fixes.ts';
 import { describeRecovery, formatUtc, isRecoveryOffered } from '../../base/words/volume-info.ts';
@@ -100,10 +100,10 @@ export function olderCopiesAdvice(state: State, volume: string, lost: HostId): s
  * Adds the advice to restore a backup that shoal does not know of, such as a tar, to the `other` advice. It
  * is left out if there is a known backup or a standby.
  */
-function withUnknownBackup(state: State, volume: string, other: string | null, hostFlag: string): string {
+function withUnknownBackup(state: State, volume: string, other: string | null, flags: string[]): string {
   const backup = recoveriesOf(state, volume).find(({ kind }) => kind === 'backup');
   if (other !== null && (backup?.until || bestStandby(state, volume))) return other;
-  const command = backup?.command ?? `shoal volume restore ${volume}${hostFlag} < FILE`;
+  const command = backup?.command ?? `${shoalCommand('volume', 'restore', volume, ...flags)} < FILE`;
   const guess = `\`${command}\` restores a backup if you have made one`;
   if (other === null) return guess;
   return recoveryAdvice(state, volume) === null ? `${guess}, or ${other}` : `${other}, or ${guess}`;
@@ -123,8 +123,8 @@ export function withMissingVolumeAdvice(state: State, text: string, host: HostId
     const what = `${isBindPath(volume) ? 'bind mount' : 'volume'} ${volume} is missing: is its disk mounted?`;
     const lost = host ?? volumeHome(state, volume);
     if (lost === null) return what;
-    const anew = `\`shoal volume rm ${volume} --host ${hostName(state, lost)}\` lets the task start empty`;
-    const advice = withUnknownBackup(state, volume, recoveryAdvice(state, volume) ?? anew, '');
+    const anew = `\`${shoalCommand('volume', 'rm', volume, '--host', hostName(state, lost))}\` lets the task start empty`;
+    const advice = withUnknownBackup(state, volume, recoveryAdvice(state, volume) ?? anew, []);
     return `${what} If its data is lost, ${advice}`;
   });
 }
@@ -135,7 +135,7 @@ export function lostHomeAdvice(state: State, volume: string, lost: HostId): stri
   const other = recoveryAdvice(state, volume) ?? (again ? null : forgetVolumeAdvice(state, volume, lost));
   const rest = recoverySourcesOf(state, volume)[0]?.until
     ? `\`${recoverCommand(state, volume)}\` brings back its newest other data, and first says what that loses`
-    : withUnknownBackup(state, volume, other, ' --host HOST');
+    : withUnknownBackup(state, volume, other, ['--host', 'HOST']);
   return again ? `${fixText(again)}; if that is a new machine, ${rest}` : rest;
 }
 
@@ -164,7 +164,7 @@ export function rejoinedHostFix(state: State, volume: string, lost: HostId): Fix
   if (host === undefined || hostBody(state, host)?.missingVolumes?.includes(volume)) return null;
   const name = hostName(state, lost);
   const fix: Fix = {
-    command: `shoal volume use ${shellQuote(volume)} ${hostArgument(state, host)}`,
+    command: shoalCommand('volume', 'use', volume, hostArgument(state, host)),
     does: `continues with the data of ${name}, which has joined again, if it has its old disk`,
     loses: null,
     request: { route: 'POST /volumes/:volume/use', params: { volume }, body: { host } },
@@ -213,7 +213,7 @@ export function forgetVolumeEffect(state: State, volume: string, lost: HostId): 
 }
 
 export const forgetVolumeAdvice = (state: State, volume: string, lost: HostId): string =>
-  `\`shoal volume forget ${volume} --host ${hostArgForCopy(state, volume, lost)}\` ${forgetVolumeEffect(state, volume, lost).does}`;
+  `\`${shoalCommand('volume', 'forget', volume, '--host', hostArgForCopy(state, volume, lost))}\` ${forgetVolumeEffect(state, volume, lost).does}`;
 
 /** Lists the volumes whose data in use is on this host. */
 export const volumesHomedAt = (state: State, host: HostId): string[] =>

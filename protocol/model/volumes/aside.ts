@@ -7,6 +7,7 @@ import { isSetAsideName } from '../../base/formats/standby.ts';
 import type { HostId } from '../../base/identity.ts';
 import { hash32 } from '../../base/random.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { isoText, MAX_DATE_MS, type Millis } from '../../base/time.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { hostName } from '../../membership/verdict/view.ts';
@@ -44,7 +45,7 @@ export function setAsideName(
  * from.
  */
 export const copyBackAdvice = (aside: string, volume: string, host: string): string =>
-  `\`shoal volume backup ${aside} | shoal volume restore ${volume} --host ${host}\` goes back to the previous files`;
+  `\`${shoalCommand('volume', 'backup', aside)} | ${shoalCommand('volume', 'restore', volume, '--host', host)}\` goes back to the previous files`;
 
 export function recordSetAside(state: State, name: string, { at, ...rest }: SetAsideInfo): null {
   const aside = { ...rest, at: Math.min(MAX_DATE_MS, Math.max(0, Math.ceil(at))) };

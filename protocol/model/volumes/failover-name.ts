@@ -1,7 +1,7 @@
 /** Finds the argument of `shoal failover` and `shoal recover` that selects a volume. */
 import { STANDBY_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
-import { shellQuote } from '../../base/text/shell-word.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import type { Service } from '../services/read.ts';
 import { servicesUsingVolume } from './of-slot.ts';
 
@@ -20,7 +20,7 @@ export function failoverArgOfVolume(state: State, volume: string): string {
 }
 
 export const failoverCommand = (state: State, volume: string): string =>
-  `shoal failover ${shellQuote(failoverArgOfVolume(state, volume))}`;
+  shoalCommand('failover', failoverArgOfVolume(state, volume));
 
 export const recoverCommand = (state: State, volume: string): string =>
-  `shoal recover ${shellQuote(failoverArgOfVolume(state, volume))}`;
+  shoalCommand('recover', failoverArgOfVolume(state, volume));

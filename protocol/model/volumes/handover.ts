@@ -8,6 +8,7 @@ import { failure } from '../../base/failures/errors.ts';
 import type { HostId } from '../../base/identity.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import {
   hostArgument,
   hostBody,
@@ -104,8 +105,8 @@ export function handoverWarnings(state: State, volumes: readonly string[], next:
 
 /** Advises either to repair the hosts that block a command, or to remove them. */
 export function repairOrRemoveAdvice(state: State, hosts: HostId[]): string {
-  const words = hosts.map((host) => hostArgument(state, host)).join(' ');
-  return `repair ${sortedNames(state, hosts).join(' and ')}, or switch ${hosts.length > 1 ? 'them' : 'it'} off for good and run \`shoal host rm ${words}\` on a working host`;
+  const words = hosts.map((host) => hostArgument(state, host));
+  return `repair ${sortedNames(state, hosts).join(' and ')}, or switch ${hosts.length > 1 ? 'them' : 'it'} off for good and run \`${shoalCommand('host', 'rm', ...words)}\` on a working host`;
 }
 
 /** Guards the target of a restore: a stalled host would stop tasks that it cannot start again. */

@@ -5,6 +5,7 @@
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { hasRemoteDriver } from '../services/options/mounts.ts';
 import { isGlobal } from '../services/read.ts';
@@ -34,7 +35,7 @@ export function driverNotesForSpec(state: State, held: ServiceSpec | undefined, 
       : []),
     ...changed.map(
       ([name]) =>
-        `volume ${name} exists, so its new driver options have no effect until \`shoal volume rm ${name}\` and a new deploy. That deletes its data, unless it is on a file server or in the folder of a \`device\``,
+        `volume ${name} exists, so its new driver options have no effect until \`${shoalCommand('volume', 'rm', name)}\` and a new deploy. That deletes its data, unless it is on a file server or in the folder of a \`device\``,
     ),
   ].map((text) => `${spec.Name}: ${text}`);
 }

@@ -7,7 +7,7 @@ import type { VolumeRecoveryOption } from '../../base/contract/volume-info.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { shellQuote } from '../../base/text/shell-word.ts';
+import { shellQuote, shoalCommand } from '../../base/text/shell-word.ts';
 import type { Millis } from '../../base/time.ts';
 import { isRecoveryOffered } from '../../base/words/volume-info.ts';
 import { isLostHost } from '../../membership/verdict/lost.ts';
@@ -92,7 +92,8 @@ function standbysIn(state: State, volume: string): Kept[] {
       isRejected:
         hasDiscardedWrites(state, volume, standby) || (!isCurrent && wasLeft(state, volume, takenAt)),
       obstacle: whyTwoWriters(state, [volume], host) ?? (isBest ? null : fault),
-      command: failoverCommand(state, volume) + (isBest ? '' : ` --to ${hostArgument(state, host)}`),
+      command:
+        failoverCommand(state, volume) + (isBest ? '' : ` --to ${shellQuote(hostArgument(state, host))}`),
       request: {
         route: 'POST /failovers/:stack',
         params: { stack: failoverArgOfVolume(state, volume) },
@@ -113,7 +114,7 @@ function copiesIn(state: State, volume: string): Kept[] {
       until,
       isRejected: wasLeft(state, volume, until),
       obstacle: refuseHandover(state, volume, host)?.message ?? null,
-      command: `shoal volume use ${shellQuote(volume)} ${hostArgument(state, host)}`,
+      command: shoalCommand('volume', 'use', volume, hostArgument(state, host)),
       request: { route: 'POST /volumes/:volume/use', params: { volume }, body: { host } },
       along: null,
     };
@@ -133,7 +134,7 @@ function asidesIn(state: State, volume: string): Kept[] {
       until,
       isRejected: kind === 'restore' || undone.includes(name) || wasLeft(state, volume, until),
       obstacle: whyTwoWriters(state, [volume], host),
-      command: `shoal volume revert ${name}`,
+      command: shoalCommand('volume', 'revert', name),
       request: { route: 'POST /volumes/:volume/revert', params: { volume: name } },
       along: volumesSetAsideWith(state, aside).map(({ of }) => of),
     };
@@ -209,13 +210,19 @@ function backupIn(state: State, volume: string): VolumeRecoveryOption[] {
   const obstacle = host === null ? nowhere : (refuseHandover(state, volume, host)?.message ?? null);
   const found = { kind: 'backup', host, until, isRejected, obstacle } as const;
   const overwrite = host !== null && hasCopy(state, volume, host);
-  const flags = ` --host ${host === null ? 'HOST' : hostArgument(state, host)}${overwrite ? ' --overwrite' : ''}`;
+  const flags = [
+    '--host',
+    host === null ? 'HOST' : hostArgument(state, host),
+    ...(overwrite ? ['--overwrite'] : []),
+  ];
   const request = {
     route: 'POST /volumes/:volume/restore',
     params: { volume },
     body: { host, overwrite },
   } as const;
-  return [{ ...found, command: `shoal volume restore ${shellQuote(volume)} --at latest${flags}`, request }];
+  return [
+    { ...found, command: shoalCommand('volume', 'restore', volume, '--at', 'latest', ...flags), request },
+  ];
 }
 
 /**

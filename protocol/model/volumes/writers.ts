@@ -15,6 +15,7 @@ import {
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { shellQuote, shoalCommand } from '../../base/text/shell-word.ts';
 import { isGlobal, isOneOff, type Service } from '../services/read.ts';
 import { fieldGroupRow } from '../services/rows.ts';
 import { writtenVolumesOf } from './of-slot.ts';
@@ -138,11 +139,11 @@ function causeOf(
   const isOfStack = stack !== null && stack === task.stack;
   const isOfName = id === task.service || service?.replace(/~\d+$/, '') === task.name;
   if (living !== undefined && isOfName)
-    return `both sides of a network split have deployed ${task.name}, so remove one of the two services: \`shoal service rm ${living === task.name ? `${living}~2` : living}\``;
+    return `both sides of a network split have deployed ${task.name}, so remove one of the two services: \`${shoalCommand('service', 'rm', living === task.name ? `${living}~2` : living)}\``;
   if (living !== undefined && isOfStack)
     return `one of the two services is no longer in the compose file, so remove it with \`shoal deploy --prune\`, or deploy both together`;
   if (id !== null && (isOfName || isOfStack))
-    return `it is an old task; if it does not stop by itself, run \`docker stop ${container}\` on this host`;
+    return `it is an old task; if it does not stop by itself, run \`docker stop ${shellQuote(container)}\` on this host`;
   if (isOfStack)
     return `it belongs to the Compose project or Swarm stack ${stack}, so stop that first; \`shoal deploy --replace-compose\` replaces a Compose project`;
   return imageRepository(image) === imageRepository(task.image)

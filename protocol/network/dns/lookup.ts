@@ -64,6 +64,13 @@ function serviceNameIn({ nodes }: MeshZone, name: string): string {
   return isOfHost ? parent : name.replace(PART, '');
 }
 
+/** True for a name of a removed service, or of one of its tasks or ports. */
+function isReserved({ reserved, nodes }: MeshZone, name: string): boolean {
+  const [first] = name.split('.');
+  const isOfTasks = first === 'tasks' || nodes.has(`${first}.hosts`);
+  return reserved.has(name) || reserved.has(isOfTasks ? parentDnsName(name) : name.replace(PART, ''));
+}
+
 /** Matches `db` and `db.shop`, the names that containers ask for most. */
 const MAY_BE_SERVICE = /^[^.]+(?:\.[^.]+)?$/;
 
@@ -83,7 +90,7 @@ function findShort(zone: MeshZone, name: string, client: DnsClient): NameLookup 
   );
   // A stack's name has no records, but names below it exist (RFC 8020).
   const isStack = !name.includes('.') && zone.nodes.has(name);
-  const isKnown = isHeld || isStack || taskOwners(zone, name, client).length > 0;
+  const isKnown = isHeld || isStack || isReserved(zone, name) || taskOwners(zone, name, client).length > 0;
   return isKnown ? { ...findOurs(zone, name, client), ours: false } : undefined;
 }
 

@@ -132,4 +132,6 @@ export interface ZoneDelta {
   hosts?: readonly ZoneHost[];
   /** blocks of the overlay network once this host is on it; []: it is no longer on it */
   flat?: readonly IpBlock[];
+  /** all names of removed services that no other resolver may be asked for (rule N8) */
+  reserved?: readonly string[];
 }

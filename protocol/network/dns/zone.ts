@@ -59,6 +59,8 @@ export interface MeshZone {
   localSubnets: Subnet[];
   /** blocks of the overlay network; empty: this host is not on it */
   flat: ReadonlySet<IpBlock>;
+  /** names of removed services */
+  reserved: ReadonlySet<string>;
   nodes: Map<string, ZoneNode>;
   services: Map<string, ZoneServiceEntry>;
   hosts: Map<HostId, ZoneHost>;
@@ -93,6 +95,7 @@ export function createMeshZone(domain: string, self: HostId, localSubnets: reado
     epoch: 0,
     localSubnets: [],
     flat: new Set(),
+    reserved: new Set(),
     nodes: new Map(),
     services: new Map(),
     hosts: new Map(),
@@ -124,6 +127,7 @@ export function applyDelta(zone: MeshZone, delta: ZoneDelta): void {
     zone.flat = new Set(delta.flat);
     zone.epoch++;
   }
+  if (delta.reserved !== undefined) zone.reserved = new Set(delta.reserved);
   for (const [id, service] of delta.services) setService(zone, id, service);
   zone.serial = delta.serial % 2 ** 32;
   zone.nodes.get('')!.owners = [createDnsNameNode({ kind: 'apex' })];
@@ -134,7 +138,13 @@ export function applyDelta(zone: MeshZone, delta: ZoneDelta): void {
 /** Returns the whole zone as one delta, for a new copy. */
 export function zoneAsDelta(zone: MeshZone): ZoneDelta {
   const services = [...zone.services].map(([id, entry]): [string, ZoneService] => [id, entry.service]);
-  return { serial: zone.serial, services, hosts: [...zone.hosts.values()], flat: [...zone.flat] };
+  return {
+    serial: zone.serial,
+    services,
+    hosts: [...zone.hosts.values()],
+    flat: [...zone.flat],
+    reserved: [...zone.reserved],
+  };
 }
 
 /**

@@ -2,7 +2,11 @@
 
 import type { IngressSettings } from '../../base/contract/domains.ts';
 import type { AcmeFileKind } from '../../base/contract/files.ts';
-import { ACME_DIRECTORIES, DEFAULT_PROXY_IMAGE } from '../../base/formats/domains.ts';
+import {
+  ACME_DIRECTORIES,
+  DEFAULT_PROXY_IMAGE,
+  STORED_DEFAULT_PROXY_IMAGES,
+} from '../../base/formats/domains.ts';
 import type { Command } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
 import { FILES_API_TYPES } from '../../model/objects/index.ts';
@@ -44,15 +48,20 @@ export function domainSettings(state: State): IngressSettings {
     authority: set?.authority ?? ACME_DIRECTORIES.letsencrypt,
     root: set?.root ?? null,
     email: set?.email ?? null,
-    image: set?.image ?? DEFAULT_PROXY_IMAGE,
+    image: namedProxyImage(state) ?? DEFAULT_PROXY_IMAGE,
     trustedProxies: set?.trustedProxies ?? [],
     keptHeaders: set?.keptHeaders ?? [],
   };
 }
 
-/** False until the mesh has stored its image. Each proxy then keeps the image that it has (rule E9). */
-export const isProxyImageStored = (state: State): boolean =>
-  readAcmeDocument(state, 'settings')?.image !== undefined;
+/** Returns the image that an operator has named. Without one, the proxies follow the default (rule E9). */
+export function namedProxyImage(state: State): string | undefined {
+  const { image, isImageNamed } = readAcmeDocument(state, 'settings') ?? {};
+  return isImageNamed || !STORED_DEFAULT_PROXY_IMAGES.includes(image ?? '') ? image : undefined;
+}
+
+const imageSetting = (image: string) =>
+  image === 'default' ? { image: undefined, isImageNamed: undefined } : { image, isImageNamed: true };
 
 /** Makes the command that changes some settings, and leaves the others as they are stored. */
 export const domainSettingsCommand = (state: State, changes: Partial<Document<'settings'>>): Command =>
@@ -61,10 +70,12 @@ export const domainSettingsCommand = (state: State, changes: Partial<Document<'s
     root: null,
     email: null,
     image: undefined,
+    isImageNamed: undefined,
     trustedProxies: undefined,
     keptHeaders: undefined,
     ...readAcmeDocument(state, 'settings'),
     ...changes,
+    ...(changes.image !== undefined && imageSetting(changes.image)),
   });
 
 /**

@@ -1,11 +1,11 @@
-/** Warns of a proxy image that is older than the default, since no upgrade of shoal replaces it (rule E9). */
+/** Warns of a proxy image that is older than the default: a named one, or one that a host keeps (rule E9). */
 
 import { DEFAULT_CADDY_VERSION, DEFAULT_PROXY_IMAGE } from '../../base/formats/domains.ts';
 import { isOlderVersion } from '../../base/formats/releases.ts';
 import type { State } from '../../base/state.ts';
 import { hostBody } from '../../membership/verdict/view.ts';
 import { allRuleBindings } from './access/guards.ts';
-import { domainSettings, isProxyImageStored } from './documents.ts';
+import { namedProxyImage } from './documents.ts';
 import { proxyHosts } from './zones/hosts.ts';
 
 /**
@@ -20,7 +20,7 @@ const OFFICIAL = /^(?:docker\.io\/)?(?:library\/)?caddy:(\d+)\.(\d+)(?:\.(\d+))?
 const SAFE_FOR_ASK = '2.11.5';
 const ASK_FAULT = 'can let a visitor past an access rule with --ask (GHSA-6365-7ppr-5r92)';
 
-export const PROXY_UPDATE_COMMAND = `shoal domain set --image ${DEFAULT_PROXY_IMAGE}`;
+export const PROXY_UPDATE_COMMAND = 'shoal domain set --image default';
 
 function isBelow(image: string, version: string): boolean {
   const [, major, minor, patch = '999'] = OFFICIAL.exec(image) ?? [];
@@ -29,9 +29,10 @@ function isBelow(image: string, version: string): boolean {
 
 export const isOldProxy = (image: string): boolean => isBelow(image, DEFAULT_CADDY_VERSION);
 
-/** Until the mesh has stored an image, each proxy keeps the one that it was started with. */
+/** Without a named image, each proxy keeps its own until its host has the default. */
 function imagesOf(state: State): string[] {
-  if (isProxyImageStored(state)) return [domainSettings(state).image];
+  const named = namedProxyImage(state);
+  if (named !== undefined) return [named];
   const running = proxyHosts(state).flatMap((host) => hostBody(state, host)?.proxyImage ?? []);
   return running.sort();
 }
@@ -47,7 +48,10 @@ export function oldProxyFault(state: State): string | null {
   if (image === undefined) return null;
   const isAskUsed = allRuleBindings(state).some(({ value }) => value?.ask);
   const general = `the proxy image ${image} has known vulnerabilities that visitors can reach`;
-  return isAskUsed ? (askFault(state) ?? general) : general;
+  const fault = isAskUsed ? (askFault(state) ?? general) : general;
+  return namedProxyImage(state)
+    ? fault
+    : `${fault}, and stays until its host can pull ${DEFAULT_PROXY_IMAGE}`;
 }
 
 const withRemedy = (fault: string | null): string | null =>
@@ -55,5 +59,5 @@ const withRemedy = (fault: string | null): string | null =>
 
 export const oldProxyFaultWithFix = (state: State): string | null => withRemedy(oldProxyFault(state));
 
-/** The warning for somebody who stores a rule with `--ask`, even if no service uses that rule yet. */
+/** Says why a rule with `--ask` is not safe, even if no service uses that rule yet. */
 export const unsafeAskProxyWarning = (state: State): string | null => withRemedy(askFault(state));

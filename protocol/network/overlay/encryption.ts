@@ -39,7 +39,8 @@ export function pairEncryption(state: State, one: HostId, other: HostId): PairEn
 
 /** Returns how this host uses WireGuard with a peer. Undefined: not at all. */
 export function encryptionWith(state: State, own: LeaseBody, theirs: LeaseBody): PeerEncryption | undefined {
-  if (!encrypts(own) && !encrypts(theirs)) return undefined;
+  const shakesHands = own.handshakes !== undefined && theirs.handshakes !== undefined;
+  if (!encrypts(own) && !encrypts(theirs) && !shakesHands) return undefined;
   const isGreeted = encrypts(own) && state.network.up?.greeted?.includes(theirs.block) === true;
   return {
     key: theirs.wireGuard?.key ?? null,

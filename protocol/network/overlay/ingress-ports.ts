@@ -21,6 +21,8 @@ export interface IngressPort {
   isOld?: true;
   /** a host spreads connections over all tasks, and not only over its own (rule U24) */
   isSpread?: true;
+  /** only this host itself and its containers reach the port here (rule E1) */
+  isConfined?: true;
 }
 
 export function setTargetPort(entry: Pick<IngressPort, 'targets'>, address: string, port: number): void {

@@ -23,6 +23,8 @@ import { blockLeasesOf } from '../../model/leases.ts';
 import { MAX_AWAITED_NAT_PEERS, MAX_WIREGUARD_FAULT_LENGTH } from '../../rows/records/lease.ts';
 import { entriesOf, rowIds } from '../../rows/records/table.ts';
 import { writeRow } from '../../rows/records/write.ts';
+import { isStillUntried } from './first-handshake.ts';
+import { leaseHandshakes } from './handshakes.ts';
 import { leaseEncryptionFields } from './plain-with.ts';
 import { BLOCKS_NOT_EXHAUSTED, type BlockLease, type OverlayConfig } from './state.ts';
 
@@ -80,6 +82,9 @@ function keepPath(state: State, own: BlockLease, config: OverlayConfig): void {
     sameValue(own.wireGuard, wireGuard) &&
     sameValue(own.plainWith, plainWith) &&
     sameValue(own.awaits, awaitedBlocks(state)) &&
+    sameValue(own.handshakes, leaseHandshakes(state, own)) &&
+    own.takesRoutes === takesRoutes(state, own) &&
+    own.isUntried === isStillUntried(state, own) &&
     own.obstacle === ownObstacle(state);
   if (own.path !== path || own.mtu !== mtu || !isSame) writeLease(state, { ...own, path, mtu });
 }
@@ -111,8 +116,15 @@ function writeLease(state: State, { host, ...body }: BlockLease): void {
     ...fields,
     obstacle: ownObstacle(state),
     awaits: awaitedBlocks(state),
+    takesRoutes: takesRoutes(state, leases.of.get(host)),
+    isUntried: isStillUntried(state, leases.of.get(host)),
+    handshakes: leaseHandshakes(state, leases.of.get(host)),
   });
 }
+
+/** Until the driver has reported, the kernel may still have the rules of the previous release. */
+const takesRoutes = ({ network }: State, own: BlockLease | undefined): true | undefined =>
+  network.up?.wireGuard || own?.takesRoutes ? true : undefined;
 
 const awaitedBlocks = ({ network }: State): IpBlock[] | undefined =>
   network.up?.awaits?.slice(0, MAX_AWAITED_NAT_PEERS);

@@ -8,6 +8,7 @@ import { ipv4Bytes, parseIpv4 } from '../../base/addresses/subnet.ts';
 import type { HostId, SocketAddress } from '../../base/identity.ts';
 import { hash32 } from '../../base/random.ts';
 import { emit, type State } from '../../base/state.ts';
+import { runsOlderRelease } from '../../membership/verdict/level.ts';
 import {
   dialAddressOf,
   type HostReachability,
@@ -89,8 +90,10 @@ export interface OverlayPeer {
   path: LeaseBody['path'];
   /** largest packet that the networks of both hosts carry, inside WireGuard if this host sends through it */
   mtu: number;
-  /** absent: neither host has encryption turned on */
+  /** absent: the two hosts have no use for WireGuard */
   encryption?: PeerEncryption;
+  /** present if containers' packets go straight into WireGuard, without the tunnel (rule X12) */
+  isRouted?: true;
 }
 
 /** Bytes that WireGuard adds to a packet over IPv4 (rule X4). */
@@ -245,6 +248,9 @@ function peerPlan(state: State, host: HostId, own: LeaseBody): OverlayPeer[] {
   const place = { block, mac: macOf(host), address: ipv4Bytes(address).join('.'), port: at.port };
   const boot = hash32(hostBody(state, host)?.boot ?? '');
   const peer: OverlayPeer = { ...place, boot, path, mtu, ...(encryption && { encryption }) };
+  // A host that has gone back to the previous release may have left the field in its lease.
+  if (encryption?.sends && own.takesRoutes && theirs.takesRoutes && !runsOlderRelease(state, host))
+    peer.isRouted = true;
   if (way === 'local') return [peer];
   peer.way = way;
   peer.mtu = Math.min(mtu, MAX_MTU_BETWEEN_SITES - WIREGUARD_OVERHEAD_BYTES);

@@ -40,7 +40,7 @@ export interface HostOverlay {
   wireGuard?: WireGuardEnd;
   /** why this host cannot encrypt although it has WireGuard's programs, as the end of `h1 has` */
   wireGuardFault?: string;
-  /** blocks of the hosts with which WireGuard has made a handshake */
+  /** blocks of the hosts with which WireGuard has lately made a handshake */
   greeted?: IpBlock[];
   /** blocks of the hosts behind NAT that have made none yet */
   awaits?: IpBlock[];

@@ -26,6 +26,7 @@ import type { DomainTrial } from '../../network/domains/blame.ts';
 import type { UrlPathCount } from '../../network/domains/paths.ts';
 import type {
   FailingDomainAlarm,
+  HostBody,
   ImageStatusReport,
   UrlPathDifference,
   UrlPathReport,
@@ -125,6 +126,8 @@ export interface LocalState {
   proxyFault: string | null;
   /** the image of the last proxy that has served; null: this host needs none; absent: not known yet */
   proxyImage?: string | null;
+  readyProxyImage?: string | undefined;
+  refusedRequest?: HostBody['refusedRequest'];
   /** the marks of the access rules that the proxy obeys; absent: not known yet */
   locks?: number[];
   /** the volumes that this host lacks, of stopped services or from before it joined again */

@@ -23,6 +23,7 @@ import { ingressPortsOf, isOneOff, type Service } from '../../model/services/rea
 import { recordCopiesInUse } from '../../model/volumes/home.ts';
 import { claimedHostname } from '../../network/dns/task-names.ts';
 import { avoidContainerIp } from '../../network/overlay/address-owners.ts';
+import { hostOpensPort } from '../../network/overlay/port-hosts.ts';
 import {
   CLAIM_PHASE,
   CLAIM_WITHOUT_CONTAINER,
@@ -199,7 +200,7 @@ function onRunning(
     imageId: seen.image?.id,
     digests: digestOf(entry.body.image) === null ? seen.image?.digests : undefined,
     address: seen.address ?? sharedAddress(state, service, entry, seen),
-    ports: [...seen.ports.map((port) => claimPort(state, port)), ...entryPorts(service)],
+    ports: [...seen.ports.map((port) => claimPort(state, port)), ...entryPorts(state, service)],
     reason: healthy ? moveOfferIn(entry) : (failure ?? { kind: 'not-healthy-yet', ports: missing }),
     ...(healthy && { lastFailure: undefined, listenedBefore: undefined }),
     // An update reads from this field that its new task has failed.
@@ -235,16 +236,18 @@ function claimPort(state: State, { address, ...port }: ObservedPort): ClaimPort 
 }
 
 /**
- * Returns the ports that are published on every host. Other hosts probe them while this host's agent is down
+ * Returns the published ports that this host opens to others, which probe them while its agent is down
  * (rule V3).
  */
-const entryPorts = ({ spec }: Service): ClaimPort[] =>
-  ingressPortsOf(spec).map(({ Protocol = 'tcp', TargetPort, PublishedPort }) => ({
-    protocol: Protocol,
-    target: TargetPort,
-    published: 0,
-    entry: PublishedPort || undefined,
-  }));
+const entryPorts = (state: State, { spec }: Service): ClaimPort[] =>
+  ingressPortsOf(spec)
+    .filter((port) => hostOpensPort(state, state.self, spec, port))
+    .map(({ Protocol = 'tcp', TargetPort, PublishedPort }) => ({
+      protocol: Protocol,
+      target: TargetPort,
+      published: 0,
+      entry: PublishedPort || undefined,
+    }));
 
 /**
  * The address of the container whose network this one uses. While that container is down, the claim keeps its

@@ -5,6 +5,9 @@ import { dictionary, flag, integer, list, object, oneOf, optional, text } from '
 import type { RecordKind, RowEntry } from './kind.ts';
 import { entriesOf } from './table.ts';
 
+export const MAX_REFUSED_REQUEST_LENGTH = 120;
+export const MAX_REFUSED_SERVICES = 20;
+
 /** Limit of agent starts: they are sent as 32 bits, and the count must still be able to rise. */
 export const MAX_AGENT_START_COUNT = 4_000_000_000;
 
@@ -194,6 +197,12 @@ const parse = object({
   proxyFault: optional(text(300)),
   /** the image of the last proxy that has served on this host (rule E16) */
   proxyImage: optional(text(500)),
+  /** the default image, once this host has pulled it for a proxy that still runs another (rule E9) */
+  readyProxyImage: optional(text(500)),
+  /** a request that the read-only socket has refused, and the services that may have sent it (rule A3) */
+  refusedRequest: optional(
+    object({ request: text(MAX_REFUSED_REQUEST_LENGTH), services: list(text(100), MAX_REFUSED_SERVICES) }),
+  ),
   /** the marks of the access rules that the proxy obeys (rule E18) */
   locks: optional(list(integer(), 5_000)),
   /** the domains in `domainAlarms`; only hosts of 0.8 read this */

@@ -83,6 +83,8 @@ const parse = object({
   guests: optional(list(guest, 253)),
   /** absent: the host cannot encrypt */
   wireGuard: optional(wireGuard),
+  /** true: the host takes containers' packets from WireGuard without the tunnel inside (rule X12) */
+  takesRoutes: optional(flag),
   /** why the host cannot encrypt, in words that complete `h1 has`; absent: it lacks WireGuard's programs */
   obstacle: optional(text(MAX_WIREGUARD_FAULT_LENGTH)),
   /**
@@ -92,9 +94,17 @@ const parse = object({
   plainWith: optional(list(block, MAX_UNENCRYPTED_PEERS)),
   /** blocks of the hosts behind NAT whose handshake this host's WireGuard waits for (rule X7) */
   awaits: optional(list(block, MAX_AWAITED_NAT_PEERS)),
+  /** true while a host that has joined an encrypted mesh has made no handshake yet (rule X10) */
+  isUntried: optional(flag),
+  /**
+   * present while the mesh has no setting for encryption, and the host makes handshakes in advance: since
+   * when, in Unix ms, and the blocks of the hosts with which it has a session (rule X11)
+   */
+  handshakes: optional(object({ since: integer(), greeted: list(block, MAX_UNENCRYPTED_PEERS) })),
 });
 type Parsed = ReturnType<typeof parse>;
-type Optional = 'guests' | 'wireGuard' | 'obstacle' | 'plainWith' | 'awaits';
+type Optional =
+  'guests' | 'wireGuard' | 'takesRoutes' | 'obstacle' | 'plainWith' | 'awaits' | 'isUntried' | 'handshakes';
 export type LeaseBody = Omit<Parsed, Optional> & Partial<Pick<Parsed, Optional>>;
 
 export const leaseKind: RecordKind<LeaseBody> = {

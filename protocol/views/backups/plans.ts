@@ -7,6 +7,7 @@ import { decodeSecretText } from '../../base/formats/secret-text.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import { fillSlotTemplate } from '../../base/formats/templates.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';
 import { isMeshBackupPassword } from '../../model/objects/mesh-backup.ts';
 import { loadObject, loadObjects } from '../../model/objects/store.ts';
@@ -165,7 +166,9 @@ export const servicesOfPlan = ({ services }: State, { kind, stack, members }: Ba
 function secretText(state: State, name: string): string {
   const held = loadObject(state, secretType, name);
   if (!held)
-    throw new Error(`the secret ${name} is missing: create it with \`shoal secret set ${name} FILE\``);
+    throw new Error(
+      `the secret ${name} is missing: create it with \`${shoalCommand('secret', 'set', name, 'FILE')}\``,
+    );
   const text = decodeSecretText(held.bytes);
   if (text === null) throw new Error(`the secret ${name} is not text: save it as UTF-8, and set it again`);
   return text;

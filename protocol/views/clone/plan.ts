@@ -9,6 +9,7 @@ import { failure } from '../../base/failures/errors.ts';
 import { cleanPath, isBindPath, isSystemPath } from '../../base/formats/folder.ts';
 import type { State } from '../../base/state.ts';
 import { didYouMean } from '../../base/text/nearest.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { isDrillStack } from '../../base/words/clones.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
 import { networksOf } from '../../model/services/attachments.ts';
@@ -75,7 +76,8 @@ export function refuseTakenCloneName(
   // DNS ignores case, so `db.Shop` would answer for `db.shop`.
   const held = all.find(({ stack }) => stack?.toLowerCase() === as.toLowerCase());
   if (held) {
-    const or = clonedFrom(held.spec) === undefined ? '' : `, or run \`shoal stack rm ${held.stack}\``;
+    const or =
+      clonedFrom(held.spec) === undefined ? '' : `, or run \`${shoalCommand('stack', 'rm', held.stack!)}\``;
     return taken(`the stack ${held.stack} exists`, or);
   }
   const networks = specs.flatMap((spec) => networksOf({ spec, stack: as }));
@@ -116,7 +118,7 @@ function refuseVolumes(state: State, stores: readonly CloneStorage[]): Failure |
   if (names.length === 0) return null;
   return failure(
     'NAME_TAKEN',
-    `the clone needs new volumes, but these already exist (${names.join(', ')}): give it another name, or run \`shoal volume rm ${names.join(' ')}\``,
+    `the clone needs new volumes, but these already exist (${names.join(', ')}): give it another name, or run \`${shoalCommand('volume', 'rm', ...names)}\``,
   );
 }
 

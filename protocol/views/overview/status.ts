@@ -7,6 +7,7 @@ import type { State } from '../../base/state.ts';
 import { hostState, presentHosts } from '../../membership/verdict/view.ts';
 import { routesOf } from '../../model/services/routes.ts';
 import { servicesUsingVolume } from '../../model/volumes/of-slot.ts';
+import { isMeshEncryptionPending } from '../../network/overlay/encrypted.ts';
 import { backupPlans } from '../backups/plans.ts';
 import { listAddressHealth } from '../problems/address-health.ts';
 import { listProblems } from '../problems/index.ts';
@@ -77,6 +78,8 @@ function concerning(state: State, stack: string, reports: ServiceReport[]): (pro
   return ({ kind, subject: { type, name } }) => {
     switch (type) {
       case 'host':
+        // A mesh that has yet to turn encryption on serves as it did, so no pipeline may fail for that.
+        if (kind === 'unencrypted' && isMeshEncryptionPending(state)) return false;
         return kind === 'proxy-fault' ? domains.size > 0 : hosts.has(name);
       case 'domain':
         return domains.has(name);

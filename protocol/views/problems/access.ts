@@ -1,6 +1,7 @@
 /** An access rule is missing, can be got round, or is not applied by a proxy. */
 
 import { unconfirmedRuleMessage } from '../../base/formats/domains.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import {
   accessRuleInfo,
   consoleRuleBinding,
@@ -9,13 +10,15 @@ import {
   serviceRuleBinding,
 } from '../../network/domains/access/guards.ts';
 import { domainAccessRules, domainsOverlap } from '../../network/domains/access/names.ts';
+import { unsafeAskProxyWarning } from '../../network/domains/old-proxy.ts';
 import type { Domain } from '../../network/domains/routes.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 const accessFault: ProblemCheck<RuleBinding | undefined> = (state, guard) => {
   if (!guard) return null;
-  const { name, fault, unconfirmed } = accessRuleInfo(state, guard);
+  const { name, fault: ofRule, unconfirmed } = accessRuleInfo(state, guard);
+  const fault = ofRule ?? (guard.value?.ask ? unsafeAskProxyWarning(state) : null);
   const common = { kind: 'access', command: shoalCommand('access', 'ls'), done: null } as const;
   if (fault !== null)
     return {

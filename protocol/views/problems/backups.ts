@@ -3,12 +3,13 @@
  * its repository keeps growing.
  */
 
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { isoText } from '../../base/time.ts';
 import { whyBackupsPaused } from '../../model/objects/mesh-backup.ts';
 import type { BackupPlan } from '../backups/plans.ts';
 import { repositoryTestStatus } from '../backups/repository-test.ts';
 import { backupStatus } from '../backups/status.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 /** Another backup into the same repository may hold its lock once or twice. */
 const WARNINGS = 3;

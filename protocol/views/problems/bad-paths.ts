@@ -6,11 +6,12 @@
 import type { HostId, SocketAddress } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import { publicIpOf, reachabilityBetween } from '../../membership/verdict/reachability.ts';
 import { hostAddressOf, hostBody, hostName, hostState, liveHosts } from '../../membership/verdict/view.ts';
 import { blockOfHost } from '../../model/leases.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 import { unreachedHostReports } from './reports.ts';
 
 export const reporterNames = (state: State, reports: { by: HostId }[]): string =>

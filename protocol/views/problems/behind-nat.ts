@@ -3,7 +3,7 @@
 import { HOST_SITE_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import { shortList } from '../../base/text/few-of.ts';
-import { shellQuote } from '../../base/text/shell-word.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import {
   hostsCutOffByNat,
@@ -13,7 +13,7 @@ import {
 } from '../../membership/verdict/behind-nat.ts';
 import { siteOf } from '../../membership/verdict/sites.ts';
 import { hostArgument, hostBody, hostName, hostState, sortedNames } from '../../membership/verdict/view.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 export const noInboundConnectProblem: ProblemCheck<HostId> = (state, host) => {
   if (!hostBody(state, host)?.noCallBack || hostState(state, host) !== 'alive') return null;
@@ -36,7 +36,7 @@ export const secondNatSiteProblem: ProblemCheck<HostId> = (state, host) => {
   const others = hostsCutOffByNat(state, host);
   if (others.length === 0) return null;
   const site = suggestedNatSite(state);
-  if (site === shellQuote(siteOf(state, host))) return null;
+  if (site === siteOf(state, host)) return null;
   return {
     kind: 'behind-nat',
     severity: 'warning',
@@ -45,7 +45,7 @@ export const secondNatSiteProblem: ProblemCheck<HostId> = (state, host) => {
     done: null,
     fixes: [
       {
-        command: `shoal host label ${hostArgument(state, host)} ${HOST_SITE_LABEL}=${site}`,
+        command: shoalCommand('host', 'label', hostArgument(state, host), `${HOST_SITE_LABEL}=${site}`),
         does: 'puts them at one site, which is right if they are on one network',
         loses: null,
       },

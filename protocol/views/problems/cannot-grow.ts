@@ -3,11 +3,12 @@
  * finds that out.
  */
 
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { integer, list, nullable, object, text } from '../../base/wire/shape.ts';
 import type { Service } from '../../model/services/read.ts';
 import { type DutyMemorySpec, readDuty } from '../../rows/records/duty.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 import { MESH_SUBJECT } from './targets.ts';
 
 export const MAX_UNMET_SCALE_UPS = 50;

@@ -1,9 +1,10 @@
 /** A domain has no valid certificate, or its certificate is not renewed. */
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { certificateOf } from '../../network/domains/documents.ts';
 import { usesAcme } from '../../network/domains/orders.ts';
 import type { Domain } from '../../network/domains/routes.ts';
 import { overdueRenewalMessage, tlsFaults } from '../queries/domains.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 export const certificateProblem: ProblemCheck<Domain> = (state, domain) => {
   const cause = tlsFaults(state, domain).join('; ') || overdueRenewalMessage(state, domain);

@@ -3,11 +3,12 @@
 import { runningClaims } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
 import { isHealthy, MAX_UNPROVEN_START_MS } from '../../rows/records/claim.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 /** Until then the task may still go back to its old container. */
 const hasWorked = ({ wall }: State, body: ClaimBody): boolean =>

@@ -1,9 +1,10 @@
 /** A service keeps crashing. The problem lasts while its tasks run between two crashes (rules C59, C60). */
 
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { repeatedCrashes } from '../trial/crashes.ts';
 import { serviceVersionText } from '../trial/info.ts';
-import { type ProblemCheck, problemEndText, severityOf, shoalCommand } from './finding.ts';
+import { type ProblemCheck, problemEndText, severityOf } from './finding.ts';
 import { failingReleaseFixes } from './rollback-offer.ts';
 
 /** One rule finds both kinds. They differ only in how long the last container had run. */

@@ -10,6 +10,7 @@ import type { HostId } from '../../base/identity.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import type { Millis } from '../../base/time.ts';
 import { fixText, fixWithoutCommand } from '../../base/words/fixes.ts';
 import { formatUtc, isRecoveryOffered } from '../../base/words/volume-info.ts';
@@ -35,7 +36,7 @@ import { anonymousUseOf, volumeLabel } from '../../model/volumes/of-slot.ts';
 import { hasLostHome, recoveriesOf } from '../../model/volumes/recoveries.ts';
 import { bestStandby, lostWritesText, standbysOf, willAutoFailOver } from '../../model/volumes/standbys.ts';
 import { planRecovery, refuseRecovery, type StackRecovery } from '../backups/recovery.ts';
-import { type NonEmptyFixes, shoalCommand } from './finding.ts';
+import type { NonEmptyFixes } from './finding.ts';
 
 /** `notes`: what shoal does by itself, and why there is no better fix */
 interface Advice {
@@ -171,7 +172,7 @@ function homeFix(state: State, volume: string, home: HostId): Fix | null {
   if (!isDrained(state, home))
     return fixWithoutCommand(`bring the files of ${volume} back on ${hostName(state, home)}`);
   return {
-    command: `shoal host activate ${hostArgument(state, home)}`,
+    command: shoalCommand('host', 'activate', hostArgument(state, home)),
     does: `lets ${hostName(state, home)} run tasks again`,
     loses: null,
     request: {

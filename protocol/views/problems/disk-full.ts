@@ -5,6 +5,7 @@ import { isBindPath } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import { saveBeforeDeleteAdvice } from '../../base/words/volume-info.ts';
 import { fullDiskOf } from '../../membership/verdict/full-disk.ts';
@@ -12,7 +13,7 @@ import { hostBody, hostName, hostState } from '../../membership/verdict/view.ts'
 import { volumesHomedAt } from '../../model/volumes/advice.ts';
 import { setAsideVolumes } from '../../model/volumes/aside.ts';
 import { servicesUsingVolume } from '../../model/volumes/of-slot.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 const MORE_SPACE = fixWithoutCommand('delete files on that disk, or make it larger');
 

@@ -1,6 +1,7 @@
 /** Requests for a domain reach no task, or not even a proxy. */
 
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { isStopped, type Service } from '../../model/services/read.ts';
 import { entrancesDownFault } from '../../network/domains/entrances.ts';
 import type { Domain } from '../../network/domains/routes.ts';
@@ -8,7 +9,7 @@ import { domainUnreachableFault, hostsTimingOutFor } from '../../network/domains
 import { duplicateRouteFaults, routeFaults } from '../queries/domains.ts';
 import { domainRejectionMessage } from '../queries/probed.ts';
 import { serviceReport } from '../queries/services.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 import { isTaskLate, missingTasks } from './late.ts';
 
 export const routeWithoutTaskProblem: ProblemCheck<Domain> = (state, domain) => {

@@ -1,6 +1,7 @@
 /** The last drill of a stack with a schedule has failed (rule Q6). */
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { type DrillPlan, lastDrill } from '../clone/drills.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 export const drillFailedProblem: ProblemCheck<DrillPlan> = (state, { name }) => {
   const cause = lastDrill(state, name)?.error ?? null;

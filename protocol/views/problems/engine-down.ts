@@ -1,8 +1,10 @@
 /** The agent of a host runs, but its container engine does not answer. */
+
 import type { HostId } from '../../base/identity.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { isEngineGone } from '../../membership/verdict/endpoints.ts';
 import { hostName, hostState } from '../../membership/verdict/view.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 export const engineDownProblem: ProblemCheck<HostId> = (state, host) => {
   const cause = (host === state.self && state.local.engineDown) || null;

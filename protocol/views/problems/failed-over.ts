@@ -4,6 +4,7 @@ import type { FailoverSubcommand } from '../../base/contract/failovers.ts';
 import type { Fix } from '../../base/contract/problems.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { hlcWall } from '../../base/time.ts';
 import { hostState } from '../../membership/verdict/view.ts';
 import { isHostGone } from '../../model/volumes/advice.ts';
@@ -17,7 +18,7 @@ import {
 import { whyTwoWriters } from '../../model/volumes/handover.ts';
 import { latestHomeRow } from '../../model/volumes/home-row.ts';
 import { describeFailoverJobs } from '../queries/failover.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 const listed = (names: string[]): string => shortList([...new Set(names)].sort(), 4);
 

@@ -9,6 +9,7 @@ import { lastFailureText } from '../../auction/claims/texts.ts';
 import { wantedVersionClaims } from '../../auction/slots/rollout-rows.ts';
 import type { FailureRecord } from '../../base/reasons/reason.ts';
 import type { Slot } from '../../base/slot.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
 import { missingVolumeIn } from '../../model/volumes/advice.ts';
 import { volumeHome } from '../../model/volumes/home.ts';
@@ -17,7 +18,7 @@ import { entriesOf } from '../../rows/records/table.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { claimAgeMs } from '../queries/update.ts';
 import { recoveryAdvice } from './data-fixes.ts';
-import { type ProblemCheck, problemEndText, severityOf, shoalCommand } from './finding.ts';
+import { type ProblemCheck, problemEndText, severityOf } from './finding.ts';
 import { failingReleaseFixes } from './rollback-offer.ts';
 
 export const isStartFailure = ({ reason }: FailureRecord): boolean =>

@@ -4,7 +4,6 @@ import type { Fix, Problem, ProblemKind } from '../../base/contract/problems.ts'
 import type { ServiceInfo, TaskInfo } from '../../base/contract/services.ts';
 import type { KindWithFixes } from '../../base/formats/cures.ts';
 import type { State } from '../../base/state.ts';
-import { shellQuote } from '../../base/text/shell-word.ts';
 import { isoText, MAX_DATE_MS, type Millis } from '../../base/time.ts';
 import { fixWithoutCommand } from '../../base/words/fixes.ts';
 
@@ -20,8 +19,6 @@ export const DEPLOY_AGAIN_FIX = fixWithoutCommand('correct the program or its se
 
 /** Returns null if the subject does not have this kind of problem. */
 export type ProblemCheck<Subject> = (state: State, subject: Subject) => Finding | null;
-
-export const shoalCommand = (...words: string[]): string => ['shoal', ...words.map(shellQuote)].join(' ');
 
 export const severityOf = ({ running }: ServiceInfo): Finding['severity'] =>
   running === 0 ? 'critical' : 'warning';

@@ -2,9 +2,10 @@
 
 import { hasVolumeLease } from '../../auction/standby/lease.ts';
 import { volumesWantingStandby } from '../../auction/standby/sets.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { failoverArgOfService } from '../../model/volumes/failover-name.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type ProblemCheck, severityOf, shoalCommand, taskStateText } from './finding.ts';
+import { type ProblemCheck, severityOf, taskStateText } from './finding.ts';
 
 export const fencedTaskProblem: ProblemCheck<ServiceReport> = (state, { service, info, tasks }) => {
   const task = tasks.find(({ hostId, state: is }) => hostId === state.self && is === 'pending');

@@ -6,6 +6,7 @@ import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { shutdownOf } from '../../membership/verdict/shutdown.ts';
@@ -13,7 +14,7 @@ import { hostArgument, hostName, hostState, isDrained } from '../../membership/v
 import type { Service } from '../../model/services/read.ts';
 import { isClaimActive } from '../../rows/records/claim.ts';
 import { bringHostBackFix, dataHostsOfTask } from './data-fixes.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 export const hostFailedProblem: ProblemCheck<HostId> = (state, host) => {
   if (hostState(state, host) !== 'failed') return null;

@@ -1,8 +1,10 @@
 /** A host reports a fault of its own, such as a store that it cannot write. */
+
 import type { HostId } from '../../base/identity.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { hostBody, hostName, hostState } from '../../membership/verdict/view.ts';
 import { agentFaults } from '../queries/hosts.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 export const hostFaultProblem: ProblemCheck<HostId> = (state, host) => {
   const body = hostBody(state, host);

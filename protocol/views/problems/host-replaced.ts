@@ -8,13 +8,14 @@ import { isPublicIpv4 } from '../../base/formats/public-address.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import { hostBody, hostName, hostState, liveHosts, membershipView } from '../../membership/verdict/view.ts';
 import { volumesHomedAt } from '../../model/volumes/advice.ts';
 import { servicesUsingVolume } from '../../model/volumes/of-slot.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import { bringHostBackFix } from './data-fixes.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 import { hostFailedProblem } from './host-failed.ts';
 import { hostSilentProblem } from './host-silent.ts';
 

@@ -2,10 +2,11 @@
 
 import type { HostState } from '../../base/contract/hosts.ts';
 import type { HostId } from '../../base/identity.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import { hostName, hostState } from '../../membership/verdict/view.ts';
 import { describeHostData } from './disk-full.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 const UNATTENDED = 'its tasks stay as long as they answer, and other hosts take over the rest';
 

@@ -1,9 +1,10 @@
 /** Services get no new images, since their registry keeps failing or something blocks their updates. */
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { readImageCheck } from '../../model/autoupdate/checks.ts';
 import { asksForAutoUpdates, autoUpdateSets } from '../../model/autoupdate/sets.ts';
 import { autoUpdateInfo } from '../queries/auto-updates.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 /** The pauses between this many attempts add up to four minutes. */
 const TRIES = 8;

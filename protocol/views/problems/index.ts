@@ -59,6 +59,7 @@ import { oomKillProblem } from './out-of-memory.ts';
 import { outdatedMountsProblem } from './outdated-files.ts';
 import { overlayFaultCheck } from './overlay-fault.ts';
 import { failingUrlPathProblem } from './path-fails.ts';
+import { closedPortProblem } from './port-closed.ts';
 import { proxyFaultProblem, proxyOverloadProblem } from './proxy-fault.ts';
 import { publicDnsProblem } from './public-dns.ts';
 import { hostRebootingProblem, rebootMutes } from './rebooting.ts';
@@ -69,13 +70,18 @@ import { jobRunFailedProblem, jobRunStuckProblem } from './run-failed.ts';
 import { jobRunWithheldProblem } from './run-withheld.ts';
 import { frontPageErrorProblem } from './server-error.ts';
 import { portOrNameClashProblem } from './service-fault.ts';
+import { refusedRequestProblem } from './socket-refused.ts';
 import { stackExpiresProblem } from './stack-expires.ts';
 import { standbyLateProblem } from './standby-late.ts';
 import { stoppedDataGoneProblem } from './stopped-data.ts';
 import { withStoppedDependencyFirst } from './stopped-dependency.ts';
 import { alertTargetProblem } from './targets.ts';
 import { tasksMissingProblem } from './tasks-missing.ts';
-import { unencryptedHostProblem, unencryptedServiceProblem } from './unencrypted.ts';
+import {
+  pendingEncryptionProblem,
+  unencryptedHostProblem,
+  unencryptedServiceProblem,
+} from './unencrypted.ts';
 import { unhealthyTaskProblem } from './unhealthy.ts';
 import { updateStoppedProblem } from './update-stopped.ts';
 import { waitsForDataProblem } from './waits-for-data.ts';
@@ -91,7 +97,7 @@ const OF_HOSTS = {
   disk: [diskFullProblem],
   data: [dataDiskFullProblem],
   memory: [hostMemoryProblem],
-  encryption: [unencryptedHostProblem],
+  encryption: [unencryptedHostProblem, pendingEncryptionProblem],
   agent: [removalDisputeProblem, hostFaultProblem],
   version: [hostTooOldProblem],
   proxy: [proxyOverloadProblem, proxyFaultProblem],
@@ -120,6 +126,8 @@ const OF_SERVICES = {
   memory: [oomKillProblem],
   update: [rolledBackProblem, updateStoppedProblem],
   service: [portOrNameClashProblem],
+  port: [closedPortProblem],
+  socket: [refusedRequestProblem],
   standby: [standbyLateProblem, longSyncPauseProblem],
   images: [autoUpdateStuckProblem],
   encryption: [unencryptedServiceProblem],

@@ -3,6 +3,7 @@
 import { isJobOrNeverRestarts } from '../../auction/jobs/former-runs.ts';
 import { wantedVersionClaims } from '../../auction/slots/rollout-rows.ts';
 import type { Fix } from '../../base/contract/problems.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import { rollbackFix } from '../../base/words/rollback.ts';
 import { preReleaseRestoreFixes } from '../backups/before-release.ts';
@@ -12,7 +13,6 @@ import {
   type NonEmptyFixes,
   type ProblemCheck,
   severityOf,
-  shoalCommand,
   taskStateText,
 } from './finding.ts';
 import { missingTasks } from './late.ts';

@@ -4,13 +4,14 @@ import { areDependantsRolledBack, currentJobRuns } from '../../auction/standby/r
 import { stackMates } from '../../auction/start-order/dependency-down.ts';
 import type { Fix, Problem } from '../../base/contract/problems.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import type { Service } from '../../model/services/read.ts';
 import { type LostJobWork, outstandingLostWork, recordedLostWork } from '../../model/volumes/lost-work.ts';
 import { volumeLabel } from '../../model/volumes/of-slot.ts';
 import { newerValuesCause } from '../queries/newer-values.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 const missingWork = (state: State, job: Service): LostJobWork[] =>
   recordedLostWork(state, job).length === 0 || areDependantsRolledBack(state, job)

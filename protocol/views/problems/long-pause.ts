@@ -3,9 +3,10 @@
  */
 
 import { volumesWantingStandby } from '../../auction/standby/sets.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { standbyPlan } from '../../model/volumes/standbys.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 export const longSyncPauseProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
   for (const volume of volumesWantingStandby(state, service)) {

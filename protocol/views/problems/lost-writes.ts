@@ -2,6 +2,7 @@
 
 import type { Fix } from '../../base/contract/problems.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import { formatUtc } from '../../base/words/volume-info.ts';
 import { hostArgument, hostName } from '../../membership/verdict/view.ts';
@@ -10,7 +11,7 @@ import { anonymousVolumesOf } from '../../model/volumes/anonymous.ts';
 import { oldestFailoverDataAt, openStackFailovers } from '../../model/volumes/failovers.ts';
 import { anonymousUseOf, volumeLabel } from '../../model/volumes/of-slot.ts';
 import { failedOverProblem, revertFix } from './failed-over.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 /** The volumes of a stack go back together, so the undo of its failover comes before a switch of one. */
 const undoFixes = (state: State, { volume, host }: AbandonedWrites): Fix[] =>

@@ -5,10 +5,11 @@ import { taskName } from '../../auction/slots/task-name.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { formatBytes } from '../../base/text/bytes.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { isOutOfMemory } from '../../membership/verdict/condition.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { hostName, presentHosts } from '../../membership/verdict/view.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 const MAX_NAMED = 3;
 

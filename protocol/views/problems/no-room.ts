@@ -4,11 +4,12 @@
  */
 
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { list, nullable, object, text } from '../../base/wire/shape.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
 import { type DutyMemorySpec, readDuty } from '../../rows/records/duty.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 import { meshSubjectIfAlerting } from './targets.ts';
 
 export const MAX_SHORTAGES = 50;

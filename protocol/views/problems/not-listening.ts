@@ -3,9 +3,10 @@
  * dead (rule C32).
  */
 
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { unlistenedRoutePorts } from '../queries/closed-ports.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 import { failingReleaseFixes } from './rollback-offer.ts';
 
 export const notListeningProblem: ProblemCheck<ServiceReport> = (state, { service, info }) =>

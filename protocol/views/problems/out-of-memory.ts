@@ -8,9 +8,10 @@ import { wantedVersionClaims } from '../../auction/slots/rollout-rows.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
 import type { State } from '../../base/state.ts';
 import { formatBytes } from '../../base/text/bytes.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type ProblemCheck, problemEndText, shoalCommand } from './finding.ts';
+import { type ProblemCheck, problemEndText } from './finding.ts';
 
 const HOUR_MS = 3_600_000;
 

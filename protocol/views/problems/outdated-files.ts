@@ -3,13 +3,14 @@
 import { runningClaims } from '../../auction/slots/slots.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import { hostName, isOnlyMember } from '../../membership/verdict/view.ts';
 import { fileUses } from '../../model/files/uses.ts';
 import type { Service } from '../../model/services/read.ts';
 import { changedProjectPaths } from '../../reconcile/containers/project-paths.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 /**
  * Returns `PATH on HOST` for each changed project path that tasks do not see. `areMounted` chooses between

@@ -2,6 +2,7 @@
 
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { WIREGUARD_PORT } from '../../base/words/encryption.ts';
 import { publicIpOf } from '../../membership/verdict/reachability.ts';
 import { isSameSite } from '../../membership/verdict/sites.ts';
@@ -9,7 +10,7 @@ import { hostBody, hostName, liveHosts } from '../../membership/verdict/view.ts'
 import { cannotEncryptText } from '../../network/overlay/changeover.ts';
 import { wireGuardOf } from '../../network/overlay/encryption.ts';
 import { reporterNames } from './bad-paths.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 import { type UnreachedHostReport, unreachedHostReports } from './reports.ts';
 
 export function overlayFaultCheck(state: State): ProblemCheck<HostId> {

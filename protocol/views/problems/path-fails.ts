@@ -1,10 +1,11 @@
 /** A path that worked before a release has mostly failed since (rule C59). */
 
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { rollbackFix } from '../../base/words/rollback.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { failingPathOf, requestPathText } from '../trial/failing-path.ts';
 import { serviceVersionText } from '../trial/info.ts';
-import { DEPLOY_AGAIN_FIX, type ProblemCheck, problemEndText, shoalCommand } from './finding.ts';
+import { DEPLOY_AGAIN_FIX, type ProblemCheck, problemEndText } from './finding.ts';
 import { rollbackOffer } from './rollback-offer.ts';
 
 export const failingUrlPathProblem: ProblemCheck<ServiceReport> = (state, { service }) => {

@@ -2,12 +2,13 @@
 
 import type { HostId } from '../../base/identity.ts';
 import { shortList } from '../../base/text/few-of.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { overloadStrains } from '../../membership/verdict/condition.ts';
 import { isEngineGone } from '../../membership/verdict/endpoints.ts';
 import { hostBody, hostName, hostState } from '../../membership/verdict/view.ts';
 import { domainsOf } from '../../network/domains/routes.ts';
 import { hasVisitTimeouts, hostsTimingOutFor, overloadText } from '../../network/domains/visits.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 export const proxyOverloadProblem: ProblemCheck<HostId> = (state, host) => {
   if (!hasVisitTimeouts(state)) return null;

@@ -1,6 +1,7 @@
 /** Public DNS leads to a host that does not serve, or shoal cannot use the zone. */
 
 import { shortList } from '../../base/text/few-of.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { sortedNames } from '../../membership/verdict/view.ts';
 import {
   dnsFitnessByAddress,
@@ -10,7 +11,7 @@ import {
 } from '../../network/domains/zones/hosts.ts';
 import { type PublicZone, publicZoneMemory, zoneDutyStatus } from '../../network/domains/zones/zone.ts';
 import { NO_PUBLIC_ADDRESS_FAULT } from '../queries/zones.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 const DEAD_MS = 120_000;
 /** These tries take about a minute. */

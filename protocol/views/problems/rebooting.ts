@@ -12,6 +12,7 @@ import type { Slot } from '../../base/slot.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import type { Millis } from '../../base/time.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import {
@@ -31,7 +32,7 @@ import { domainsOf } from '../../network/domains/routes.ts';
 import { msInHostState } from '../../network/domains/zones/hosts.ts';
 import { isClaimActive } from '../../rows/records/claim.ts';
 import { dataHostsOfTask } from './data-fixes.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 /** The record of a host that returns may arrive this long before its heartbeats. */
 const UNHEARD_MS = 15_000;

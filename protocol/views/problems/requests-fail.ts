@@ -4,12 +4,13 @@ import { stackMates } from '../../auction/start-order/dependency-down.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { hostBody, liveHosts, sortedNames } from '../../membership/verdict/view.ts';
 import { isStopped, type Service } from '../../model/services/read.ts';
 import type { Domain } from '../../network/domains/routes.ts';
 import { hostsTimingOutFor } from '../../network/domains/visits.ts';
 import { isAlarmCurrent } from '../trial/failing-path.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 /** Lists the live hosts whose proxy has an alarm for the domain under its present release. */
 export function hostsWithAlarm(state: State, { name, routes }: Domain): HostId[] {

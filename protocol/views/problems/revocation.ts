@@ -1,8 +1,9 @@
 /** Hosts disagree about the removal of a host, so they have split into two meshes that refuse each other. */
 
 import type { HostId } from '../../base/identity.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { hostBody, hostName, hostState } from '../../membership/verdict/view.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 export const removalDisputeProblem: ProblemCheck<HostId> = (state, host) => {
   const texts = hostBody(state, host)?.disputes ?? [];

@@ -4,6 +4,7 @@
  */
 
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { rollbackFix } from '../../base/words/rollback.ts';
 import { serviceNamed, stackServices } from '../../model/services/find.ts';
 import type { Service } from '../../model/services/read.ts';
@@ -14,7 +15,7 @@ import { allSourcesOf, allWrittenSourcesOf } from '../../model/volumes/of-slot.t
 import { isDeployRolledBack } from '../queries/deploys.ts';
 import { describeVolumesOf } from '../queries/hidden-writes.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { DEPLOY_AGAIN_FIX, type ProblemCheck, shoalCommand } from './finding.ts';
+import { DEPLOY_AGAIN_FIX, type ProblemCheck } from './finding.ts';
 import { rollbackOffer } from './rollback-offer.ts';
 
 export const rolledBackProblem: ProblemCheck<ServiceReport> = (state, { service, info }) => {

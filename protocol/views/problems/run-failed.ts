@@ -5,6 +5,7 @@
 
 import { specifiedSlots } from '../../auction/slots/slots.ts';
 import { slotIndex } from '../../base/slot.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { isoText } from '../../base/time.ts';
 import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import { dueJobTasks } from '../../model/schedules/due.ts';
@@ -13,7 +14,7 @@ import { scheduleNow } from '../../model/schedules/ticks.ts';
 import { isGlobal } from '../../model/services/read.ts';
 import { jobRunInfo, whySlotWaits } from '../queries/jobs.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type NonEmptyFixes, type ProblemCheck, shoalCommand } from './finding.ts';
+import type { NonEmptyFixes, ProblemCheck } from './finding.ts';
 
 /** A task that is due may take this long to begin. */
 const START_MS = 60_000;

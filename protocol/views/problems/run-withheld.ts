@@ -1,6 +1,7 @@
 /** A scheduled run does not start, since most hosts are out of reach and may have made it (rule J12). */
 
 import { shortList } from '../../base/text/few-of.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { isoText } from '../../base/time.ts';
 import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import { sortedNames } from '../../membership/verdict/view.ts';
@@ -8,7 +9,7 @@ import { withheldTick } from '../../model/schedules/due.ts';
 import { unheardHosts } from '../../model/schedules/minority.ts';
 import { whyTickIsWithheld } from '../queries/jobs.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 export const jobRunWithheldProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
   const at = withheldTick(state, service);

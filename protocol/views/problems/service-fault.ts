@@ -1,6 +1,7 @@
 /** A service has lost its published port or its name to an older one. */
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { portConflictMessage, type ServiceReport } from '../queries/services.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 export const portOrNameClashProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
   const { name, ownName, conflict } = service;

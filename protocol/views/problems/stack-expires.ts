@@ -3,13 +3,14 @@
  * than a day has none.
  */
 
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { loadObject } from '../../model/objects/store.ts';
 import { stackVolumesAndExpiryType } from '../../model/objects/types/stack-volumes.ts';
 import { scheduleNow } from '../../model/schedules/ticks.ts';
 import { stackServices } from '../../model/services/find.ts';
 import { utcMinuteText } from '../queries/domains.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 export const EXPIRY_NOTICE_MS = 86_400_000;
 

@@ -5,8 +5,9 @@
 
 import { standbyInfoOf } from '../../auction/standby/info.ts';
 import { volumesWantingStandby } from '../../auction/standby/sets.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 export const standbyLateProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
   for (const volume of volumesWantingStandby(state, service)) {

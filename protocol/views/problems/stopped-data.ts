@@ -2,13 +2,14 @@
 
 import { serviceVolumes } from '../../auction/slots/stopped-data.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { hostBody, hostName, liveHosts } from '../../membership/verdict/view.ts';
 import { volumeHome } from '../../model/volumes/home.ts';
 import { lostHostName } from '../../model/volumes/lost.ts';
 import { isRemoteVolume } from '../../model/volumes/of-slot.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { recoveryAdvice } from './data-fixes.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 function whyGone(state: State, volume: string): string | null {
   if (lostHostName(state, volume) !== null) return 'is lost, and is waiting for a restore';

@@ -2,9 +2,9 @@
 
 import type { Fix, Problem } from '../../base/contract/problems.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { isStopped, type Service } from '../../model/services/read.ts';
 import { neededServices } from './address-health.ts';
-import { shoalCommand } from './finding.ts';
 
 export const startFix = ({ name }: Service): Fix => ({
   command: shoalCommand('start', name),

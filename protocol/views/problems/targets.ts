@@ -1,10 +1,11 @@
 /** A target of alerts does not take its messages. */
 
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { loadObjects } from '../../model/objects/store.ts';
 import { alertTargetType } from '../../model/objects/types/target.ts';
 import { type DutySubject, dutyTurns } from '../../rows/records/duty.ts';
-import { type ProblemCheck, shoalCommand } from './finding.ts';
+import type { ProblemCheck } from './finding.ts';
 
 /** the type of the duty that sends to one target */
 export const DELIVERY_DUTY_TYPE = 'delivery';

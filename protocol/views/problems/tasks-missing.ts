@@ -3,6 +3,7 @@
 import type { TaskInfo } from '../../base/contract/services.ts';
 import { slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { fixWithoutCommand } from '../../base/words/fixes.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { volumeToFailOver } from '../../model/volumes/standbys.ts';
@@ -13,7 +14,6 @@ import {
   type ProblemCheck,
   runningCountText,
   severityOf,
-  shoalCommand,
   taskStateText,
 } from './finding.ts';
 import { isTaskLate, missingTasks } from './late.ts';

@@ -4,6 +4,7 @@ import { failedHealthCheckIn } from '../../auction/claims/unhealthy.ts';
 import type { TaskInfo } from '../../base/contract/services.ts';
 import { slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import type { Service } from '../../model/services/read.ts';
 import {
   hasHealthyReplica,
@@ -12,7 +13,7 @@ import {
 } from '../../reconcile/containers/unhealthy.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type ProblemCheck, severityOf, shoalCommand, taskStateText } from './finding.ts';
+import { type ProblemCheck, severityOf, taskStateText } from './finding.ts';
 import { missingTasks } from './late.ts';
 import { failingReleaseFixes } from './rollback-offer.ts';
 

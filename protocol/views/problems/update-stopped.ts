@@ -4,6 +4,7 @@ import { isDeployJob } from '../../auction/jobs/former-runs.ts';
 import { standbySettingsOf } from '../../auction/standby/sets.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { blockedUpdateFixes, blockedUpdateMessage } from '../../base/words/held-back.ts';
 import { rollbackFix } from '../../base/words/rollback.ts';
 import type { Service } from '../../model/services/read.ts';
@@ -17,7 +18,6 @@ import {
   type ProblemCheck,
   runningCountText,
   severityOf,
-  shoalCommand,
   taskStateText,
 } from './finding.ts';
 import { isTaskHindered } from './late.ts';

@@ -5,6 +5,7 @@ import { isCommandOfFixes } from '../../base/formats/problem-groups.ts';
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { isDrained, liveHosts } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
 import { failoverArgOfVolume } from '../../model/volumes/failover-name.ts';
@@ -16,7 +17,7 @@ import { lostVolumeOfTask } from '../../model/volumes/recoveries.ts';
 import { bestStandby, volumeToFailOver, willAutoFailOver } from '../../model/volumes/standbys.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { bringHostBackFix, dataHostsOfTask, recoveryAdvice } from './data-fixes.ts';
-import { type NonEmptyFixes, type ProblemCheck, severityOf, shoalCommand, taskStateText } from './finding.ts';
+import { type NonEmptyFixes, type ProblemCheck, severityOf, taskStateText } from './finding.ts';
 import { missingTasks } from './late.ts';
 
 const isUnusable = (state: State, home: HostId | null): boolean =>

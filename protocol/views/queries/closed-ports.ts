@@ -14,7 +14,7 @@ import { mayServeHttp, usuallyServesHttp } from '../../base/formats/web-port.ts'
 import { MAX_LISTEN_PORTS } from '../../base/reasons/reason.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
-import { shellQuote } from '../../base/text/shell-word.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { type Millis, nanosToMs } from '../../base/time.ts';
 import { clampToPast } from '../../membership/verdict/past.ts';
 import { isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
@@ -105,7 +105,7 @@ function advice(service: Service, route: DomainRoute, listening: number[] = []):
   if (port === undefined) return ': check the port, and that the program listens on 0.0.0.0';
   const corrected = routeText({ ...route, port });
   const fix = domainsAddedByCommand(service).includes(routeKey(route))
-    ? `run \`shoal domain add ${service.name} ${shellQuote(corrected)}\``
+    ? `run \`${shoalCommand('domain', 'add', service.name, corrected)}\``
     : `write \`${DOMAINS_LABEL}: ${corrected}\``;
   return `, only on ${shortList(listening.map(String), 5)}: ${fix}, or raise start_period if it opens the port later`;
 }

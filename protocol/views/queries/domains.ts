@@ -5,7 +5,7 @@ import type { KnownDomain } from '../../base/contract/state.ts';
 import { accessRuleText, formatAccessRule } from '../../base/formats/access.ts';
 import { isWildcardDomain, routeKey } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
-import { shellQuote } from '../../base/text/shell-word.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { isoText, MAX_DATE_MS, type Millis } from '../../base/time.ts';
 import { stoppedMessage } from '../../base/words/stopped.ts';
 import { hostName, liveHosts } from '../../membership/verdict/view.ts';
@@ -135,7 +135,7 @@ export function routeFaults(state: State, route: ServiceRoute): string[] {
   if (isStopped(service)) return [stoppedMessage(service.name)];
   return serviceInfo(state, service).running > 0 && !backendOf(state, service.id, port)?.isFlat
     ? [`the tasks of ${service.name} are not on the overlay network: publish their port ${port}`]
-    : [`no task of ${service.name} is accepting requests: \`shoal ps ${service.name}\` shows why`];
+    : [`no task of ${service.name} is accepting requests: \`${shoalCommand('ps', service.name)}\` shows why`];
 }
 
 const endText = (wall: Millis, { notAfter }: TlsCertificate): string =>
@@ -143,7 +143,7 @@ const endText = (wall: Millis, { notAfter }: TlsCertificate): string =>
 
 function certificateFaults(state: State, name: string, certificate: TlsCertificate | null): string[] {
   const { wall } = state;
-  const command = `\`shoal domain cert '${name}' CHAIN KEY\``;
+  const command = `\`${shoalCommand('domain', 'cert', name, 'CHAIN', 'KEY')}\``;
   if (!certificate)
     return isWildcardDomain(name) && !publicZoneOf(state, name)
       ? [
@@ -163,7 +163,7 @@ function orderFaults(state: State, name: string): string[] {
   const order = acmeOrderOf(state, ordered);
   if (!order?.fault) return [];
   const sooner =
-    order.limitedUntil > state.wall ? '' : `, or now with \`shoal domain retry ${shellQuote(name)}\``;
+    order.limitedUntil > state.wall ? '' : `, or now with \`${shoalCommand('domain', 'retry', name)}\``;
   return [
     `${describeOrderFault(order)} (next try on ${utcMinuteText(nextAcmeRequestAt(state, ordered))}${sooner})`,
   ];

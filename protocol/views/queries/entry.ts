@@ -3,23 +3,26 @@
  * on other hosts.
  */
 
+import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { hasProxy } from '../../membership/verdict/proxies.ts';
 import { isAtOtherSite } from '../../membership/verdict/sites.ts';
 import { displayedAddress, hostBody, hostName, liveHosts } from '../../membership/verdict/view.ts';
 import { INGRESS_PORTS_FEATURE } from '../../model/services/needs.ts';
+import { ingressPortsOf } from '../../model/services/parts.ts';
 import { certificateOf } from '../../network/domains/documents.ts';
 import { domainsOf } from '../../network/domains/routes.ts';
 import { backendOf } from '../../network/overlay/backends.ts';
 import { ingressPortsToOpen } from '../../network/overlay/ingress-ports.ts';
+import { hostOpensPort } from '../../network/overlay/port-hosts.ts';
 import { hostAtUnreachedSite } from './tunnels.ts';
 
 /** A host tries itself and the next hosts, so that the work does not grow with the square of their number. */
 const MAX_HOSTS = 5;
 
 export interface IngressTests {
-  /** this host first */
-  hosts: { name: string; address: string; hasPorts: boolean; hasProxy: boolean }[];
+  /** this host first; `closed`: the ports that a host keeps closed to this one */
+  hosts: { name: string; address: string; hasPorts: boolean; hasProxy: boolean; closed?: number[] }[];
   /** TCP ports that are open on every host and have tasks */
   ports: { port: number; target: number }[];
   /** serial: of the certificate; null: the name has none */
@@ -29,6 +32,13 @@ export interface IngressTests {
   /** one line for each port or domain that is left out, since it leads into a tunnel that is down */
   cutOff?: string[];
 }
+
+const closedPortsOf = (state: State, host: HostId): number[] =>
+  [...state.services.values()].flatMap(({ spec }) =>
+    ingressPortsOf(spec)
+      .filter((port) => port.Protocol !== 'udp' && !hostOpensPort(state, host, spec, port))
+      .map(({ PublishedPort = 0 }) => PublishedPort),
+  );
 
 export function ingressTests(state: State): IngressTests {
   // The address of a host at another site may belong to a stranger here (rule V32).
@@ -52,6 +62,7 @@ export function ingressTests(state: State): IngressTests {
       address: displayedAddress(state, host)?.address ?? '',
       hasPorts: hostBody(state, host)?.meets?.includes(INGRESS_PORTS_FEATURE) ?? false,
       hasProxy: hasProxy(state, host),
+      closed: host === state.self ? [] : closedPortsOf(state, host),
     })),
     ports: (ingressPortsToOpen(state) ?? []).filter(
       ({ protocol, port, to }) => protocol === 'tcp' && isReached(`port ${port}`, to[0]),

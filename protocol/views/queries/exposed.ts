@@ -2,7 +2,7 @@
 
 import type { FileKind } from '../../base/contract/files.ts';
 import type { State } from '../../base/state.ts';
-import { shellQuote } from '../../base/text/shell-word.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { exposedAlertTargets, objectsExposedToRemoved } from '../../model/objects/exposed.ts';
 import { allFileVersions } from '../../model/objects/files/versions.ts';
 import { publicZoneType } from '../../model/objects/types/dns-zone.ts';
@@ -27,11 +27,11 @@ export const exposedSecretWarnings = (state: State): string[] => [
   }),
   ...exposedAlertTargets(state).map(
     ({ name, hosts }) =>
-      `${removed(hosts)} could read the URL of the alert target ${name}: give it a new one with \`shoal notify add --name ${name}\``,
+      `${removed(hosts)} could read the URL of the alert target ${name}: give it a new one with \`${shoalCommand('notify', 'add', '--name', name)}\``,
   ),
   ...objectsExposedToRemoved(state, publicZoneType).map(
     ({ name, hosts }) =>
-      `${removed(hosts)} could read the key of the zone ${name}: revoke it, and set a new one with \`shoal domain zone add ${name}\``,
+      `${removed(hosts)} could read the key of the zone ${name}: revoke it, and set a new one with \`${shoalCommand('domain', 'zone', 'add', name)}\``,
   ),
   ...objectsExposedToRemoved(state, meshBackupKeyType).map(
     ({ hosts }) =>
@@ -40,15 +40,15 @@ export const exposedSecretWarnings = (state: State): string[] => [
 ];
 
 function adviceFor(state: State, kind: FileKind, name: string): string {
-  const word = shellQuote(name);
   if (kind === 'secret' && isBackupPassword(state, name))
-    return `the backup password ${name}: first change it in the repository with \`restic key passwd\`, or shoal is locked out, and then run \`shoal secret set ${word}\``;
-  if (kind === 'secret') return `the secret ${name}: give it a new value with \`shoal secret set ${word}\``;
+    return `the backup password ${name}: first change it in the repository with \`restic key passwd\`, or shoal is locked out, and then run \`${shoalCommand('secret', 'set', name)}\``;
+  if (kind === 'secret')
+    return `the secret ${name}: give it a new value with \`${shoalCommand('secret', 'set', name)}\``;
   if (kind === 'login')
-    return `the login for ${name}: change its password or token, and run \`shoal login ${word}\``;
+    return `the login for ${name}: change its password or token, and run \`${shoalCommand('login', name)}\``;
   const remedy =
     readAcmeDocument(state, 'certificate', name)?.authority === null
-      ? `store one with a new key using \`shoal domain cert ${word} CHAIN KEY\``
+      ? `store one with a new key using \`${shoalCommand('domain', 'cert', name, 'CHAIN', 'KEY')}\``
       : 'shoal orders a new one as long as a service has the domain, see `shoal domain ls`';
   return `the key of the certificate of ${name}: ${remedy}`;
 }

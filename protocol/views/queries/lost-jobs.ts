@@ -8,6 +8,7 @@ import { jobsMissingFromData, type VolumeRewind } from '../../auction/standby/ol
 import { currentJobRuns, isJobRerunDue, jobAffectsVolume } from '../../auction/standby/repeat-jobs.ts';
 import { hasEndedBadly } from '../../auction/start-order/awaited.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { type Hlc, hlcWall, type Millis } from '../../base/time.ts';
 import { isOneOff, type Service } from '../../model/services/read.ts';
 import { servicesUsingVolume } from '../../model/volumes/of-slot.ts';
@@ -36,7 +37,7 @@ export function jobsAfterDataLoss(state: State, loss: Loss): LostJobs {
   const found: LostJobs = { repeating: [], repeated: [], failed: [], named: [] };
   for (const service of servicesNear(state, loss.volumes)) {
     const job = service.name;
-    const command = `shoal update --force ${job}`;
+    const command = shoalCommand('update', '--force', job);
     if (isRepeatedFor(state, service, loss)) {
       const why = whyFailed(state, service);
       if (why !== null) found.failed.push({ job, why, command });
@@ -57,7 +58,7 @@ export const olderDataWarnings = (state: State, data: readonly VolumeRewind[]): 
     .sort()
     .map(
       (job) =>
-        `that data is from before the job ${job} ran, so the services may fail until you run \`shoal update --force ${job}\``,
+        `that data is from before the job ${job} ran, so the services may fail until you run \`${shoalCommand('update', '--force', job)}\``,
     ),
   ...newerValueWarnings(state, data),
 ];

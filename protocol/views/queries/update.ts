@@ -24,6 +24,7 @@ import type { ServiceInfo } from '../../base/contract/api.ts';
 import type { UpdateBlockingTask } from '../../base/contract/services.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import type { Millis } from '../../base/time.ts';
 import { blockedUpdateMessage } from '../../base/words/held-back.ts';
 import { clockOffset } from '../../membership/verdict/clocks.ts';
@@ -127,7 +128,7 @@ function isAwaitedToListen({ holder, older }: SlotView): boolean {
 function formerRunText(state: State, service: Service, { row }: ClaimEntry): string {
   const run = `the previous run on ${hostName(state, row.origin)}`;
   if (isForcedUpdate(state, service)) return `stopping ${run}`;
-  return `waiting for ${run} to finish; if it hangs, \`shoal update --force ${service.name}\` stops it`;
+  return `waiting for ${run} to finish; if it hangs, \`${shoalCommand('update', '--force', service.name)}\` stops it`;
 }
 
 function stepOf(

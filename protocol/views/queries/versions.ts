@@ -12,7 +12,7 @@ import { isoText } from '../../base/time.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import type { ContainerSetup } from '../../model/services/changes.ts';
 import { describeContainerChanges, describeSpecChanges } from '../../model/services/changes.ts';
-import { specDifferences } from '../../model/services/differences.ts';
+import { differencesOfNames, specDifferences } from '../../model/services/differences.ts';
 import type { Service } from '../../model/services/read.ts';
 import { withReleaseSettings } from '../../model/services/release-settings.ts';
 import { serviceVersions } from '../../model/services/releases/numbers.ts';
@@ -79,9 +79,10 @@ function lossOfRollback(state: State, service: Service, spec: ServiceSpec): Part
 
 export function detailedHistory(state: State, service: Service, right: Right): ServiceVersionInfo[] {
   const versions = serviceVersions(state, service.id);
-  // Only an admin gets the values of environment variables (rule A5).
   const compare = (before: ServiceSpec | undefined, after: ServiceSpec): SpecDifference[] =>
-    specDifferences(before, after, { hidesVariables: right !== 'admin' });
+    right === 'read'
+      ? differencesOfNames(before, after)
+      : specDifferences(before, after, { hidesVariables: right !== 'admin' });
   const anonymous = desiredSlots(state, service).flatMap((slot) =>
     anonymousVolumesOf(state, slot).filter(({ isFormer }) => !isFormer),
   );

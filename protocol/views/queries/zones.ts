@@ -5,6 +5,7 @@ import type { DnsRecordStatus, DnsZoneInfo } from '../../base/contract/zones.ts'
 import { PUBLIC_ADDRESS_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { isoText } from '../../base/time.ts';
 import { foreignDnsRecordsNote } from '../../base/words/zones.ts';
 import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
@@ -29,7 +30,7 @@ import {
   zoneDutyStatus,
 } from '../../network/domains/zones/zone.ts';
 
-export const NO_PUBLIC_ADDRESS_FAULT = `no host has a public address: set one for each host with \`shoal host label HOST ${PUBLIC_ADDRESS_LABEL}=ADDRESS\``;
+export const NO_PUBLIC_ADDRESS_FAULT = `no host has a public address: set one for each host with \`${shoalCommand('host', 'label', 'HOST', `${PUBLIC_ADDRESS_LABEL}=ADDRESS`)}\``;
 
 const WHY_OUT: Partial<Record<DnsFitness, string>> = {
   doubted: 'it is not alive',
@@ -42,7 +43,7 @@ const WHY_OUT: Partial<Record<DnsFitness, string>> = {
 function whyOut(state: State, memory: PublicZoneMemory, host: HostId): string | null {
   const addresses = publicAddressesOf(state, host);
   if (addresses.length === 0)
-    return `it has no public address; set one with \`shoal host label ${hostArgument(state, host)} ${PUBLIC_ADDRESS_LABEL}=ADDRESS\``;
+    return `it has no public address; set one with \`${shoalCommand('host', 'label', hostArgument(state, host), `${PUBLIC_ADDRESS_LABEL}=ADDRESS`)}\``;
   if (dnsCacheLeftMs(state, memory, host) === null) return null;
   if (isShuttingDown(state, host)) return 'it is rebooting or shut down';
   const why = WHY_OUT[hostDnsFitness(state, host)];

@@ -1,6 +1,6 @@
 /** The risk that a user's key is about to expire, or has expired. */
 import type { State } from '../../base/state.ts';
-import { shellQuote } from '../../base/text/shell-word.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { knownUsers } from '../../model/objects/users.ts';
 import { scheduleNow } from '../../model/schedules/ticks.ts';
 
@@ -13,5 +13,5 @@ export const sshKeyExpiryRisk = {
       until !== null && Math.abs(until - scheduleNow(state)) < NOTICE_MS ? name : [],
     ),
   text: (users: string): string => `the SSH key of ${users} expires within two weeks, or has just expired`,
-  fix: ([user = '']: string[]): string => `shoal user update ${shellQuote(user)} --expires 180d`,
+  fix: ([user = '']: string[]): string => shoalCommand('user', 'update', user, '--expires', '180d'),
 };

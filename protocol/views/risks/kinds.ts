@@ -6,10 +6,9 @@ import { misplacedTasks } from '../../auction/placement/misplaced.ts';
 import { desiredSlots, runningClaims } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
 import { DOMAIN_ACCESS_LABEL, DOMAINS_LABEL } from '../../base/formats/labels.ts';
-import { isPublicIpv4 } from '../../base/formats/public-address.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
-import { displayedAddress, hostName, presentHosts } from '../../membership/verdict/view.ts';
+import { hostName } from '../../membership/verdict/view.ts';
 import { meshBackupOf } from '../../model/objects/mesh-backup.ts';
 import { loadObjects } from '../../model/objects/store.ts';
 import { alertTargetType } from '../../model/objects/types/target.ts';
@@ -27,7 +26,6 @@ import {
 } from '../../model/volumes/of-slot.ts';
 import { splitSourcesOf } from '../../model/volumes/sharing.ts';
 import { oldProxyFault, PROXY_UPDATE_COMMAND } from '../../network/domains/old-proxy.ts';
-import { isMeshEncryptionOn } from '../../network/overlay/encrypted.ts';
 import { backedUpVolumeNames, backupContents } from '../backups/contents.ts';
 import { backupPlans } from '../backups/plans.ts';
 import { unseenProjectChanges } from '../problems/outdated-files.ts';
@@ -183,18 +181,6 @@ export const RISKS: Record<string, Kind> = {
     text: (tasks) =>
       `the host of ${tasks} does not meet the service's constraints, so a replacement container may have nowhere to run`,
     fix: 'shoal host label HOST KEY=VALUE',
-  },
-  'plain-network': {
-    subjects(state) {
-      const hosts = presentHosts(state);
-      return ofMesh(
-        !isMeshEncryptionOn(state) &&
-          hosts.length > 1 &&
-          hosts.some((host) => isPublicIpv4(displayedAddress(state, host)?.address ?? '')),
-      );
-    },
-    text: () => 'container traffic between public addresses is not encrypted',
-    fix: 'shoal network encrypt on',
   },
   'key-expires': sshKeyExpiryRisk,
   'old-proxy': {

@@ -4,6 +4,7 @@ import { whyCannotRunVolumeTasks } from '../../auction/placement/volume-users.ts
 import type { AdvisedMove } from '../../auction/standby/together.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { hostArgument, liveHosts } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
 import {
@@ -61,6 +62,6 @@ export const scatteredDataRisk = {
   fix: (volumes: string[], state: State): string =>
     colocationMoves(state, [...state.services.values()])
       .filter(({ volume }) => volumes.includes(volume))
-      .map(({ volume, to }) => `shoal volume move ${volume} --to ${hostArgument(state, to)}`)
+      .map(({ volume, to }) => shoalCommand('volume', 'move', volume, '--to', hostArgument(state, to)))
       .join(' && '),
 };

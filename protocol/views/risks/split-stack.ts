@@ -15,7 +15,7 @@ import { tasksMovingWith, whyCannotRunVolumeTasks } from '../../auction/placemen
 import { isBindPath } from '../../base/formats/folder.ts';
 import { STACK_SITE_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
-import { shellQuote } from '../../base/text/shell-word.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { hasSites } from '../../membership/verdict/sites.ts';
 import { hostArgument, liveHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
@@ -40,7 +40,7 @@ export function moveCommandsToSite(state: State, volumes: readonly VolumeSite[],
         !refuseUnmovable(state, folders, [host, one]) &&
         !whyCannotRunVolumeTasks(state, one, users, folders),
     );
-    if (to) commands.push(`shoal volume move ${shellQuote(volume)} --to ${hostArgument(state, to)}`);
+    if (to) commands.push(shoalCommand('volume', 'move', volume, '--to', hostArgument(state, to)));
   }
   return commands;
 }
@@ -83,14 +83,14 @@ function fix(stacks: string[], state: State): string {
     (one) => stacks.includes(subjectOf(one)) && !isOneOff(one),
   );
   const [missing] = services.flatMap((service) => missingSite(state, service) ?? []);
-  if (missing) return `shoal host add USER@HOST --site ${shellQuote(missing)}`;
+  if (missing) return shoalCommand('host', 'add', 'USER@HOST', '--site', missing);
   const moves = services.flatMap((service) => {
     const { away, site } = dataApart(state, service);
     return moveCommandsToSite(state, away, site);
   });
   if (moves.length > 0) return [...new Set(moves)].join(' && ');
   const stray = services.find((service) => hasLastingStray(state, service));
-  return stray ? `shoal why ${stray.name}` : 'shoal volume ls';
+  return stray ? shoalCommand('why', stray.name) : 'shoal volume ls';
 }
 
 export const stackAcrossSitesRisk = {

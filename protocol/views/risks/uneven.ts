@@ -14,7 +14,7 @@ import {
 } from '../../auction/placement/rank.ts';
 import { preferredSite } from '../../auction/placement/stack-site.ts';
 import type { State } from '../../base/state.ts';
-import { shellQuote } from '../../base/text/shell-word.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import { colocationLeader } from '../../model/services/groups.ts';
 import { hasJobMode, type Service } from '../../model/services/read.ts';
@@ -80,7 +80,7 @@ function missingMoves(state: State, services: readonly Service[]): Move[] {
 
 function adviceFor(state: State, { service, item, from, to }: Move): { reason: string; fix: string } {
   const target = hostName(state, to.host);
-  const fix = `shoal update --force ${shellQuote(service.name)}`;
+  const fix = shoalCommand('update', '--force', service.name);
   const obstacle = obstacleOn(to, item);
   if (obstacle !== null)
     return {
@@ -89,7 +89,7 @@ function adviceFor(state: State, { service, item, from, to }: Move): { reason: s
     };
   const [volume] = slotVolumes(state, service, item.slot);
   const withData = 'its replicas stay with their data';
-  if (volume) return { reason: withData, fix: `shoal volume move ${shellQuote(volume.name)} --to ${target}` };
+  if (volume) return { reason: withData, fix: shoalCommand('volume', 'move', volume.name, '--to', target) };
   const [untouched] = inheritedAnonymousVolumes(state, item.slot);
   if (untouched)
     return { reason: withData, fix: `if ${untouched.path} holds no data, add \`tmpfs: ${untouched.path}\`` };

@@ -5,6 +5,7 @@
 
 import type { ServiceMode, ServiceSpec, TaskTemplate, UpdateConfig } from '../../base/contract/spec.ts';
 import {
+  ENCLOSED_LABEL,
   INTERNAL_NETWORK_OPTION,
   MESH_DOCKER_SOCKET_LABEL,
   NETWORK_MODE_LABEL,
@@ -16,12 +17,17 @@ import { attachmentsOf, networksOf } from '../../model/services/attachments.ts';
 import { withoutAutoAssignedPorts } from '../../model/services/chosen-ports.ts';
 import { isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
 import { concurrencyOf, hasJobMode, isGlobal, portsOf, replicasOf } from '../../model/services/read.ts';
+import { withSpecLabels } from '../../model/services/write.ts';
 import { BUILT_IN_NETWORKS } from './networks.ts';
 import { swarmIdFromName } from './objects.ts';
 
 /** Older clients look for networks beside the task template, newer ones in it. */
 export function swarmSpec(state: State, stored: ServiceSpec): ServiceSpec {
-  const spec = withoutAutoAssignedPorts(stored);
+  // Each deploy writes this label again, and Terraform would keep trying to remove it.
+  const shown = stored.Labels?.[ENCLOSED_LABEL]
+    ? withSpecLabels(stored, { [ENCLOSED_LABEL]: undefined })
+    : stored;
+  const spec = withoutAutoAssignedPorts(shown);
   const attachments = swarmAttachments(state, spec);
   const Networks = attachments.length > 0 ? attachments : undefined;
   const task = swarmTaskTemplate(state, spec.TaskTemplate);

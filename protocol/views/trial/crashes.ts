@@ -7,6 +7,7 @@ import { wantedVersionClaims } from '../../auction/slots/rollout-rows.ts';
 import { desiredSlots } from '../../auction/slots/slots.ts';
 import type { Finding } from '../../base/contract/findings.ts';
 import type { State } from '../../base/state.ts';
+import { shoalCommand } from '../../base/text/shell-word.ts';
 import { hlcOfStamp, type Millis } from '../../base/time.ts';
 import { clampToPast } from '../../membership/verdict/past.ts';
 import type { Service } from '../../model/services/read.ts';
@@ -120,7 +121,7 @@ export function cleanExitWarnings(state: State, service: Service): Pick<Finding,
     .flatMap((slot) => wantedVersionClaims(state, service, slot))
     .map(({ body }) => (body.finished ? 0 : (body.lastExit?.cleanEnds ?? 0)));
   if (counts.every((count) => count < 2)) return [];
-  const text = `${name} keeps exiting with code 0, and is restarted each time: if that is not intended, see \`shoal logs --previous ${name}\``;
+  const text = `${name} keeps exiting with code 0, and is restarted each time: if that is not intended, see \`${shoalCommand('logs', '--previous', name)}\``;
   return [{ kind: 'clean-exits', text }];
 }
 
@@ -135,6 +136,6 @@ export function firstStartCrashWarnings(state: State, service: Service): Finding
     .flatMap(({ body }) => body.fillCrash ?? [])
     .find(({ at }) => state.wall - clampToPast(state, at) < state.config.tunables.trialMs);
   if (!crash) return [];
-  const text = `${name} crashed during its first start on the new volume ${crash.volume} (${crash.text}), so that may be only partly filled: check its data and \`shoal logs --previous ${name}\`, because databases do not run their init scripts again`;
+  const text = `${name} crashed during its first start on the new volume ${crash.volume} (${crash.text}), so that may be only partly filled: check its data and \`${shoalCommand('logs', '--previous', name)}\`, because databases do not run their init scripts again`;
   return [{ kind: 'partly-filled', subject: { type: 'service', name }, level: 'warning', text }];
 }

@@ -117,7 +117,7 @@ export const shoalOf = ({ other, otherHosts, isTraced }: Agents): Program => ({
   ping: (host) => api(host).call('GET /ping', {}),
   async init(first) {
     await tell(first, 'init');
-    const invite = await tell(first, 'invite');
+    const invite = await tell(first, 'invite', '--uses', '10000');
     return (host) => tell(host, 'join', invite);
   },
   async countAlive(host) {

@@ -272,7 +272,7 @@ try {
   const [ant, bee, cat] = hosts as [Host, Host, Host];
 
   shoal(ant, 'init');
-  const invite = shoal(ant, 'invite', '--expires', '7000d').trim();
+  const invite = shoal(ant, 'invite', '--expires', '7000d', '--uses', '100').trim();
   for (const host of [bee, cat]) shoal(host, 'join', invite);
   await until('all see three hosts', async () =>
     hosts.every((host) => shoal(host, 'hosts').split('alive').length === 4),

@@ -32,7 +32,7 @@ const DETAILS: Partial<Record<Flag, string>> = {
   network:
     '`host-gw` uses plain routes between hosts on one link. With `none`, names lead to published ports.',
   'network-range': `A private IPv4 range of /${RANGE_PREFIX_LIMITS.min} to /${RANGE_PREFIX_LIMITS.max}.`,
-  mtu: 'The overlay network takes 50 bytes of it. See [MTU](../guides/connect-services.md#change-the-mtu-or-address-range).',
+  mtu: 'The overlay network takes 60 bytes of it, or 50 without encryption. See [MTU](../guides/connect-services.md#change-the-mtu-or-address-range).',
 };
 
 /** A test gives this file to the agent's reader. */

@@ -111,7 +111,7 @@ const introduction = (): Blocks => [
 const rights = (): Blocks => [
   '## Rights',
   'Each route needs the right `read`, `deploy` or `admin`. A client of the socket has `admin`, and [a user](../guides/users-and-security.md) has its role, for its stacks. ' +
-    'A caller with `read` changes nothing, and sees environment variables without values, as `NAME=`. ' +
+    'A caller with `read` changes nothing, and sees the values of settings as `(hidden)` and variables as `NAME=`. Of other stacks, a user gets only names, images, ports, states and times. ' +
     '[Users and security](../guides/users-and-security.md#add-a-user) says what else it sees. Two headers apply here and in the Docker Engine API:',
   table(
     ['header', 'effect'],

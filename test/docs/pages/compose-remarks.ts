@@ -55,7 +55,7 @@ export const REMARKS: Record<string, Record<string, string>> = {
     network_mode: TOGETHER,
     networks: NETWORKS,
     pid: TOGETHER,
-    ports: `\`"8080:80"\` opens on every host. ${see('Publish a port', 'connect-services.md#publish-a-port')}`,
+    ports: `\`"8080:80"\` opens on every host that the constraints and site allow. ${see('Publish a port', 'connect-services.md#publish-a-port')}`,
     profiles: WHICH_FILES,
     pull_policy: see('Pull from a registry', 'images.md#pull-from-a-registry'),
     restart: `Without this key a service restarts whenever it exits. After \`shoal compose up\`, one without \`deploy\` has finished when it exits with code 0. ${RESTARTS}`,
@@ -91,7 +91,7 @@ export const REMARKS: Record<string, Record<string, string>> = {
     'volumes[].x-shoal': 'See [x-shoal](labels.md#x-shoal-of-a-bind-mount).',
   },
   Networks: {
-    driver_opts: `Only \`encrypted\`. ${see('Require encryption for a stack', 'firewalls-and-encryption.md#require-encryption-for-a-stack')}`,
+    driver_opts: `Only \`encrypted\`, and Docker's \`host_binding_ipv4\`. ${see('Require encryption for a stack', 'firewalls-and-encryption.md#require-encryption-for-a-stack')}`,
     external: see('Connect two stacks', 'connect-services.md#connect-two-stacks'),
   },
   Volumes: {

@@ -43,7 +43,7 @@ const PROBLEMS: Record<ProblemKind, string> = {
     'The overlay network loses large packets between two hosts. Each path is tried once a minute.',
   'cut-off': 'Encryption is on, and a host cannot encrypt. Its containers reach no other host.',
   unencrypted:
-    'Encryption is on and a pair of hosts has not changed over within 20 s, or it is off and the network of a service asks for it.',
+    'A pair of hosts has made no WireGuard handshake within 20 s, or a host lacks WireGuard, so traffic is still unencrypted. Or encryption is off, and the network of a service asks for it.',
   'tasks-missing':
     'A service runs too few tasks. A task that starts without a failure has 60 s for each step before it counts.',
   crashing:
@@ -63,6 +63,8 @@ const PROBLEMS: Record<ProblemKind, string> = {
   'container-replaced': "A task's container did not start again after a crash, so the task has a new one.",
   'job-failed': 'A job, or a service that is never restarted, has ended with an error.',
   'service-fault': 'An older service has the name or the published port of this one.',
+  'port-closed': 'A service runs, but no live host opens its published port.',
+  'socket-refused': 'A `docker.sock` that is mounted with `:ro` has refused a request.',
   'update-stopped':
     'An update has paused or waits for a replica that is down, or its new task fails or finds no host.',
   'backup-unusable':

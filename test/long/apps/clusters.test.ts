@@ -48,7 +48,7 @@ services:
     deploy: {replicas: ${replicas}}
   proxy:
     image: haproxy:2.6
-    ports: ["8080:8080"]
+    ports: [{ target: 8080, published: 8080, mode: ingress }]
     configs: [{source: proxy, target: /usr/local/etc/haproxy/haproxy.cfg}]
     deploy: {placement: {constraints: [node.hostname == h1]}}
 configs:

@@ -31,7 +31,8 @@ let shop: Example;
 let customers: Customers;
 
 const shoal = (...args: string[]): Promise<string> => tell(bed.host(1), ...args);
-const join = async (index: number): Promise<string> => tell(bed.host(index), 'join', await shoal('invite'));
+const join = async (index: number): Promise<string> =>
+  tell(bed.host(index), 'join', await shoal('invite', '--yes'));
 const reachesAll = (replicas = 3): Promise<void> => untilAllReached(bed, customers, replicas);
 const runsOn = async (index: number, service: string): Promise<boolean> =>
   (await running(bed, service)).some(({ host }) => host === index);
@@ -82,7 +83,7 @@ describe.skipIf(!ready.ok)('the shop', () => {
       flags: ['--rebalance', 'on'],
       apps: SHOP_APPS,
     });
-    await shoal('init');
+    await shoal('init', '--no-encrypt');
     await join(2);
     shop = copyExample(bed, 'shop');
     await shop.deploy();

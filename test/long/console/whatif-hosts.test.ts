@@ -21,7 +21,7 @@ const stack = (bigBytes: number): string => `services:
   db:
     image: ${WEB_IMAGE}
     volumes: [data:/data]
-    ports: ["5432:80"]
+    ports: [{ target: 80, published: 5432, mode: ingress }]
     deploy: { placement: { constraints: [node.hostname == h2] } }
   edge: { image: ${WEB_IMAGE}, ports: [{ target: 80, published: 8080, mode: host }], deploy: { replicas: 3 } }
   big: { image: ${WEB_IMAGE}, deploy: { replicas: 3, resources: { reservations: { memory: "${bigBytes}" } } } }

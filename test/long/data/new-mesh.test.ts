@@ -10,7 +10,7 @@ import { SHOP_APPS, storedItems } from '../../hosts/apps/shop.ts';
 import { type BackupServer, startSftp } from '../../hosts/backup-servers.ts';
 import { type Bed, BUSYBOX_IMAGE, type Host, prepareImages, raiseBed } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
-import { tell } from '../../hosts/mesh.ts';
+import { initMesh, tell } from '../../hosts/mesh.ts';
 import { visit } from '../../hosts/public/visitor.ts';
 import { prepareResticImage } from '../../hosts/restic.ts';
 import { api, cli, freeName, HEAL_MS, measured, timed } from '../../hosts/scenario.ts';
@@ -74,15 +74,15 @@ describe.skipIf(!available().ok)('a new mesh', () => {
     const old = bed.host(1);
     operator = bed.host(2);
     server = await startSftp(bed);
-    await Promise.all([prepareImages(bed), prepareResticImage(bed), tell(old, 'init')]);
+    await Promise.all([prepareImages(bed), prepareResticImage(bed), initMesh(old)]);
     orders = await runShop(bed, server);
     expect(Object.values(orders)).toEqual(['tea', 'rice', 'salt']);
     await deployBlog(old, server);
     await tell(old, 'exec', 'blog_db', 'sh', '-c', 'echo kept > /data/note');
     await tell(old, 'backups', 'run', 'blog');
     await bed.kill(1);
-    await tell(operator, 'init');
-    await tell(bed.host(3), 'join', await tell(operator, 'invite'));
+    await initMesh(operator);
+    await tell(bed.host(3), 'join', await tell(operator, 'invite', '--yes'));
   });
 
   afterAll(async () => {

@@ -34,7 +34,7 @@ export function postgresFile({
     image: IMAGE,
     environment: { POSTGRES_HOST_AUTH_METHOD: 'trust', POSTGRES_INITDB_ARGS: '--data-checksums' },
     healthcheck: { test: ['CMD', 'pg_isready', ...LOGIN], interval: '1s', start_period: '3m', retries: 60 },
-    ports: [`${PORT}:${PORT}`],
+    ports: [{ target: PORT, published: PORT, mode: 'ingress' }],
     stop_grace_period: '1m',
     volumes: ['data:/var/lib/postgresql/data'],
     ...service,

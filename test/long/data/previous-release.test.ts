@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, BUSYBOX_IMAGE, ok, prepareImages, raiseBed } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
-import { tell } from '../../hosts/mesh.ts';
+import { initMesh, tell } from '../../hosts/mesh.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { formReleasedMesh, prepareRelease, prepareResticImages, upgradeHost } from '../upgrade/released.ts';
 import { folderOf, volumesAt } from './answers.ts';
@@ -128,7 +128,7 @@ describe.skipIf(!ready.ok)('beside a host of the previous release', () => {
     const [fresh, old] = [bed.host(1), bed.host(2)];
     for (const host of [fresh, old]) {
       await tell(host, 'leave', '--force');
-      await tell(host, 'init');
+      await initMesh(host);
     }
     const [to, password] = [join(old.dir, 'repository'), join(fresh.dir, 'password')];
     mkdirSync(to);

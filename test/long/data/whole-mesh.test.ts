@@ -8,7 +8,7 @@ import { shoal } from '../../cli/run.ts';
 import { socketOfKey, usersFlags } from '../../cli/user-socket.ts';
 import { type BackupServer, startS3 } from '../../hosts/backup-servers.ts';
 import { type Bed, BUSYBOX_IMAGE, type Host, prepareImages, raiseBed, WEB_IMAGE } from '../../hosts/bed.ts';
-import { tell } from '../../hosts/mesh.ts';
+import { initMesh, tell } from '../../hosts/mesh.ts';
 import { BIND_TOOLS, type Bind, startBind } from '../../hosts/public/bind.ts';
 import { askOutside, outsideOf } from '../../hosts/public/dns.ts';
 import { untilNamed } from '../../hosts/public/first-address.ts';
@@ -77,7 +77,7 @@ describe.skipIf(!installed.ok)('a mesh with two stacks, a zone and a deployer', 
     const hosts = indexes.map((index) => bed.host(index));
     await Promise.all(hosts.map(({ index, dir }) => bed.startAgent(index, { extraFlags: usersFlags(dir) })));
     const first = hosts[0]!;
-    await tell(first, 'init');
+    await initMesh(first);
     for (const host of hosts.slice(1)) await tell(host, 'join', await tell(first, 'invite'));
     for (const { name, address } of hosts)
       await tell(first, 'host', 'label', name, `shoal.public-address=${address}`);

@@ -314,7 +314,7 @@ describe.skipIf(!ready.ok)('an access rule', () => {
     const file = join(bed.host(1).dir, 'plain.json');
     await shoal('backup', file);
     for (const index of [2, 1]) await tell(bed.host(index), 'leave', '--force');
-    await shoal('init');
+    await shoal('init', '--no-encrypt');
     await cli(bed.host(1), 'restore', file);
     await untilDomain(bed.host(1), 'admin.test', ({ state }) => state === 'ready');
     expect((await ask(1, '/', basic('second'))).status).toBe(503);

@@ -33,7 +33,7 @@ services:
     deploy: { replicas: 3, update_config: { parallelism: 3, order: start-first } }
   api:
     image: ${APP_IMAGE}
-    ports: ["8080:80"]
+    ports: [{ target: 80, published: 8080, mode: ingress }]
     deploy:
       placement: { constraints: [node.hostname == h2] }
       labels: ["shoal.host=shop.test/api, shop.test:50051/shop.Orders"]

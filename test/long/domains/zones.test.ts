@@ -135,7 +135,7 @@ describe.skipIf(!installed.ok)('a zone', () => {
   it('is left alone by a second mesh with the same file', async () => {
     const [records, { index, name, address }] = [await bind.transfer(), live(bed)[0]!];
     await shoal('leave', '--force');
-    await shoal('init');
+    await shoal('init', '--no-encrypt');
     await shoal('domains', 'set', '--image', CADDY_IMAGE);
     await shoal('host', 'label', name, `shoal.public-address=${address}`);
     await shoal('domains', 'zone', 'add', 'z.test', ...bind.flags);

@@ -3,7 +3,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { BUSYBOX_IMAGE, prepareImages, raiseBed, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { dockerIn } from '../../hosts/docker-cli.ts';
-import { tell } from '../../hosts/mesh.ts';
+import { initMesh, tell } from '../../hosts/mesh.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
 
@@ -26,7 +26,7 @@ it.skipIf(!available().ok)(
     const bed = await raiseBed({ name: scene.freeName('e2e-second'), hosts: 2, agents: true });
     onTestFinished(() => bed.down());
     await prepareImages(bed);
-    await tell(bed.host(1), 'init');
+    await initMesh(bed.host(1));
     await scene.deploy(bed, 1, 'home', HOME);
 
     await tell(bed.host(2), 'join', await tell(bed.host(1), 'invite'));

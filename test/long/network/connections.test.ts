@@ -20,9 +20,9 @@ const SERVER = `image: ${APP_IMAGE}, stop_grace_period: 10m`;
 const SHOP = `
 services:
   client: { image: ${BUSYBOX_IMAGE}, deploy: { ${on('== h1')} } }
-  one: { ${SERVER}, ports: ["8080:80"], labels: [shoal.host=one.test], deploy: { ${on('== h2')} } }
+  one: { ${SERVER}, ports: [{ target: 80, published: 8080, mode: ingress }], labels: [shoal.host=one.test], deploy: { ${on('== h2')} } }
   two:
-    { ${SERVER}, ports: ["8081:80"], labels: [shoal.host=two.test], deploy: { mode: global, endpoint_mode: vip, restart_policy: { delay: 8s }, ${on('!= h1')} } }
+    { ${SERVER}, ports: [{ target: 80, published: 8081, mode: ingress }], labels: [shoal.host=two.test], deploy: { mode: global, endpoint_mode: vip, restart_policy: { delay: 8s }, ${on('!= h1')} } }
 `;
 const PRIVATE = `services: { admin: { image: ${WEB_IMAGE}, deploy: { replicas: 3, ${on('== h2')} } } }`;
 const NAMES = ['one.test', 'two.test'];

@@ -26,7 +26,7 @@ it(`${JOINERS} hosts that join at once all get in`, { timeout: 1_200_000 }, asyn
   const others: Host[] = [];
   for (let index = 1; index <= JOINERS; index++) others.push(await started(`h${index}`));
   await on(first, 'init');
-  const invite = await inviteOf(first);
+  const invite = await inviteOf(first, JOINERS);
   const joining = timed(async () => {
     const results = await Promise.all(others.map((host) => on(host, 'join', invite)));
     expect(results.filter(({ code }) => code !== 0)).toEqual([]);

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, ok, prepareImages, raiseBed, WEB_IMAGE } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
-import { doctorAt, eventsAt } from '../../hosts/findings.ts';
+import { doctorAt, eventsAt, problemsAt } from '../../hosts/findings.ts';
 import { tell } from '../../hosts/mesh.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
@@ -58,9 +58,33 @@ describe.skipIf(!available().ok)('two hosts, of which one has no wg at first', (
     await bed.startEngine(1);
   });
 
-  it('only the host with wg makes an encrypted mesh, and the other joins it only by force', async () => {
+  it('the host without wg works alone, and nobody can join it', async () => {
     expect(await shoal(2, 'init', '--encrypt')).toMatchObject(failureWith('wireguard-tools'));
-    await tell(bed.host(1), 'init', '--encrypt');
+    await tell(bed.host(2), 'init');
+    await scene.deploy(bed, 2, 'shop', SHOP);
+    await tell(bed.host(2), 'status');
+    await tell(bed.host(2), 'doctor', '--network');
+    const refused = await shoal(1, 'join', await tell(bed.host(2), 'invite'));
+    expect(refused).toMatchObject(failureWith('h2 has no WireGuard'));
+    await tell(bed.host(2), 'leave', '--force');
+  });
+
+  it('a host whose port is blocked gets no task, and its join ends with 1', async () => {
+    const rule = 'PREROUTING -t raw -p udp --dport 7949 -j DROP';
+    await sh(2, `umount /usr/bin/wg; iptables -I ${rule}`);
+    await tell(bed.host(1), 'init');
+    await scene.deploy(bed, 1, 'shop', SHOP);
+    expect(await shoal(2, 'join', await invite())).toMatchObject(failureWith('UDP 7949'));
+    await poll(() => problemsAt(bed.host(1))).toContain('cut-off h2');
+    expect(await running(bed, 'shop_db')).toMatchObject([{ host: 1 }]);
+    await sh(2, `iptables -D ${rule}`);
+    await poll(() => running(bed, 'shop_db')).toHaveLength(2);
+    for (const host of [2, 1]) await tell(bed.host(host), 'leave', '--force');
+    await sh(2, 'mount --bind /dev/null /usr/bin/wg');
+  });
+
+  it('the host without wg joins a new mesh only by force', async () => {
+    await tell(bed.host(1), 'init');
     expect(await shoal(2, 'join', await invite())).toMatchObject(failureWith('wireguard-tools'));
     const forced = await shoal(2, 'join', '--force', await invite());
     expect(forced).toMatchObject({ code: 0, err: expect.stringContaining('wireguard-tools') });
@@ -105,14 +129,16 @@ describe.skipIf(!available().ok)('two hosts, of which one has no wg at first', (
   it('restore the setting before the services, or no service', async () => {
     await tell(bed.host(1), 'backup', file('mesh.json'));
     for (const host of [2, 1]) await tell(bed.host(host), 'leave', '--force');
-    await sh(1, 'mount --bind /dev/null /usr/bin/wg');
+    const restart = (...extraFlags: string[]) =>
+      bed.stopAgent(1).then(() => bed.startAgent(1, { extraFlags }));
+    await restart('--network', 'none');
     await tell(bed.host(1), 'init');
     for (const flags of [['--dry-run'], []]) {
       const { code, out, err } = await shoal(1, 'restore', ...flags, file('mesh.json'));
       expect([code, out + err]).toEqual([1, expect.stringContaining('shoal network encrypt off')]);
     }
     expect(await scene.servicesAt(bed.host(1))).toEqual([]);
-    await sh(1, 'umount /usr/bin/wg');
+    await restart();
     await shoal(1, 'restore', file('mesh.json'));
     expect(await networks()).toMatchObject(ENCRYPTED_NETWORKS);
   });

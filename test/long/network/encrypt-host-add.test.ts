@@ -1,5 +1,4 @@
-// `shoal host add` encrypts a new mesh on public addresses, and installs WireGuard's programs. A stand-in
-// plays apt-get.
+// `shoal host add` encrypts a new mesh, and installs WireGuard's programs. A stand-in plays apt-get.
 
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -12,46 +11,37 @@ import { available } from '../../hosts/setup.ts';
 import { PACK_MS } from '../upgrade/released.ts';
 import { makeLaptop, makeServer, withoutSshd } from '../upgrade/ssh-hosts.ts';
 
-/** This range is for examples, and stays on the bed's bridge. */
-const publicOf = (host: number): string => `203.0.113.${host}`;
-
 const WITHOUT_WG = `set -e
 mount --bind /dev/null /usr/bin/wg
 printf '#!/bin/sh\\ncase "$*" in *install*wireguard-tools) umount /usr/bin/wg ;; esac\\n' >/usr/local/bin/fake-apt
 chmod +x /usr/local/bin/fake-apt
 mount --bind /usr/local/bin/fake-apt /usr/bin/apt-get`;
 
-describe.skipIf(!available().ok || withoutSshd !== undefined)('two bare hosts with public addresses', () => {
+describe.skipIf(!available().ok || withoutSshd !== undefined)('two bare hosts', () => {
   let bed: Bed;
   let laptop: Laptop;
   const shoal = (...args: string[]) =>
     run([join(REPO, 'cli/shoal'), ...args], { timeoutMs: PACK_MS, env: laptop.env });
   const checkup = async (): Promise<NetworkCheckInfo> => JSON.parse(ok(await shoal('doctor', '--json'))).data;
   const add = (host: number, ...flags: string[]) =>
-    shoal('host', 'add', `ubuntu@${bed.host(host).address}`, '--advertise', publicOf(host), ...flags);
+    shoal('host', 'add', `ubuntu@${bed.host(host).address}`, ...flags);
 
   beforeAll(async () => {
     bed = await raiseBed({ name: `encrypt-add-${process.pid}`, hosts: 2 });
     laptop = await makeLaptop(join(bed.host(1).dir, '../laptop'));
     for (const host of bed.hosts()) {
       await makeServer(bed, host, laptop);
-      ok(
-        await bed.exec(host.index, [
-          'sh',
-          '-c',
-          `${WITHOUT_WG}\nip address add ${publicOf(host.index)}/24 dev eth0`,
-        ]),
-      );
+      ok(await bed.exec(host.index, ['sh', '-c', WITHOUT_WG]));
     }
   });
   afterAll(() => bed?.down());
 
-  it('become an encrypted mesh, once WireGuard may be installed', async () => {
-    expect(await add(1)).toMatchObject({
+  it('become an encrypted mesh, once WireGuard may be installed on both', async () => {
+    ok(await add(1));
+    expect(await add(2)).toMatchObject({
       code: 1,
-      stderr: expect.stringMatching(/--no-encrypt.*--install-packages/s),
+      stderr: expect.stringMatching(/has no wg .*--install-packages/s),
     });
-    ok(await add(1, '--install-packages'));
     expect(await add(2, '--no-encrypt')).toMatchObject({
       code: 1,
       stderr: expect.stringContaining('shoal network encrypt off'),
@@ -60,16 +50,11 @@ describe.skipIf(!available().ok || withoutSshd !== undefined)('two bare hosts wi
     expect((await checkup()).pairs).toMatchObject([{ encryption: 'encrypted' }, { encryption: 'encrypted' }]);
   });
 
-  it('become a plain mesh with --no-encrypt, whose public addresses the doctor warns of', async () => {
+  it('become a plain mesh with --no-encrypt', async () => {
     for (const host of [2, 1])
       ok(await bed.exec(host, ['shoal', 'leave', '--force'], { env: { ...PLAIN_ENV, SHOAL_SOCKET: '' } }));
     ok(await add(1, '--new-mesh', '--no-encrypt'));
-    expect(await add(2)).toMatchObject({
-      code: 0,
-      stderr: expect.stringContaining('shoal network encrypt on'),
-    });
-    const { pairs, advice } = await checkup();
-    expect(pairs.map(({ encryption }) => encryption)).toEqual([undefined, undefined]);
-    expect(advice).toContainEqual(expect.stringMatching(`${publicOf(1)}.*${publicOf(2)}`));
+    ok(await add(2));
+    expect((await checkup()).pairs.map(({ encryption }) => encryption)).toEqual([undefined, undefined]);
   });
 });

@@ -10,7 +10,7 @@ import { NODE } from '../../hosts/agent.ts';
 import { type Bed, ok, prepareImages, raiseBed, until, WEB_IMAGE } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { doctorAt, problemsAt } from '../../hosts/findings.ts';
-import { tell } from '../../hosts/mesh.ts';
+import { initMesh, tell } from '../../hosts/mesh.ts';
 import { gatewayOf } from '../../hosts/network.ts';
 import { fetchFrom, namesFrom, type Placed, placed, traces } from '../../hosts/reach.ts';
 import * as scene from '../../hosts/scenario.ts';
@@ -29,7 +29,7 @@ services:
   each: { image: ${WEB_IMAGE}, deploy: { mode: global } }
   two:
     image: ${WEB_IMAGE}
-    ports: ["8082:80", "${PORT}:${PORT}"]
+    ports: [{ target: 80, published: 8082, mode: ingress }, { target: ${PORT}, published: ${PORT}, mode: ingress }]
     deploy: { placement: { constraints: [node.hostname == h2] } }
 `;
 
@@ -106,7 +106,7 @@ describe.skipIf(!available().ok)('an encrypted network', () => {
   beforeAll(async () => {
     bed = await raiseBed({ name: 'long-encryption', hosts: 3 });
     await Promise.all([prepareImages(bed), ...[1, 2, 3].map(start)]);
-    await tell(bed.host(1), 'init');
+    await initMesh(bed.host(1));
     await joinMesh(2);
     await scene.deploy(bed, 1, 'shop', SHOP);
   });
@@ -135,6 +135,7 @@ describe.skipIf(!available().ok)('an encrypted network', () => {
     const ping = ['exec', one.container.id, 'ping', '-c', '1', '-W', '2', '-s', '4000', two.address];
     await poll(async () => (await bed.docker(1, ...ping)).code).toBe(0);
     await tell(bed.host(1), 'doctor', '--network');
+    expect(await sh(1, `ip route get ${two.address}`)).toContain('dev shoalwg');
   });
 
   it('keeps its private key out of command lines, files and logs (rule X1)', async () => {
@@ -161,7 +162,7 @@ describe.skipIf(!available().ok)('an encrypted network', () => {
     expect(count).toBe(0);
   });
 
-  it('starts wireguard-go again, which outlives the agent, and sends nothing plain without both', async () => {
+  it('starts wireguard-go again, which outlives the agent, and sends nothing plain without both and the firewall', async () => {
     const count = await shown(async () => {
       await sh(2, `kill -KILL ${await wireGuardOn(2)}`);
       await untilTalking();
@@ -170,16 +171,20 @@ describe.skipIf(!available().ok)('an encrypted network', () => {
       await untilTalking();
       await sh(1, `kill -KILL ${pid}`);
       await sleep(LISTEN_MS);
+      await sh(1, 'nft delete table ip shoal');
+      await sleep(LISTEN_MS);
       await start(1);
       await untilTalking();
     });
     expect(count).toBe(0);
   });
 
-  it('repairs a deleted tunnel and a deleted peer', async () => {
+  it('repairs a deleted tunnel, route and peer', async () => {
     const count = await shown(async () => {
       await sh(1, 'ip link delete shoalvx');
       await untilTalking();
+      await sh(1, 'ip route flush dev shoalwg metric 249');
+      await poll(() => sh(1, 'ip route show dev shoalwg')).toContain('/24');
       await sh(2, 'wg set shoalwg peer "$(wg show shoalwg peers)" remove');
       await untilTalking();
     });

@@ -36,7 +36,7 @@ describe.skipIf(!available().ok)('the names of a host with a resolver on loopbac
     bed = await raiseBed({ name: 'long-host-names', hosts: 2, agents: true });
     for (const host of [1, 2]) await giveResolver(bed, host, OFFICE);
     await prepareImages(bed);
-    await formMesh(bed);
+    await formMesh(bed, { isEncrypted: true });
     await untilAllAlive(bed);
     await deploy(bed, 1, 'office', STACK);
     [one, two] = [await taskOf('one'), await taskOf('two')];

@@ -64,7 +64,7 @@ async function stop(host: Bare): Promise<void> {
 
 async function form(first: Bare, ...others: Bare[]): Promise<void> {
   expect(await on(first, 'init')).toMatchObject({ code: 0 });
-  const invite = await inviteOf(first);
+  const invite = await inviteOf(first, others.length + 1);
   for (const host of others) expect(await on(host, 'join', invite)).toMatchObject({ code: 0, err: '' });
 }
 
@@ -198,7 +198,7 @@ describe.skipIf(!available().ok)('join', () => {
     ]);
     await Promise.all([hub, b, c].map((host) => start(host)));
     await form(hub);
-    const invite = await inviteOf(hub);
+    const invite = await inviteOf(hub, 9);
     expect(await on(b, 'join', invite)).toMatchObject({ code: 0, err: expect.stringContaining('--site') });
     const unreached = expect.stringMatching(`\\b${b.name}\\b`);
     expect(await on(c, 'join', invite)).toMatchObject({ code: 1, err: unreached });

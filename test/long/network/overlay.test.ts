@@ -18,6 +18,7 @@ import {
 import { restore } from '../../hosts/restore.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
+import { countMarksBetween } from '../../hosts/wire.ts';
 
 const ready = available();
 
@@ -77,7 +78,7 @@ const STRICT = `
 iptables -A INPUT -i lo -j ACCEPT
 iptables -A INPUT -m conntrack --ctstate ESTABLISHED,RELATED -j ACCEPT
 iptables -A INPUT -i eth0 -p tcp --dport 7946 -j ACCEPT
-iptables -A INPUT -i eth0 -p udp --dport 7946:7948 -j ACCEPT
+iptables -A INPUT -i eth0 -p udp --dport 7946:7949 -j ACCEPT
 iptables -P INPUT DROP`;
 
 /**
@@ -112,10 +113,17 @@ describe.skipIf(!ready.ok)('the overlay network of two hosts', () => {
     });
   /** Lists the hosts that the tunnel leads to. */
   const tunnelOf = async (host: number): Promise<string> =>
-    ok(await bed.exec(host, ['bridge', 'fdb', 'show', 'dev', 'shoalvx']));
+    ok(await bed.exec(host, ['wg', 'show', 'shoalwg', 'endpoints']));
+  async function turnEncryptionOff(): Promise<void> {
+    await tell(bed.host(1), 'network', 'encrypt', 'off');
+    onTestFinished(async () => void (await tell(bed.host(1), 'network', 'encrypt', 'on')));
+    // The kernels follow a moment after the leases.
+    for (const host of [1, 2])
+      await poll(async () => ok(await bed.exec(host, ['ip', 'route']))).not.toContain('shoalwg');
+  }
 
   beforeAll(async () => {
-    bed = await scene.mesh('e2e-network', 2);
+    bed = await scene.mesh('e2e-network', 2, { isEncrypted: true });
   });
 
   beforeEach(async () => {
@@ -138,6 +146,10 @@ describe.skipIf(!ready.ok)('the overlay network of two hosts', () => {
     const asked = web.flatMap((from) => web.map((to) => fetchFrom(bed, from, to.address)));
     expect(web).toHaveLength(2);
     expect(await Promise.all(asked)).toEqual(web.flatMap((from) => web.map(() => from.address)));
+  });
+
+  it('shows nothing of their requests on the wire', async () => {
+    expect(await countMarksBetween(bed, at['shop_web']!)).toBe(0);
   });
 
   it('lets the containers of a removed service save their work, on the same host and on another', async () => {
@@ -172,7 +184,8 @@ describe.skipIf(!ready.ok)('the overlay network of two hosts', () => {
   });
 
   it("takes a shortcut, except while it would skip a rule of the host's firewall, which the doctor names", async () => {
-    // Only the server's host takes it.
+    // Only the server's host takes it, and only in a plain network.
+    await turnEncryptionOff();
     const [server, client] = at['shop_web'] ?? [];
     const untilShortcut = (): Promise<unknown> =>
       until('the firewall of h1 sees no packet of a request', scene.HEAL_MS, async () => {
@@ -267,7 +280,7 @@ describe.skipIf(!ready.ok)('the overlay network of two hosts', () => {
         `${bytes}`,
         second!.address,
       );
-    ok(await ping(1_450 - 28));
+    ok(await ping(1_440 - 28));
     ok(await ping(4_000));
   });
 
@@ -347,6 +360,7 @@ describe.skipIf(!ready.ok)('the overlay network of two hosts', () => {
   });
 
   it('is checked by the doctor, which finds a blocked tunnel and one that carries less than its MTU', async () => {
+    await turnEncryptionOff();
     const faultWith = async (...dropped: string[]) => {
       const rule = ['INPUT', '-p', 'udp', '--dport', '7948', ...dropped, '-j', 'DROP'];
       ok(await bed.exec(2, ['iptables', '-I', ...rule]));

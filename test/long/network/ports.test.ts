@@ -50,12 +50,21 @@ services:
       - { target: 80, published: 9102, mode: host }
       - { target: 80, published: 9103, mode: host, host_ip: 0.0.0.0 }
       - "[::1]:9104:80"
-      - "9105:80"
+      - { target: 80, published: 9105, mode: ingress }
   six: { image: shoal/web:test, ports: ["[::]:9106:80"], ${ON_H2} }
 `;
 const ECHO = `
 services:
-  echo: { image: shoal/busybox:test, init: true, command: [datagrams, "5000"], ports: ["5000:5000/udp"], ${ON_H2} }
+  echo:
+    image: shoal/busybox:test
+    init: true
+    command: [datagrams, "5000"]
+    ports: [{ target: 5000, published: 5000, protocol: udp, mode: ingress }]
+    ${ON_H2}
+`;
+const LIBRARY = (mode = '') => `
+services:
+  library: { image: shoal/web:test, ports: [{ target: 80, published: 8096, ${mode} }], ${ON_H2} }
 `;
 const ipv6Of = (host: number): string => `2001:db8::${host}`;
 
@@ -125,7 +134,7 @@ describe.skipIf(!ready.ok)('a published port', () => {
   const everywhere = (): Promise<(string | null)[]> => Promise.all(bed.hosts().map((host) => clientAt(host)));
 
   beforeAll(async () => {
-    bed = await scene.mesh('e2e-ports', 3);
+    bed = await scene.mesh('e2e-ports', 3, { isEncrypted: true });
     client = gatewayOf(load(bed.name).subnet);
     for (const host of [1, 2])
       ok(await bed.exec(host, ['ip', 'address', 'add', `${ipv6Of(host)}/64`, 'dev', 'eth0', 'nodad']));
@@ -169,6 +178,9 @@ describe.skipIf(!ready.ok)('a published port', () => {
   });
 
   it("answers containers of the task's own stack, whose other packets take the shortcut", async () => {
+    // Only a plain network has the shortcut.
+    await tell(bed.host(1), 'network', 'encrypt', 'off');
+    onTestFinished(async () => void (await tell(bed.host(1), 'network', 'encrypt', 'on')));
     const visitors = await running(bed, 'shop_visitor');
     expect(visitors).toHaveLength(3);
     for (const container of visitors) {
@@ -266,6 +278,25 @@ describe.skipIf(!ready.ok)('a published port', () => {
 
     ok(await bed.exec(2, ['ip6tables', '-I', 'INPUT', '-p', 'tcp', '--dport', '9100', '-j', 'REJECT']));
     expect(await answering(1, ipv6Of(2), [9100, 9101])).toEqual([9101]);
+  });
+
+  it('opens only where its service belongs, after consent, and each host still reaches it itself', async () => {
+    const outcomes = () => Promise.all(bed.hosts().map(({ address }) => probeTcp(address, 8096, 3_000)));
+    await scene.deploy(bed, 1, 'home', LIBRARY('mode: ingress'));
+    await poll(outcomes).toEqual(['open', 'open', 'open']);
+    const tasks = await running(bed, 'home_library');
+
+    await expect(scene.deploy(bed, 1, 'home', LIBRARY())).rejects.toThrow('would close on h1, h3');
+    await scene.deploy(bed, 1, 'home', LIBRARY(), '--yes');
+    await poll(outcomes).toEqual(['refused', 'open', 'refused']);
+    expect(await answering(3, bed.host(1).address, [8096])).toEqual([]);
+    for (const host of [1, 2, 3]) expect(await answering(host, '127.0.0.1', [8096])).toEqual([8096]);
+    expect((await running(bed, 'home_library')).map(({ id }) => id)).toEqual(tasks.map(({ id }) => id));
+
+    const [visitor] = (await running(bed, 'shop_visitor')).filter(({ host }) => host === 1);
+    const ask = `printf 'GET / HTTP/1.0\\r\\n\\r\\n' | busybox nc -w 5 ${bed.host(1).address} 8096`;
+    expect(ok(await bed.docker(1, 'exec', visitor!.id, 'sh', '-c', ask))).toContain('shoal web');
+    expect(await tell(bed.host(1), 'doctor')).not.toContain('8096');
   });
 
   it('answers UDP clients that began before the deploy, also after their task has moved or restarted', async () => {

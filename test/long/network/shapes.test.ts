@@ -58,7 +58,7 @@ describe.skipIf(!available().ok)('the overlay network', () => {
   it('works between hosts behind 1:1 NAT', async () => {
     const outer = await Promise.all(machines.map((machine) => internet.putBehindNat(machine, true)));
     await startAgents(outer);
-    await formMesh(bed);
+    await formMesh(bed, { isEncrypted: true });
     await scene.deploy(bed, 1, 'shop', SHOP);
     await untilWorking(outer);
   });
@@ -67,7 +67,7 @@ describe.skipIf(!available().ok)('the overlay network', () => {
     await Promise.all(machines.map((machine) => internet.putBehindNat(machine, false)));
     const inner = await Promise.all(machines.map(internet.addVpn));
     await startAgents();
-    await formMesh(bed);
+    await formMesh(bed, { isEncrypted: true });
     await scene.deploy(bed, 1, 'shop', SHOP);
     await untilWorking(inner);
 

@@ -27,8 +27,8 @@ const on = (host: number): string => `deploy: { placement: { constraints: [node.
 const SHOP = `
 services:
   client: { image: ${BUSYBOX_IMAGE}, ${on(1)} }
-  one: { image: ${APP_IMAGE}, ports: ["8081:80"], stop_grace_period: 1s, ${on(2)} }
-  slow: { image: ${APP_IMAGE}, ports: ["8082:80"], stop_signal: SIGCONT, ${on(1)} }
+  one: { image: ${APP_IMAGE}, ports: [{ target: 80, published: 8081, mode: ingress }], stop_grace_period: 1s, ${on(2)} }
+  slow: { image: ${APP_IMAGE}, ports: [{ target: 80, published: 8082, mode: ingress }], stop_signal: SIGCONT, ${on(1)} }
   web:
     image: ${APP_IMAGE}
     ports: ["8080:80"]
@@ -129,7 +129,7 @@ const everywhere = (...tasks: string[]) => ({
 
 describe.skipIf(!ready.ok)('traffic', () => {
   beforeAll(async () => {
-    bed = await mesh('long-traffic', 2);
+    bed = await mesh('long-traffic', 2, { isEncrypted: true });
     dns = await startPublicDns(bed);
     dns.records.set('shop.test', bed.host(1).address);
     await preparePublicImages(bed);

@@ -199,7 +199,7 @@ describe.skipIf(!ready.ok)('a server at home', () => {
 
   it('fails no request while a third host joins, which then serves too', async () => {
     const failures = await failuresDuring('a third host joins', async () => {
-      await at(THIRD, 'join', await at(RENTED, 'invite'), ...publicFlags(THIRD));
+      await at(THIRD, 'join', await at(RENTED, 'invite', '--yes'), ...publicFlags(THIRD));
       await scene.untilAllAlive(bed);
       await untilServed(THIRD);
     });

@@ -31,8 +31,8 @@ describe.skipIf(!available().ok)('joining from behind NAT', () => {
     const sites = { home: [2, 3], cloud: true };
     bed = await raiseBed({ name: `site-join-${process.pid}`, hosts: 3, sites });
     await Promise.all([1, 2, 3].map((host) => bed.startAgent(host, { findsAddress: host > 1 })));
-    await tell(bed.host(1), 'init', '--public-address', sitesOf(bed).publicAddress(1));
-    invite = await tell(bed.host(1), 'invite');
+    await tell(bed.host(1), 'init', '--no-encrypt', '--public-address', sitesOf(bed).publicAddress(1));
+    invite = await tell(bed.host(1), 'invite', '--uses', '9');
   });
   afterAll(() => bed?.down());
 

@@ -20,7 +20,7 @@ const server = (domain: string, replicas = 1) => ({
   deploy: { replicas, labels: { 'shoal.host': `http://${domain}` } },
 });
 const BLOG = {
-  web: { ...server('blog.test', 2), ports: ['8080:80'] },
+  web: { ...server('blog.test', 2), ports: [{ target: 80, published: 8080, mode: 'ingress' }] },
   client: { image: WEB_IMAGE, deploy: { mode: 'global' } },
 };
 const SHOP = {

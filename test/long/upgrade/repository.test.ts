@@ -22,7 +22,7 @@ describe.skipIf(!available().ok || process.arch !== 'x64')('the restic repositor
     await prepareResticImage(bed);
     ok(await bed.exec(1, ['mkdir', REPOSITORY]));
     ok(await bed.exec(1, ['tar', '-xzf', ARCHIVE, '-C', REPOSITORY]));
-    await shoal('init');
+    await shoal('init', '--no-encrypt');
   });
 
   afterAll(() => bed?.down());

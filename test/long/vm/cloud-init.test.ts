@@ -77,9 +77,9 @@ describe.skipIf(!ready.ok).each(FORMS)(
       // The machine's Docker has the classic image store, and an image must have one id on both hosts.
       bed = await raiseBed({ name: `vm-cloud-${process.pid}`, hosts: 1, agents: true, classicStore: [1] });
       await prepareImages(bed);
-      ok(await bed.shoal(1, 'init'));
+      ok(await bed.shoal(1, 'init', '--no-encrypt'));
       const flags = ['--role', 'worker', '--package', await servePackage(), '--seed', bed.host(1).address];
-      const userData = ok(await bed.shoal(1, 'invite', '--cloud-init', ...form, ...flags));
+      const userData = ok(await bed.shoal(1, 'invite', '--cloud-init', '--uses', '1', ...form, ...flags));
       machines = await addMachine(bed.name, PACKAGES, {
         '/etc/cloud/cloud.cfg.d/99-test.cfg': SETTINGS,
         '/etc/systemd/system.conf.d/test.conf': PATIENCE,

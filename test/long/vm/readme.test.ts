@@ -239,7 +239,8 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
         'touch /run/shoal/wg.conf; wg setconf none /run/shoal/wg.conf 2>&1; rm /run/shoal/wg.conf',
       ),
     ).toContain('Permission denied');
-    // The agents find the program within seconds.
+    // The agents configure WireGuard anew, now under the profile.
+    await done('shoal network encrypt off --timeout 20m');
     await poll(() => dataOf('shoal network encrypt on --timeout 20m')).toMatchObject({
       traffic: 'encrypted',
     });
@@ -350,7 +351,7 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
   });
 
   it('take a host back to 0.8, and upgrade it without replacing a container, just before a power cut', async () => {
-    await done(`shoal host add ${login(2)}`);
+    await done(`shoal host add ${login(2)} --yes`);
     const older = await dataOf(`shoal host upgrade h2 --timeout 20m --package ${packageOf()}`);
     expect(older).toMatchObject([{ host: 'h2', version: '0.8.0' }]);
     await untilServed();

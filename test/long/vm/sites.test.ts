@@ -20,7 +20,7 @@ const HOME = 2;
 const webOn = (index: number) => ({
   image: WEB_IMAGE,
   hostname: `served-by-h${index}`,
-  ports: [`808${index}:80`],
+  ports: [{ target: 80, published: 8080 + index, mode: 'ingress' }],
   deploy: { placement: { constraints: [`node.hostname == h${index}`] } },
 });
 const SHOP = { services: { rented: webOn(RENTED), home: webOn(HOME) } };

@@ -7,7 +7,7 @@ import type { StateRestoreItem } from '../../../protocol/base/contract/restore.t
 import { REPO } from '../../hosts/agent.ts';
 import { BUSYBOX_IMAGE, prepareImages, raiseBed } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
-import { tell } from '../../hosts/mesh.ts';
+import { initMesh, tell } from '../../hosts/mesh.ts';
 import { freeName } from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
 
@@ -66,7 +66,7 @@ it.skipIf(!available().ok)(
 
     // The first host is the old mesh. The other two have never heard of it.
     const [old, fresh] = [bed.host(1), bed.host(2)];
-    await Promise.all([prepareImages(bed), tell(old, 'init')]);
+    await Promise.all([prepareImages(bed), initMesh(old)]);
     await tell(old, 'host', 'label', 'h1', 'disk=ssd');
     mkdirSync(folderOn(1));
     for (const [name, text] of Object.entries(PROJECT)) writeFileSync(join(folderOn(1), name), text);

@@ -107,7 +107,7 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('a shop on one server', 
   }
 
   async function joinSecond(): Promise<void> {
-    const { invite } = await dataOf('shoal invite --role operator --uses 1 --expires 1h');
+    const { invite } = await dataOf('shoal invite --role operator --expires 1h --yes');
     await inside(2, 'umask 077; cat >/run/invite.new; mv /run/invite.new /run/invite', invite);
     await expect.poll(() => dataOf('shoal domain ls'), POLL).toMatchObject([{ hosts: ['h1', 'h2'] }]);
   }

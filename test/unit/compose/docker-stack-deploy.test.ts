@@ -31,11 +31,15 @@ const asShoal = (spec: ServiceSpec): ServiceSpec => {
   return copy;
 };
 
-/** An empty entrypoint resets that of the image, as in Docker Compose. `docker stack deploy` ignores it. */
+/**
+ * An empty entrypoint resets that of the image, as in Docker Compose, and `docker stack deploy` ignores it.
+ * Nor does that command say which ports have `mode: ingress`.
+ */
 const withoutResets = (spec: ServiceSpec): ServiceSpec => {
   const copy = structuredClone(spec);
   const { ContainerSpec: container } = copy.TaskTemplate;
   if (container.Command?.join() === '') delete container.Command;
+  delete copy.Labels?.['shoal.ingress-ports'];
   return copy;
 };
 

@@ -2,10 +2,10 @@
  * Configs, secrets and files beside the compose file: each form gives the right content and place, or one
  * line.
  */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { loadCompose } from '../../../cli/compose/load.ts';
 import { load, mistakes, type Options, withKeys } from './load-text.ts';
 
@@ -94,7 +94,7 @@ describe('a file beside the compose file', () => {
     expect(notes).toEqual(['./x.conf is copied to the hosts with the service; deploy again after a change']);
   });
 
-  it('travels as a secret if only its owner may read it, unless it is a program', () => {
+  it('travels as a secret if only its owner may read it, also if it is a program', () => {
     const folder = mkdtempSync(join(tmpdir(), 'shoal-private-'));
     const modes = { 'tls.key': 0o600, 'tls.pem': 0o644, 'start.sh': 0o700 };
     for (const [name, mode] of Object.entries(modes)) writeFileSync(join(folder, name), name, { mode });
@@ -105,8 +105,37 @@ describe('a file beside the compose file', () => {
     expect(files.map(({ kind, name }) => `${kind} ${name}`)).toEqual([
       'secret st_tls.key',
       'config st_tls.pem',
-      'config st_start.sh',
+      'secret st_start.sh',
     ]);
+  });
+
+  it.each([
+    [0o600, 'secret'],
+    [0o644, 'config'],
+  ])('a folder with a script and a key of mode %i travels as a %s', (mode, kind) => {
+    const folder = mkdtempSync(join(tmpdir(), 'shoal-private-'));
+    mkdirSync(join(folder, 'job'));
+    writeFileSync(join(folder, 'job/run.sh'), 'true', { mode: 0o755 });
+    writeFileSync(join(folder, 'job/key'), 'key', { mode });
+    writeFileSync(join(folder, 'a.yaml'), withKeys('volumes: ["./job:/job:ro"]'));
+    const { files } = loadCompose({ files: ['a.yaml'], stack: 'st', cwd: folder, env: {} });
+    rmSync(folder, { recursive: true });
+    expect(files).toMatchObject([{ kind }]);
+  });
+
+  function loadJob(scriptMode: number) {
+    const folder = mkdtempSync(join(tmpdir(), 'shoal-private-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    mkdirSync(join(folder, 'job'));
+    writeFileSync(join(folder, 'job/run.sh'), '#!/bin/sh', { mode: scriptMode });
+    writeFileSync(join(folder, 'job/key'), new Uint8Array(600 * 1024), { mode: 0o600 });
+    writeFileSync(join(folder, 'a.yaml'), withKeys('volumes: ["./job:/job:ro"]'));
+    return loadCompose({ files: ['a.yaml'], stack: 'st', cwd: folder, env: {} }).files;
+  }
+
+  it('a folder with a script is refused if its private file makes it too large', () => {
+    expect(() => loadJob(0o755)).toThrow('not everybody may read ./job/key');
+    expect(loadJob(0o644)).toEqual([]);
   });
 
   it('stays if it is too large, which has a note with what to do', () => {

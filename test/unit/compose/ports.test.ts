@@ -1,7 +1,7 @@
 /** Ports at IPv4 or IPv6 addresses alone, and ranges of ports. */
 import { describe, expect, it } from 'vitest';
 import { fileNote } from '../mesh/findings.ts';
-import { load, withKeys } from './load-text.ts';
+import { load, mistakes, withKeys } from './load-text.ts';
 
 const fileOf = (ports: string, ...more: string[]): string => withKeys(`ports: [${ports}]`, ...more);
 
@@ -74,5 +74,33 @@ describe('a range of ports', () => {
     ['{published: "9000-9002", target: 80}', 'published: 9000'],
   ])('%s for one container port names what to write', (ports, single) => {
     expect(() => load(fileOf(ports))).toThrow(`is not supported: use ${single}, which serves all replicas`);
+  });
+});
+
+describe("the options of Docker's bridge", () => {
+  const network = (option: string, name = 'default') =>
+    `networks: {${name}: {driver_opts: {com.docker.network.bridge.${option}}}}\n`;
+  const LOOPBACK = 'host_binding_ipv4: 127.0.0.1';
+
+  it('`host_binding_ipv4` is the address of the ports that name none', () => {
+    expect(published(fileOf('"5432:80", "10.0.0.1:81:81", "0.0.0.0:82:82"') + network(LOOPBACK))).toEqual({
+      modes: ['host', 'ingress', 'host'],
+      at: '10.0.0.1:81:81/tcp,127.0.0.1:5432:80/tcp',
+    });
+    const onBack = fileOf('"5432:80"', 'networks: [back]') + network(LOOPBACK, 'back');
+    expect(published(onBack).at).toBe('127.0.0.1:5432:80/tcp');
+  });
+
+  it.each([network(LOOPBACK, 'other'), network('host_binding_ipv4: 0.0.0.0'), network('enable_icc: "true"')])(
+    'a port stays on every host with %s',
+    (text) => expect(published(fileOf('"5432:80"') + text)).toEqual({ modes: ['ingress'], at: undefined }),
+  );
+
+  it.each([
+    ['enable_icc: "false"', 'networks of their own'],
+    ['enable_ip_masquerade: 0', 'internal: true'],
+    ['host_binding_ipv4: localhost', 'expected an address'],
+  ])('%s is refused', (option, words) => {
+    expect(mistakes(withKeys() + network(option))).toEqual([expect.stringContaining(words)]);
   });
 });

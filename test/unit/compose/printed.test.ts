@@ -109,6 +109,8 @@ it.each(TAKEN)('%s: a deploy of it from an empty folder changes nothing', (name)
       stack,
       services,
       files: files.map(decodeFileInput),
+      // This mesh has no overlay network for internal networks.
+      confirm: readStructure(name).text.includes('internal') ? 'all' : undefined,
     });
     if (isFailure(results)) throw new Error(results.message);
     for (const { id } of results as DeployResult[]) state.services.set(id, readService(state.table, id)!);

@@ -81,6 +81,7 @@ const staging: Stored = () =>
     root: null,
     email: null,
     image: undefined,
+    isImageNamed: undefined,
     trustedProxies: undefined,
     keptHeaders: undefined,
   });

@@ -6,7 +6,11 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { oneLine } from '../../../agent/base/system/error-text.ts';
 import { explainLostChains } from '../../../agent/drivers/engine/docker/chains-gone.ts';
 import { type DockerApi, DockerFailed } from '../../../agent/drivers/engine/docker/connection.ts';
-import { firewallFixCommand, type RequiredTraffic } from '../../../agent/drivers/network/blocked-by.ts';
+import {
+  firewallFixCommand,
+  firewallWithoutWireGuard,
+  type RequiredTraffic,
+} from '../../../agent/drivers/network/blocked-by.ts';
 import { lastAddressOfSubnet } from '../../../agent/drivers/network/bridge-address.ts';
 import { findLostDockerChains } from '../../../agent/drivers/network/docker-chains.ts';
 import { nftTransactionAuthor } from '../../../agent/drivers/network/rule-changes.ts';
@@ -117,4 +121,16 @@ it('the check of the firewall uses the last address of the bridge, which contain
   expect(lastAddressOfSubnet({ device: 'docker0', address: '172.17.0.1', bits: 16 })).toBe(
     '172.17.255.254/16',
   );
+});
+
+it.each([
+  ['inet firewalld', ['shoalvx', 'shoal0'], /--zone=docker --add-interface=shoalwg/],
+  ['inet mine', ['shoalvx'], /add the same ones to the table inet mine/],
+  ['inet firewalld', ['shoalvx', 'shoalwg'], /^null$/],
+  ['inet mine', ['eth0'], /^null$/],
+  ['ip filter', ['shoalvx'], /^null$/],
+])('tells whether the table %s with rules for %j is ready for WireGuard', (table, devices, text) => {
+  const rules = devices.map((device) => `iifname "${device}" accept`);
+  const chain = { table, name: 'INPUT', isDropping: true, rules };
+  expect(String(firewallWithoutWireGuard([chain]))).toMatch(text);
 });

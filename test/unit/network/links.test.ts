@@ -93,7 +93,7 @@ describe('firewall rules', () => {
 
   it('check packets between containers with few look-ups', () => {
     const [, forward = ''] = firewallRules(planWith([]), []).split('chain forward');
-    const [bridges, tunnel] = ['{ "shoal0", "shoal1" }', '{ "shoalvx" }'];
+    const [bridges, tunnel] = ['{ "shoal0", "shoal1" }', '{ "shoalvx", "shoalwg" }'];
     expect(forward).toContain(`iifname ${bridges} oifname ${tunnel} ip saddr vmap @residents`);
     const others = 'ip saddr != 10.208.1.0/24 ip saddr & 255.255.255.0 == @blocks accept';
     expect(forward).toContain(`iifname ${tunnel} oifname ${bridges} ${others}`);

@@ -19,7 +19,7 @@ const configFor = (one: OverlayPeer, over: Partial<OverlayPlan> = {}): string =>
 
 describe("WireGuard's configuration", () => {
   it('has no endpoint for a host behind NAT (rule X6)', () => {
-    expect(configFor(AT_HOME)).toMatch(/PublicKey = KEY\nAllowedIPs = 10.208.2.0\/32\n$/);
+    expect(configFor(AT_HOME)).toMatch(/PublicKey = KEY\nAllowedIPs = 10.208.2.0\/24\n$/);
   });
 
   it('has frequent keepalives only from behind NAT to another site (rule X6)', () => {
@@ -49,6 +49,11 @@ describe('the firewall', () => {
   it('lets no TCP out of WireGuard in a mesh without sites (rule X8)', () => {
     expect(rulesFor(NEAR)).not.toContain('@agents');
     expect(rulesFor(RENTED)).toContain('@agents');
+  });
+
+  it("leads only calls for the agent to its address, and not those for a container's port of that number", () => {
+    const plan = planWith([RENTED], { listen: { address: '192.168.0.1', port: 7946 } });
+    expect(firewallRules(plan, [])).toContain('ip daddr 10.208.1.0 tcp dport 7946 dnat');
   });
 
   it('takes no plain packets of the tunnel from another site (rule X5)', () => {

@@ -5,6 +5,7 @@
  */
 import { readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { parseAddressRange } from '../../../protocol/base/addresses/range.ts';
 import type { ProblemKind } from '../../../protocol/base/contract/problems.ts';
 import { MANUAL_FIXES } from '../../../protocol/base/formats/cures.ts';
 import { standbyLabels } from '../../../protocol/base/formats/standby.ts';
@@ -354,6 +355,18 @@ describe('after a failed release', () => {
     expect(running(), operator.told()).toEqual(['crm_web v1', 'crm_worker v1']);
     expect(operator.status().troubles).toEqual([]);
   });
+});
+
+it('a mesh without WireGuard is well after the first command', async () => {
+  const range = parseAddressRange('10.208.0.0/21')!;
+  const { bed } = await newMesh(2, {
+    range,
+    equip: ({ config }) => void Object.assign(config.tunables, { handshakeGraceMs: 1_000 }),
+  });
+  await play(bed, 5_000);
+  const operator = operatorAt(bed, [...bed.machines.values()][0]!, []);
+  await operator.paste();
+  expect(operator.status().troubles).toEqual([]);
 });
 
 // It needs the tests above, with their own seeds.

@@ -1,4 +1,5 @@
 /** Simulated hosts whose agents have their real routes, calls, duties and procedures, on the fakes. */
+
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { openOperationRegistry } from '../../../agent/between/operations/registry.ts';
@@ -6,6 +7,7 @@ import { openVolumeWorkState, resumeVolumeWork } from '../../../agent/data/open.
 import { withVolumeArrivals } from '../../../agent/data/volumes/arrivals.ts';
 import { recordVolumeArrival } from '../../../agent/data/volumes/decide.ts';
 import type { CallStream } from '../../../agent/drivers/mesh/mesh.ts';
+import { withMaskedLastLines } from '../../../agent/features/gather/with-masking.ts';
 import type { Loop } from '../../../agent/loop/loop.ts';
 import { serveCall } from '../../../agent/serve/api/calls.ts';
 import { createDutyDriver } from '../../../agent/serve/duties.ts';
@@ -78,8 +80,9 @@ function partsOf(bed: Bed, host: Host, life: Life, docker: Docker, dataDir: stri
     });
   const loop = { ...real, command };
   const note = (volume: string): Promise<void> => recordVolumeArrival(loop, volume);
+  const fake = fakeEngine(life, docker, host.engine.info);
   const engine = withVolumeArrivals(
-    fakeEngine(life, docker, host.engine.info),
+    { ...fake, start: withMaskedLastLines(fake, loop).start },
     join(dataDir, 'arrivals.json'),
     note,
   );

@@ -56,6 +56,8 @@ export function orderOf(command: string): Order {
       params: { host: volume },
       body: { availability: 'active' },
     };
+  if (first === 'network' && second === 'encrypt')
+    return { route: 'POST /networks/encryption', body: { isOn: volume === 'on' } };
   const params = { volume };
   if (second === 'use') return { route: 'POST /volumes/:volume/use', params, body: { host: target } };
   if (second === 'accept') return { route: 'POST /volumes/:volume/accept', params };

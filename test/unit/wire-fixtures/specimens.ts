@@ -169,6 +169,8 @@ function host(): RecordBodies['host'] {
     proxyFault: undefined,
     shutdown: undefined,
     proxyImage: undefined,
+    readyProxyImage: undefined,
+    refusedRequest: undefined,
     locks: undefined,
     images: undefined,
     missingVolumes: undefined,

@@ -2,11 +2,13 @@
  * Reads the logins that `docker login` has stored for the agent's user. Docker's engine stores none: the
  * client sends the login with each pull. Logins change and expire, so they are read for each pull.
  */
+
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { imageRegistry } from '../../../../protocol/base/formats/image-name.ts';
+import { shoalCommand } from '../../../../protocol/base/text/shell-word.ts';
 import { errorText, oneLineOf } from '../../../base/system/error-text.ts';
 import { getField, stringField } from './connection.ts';
 
@@ -56,9 +58,9 @@ export async function findRegistryLogin(
   const registry = registryOf(image);
   const name = registryLoginKey(image);
   const text = stored(name);
-  if (text === null) return { ...own, note: `${own.note}, and none from \`shoal login ${name}\`` };
+  if (text === null) return { ...own, note: `${own.note}, and none from \`${shoalCommand('login', name)}\`` };
   const login = { ...(JSON.parse(text) as Omit<DockerAuthConfig, 'serveraddress'>), serveraddress: registry };
-  return { login, note: `with the login from \`shoal login ${name}\`, which may have expired` };
+  return { login, note: `with the login from \`${shoalCommand('login', name)}\`, which may have expired` };
 }
 
 /**

@@ -11,10 +11,12 @@ import { firstLineOf } from '../../../base/system/error-text.ts';
 import { folderBytes } from '../../../base/system/folder-size.ts';
 import { isMountResponsive } from '../../../base/system/mounts.ts';
 import type { BindMountLedger } from '../bind-mount-ledger.ts';
+import type { VolumeShape } from '../contract.ts';
 import { type StoredVolume, VolumeInUse } from '../contract.ts';
 import { emptyFolderFlag, ensureBindFolder, isPathMissing, listFolderVolumes } from '../folders.ts';
 import { missingPathError, missingVolumeError } from '../missing-volume.ts';
 import { type ContainerOwner, isOurContainer, type Labels } from '../owner.ts';
+import { createParentFolders } from '../parents.ts';
 import { prepareVolumeFolder, recoverFolderSwap } from '../replace-folder.ts';
 import type { EngineTiming } from '../timing.ts';
 import { borrowsAnonymousVolume, type InspectedMounts, listAnonymousVolumes } from './anonymous.ts';
@@ -125,9 +127,11 @@ export async function dockerVolumeFolder(
   name: string,
   { mesh, host }: ContainerOwner,
   ms: number,
-  { labels: given, made }: { labels?: Record<string, string> | undefined; made?: VolumePlan['made'] } = {},
+  given: Record<string, string> = {},
+  { made, parents }: VolumeShape = {},
 ): Promise<string> {
   if (isBindPath(name)) {
+    createParentFolders(name, parents);
     ensureBindFolder(name, true);
     return name;
   }

@@ -1,6 +1,7 @@
 /**
  * Volumes of the built-in engine are folders. Its processes see the files of the host, so nothing is mounted.
  */
+
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ContainerPlan } from '../../../../protocol/base/engine.ts';
@@ -13,6 +14,7 @@ import {
 import type { StoredVolume } from '../contract.ts';
 import { emptyFolderFlag, ensureBindFolder, isPathMissing } from '../folders.ts';
 import { missingPathError } from '../missing-volume.ts';
+import { createParentFolders, type ParentFolders } from '../parents.ts';
 import { prepareVolumeFolder } from '../replace-folder.ts';
 
 /**
@@ -37,8 +39,9 @@ export function ensureProcessVolumes(root: string, plan: ContainerPlan): void {
 }
 
 /** Finds the files of a volume, which is created if it does not exist. */
-export function ensureVolumeFolder(root: string, name: string): string {
+export function ensureVolumeFolder(root: string, name: string, parents?: ParentFolders): string {
   const folder = processVolumePath(root, name);
+  if (isBindPath(name)) createParentFolders(name, parents);
   ensureBindFolder(folder, true, name);
   return folder;
 }

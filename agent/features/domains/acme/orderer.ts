@@ -6,7 +6,6 @@
 import { createPublicKey, generateKeyPairSync, hash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CommandResult, WriteAcks } from '../../../../protocol/base/effect.ts';
-import { DEFAULT_PROXY_IMAGE } from '../../../../protocol/base/formats/domains.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { isExposedToRemoved } from '../../../../protocol/model/objects/exposed.ts';
@@ -21,7 +20,6 @@ import {
   ACME_SINGLETON_NAME,
   type AcmeOrder,
   domainSettings,
-  domainSettingsCommand,
   readAcmeDocument,
   saveAcmeDocumentCommand,
 } from '../../../../protocol/network/domains/documents.ts';
@@ -32,7 +30,6 @@ import {
   mayReplaceAcmeAccount,
   nextAcmeRequestAt,
   obsoleteAcmeDocuments,
-  shouldStoreProxyImage,
 } from '../../../../protocol/network/domains/orders.ts';
 import { wildcardOver } from '../../../../protocol/network/domains/zones/records.ts';
 import { unsealedZoneOf } from '../../../../protocol/network/domains/zones/zone.ts';
@@ -63,10 +60,6 @@ const PROXIES_MS = 10_000;
 /** Longest wait for the name servers of a zone. */
 const PUBLISHED_MS = 120_000;
 const MAX_WRITES = 10;
-/**
- * Pause between attempts to pin the proxy image, while some proxies run another image than the tested one.
- */
-const PIN_MS = 10_000;
 
 export interface CertificateOrderer {
   loop: Pick<Loop, 'read' | 'command'>;
@@ -89,15 +82,10 @@ class Postponed extends Error {}
 export function startCertificateOrderer(orderer: CertificateOrderer): void {
   const { log, signal } = orderer;
   let isBusy = false;
-  let pinAt = 0;
   const stopLooking = everySeconds(1, async () => {
     if (isBusy) return;
     isBusy = true;
     try {
-      if (performance.now() >= pinAt && orderer.loop.read(shouldStoreProxyImage)) {
-        pinAt = performance.now() + PIN_MS;
-        await pinImage(orderer);
-      }
       await orderDueCertificates(orderer);
     } catch (error) {
       if (!signal.aborted) log('warn', `certificates cannot be ordered: ${oneLineOf(error)}`);
@@ -121,18 +109,6 @@ export async function orderDueCertificates(orderer: CertificateOrderer): Promise
     if (postponed.includes(name) && !read((state) => mayValidateChallenge(state, name, reports))) continue;
     if (!orderer.signal.aborted && read(dueCertificateNames).includes(name)) await orderFor(orderer, name);
   }
-}
-
-/** Stores the tested image as the mesh's image, unless that would replace a proxy (rule E9). */
-async function pinImage(orderer: CertificateOrderer): Promise<void> {
-  const { read } = orderer.loop;
-  const images = (await orderer.proxies()).map((one) => ('answer' in one ? one.answer.image : undefined));
-  const isSame = images.length > 0 && images.every((image) => image === DEFAULT_PROXY_IMAGE);
-  if (isSame && read(shouldStoreProxyImage))
-    await carryOut(
-      orderer,
-      read((state) => domainSettingsCommand(state, { image: DEFAULT_PROXY_IMAGE })),
-    );
 }
 
 async function carryOut({ loop }: CertificateOrderer, command: Command): Promise<WriteAcks> {

@@ -86,6 +86,8 @@ interface Caddy {
   wanted: string | undefined;
   /** image of the last container that has served; null: this host needs none; undefined: not known yet */
   served?: string | null;
+  /** the default image, once it is here while the container still has another */
+  ready?: string | undefined;
   /** when this host's turn to replace its proxy began */
   turnAt?: number | undefined;
   /** requests in a row that the admin API of the running container has not answered */
@@ -140,8 +142,9 @@ export function openHostProxy(
     const isTold = ({ local }: State): boolean =>
       (local.proxyFault === null) === (fault === null) &&
       local.proxyImage === image &&
+      local.readyProxyImage === caddy?.ready &&
       sameValue(local.locks, accessRules);
-    if (!read(isTold)) post({ kind: 'proxy', fault, image, locks: accessRules });
+    if (!read(isTold)) post({ kind: 'proxy', fault, image, ready: caddy?.ready, locks: accessRules });
   };
   let often: NodeJS.Timeout | undefined;
   const look = (): void => {
@@ -225,6 +228,17 @@ async function isRunning(caddy: Caddy): Promise<boolean> {
   }
 }
 
+/**
+ * Returns the image that the proxy keeps, also through a restart, until a new default has been pulled. A host
+ * that cannot pull must go on serving (rule E9).
+ */
+async function formerImage(caddy: Caddy, { image, isImageSet }: ProxyPlan): Promise<string | null> {
+  const last = isImageSet ? null : (caddy.served ?? (await lastCaddyImage(caddy.place)));
+  const isOther = last !== null && last !== image;
+  caddy.ready = isOther && (await caddy.isReady(image).catch(() => false)) ? image : undefined;
+  return isOther && caddy.ready === undefined ? last : null;
+}
+
 async function bring(caddy: Caddy, plan: ProxyPlan): Promise<void> {
   const { place } = caddy;
   if (plan.sites.length === 0) {
@@ -235,8 +249,8 @@ async function bring(caddy: Caddy, plan: ProxyPlan): Promise<void> {
     caddy.locks = plan.locks;
     return;
   }
-  // An upgrade of shoal replaces no proxy, and a proxy that has stopped returns with its image (rule E9).
-  const image = plan.isImageSet ? plan.image : (caddy.wanted ?? (await lastCaddyImage(place)) ?? plan.image);
+  const former = await formerImage(caddy, plan);
+  const image = former ?? plan.image;
   caddy.wanted = image;
   const id = await caddyConfigId(place.folder);
   caddy.silences += 1;
@@ -261,7 +275,7 @@ async function bring(caddy: Caddy, plan: ProxyPlan): Promise<void> {
     ));
   if (serves) caddy.served = caddy.image;
   caddy.turnAt = plan.patienceMs === null ? undefined : (caddy.turnAt ?? performance.now());
-  if (caddy.image === image || !(await caddy.isReady(image))) return;
+  if (caddy.image === image || (former === null && !(await caddy.isReady(image)))) return;
   if (serves && performance.now() < (caddy.turnAt ?? Number.POSITIVE_INFINITY) + (plan.patienceMs ?? 0))
     return;
   caddy.dialect = NEWEST_CADDY_DIALECT;

@@ -6,7 +6,9 @@ import {
   isWildcardDomain,
   normalizeDomain,
 } from '../../../../protocol/base/formats/route.ts';
+import { loadObject } from '../../../../protocol/model/objects/store.ts';
 import {
+  accessRuleType,
   CONSOLE_OBJECT_NAME,
   MAX_AUTH_HEADERS,
   MAX_EXCEPTED_PATHS,
@@ -74,6 +76,9 @@ export const accessRuleEndpoints = {
     };
     const plan = () => orFail(readState(request, (state) => setAccessRuleCommands(state, change, hashed)));
     const { ask } = plan().value;
+    const warning = ask ? readState(request, unsafeAskProxyWarning) : null;
+    const hasAsked = readState(request, (state) => loadObject(state, accessRuleType, change.name)?.ask);
+    if (warning !== null && !hasAsked) throw new ApiError('BAD_REQUEST', warning);
     const notes = readState(request, (state) => [
       ...replacedRuleNotes(state, change),
       ...nowPublicNotes(state, change),
@@ -90,7 +95,6 @@ export const accessRuleEndpoints = {
     }
     const answers = [];
     for (const one of plan().commands) answers.push(await runAuthorizedCommand(request, one));
-    const warning = ask ? readState(request, unsafeAskProxyWarning) : null;
     if (warning !== null) notes.push(warning);
     return { ...answers.at(-1), data: { name: change.name, notes } };
   },

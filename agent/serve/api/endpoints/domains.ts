@@ -138,6 +138,7 @@ export const domainEndpoints = {
   'POST /unexpose': (request) =>
     runAuthorizedCommand(request, {
       command: 'unexpose',
+      ...confirmationIn(request.query),
       routes: routesIn(validateBody(routesBody, request.body)),
     }),
   'POST /domains/:name/certificate': async (request) => {

@@ -1,6 +1,8 @@
 /** Streams the events of the mesh as lines of JSON. */
+
 import type { ServerResponse } from 'node:http';
 import type { Failure } from '../../../../protocol/base/contract/errors.ts';
+import { restrictedUser } from '../../../../protocol/base/formats/rights.ts';
 import type { MeshEvent } from '../../../../protocol/membership/verdict/mesh-event.ts';
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { findHost, findService, findStack, isFailure } from '../../../../protocol/model/services/find.ts';
@@ -9,6 +11,7 @@ import { MAX_TIMER_MS } from '../../../base/waiting.ts';
 import { type EventsContext, gatherMeshEvents } from '../../../features/gather/events.ts';
 import { type ApiRequest, memberOf, readState } from '../../requests/handler.ts';
 import { openJsonLines } from '../../requests/lines.ts';
+import { eventForUser } from '../../requests/other-stacks.ts';
 import { wholeNumberParam } from '../../requests/query.ts';
 
 type Test = (event: MeshEvent) => boolean;
@@ -34,7 +37,10 @@ export async function streamMeshEvents(
   const leftMs = untilMs - Date.now();
   const timer = leftMs < MAX_TIMER_MS ? setTimeout(() => over.abort(), Math.max(0, leftMs)) : undefined;
   const signal = isFollowing ? AbortSignal.any([lines.gone, over.signal]) : lines.gone;
-  await gatherMeshEvents(member, options, signal, lines.write);
+  const user = restrictedUser(request.caller.user);
+  await gatherMeshEvents(member, options, signal, (line) =>
+    lines.write(user && 'id' in line ? member.loop.read((state) => eventForUser(state, user, line)) : line),
+  );
   clearTimeout(timer);
   lines.end();
 }

@@ -19,6 +19,7 @@ import {
   readState,
   runAuthorizedCommand,
 } from '../../requests/handler.ts';
+import { confirmationIn } from '../../requests/query.ts';
 
 type Parts = InvitedDialContext & { identity: Pick<Identity, 'mesh'> };
 
@@ -30,7 +31,7 @@ const MAX_ID_CHARACTERS = 25;
 const inviteBody = z.strictObject({
   role: z.enum(['operator', 'worker']).optional(),
   expiresMs: z.number().int().positive().max(MAX_MS).optional(),
-  uses: z.number().int().positive().max(MAX_INVITE_USES).optional(),
+  uses: z.number().int().positive().max(MAX_INVITE_USES).default(1),
   dial: z.strictObject({ address: z.ipv4(), port: z.number().int().min(1).max(65_535) }).optional(),
 });
 const removeBody = z.strictObject({ invites: z.array(z.string().min(1)).min(1).max(500) });
@@ -54,6 +55,7 @@ export const inviteEndpoints = {
     const { data } = await runAuthorizedCommand<{ notes?: string[] }>(request, {
       command: 'recordInvite',
       invite: note,
+      ...confirmationIn(request.query),
     });
     if (dial && !readState(request, (state) => publicIpOf(state, state.self))) dialInvitedHost(member, dial);
     return { data: { invite: text, ...data } };

@@ -9,6 +9,7 @@ import {
   MAX_ALERT_PAUSE_MS,
 } from '../../../../protocol/base/contract/notify.ts';
 import { STORED_FILE_NAME_PATTERN } from '../../../../protocol/base/formats/files.ts';
+import { shoalCommand } from '../../../../protocol/base/text/shell-word.ts';
 import { sameValue } from '../../../../protocol/base/wire/same.ts';
 import {
   alertsReachNobodyWarnings,
@@ -95,7 +96,7 @@ function refuseExposed(request: ApiRequest, { url }: AlertTarget): void {
   if (exposed)
     throw new ApiError(
       'BAD_REQUEST',
-      `${exposed.hosts.join(', ')} had access to this address before being removed from the mesh: use a new address, or if this one contains no secret, first run \`shoal notify rm ${exposed.name}\``,
+      `${exposed.hosts.join(', ')} had access to this address before being removed from the mesh: use a new address, or if this one contains no secret, first run \`${shoalCommand('notify', 'rm', exposed.name)}\``,
     );
 }
 

@@ -1,9 +1,11 @@
 /** Streams the state of the mesh as lines of JSON. */
+
 import type { ServerResponse } from 'node:http';
 import type { Core } from '../../../loop/core.ts';
 import { type ApiRequest, type FreshnessContext, memberOf, withFreshness } from '../../requests/handler.ts';
 import type { AgentHost } from '../../requests/host.ts';
 import { openJsonLines } from '../../requests/lines.ts';
+import { withoutOtherStacks } from '../../requests/other-stacks.ts';
 import { createStateFeed, type StateFeed } from '../state-feed.ts';
 
 /** A host that leaves its mesh and joins one again is a new member, and gets a new feed. */
@@ -22,6 +24,9 @@ export async function streamState(
   const member = memberOf(request);
   const feed = feeds.getOrInsertComputed(member, () => feedOf(request.host, member));
   const lines = openJsonLines(response);
-  await feed.follow(lines);
+  await feed.follow({
+    gone: lines.gone,
+    write: (line) => lines.write(withoutOtherStacks('GET /state', request, line) as object),
+  });
   lines.end();
 }

@@ -7,6 +7,7 @@ import type { ApiRoutes, VolumeInfo } from '../../../../protocol/base/contract/a
 import { cleanPath, isBindPath } from '../../../../protocol/base/formats/folder.ts';
 import type { HostId } from '../../../../protocol/base/identity.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
+import { shoalCommand } from '../../../../protocol/base/text/shell-word.ts';
 import { volumeHostFault } from '../../../../protocol/control/commands/volumes/volumes.ts';
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { findHost, notFound } from '../../../../protocol/model/services/find.ts';
@@ -281,7 +282,7 @@ export async function refuseUndeletableVolume(
   if (silent)
     throw new ApiError(
       'UNREACHABLE',
-      `${silent.host}, which has a standby of ${name}, does not answer. If it is lost, run \`shoal host rm ${silent.host}\``,
+      `${silent.host}, which has a standby of ${name}, does not answer. If it is lost, run \`${shoalCommand('host', 'rm', silent.host)}\``,
     );
 }
 
@@ -300,5 +301,8 @@ function copiesToRemove(request: ApiRequest, { name, copies }: VolumeInfo): Copi
   }
   const found = copies.filter((copy) => copy.host === host || copy.hostId === host);
   if (found.length === 1) return found;
-  throw new ApiError('NOT_FOUND', `${name} has no copy on ${host}: run \`shoal volume inspect ${name}\``);
+  throw new ApiError(
+    'NOT_FOUND',
+    `${name} has no copy on ${host}: run \`${shoalCommand('volume', 'inspect', name)}\``,
+  );
 }

@@ -2,8 +2,11 @@
  * Follows the events of all engines. Hosts that join or return are followed from where their events broke
  * off.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
+import type { Caller } from '../../../../protocol/base/contract/rights.ts';
+import { isLabelOfShoal, isPrivateLabel } from '../../../../protocol/model/services/values.ts';
 import { settledWithin } from '../../../base/waiting.ts';
 import { lineSplitter } from '../../../drivers/engine/lines.ts';
 import { openEngineResponse } from '../engine.ts';
@@ -78,7 +81,7 @@ async function follow(
     const lines = lineSplitter(MAX_EVENT_BYTES);
     for await (const chunk of answer)
       for (const { line: given } of lines.push(chunk)) {
-        const { line, nanos } = withHost(given, host);
+        const { line, nanos } = withHost(given, host, request.caller);
         follower.query.set('since', String(nanos + 1n).replace(/\d{9}$/, '.$&'));
         await listener.event(line, Number(nanos));
       }
@@ -95,12 +98,20 @@ const eventForm = z.looseObject({
   Actor: z.looseObject({ Attributes: z.record(z.string(), z.string()).nullish() }),
 });
 
+/** An action such as `exec_start: COMMAND` quotes a command or a health check (rule A3). */
+function forReader(key: string, value: unknown): unknown {
+  if (key === 'Action' || key === 'status') return String(value).replace(/^(exec_\w+): .*/s, '$1');
+  return isLabelOfShoal(key) && isPrivateLabel(key, value) ? undefined : value;
+}
+
 /**
  * Adds the host's name to an event. The time is copied as text, since a number would lose its last digits.
  */
-function withHost(given: string, { name }: HostEngine): { line: string; nanos: bigint } {
+function withHost(given: string, { name }: HostEngine, { right }: Caller): { line: string; nanos: bigint } {
   const nanos = BigInt(/"timeNano":(\d{1,20})/.exec(given)?.[1] ?? 0);
-  const { timeNano, ...event } = eventForm.parse(JSON.parse(given));
+  const { timeNano, ...event } = eventForm.parse(
+    JSON.parse(given, right === 'admin' ? undefined : forReader),
+  );
   event.Actor.Attributes = { ...event.Actor.Attributes, 'node.name': name };
   return { line: `${JSON.stringify(event).slice(0, -1)},"timeNano":${nanos}}`, nanos };
 }

@@ -11,6 +11,7 @@ import { STACK_LABEL } from '../../../base/formats/spec.ts';
 import type { DeployCommand } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { shortList } from '../../../base/text/few-of.ts';
+import { shoalCommand } from '../../../base/text/shell-word.ts';
 import { sameValue } from '../../../base/wire/same.ts';
 import { loadObject, saveObject } from '../../../model/objects/store.ts';
 import { type RemovedJob, removedJobsType } from '../../../model/objects/types/removed-jobs.ts';
@@ -105,7 +106,7 @@ export function recallJobSuccess(
   if (volumes.length === 0) return;
   storeJobSuccess(state, result.id, former?.endedAt);
   addNotes(result, 'skipped-job', [
-    `${spec.Name} has already run on the data in ${shortList(volumes)}: to run it again, use \`shoal update --force ${spec.Name}\``,
+    `${spec.Name} has already run on the data in ${shortList(volumes)}: to run it again, use \`${shoalCommand('update', '--force', spec.Name)}\``,
   ]);
 }
 

@@ -14,7 +14,7 @@ import type { DeployCommand } from '../../../base/input.ts';
 import { slotIndex } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
 import { shortList } from '../../../base/text/few-of.ts';
-import { shellQuote } from '../../../base/text/shell-word.ts';
+import { shellQuote, shoalCommand } from '../../../base/text/shell-word.ts';
 import { hostName, knownHosts, sortedNames } from '../../../membership/verdict/view.ts';
 import { unmetConstraint } from '../../../model/services/constraints/parse.ts';
 import { isFailure } from '../../../model/services/find.ts';
@@ -206,7 +206,7 @@ function atHome(use: Use): Failure | string | null {
   return refusal(
     use,
     host,
-    `copy it with \`tar -C ${shellQuote(path)} -cf - . | shoal volume restore ${shellQuote(path)} --host ${host}\`, but no deploy will update that copy. To start without the files of ${written}, ${create}run \`shoal volume use ${shellQuote(path)} ${host}\``,
+    `copy it with \`tar -C ${shellQuote(path)} -cf - . | ${shoalCommand('volume', 'restore', path, '--host', host)}\`, but no deploy will update that copy. To start without the files of ${written}, ${create}run \`${shoalCommand('volume', 'use', path, host)}\``,
   );
 }
 

@@ -5,6 +5,7 @@ import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { DeployCommand } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
+import { shoalCommand } from '../../../base/text/shell-word.ts';
 import { backupSettingsOf } from '../../../model/services/backups.ts';
 import { stackServices } from '../../../model/services/find.ts';
 import { declaredDependencies } from '../../../model/services/parts.ts';
@@ -61,7 +62,7 @@ function refuseStoppedDependency(steps: readonly ChangeStep[], kept: readonly Se
     if (awaited)
       return failure(
         'BAD_REQUEST',
-        `${spec.Name} would wait for ${awaited.service}, which is stopped: run \`shoal start ${awaited.service}\` first`,
+        `${spec.Name} would wait for ${awaited.service}, which is stopped: run \`${shoalCommand('start', awaited.service)}\` first`,
       );
   }
   return null;

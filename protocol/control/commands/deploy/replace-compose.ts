@@ -13,6 +13,7 @@ import { isBindPath, isPathWithin, isSystemPath } from '../../../base/formats/fo
 import { DEPENDS_ON_LABEL } from '../../../base/formats/labels.ts';
 import type { DeployCommand } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
+import { shoalCommand } from '../../../base/text/shell-word.ts';
 import { readIfValid } from '../../../base/wire/shape.ts';
 import { hostName } from '../../../membership/verdict/view.ts';
 import { isFailure, serviceNamed } from '../../../model/services/find.ts';
@@ -222,7 +223,7 @@ function runsAlready(state: State, { service, path }: AdoptedAnonymousVolume): s
   const held = serviceNamed(state, service);
   return held &&
     runningClaims(state, held).some(({ row, body }) => body.containerId !== null || row.origin !== state.self)
-    ? `${service} is already deployed, with a different ${path} than Compose's container: run \`shoal service rm ${service}\` first`
+    ? `${service} is already deployed, with a different ${path} than Compose's container: run \`${shoalCommand('service', 'rm', service)}\` first`
     : null;
 }
 
@@ -245,7 +246,7 @@ function misplaced(
     if (anonymous && to !== here)
       return `${task} would run on ${to}, but Compose has its ${anonymous.path} on ${here}: change its constraints so that it runs on ${here}`;
     if (data && to !== here)
-      return `${task} would run on ${to}, but Compose has ${data.source} on ${here}: check its constraints, or run \`shoal volume use ${data.source} ${here}\``;
+      return `${task} would run on ${to}, but Compose has ${data.source} on ${here}: check its constraints, or run \`${shoalCommand('volume', 'use', data.source, here)}\``;
   }
   return null;
 }

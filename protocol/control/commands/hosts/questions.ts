@@ -5,6 +5,7 @@ import type { WhatIfCase } from '../../../base/contract/whatif.ts';
 import { question } from '../../../base/failures/consent.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
+import { shoalCommand } from '../../../base/text/shell-word.ts';
 import { hostArgument, hostName } from '../../../membership/verdict/view.ts';
 import { describeDataLeftBehind } from '../volumes/retire.ts';
 import { onlyWorkersWarnings } from './leave.ts';
@@ -18,7 +19,7 @@ export function drainQuestions(state: State, host: HostId, { dark, tasks }: What
   return down.flatMap(({ service }) => {
     const outcomes = tasks.flatMap((task) => (task.service === service ? task.outcome : []));
     if (withData && outcomes.some((one) => one === 'data' || one === 'waits')) return [];
-    const drain = `\`shoal host drain ${hostArgument(state, host)} --with-data\``;
+    const drain = `\`${shoalCommand('host', 'drain', hostArgument(state, host), '--with-data')}\``;
     const why = outcomes.includes('data')
       ? `its data is on ${hostName(state, host)}: ${drain} moves it`
       : `it cannot run without ${hostName(state, host)}`;

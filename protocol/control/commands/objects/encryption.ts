@@ -5,13 +5,14 @@ import { failure } from '../../../base/failures/errors.ts';
 import { HOST_SITE_LABEL } from '../../../base/formats/labels.ts';
 import type { State } from '../../../base/state.ts';
 import { shortList } from '../../../base/text/few-of.ts';
+import { shoalCommand } from '../../../base/text/shell-word.ts';
 import { SITES_NEED_ENCRYPTION_TEXT } from '../../../base/words/encryption.ts';
 import { hostsWithConfirmedSite } from '../../../membership/verdict/behind-nat.ts';
 import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
 import { hasSites, siteOf } from '../../../membership/verdict/sites.ts';
 import { isHostJoining } from '../../../membership/verdict/unproven.ts';
 import { saveObject } from '../../../model/objects/store.ts';
-import { encryptionType } from '../../../model/objects/types/encryption.ts';
+import { ENCRYPTION_OBJECT_NAME, encryptionType } from '../../../model/objects/types/encryption.ts';
 import {
   cannotEncryptText,
   encryptionProgress,
@@ -23,11 +24,16 @@ import { networksToEncrypt } from '../../../network/overlay/needs-encryption.ts'
 
 /** `value` may come from a backup, so `put` checks its shape. */
 export function setEncryption(state: State, name: string, value: unknown): Failure | null {
+  const { isOn } = Object(value);
+  const refusal = isOn === true ? refuseOn(state) : isMeshEncryptionOn(state) ? refuseOff(state) : null;
+  return refusal ?? storeEncryption(state, value, name);
+}
+
+/** Stores the setting, whether the hosts can follow it or not. */
+export function storeEncryption(state: State, value: unknown, name = ENCRYPTION_OBJECT_NAME): Failure | null {
   const wasOn = isMeshEncryptionOn(state);
   const { isOn } = Object(value);
-  const refusal =
-    (isOn === true ? refuseOn(state) : wasOn ? refuseOff(state) : null) ??
-    saveObject<unknown>(state, encryptionType, name, value);
+  const refusal = saveObject<unknown>(state, encryptionType, name, value);
   if (!refusal && isOn !== wasOn)
     emitEvent(state, { kind: isOn ? 'encryption.on' : 'encryption.off', host: null, by: state.self });
   return refusal;
@@ -49,7 +55,7 @@ function refuseOff(state: State): Failure | null {
   if (sited.length > 0)
     return failure(
       'BUSY',
-      `${SITES_NEED_ENCRYPTION_TEXT}: if all hosts are on one network, first run \`shoal host label HOST --rm ${HOST_SITE_LABEL}\` for ${listHostNames(state, sited)}`,
+      `${SITES_NEED_ENCRYPTION_TEXT}: if all hosts are on one network, first run \`${shoalCommand('host', 'label', 'HOST', '--rm', HOST_SITE_LABEL)}\` for ${listHostNames(state, sited)}`,
     );
   const networks = networksToEncrypt(state);
   if (networks.length === 0) return null;

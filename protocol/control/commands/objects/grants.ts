@@ -20,6 +20,7 @@ import { routeKey } from '../../../base/formats/route.ts';
 import { stackNameFault } from '../../../base/formats/stack-name.ts';
 import type { State } from '../../../base/state.ts';
 import { shortList } from '../../../base/text/few-of.ts';
+import { shoalCommand } from '../../../base/text/shell-word.ts';
 import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
 import { newestFileVersion } from '../../../model/objects/files/versions.ts';
 import { saveObject } from '../../../model/objects/store.ts';
@@ -83,7 +84,9 @@ function whyNot(state: State, stack: string, wanted: Grant): string | null {
 function notesOn(state: State, stack: string, given: Grant): string[] {
   const { kind, name } = given;
   if ((kind === 'secret' || kind === 'config') && !newestFileVersion(state.table, kind, name))
-    return [`${grantText(given)} does not exist yet: \`shoal ${kind} set ${name} FILE\` creates it`];
+    return [
+      `${grantText(given)} does not exist yet: \`${shoalCommand(kind, 'set', name, 'FILE')}\` creates it`,
+    ];
   const others = isExclusiveGrant(given) ? [] : strangersUsing(state, stack, given);
   return others.length > 0
     ? [`deployers of ${stack} now share ${grantText(given)} with ${shortList(others)}`]
@@ -100,7 +103,7 @@ function openNameNotes(state: State, held: readonly Grant[], added: readonly Gra
     .filter(isOpen)
     .map(
       (name) =>
-        `unlike the stack's other domains, ${name} has no access rule: \`shoal access set RULE --domain '${name}'\` makes it private`,
+        `unlike the stack's other domains, ${name} has no access rule: \`${shoalCommand('access', 'set', 'RULE', '--domain', name)}\` makes it private`,
     );
 }
 

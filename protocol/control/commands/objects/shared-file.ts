@@ -8,6 +8,7 @@ import type { Failure } from '../../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { State } from '../../../base/state.ts';
+import { shoalCommand } from '../../../base/text/shell-word.ts';
 import { fileUses, withFileVersions } from '../../../model/files/uses.ts';
 import {
   isSameFileContent,
@@ -48,10 +49,10 @@ export function refuseSplitFileContent(
   if (behind.length === 0) return null;
   const names = behind.map(({ name }) => name);
   // The advice names a version, since a plain rollback might only drop a pending release.
-  const rollbacks = behind.map(({ name, to }) => `\`shoal rollback ${name} --to ${to}\``);
+  const rollbacks = behind.map(({ name, to }) => `\`${shoalCommand('rollback', name, '--to', to)}\``);
   return failure(
     'BAD_REQUEST',
-    `the shared ${fileKey(file)} was not changed, since ${names.join(', ')} would keep the old content after a failed update: run ${rollbacks.join(' and ')} (or \`shoal stop ${names.join(' ')}\`), then repeat this command`,
+    `the shared ${fileKey(file)} was not changed, since ${names.join(', ')} would keep the old content after a failed update: run ${rollbacks.join(' and ')} (or \`${shoalCommand('stop', ...names)}\`), then repeat this command`,
   );
 }
 

@@ -7,6 +7,7 @@ import { accessRuleText } from '../../../base/formats/access.ts';
 import { isStackOfUser } from '../../../base/formats/rights.ts';
 import type { State } from '../../../base/state.ts';
 import { shortList } from '../../../base/text/few-of.ts';
+import { shoalCommand } from '../../../base/text/shell-word.ts';
 import { knownUsers } from '../../../model/objects/users.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import { attachRuleCommands } from '../../../network/domains/access/attach.ts';
@@ -16,7 +17,7 @@ import { consoleRoute } from '../../../network/domains/routes.ts';
 import { putObject } from './objects.ts';
 
 const attachCommand = (rule: string, domain: string): string =>
-  `\`shoal access set ${rule} --domain '${domain}'\``;
+  `\`${shoalCommand('access', 'set', rule, '--domain', domain)}\``;
 
 /** Lists the sites under a domain that this rule does not wholly cover now. The console has no stack. */
 function sitesWithout(state: State, rule: string, domain: string): { name: string; stack: string | null }[] {

@@ -11,6 +11,7 @@ import { readSshKeys } from '../../../base/formats/ssh-keys.ts';
 import { stackNameFault } from '../../../base/formats/stack-name.ts';
 import type { State } from '../../../base/state.ts';
 import { shortList } from '../../../base/text/few-of.ts';
+import { shoalCommand } from '../../../base/text/shell-word.ts';
 import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
 import { deleteObject, loadObjects, saveObject } from '../../../model/objects/store.ts';
 import { removedUserType, meshUserType as userType } from '../../../model/objects/types/user.ts';
@@ -59,7 +60,7 @@ function faultOf(state: State, { role, stacks, domains, access, mounts }: User):
   const faults = (flag: string, all: string[], fault: (one: string) => string | null | undefined) =>
     all.flatMap((one) => (fault(one) ? `${flag} ${one}: ${fault(one)}` : []));
   const patternFault = (one: string) =>
-    one === '*'
+    one === '*' && role !== 'read'
       ? 'that would match every stack: list them, or use --role admin'
       : stackNameFault(one.replace(/\*$/, 'x'));
   return (
@@ -161,7 +162,7 @@ export function updateUser(state: State, name: string, update: UserUpdate): { no
   if (refusal) return refusal;
   emitEvent(state, { kind: 'user.updated', detail: name, host: null, by: state.self });
   const isExpired = stored.until !== null && stored.until <= scheduleNow(state);
-  const note = `${name} has expired, and cannot log in until you run \`shoal user update ${name} --expires 180d\``;
+  const note = `${name} has expired, and cannot log in until you run \`${shoalCommand('user', 'update', name, '--expires', '180d')}\``;
   return { notes: isExpired ? [note] : [] };
 }
 

@@ -23,6 +23,7 @@ import { type DomainRoute, HTTP_PORT, routeKey, routeText } from '../../../base/
 import { mayServeHttp } from '../../../base/formats/web-port.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
+import { shoalCommand } from '../../../base/text/shell-word.ts';
 import { findService, isFailure, notFound } from '../../../model/services/find.ts';
 import { portsOf, type Service } from '../../../model/services/read.ts';
 import { routesFromCommand, routesFromCompose } from '../../../model/services/routes.ts';
@@ -34,7 +35,6 @@ import { probedTasks } from '../../../views/queries/probed.ts';
 import { applyChange } from '../../change/apply.ts';
 import { newlyPublicDomain } from '../../guards/access-rules.ts';
 import type { Change } from '../../guards/change.ts';
-import { newlyPublicPaths } from '../../guards/opened-paths.ts';
 import { findingSubject, type NoteFields, noteFindings, toNoteFields } from '../../notes/findings.ts';
 import { openedPathNotes } from '../../users/opened-path-notes.ts';
 import { withDefaultRoutePort } from '../deploy/default-port.ts';
@@ -132,10 +132,10 @@ export function exposeService(
   if (openName)
     return failure(
       'BAD_REQUEST',
-      `${service.name} is private now, but ${openName} has no access rule: first run \`shoal access set RULE --domain '${openName}'\`, or deploy the service with the label \`${DOMAIN_ACCESS_LABEL}: ${PUBLIC_ACCESS}\``,
+      `${service.name} is private now, but ${openName} has no access rule: first run \`${shoalCommand('access', 'set', 'RULE', '--domain', openName)}\`, or deploy the service with the label \`${DOMAIN_ACCESS_LABEL}: ${PUBLIC_ACCESS}\``,
       'access-rules',
     );
-  const opened = openedPathNotes(state, newlyPublicPaths(state, change), false);
+  const opened = openedPathNotes(state, change);
   const applied = applyChange(state, change);
   if (isFailure(applied)) return applied;
   const note = `the compose file also sets a domain for ${service.name}: write \`${DOMAIN_ACCESS_LABEL}: ${access}\` there too, so that the domain is private wherever you deploy that file`;
@@ -175,7 +175,7 @@ export function unexposeRoutes(
     origin: 'remove',
     services: holders.map((held) => ({ held, spec: withRoutes(held.spec, isGone), part: 'labels' })),
   };
-  const findings = openedPathNotes(state, newlyPublicPaths(state, change), false);
+  const findings = openedPathNotes(state, change);
   const applied = applyChange(state, change);
   if (isFailure(applied)) return applied;
   const removed = holders.flatMap(({ spec }) => routesFromCommand(spec).filter(isGone).map(routeText));

@@ -7,6 +7,7 @@ import type { User } from '../../../base/contract/rights.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
+import { shoalCommand } from '../../../base/text/shell-word.ts';
 import { findService, isFailure } from '../../../model/services/find.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { askedRelease } from '../../../model/services/releases/list.ts';
@@ -44,7 +45,7 @@ export function rollbackService(
   if (to === undefined && present.deploy?.takesBack && made.number !== present.number)
     return failure(
       'BAD_REQUEST',
-      `${service.name} was rolled back with its stack already: choose an older version from \`shoal history ${service.name}\`, or go forward again with \`shoal rollback ${service.name} --to ${made.number}\``,
+      `${service.name} was rolled back with its stack already: choose an older version from \`${shoalCommand('history', service.name)}\`, or go forward again with \`${shoalCommand('rollback', service.name, '--to', made.number)}\``,
     );
   const goesForward =
     to === undefined && present.deploy?.kind === 'rollback' && made.number !== present.number;

@@ -5,6 +5,7 @@ import type { Failure } from '../../../base/contract/errors.ts';
 import type { JobRunReceipt } from '../../../base/contract/jobs.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { State } from '../../../base/state.ts';
+import { shoalCommand } from '../../../base/text/shell-word.ts';
 import { hlcWall, isoText } from '../../../base/time.ts';
 import { stoppedMessage } from '../../../base/words/stopped.ts';
 import { clampToPast } from '../../../membership/verdict/past.ts';
@@ -22,12 +23,15 @@ export function requestJobRun(state: State, given: string): JobRunReceipt | Fail
   const { id, name } = service;
   const job = jobInfo(state, service);
   if (!job)
-    return failure('BAD_REQUEST', `${name} has no schedule: \`shoal run ${name}\` runs its command once`);
+    return failure(
+      'BAD_REQUEST',
+      `${name} has no schedule: \`${shoalCommand('run', name)}\` runs its command once`,
+    );
   if (isStopped(service)) return failure('NOT_RUNNING', stoppedMessage(name));
   if (specifiedSlots(state, service).length === 0) {
     const why = isGlobal(service.spec)
       ? 'no active host meets its constraints'
-      : `add one with \`shoal scale ${name}=1\``;
+      : `add one with \`${shoalCommand('scale', `${name}=1`)}\``;
     return failure('BAD_REQUEST', `${name} has no tasks: ${why}`);
   }
   if (job.isRunning)

@@ -6,6 +6,7 @@ import type { Failure } from '../../../base/contract/errors.ts';
 import type { FailoverPlan } from '../../../base/contract/failovers.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { State } from '../../../base/state.ts';
+import { shoalCommand } from '../../../base/text/shell-word.ts';
 import { hlcWall } from '../../../base/time.ts';
 import { formatUtc } from '../../../base/words/volume-info.ts';
 import { hostName, hostState } from '../../../membership/verdict/view.ts';
@@ -86,7 +87,7 @@ export function planKeepFailover(state: State, stack: string): FailoverPlan | Fa
     ),
     ...undone.map(
       (one) =>
-        `an undo has set aside ${describeLostWrites([one])}, and only \`shoal volume rm ${one.aside?.name}\` deletes them`,
+        `an undo has set aside ${describeLostWrites([one])}, and only \`${shoalCommand('volume', 'rm', one.aside?.name ?? 'NAME')}\` deletes them`,
     ),
     ...asides.flatMap((one) =>
       reached.includes(one) ? [] : `${one.name} stays on ${hostName(state, one.host)}, which does not answer`,

@@ -12,6 +12,7 @@ import type { ConfirmOption } from '../../../base/contract/findings.ts';
 import { question, refuseUnconfirmed } from '../../../base/failures/consent.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { State } from '../../../base/state.ts';
+import { shoalCommand } from '../../../base/text/shell-word.ts';
 import { formatUtc, saveBeforeDeleteAdvice } from '../../../base/words/volume-info.ts';
 import { isLostHost } from '../../../membership/verdict/lost.ts';
 import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
@@ -93,7 +94,7 @@ export function whyNotRevertible(
     (one) => !going.includes(one) && volumeExists(state, one) && volumeHome(state, one) !== host,
   );
   if (apart !== undefined)
-    return `the tasks of ${of} also need ${apart}: run \`shoal volume move ${apart} --to ${hostArgument(state, host)}\` first`;
+    return `the tasks of ${of} also need ${apart}: run \`${shoalCommand('volume', 'move', apart, '--to', hostArgument(state, host))}\` first`;
   return whyCannotRunVolumeTasks(state, host, users);
 }
 
@@ -112,7 +113,7 @@ export function revertToSetAside(
       .reverse();
     const advice = own
       ? `specify one, such as ${own.name}`
-      : `\`shoal volume backup ${name}\` and \`shoal volume restore\` copy its files`;
+      : `\`${shoalCommand('volume', 'backup', name)}\` and \`shoal volume restore\` copy its files`;
     return failure(
       'NOT_FOUND',
       `${name} is not a volume that this version of shoal has set aside: ${advice}`,

@@ -19,8 +19,11 @@ import { failure } from '../../../base/failures/errors.ts';
 import { isSetAsideName } from '../../../base/formats/standby.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
-import { hostName, liveHosts } from '../../../membership/verdict/view.ts';
+import { shortList } from '../../../base/text/few-of.ts';
+import { hostName, liveHosts, sortedNames } from '../../../membership/verdict/view.ts';
 import { findHost, isFailure, notFound } from '../../../model/services/find.ts';
+import { ingressPortsOf } from '../../../model/services/parts.ts';
+import { portKey } from '../../../model/services/published.ts';
 import { failoverArgOfService, failoverArgOfVolume } from '../../../model/volumes/failover-name.ts';
 import { undoneRestoreWarnings } from '../../../model/volumes/failovers.ts';
 import { fenceSuccessors, seesLiveMajority } from '../../../model/volumes/fenced.ts';
@@ -35,6 +38,7 @@ import {
   type StandbySyncTimes,
   standbysOf,
 } from '../../../model/volumes/standbys.ts';
+import { hostsOpeningPortAfterMove } from '../../../network/overlay/port-hosts.ts';
 import { newerValueWarnings } from '../../../views/queries/newer-values.ts';
 
 /**
@@ -154,6 +158,17 @@ function costOf(state: State, stack: string, steps: FailoverStep[], times: Stand
   );
 }
 
+/** A port follows the data to another site (rule E1). */
+function openedPortNotes(state: State, stack: string, target: HostId): string[] {
+  const services = [...state.services.values()].filter((one) => failoverArgOfService(one) === stack);
+  return services.flatMap(({ name, spec }) =>
+    ingressPortsOf(spec).flatMap((port) => {
+      const hosts = sortedNames(state, hostsOpeningPortAfterMove(state, spec, port, target));
+      return hosts.length > 0 ? `port ${portKey(port)} of ${name} opens on ${shortList(hosts)}` : [];
+    }),
+  );
+}
+
 function notesOf(state: State, stack: string, steps: FailoverStep[]): string[] {
   const taken = steps.filter(({ isResume }) => !isResume);
   if (taken.length === 0) return [];
@@ -177,7 +192,7 @@ function notesOf(state: State, stack: string, steps: FailoverStep[]): string[] {
   if (awaited.length > 0) notes.push(`the tasks that use ${listed(awaited)} go on waiting for their data`);
   if (current.length > 0)
     notes.push(`the data in ${listed(current)} does not go back in time, so it may not match the rest`);
-  return notes;
+  return [...notes, ...taken.flatMap(({ host }) => openedPortNotes(state, stack, host))];
 }
 
 /**

@@ -17,6 +17,7 @@ import { failure } from '../../../base/failures/errors.ts';
 import { isBindPath, isPathWithin } from '../../../base/formats/folder.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
+import { shoalCommand } from '../../../base/text/shell-word.ts';
 import { isLostHost } from '../../../membership/verdict/lost.ts';
 import { hostName, liveHosts } from '../../../membership/verdict/view.ts';
 import { parseConstraint, unmetConstraint } from '../../../model/services/constraints/parse.ts';
@@ -101,7 +102,7 @@ export function planVolumeRestore(
   if (everywhere !== undefined)
     return failure(
       'BAD_REQUEST',
-      `each host has its own ${everywhere} now: restore it under another name, with \`shoal volume restore ${everywhere} --at latest --as NAME\``,
+      `each host has its own ${everywhere} now: restore it under another name, with \`${shoalCommand('volume', 'restore', everywhere, '--at', 'latest', '--as', 'NAME')}\``,
     );
   const choices = (at: number): number => feasibleRestoreHosts(after, volumes[at]!.name).length;
   // The volume with the fewest hosts comes first. Otherwise two volumes that a third ties together could get
@@ -176,7 +177,7 @@ function presentOf(
     if (advice !== null)
       return {
         action: 'refuse',
-        why: `${volume} may not need to be restored: ${advice}. To restore the backup anyway, run \`shoal volume restore ${volume} --at latest --host HOST\``,
+        why: `${volume} may not need to be restored: ${advice}. To restore the backup anyway, run \`${shoalCommand('volume', 'restore', volume, '--at', 'latest', '--host', 'HOST')}\``,
       };
     return isLost ? null : { action: 'fill', host: home };
   }
@@ -189,7 +190,7 @@ function presentOf(
       isUnknown: !isRecorded(state, volume, first, restored),
     };
   const names = [first, ...others].map((host) => hostName(state, host)).sort();
-  const why = `${volume} has data on each of ${names.join(', ')}: choose one with \`shoal volume use ${volume} HOST\``;
+  const why = `${volume} has data on each of ${names.join(', ')}: choose one with \`${shoalCommand('volume', 'use', volume, 'HOST')}\``;
   return { action: 'refuse', why };
 }
 

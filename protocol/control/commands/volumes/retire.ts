@@ -8,7 +8,7 @@ import { canRunGroup } from '../../../auction/filters/feasible.ts';
 import type { HostId } from '../../../base/identity.ts';
 import { slotOf } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
-import { shellQuote } from '../../../base/text/shell-word.ts';
+import { shoalCommand } from '../../../base/text/shell-word.ts';
 import { saveBeforeDeleteAdvice } from '../../../base/words/volume-info.ts';
 import { confirmedSiteOf } from '../../../membership/verdict/sites.ts';
 import { hostArgument, hostName, presentHosts } from '../../../membership/verdict/view.ts';
@@ -77,10 +77,11 @@ export function describeDataLeftBehind(state: State, host: HostId): string[] {
   const inUse = volumesHomedAt(state, host).flatMap((volume) => {
     const anonymous = anonymousUseOf(state, volume);
     if (anonymous?.holds === 'nothing') return [];
-    const word = shellQuote(volume);
-    const move = anonymous?.isFormer ? '' : `move it with \`shoal volume move ${word} --to HOST\`, or `;
+    const move = anonymous?.isFormer
+      ? ''
+      : `move it with \`${shoalCommand('volume', 'move', volume, '--to', 'HOST')}\`, or `;
     const what = anonymous ? `${anonymous.path} of ${anonymous.task}` : volume;
-    return `the data of ${what} stays on ${hostName(state, host)}: ${move}save it with \`shoal volume backup ${word} > FILE\``;
+    return `the data of ${what} stays on ${hostName(state, host)}: ${move}save it with \`${shoalCommand('volume', 'backup', volume)} > FILE\``;
   });
   const unused = knownVolumeNames(state)
     .filter((volume) => mayCopyHaveDiverged(state, volume, host))

@@ -10,7 +10,7 @@ import { failure } from '../../../base/failures/errors.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
-import { shellQuote } from '../../../base/text/shell-word.ts';
+import { shoalCommand } from '../../../base/text/shell-word.ts';
 import { saveBeforeDeleteAdvice } from '../../../base/words/volume-info.ts';
 import { hostArgument, hostName, hostState } from '../../../membership/verdict/view.ts';
 import { findHost, isFailure, notFound } from '../../../model/services/find.ts';
@@ -97,7 +97,7 @@ function switchQuestions(state: State, volume: string, next: HostId): Finding[] 
   // All hosts find the same files on a file server.
   if (home === null || home === next || isRemoteVolume(state, volume)) return [];
   const [from, to] = [hostName(state, home), hostName(state, next)];
-  const move = `\`shoal volume move ${shellQuote(volume)} --to ${hostArgument(state, next)}\``;
+  const move = `\`${shoalCommand('volume', 'move', volume, '--to', hostArgument(state, next))}\``;
   const text = `the data of ${volume} is on ${from}, and the copy on ${to} may lack its latest writes: ${move} takes them along`;
   return [question('older-data', { type: 'volume', name: volume }, text)];
 }
@@ -140,7 +140,7 @@ export function forgetVolumeCopy(
     const known = hostName(state, host);
     const advice = mayCopyHaveDiverged(state, volume, host)
       ? `, and ${saveBeforeDeleteAdvice(volume, hostArgForCopy(state, volume, host))}`
-      : `: \`shoal volume rm ${volume} --host ${known}\` deletes it`;
+      : `: \`${shoalCommand('volume', 'rm', volume, '--host', known)}\` deletes it`;
     return failure('BAD_REQUEST', `${known} is ${standing}, so its copy is not lost${advice}`);
   }
   const advice = host === volumeHome(state, volume) ? failoverAdvice(state, volume) : null;

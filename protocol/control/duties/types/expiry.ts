@@ -3,6 +3,7 @@
  * volumes up to date (rule A9).
  */
 
+import { CONFIRM_ALL } from '../../../base/failures/consent.ts';
 import { EXTERNAL_VOLUMES_LABEL } from '../../../base/formats/labels.ts';
 import { slotService } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
@@ -36,7 +37,9 @@ import type { DutySubject } from '../../../rows/records/duty.ts';
 import { EXPIRY_NOTICE_MS } from '../../../views/problems/stack-expires.ts';
 import { utcMinuteText } from '../../../views/queries/domains.ts';
 import { storeCreatedVolumes } from '../../commands/deploy/expiry.ts';
-import { removeStack } from '../../commands/services/remove.ts';
+import { refuseStackRemoval, removeStack } from '../../commands/services/remove.ts';
+import { ownStackGrants, withCurrentAccessRules } from '../../users/grants.ts';
+import { storeGrants } from '../../users/record-grants.ts';
 import type { Duty } from '../duty.ts';
 
 const EVERY_MS = 5_000;
@@ -120,10 +123,18 @@ export const stackExpiryDuty: Duty<
       return null;
     if (!isThere) return { action: volumes.flatMap((source) => recordedVolumes(state, source)) };
     beginCommandWrites(state);
-    removeStack(state, stack);
+    removeUnasked(state, stack);
     if (loadObject(state, stackGrantsType, stack)?.grants.length === 0)
       deleteObject(state, stackGrantsType, stack);
     emitEvent(state, { kind: 'stack.expired', detail: stack, host: null });
     return null;
   },
 };
+
+/** Nobody can consent to open a private path, so the stack's grants stay and keep it closed (rule E17). */
+function removeUnasked(state: State, stack: string): void {
+  if (refuseStackRemoval(state, stack)?.kind === 'unconfirmed')
+    storeGrants(state, stack, withCurrentAccessRules(state, stack, ownStackGrants(state, stack)));
+  state.out.confirm = CONFIRM_ALL;
+  removeStack(state, stack);
+}

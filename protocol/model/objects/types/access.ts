@@ -56,6 +56,21 @@ export const domainRuleType: ObjectType<{ rule: string; except: string[] }> = {
   most: 200,
 };
 
+/**
+ * The access rules that commands gave to the removed services of one stack, by route (rule E22). It has the
+ * name of the stack, or of a service without one.
+ */
+export const keptRulesType: ObjectType<{ route: string; service: string; rule: string }[]> = {
+  type: 'kept-rules',
+  shape: list(object({ route: text(4_096), service: text(), rule: text(100_000) })),
+  names: PLAIN_NAME_RULE,
+  equalNames: 'newer',
+  sealedFor: null,
+  wakes: 'nothing',
+  isSetting: false,
+  isInBackups: true,
+};
+
 /** The name of the only object of its type. */
 export const CONSOLE_OBJECT_NAME = 'console';
 

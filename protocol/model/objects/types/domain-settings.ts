@@ -3,7 +3,7 @@
  * shoal.
  */
 import { MAX_BYTES_BY_FILE_KIND } from '../../../base/formats/files.ts';
-import { list, nullable, object, optional, text } from '../../../base/wire/shape.ts';
+import { flag, list, nullable, object, optional, text } from '../../../base/wire/shape.ts';
 import type { ObjectType } from '../type.ts';
 import { DOMAIN_NAME_RULE, pemShape, urlShape } from './shapes.ts';
 
@@ -15,6 +15,8 @@ const shape = object({
   root: nullable(pemShape),
   email: nullable(text()),
   image: optional(text()),
+  /** an operator has named the image, even if it was once the default */
+  isImageNamed: optional(flag),
   trustedProxies: optional(list(text(50), MAX_TRUSTED_PROXIES)),
   keptHeaders: optional(list(text(100), MAX_KEPT_HEADERS)),
 });

@@ -6,7 +6,7 @@
 import { CONFIRMED_ATTR_PREFIX } from '../../../base/formats/labels.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
-import { shellQuote } from '../../../base/text/shell-word.ts';
+import { shoalCommand } from '../../../base/text/shell-word.ts';
 import {
   confirmedAttributes,
   confirmedLabels,
@@ -78,7 +78,7 @@ export function confirmWorkerAdvice(state: State, host: HostId, missing: readonl
       : CONFIRMED_ATTR_PREFIX + subject;
     return `${key}=${selfReportedValue(state, host, one)}`;
   });
-  const words = [hostArgument(state, host), ...[...new Set(labels)].map(shellQuote)].join(' ');
+  const words = [hostArgument(state, host), ...new Set(labels)];
   const constraints = missing.map(({ subject, operator, value }) => subject + operator + value).join(', ');
-  return `no operator has confirmed that it meets ${constraints}: if it does, run \`shoal host label ${words}\``;
+  return `no operator has confirmed that it meets ${constraints}: if it does, run \`${shoalCommand('host', 'label', ...words)}\``;
 }

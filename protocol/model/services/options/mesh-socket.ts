@@ -40,12 +40,29 @@ export function rawMountsOf(spec: ServiceSpec): SpecMount[] {
 export const isDockerSocket = (mount: SpecMount): boolean =>
   mount.Type === 'bind' && isDockerSocketPath(mount.Source);
 
-/** Sets or removes the label in a checked specification. */
-export function withMeshSocketLabel(spec: ServiceSpec): ServiceSpec {
+/** True if the containers get the read-only socket, by the label or by `:ro`. */
+export const hasReadOnlySocket = (labels: Record<string, string> | undefined): boolean =>
+  asksReadOnlySocket(labels) || labels?.[MESH_DOCKER_SOCKET_LABEL] === 'read-only';
+
+/** True if `:ro` is all that the service says about its socket. */
+export function mountsSocketReadOnly(spec: ServiceSpec): boolean {
+  const { Labels } = spec.TaskTemplate.ContainerSpec;
+  const sockets = rawMountsOf(spec).filter(isDockerSocket);
+  const hasChosen = asksReadOnlySocket(Labels) || Labels?.[ENGINE_SOCKET_LABEL] === 'true';
+  return !hasChosen && sockets.length > 0 && sockets.every((mount) => 'ReadOnly' in mount && mount.ReadOnly);
+}
+
+/** True for a service that was stored while `:ro` still gave full access. */
+export const hasFullSocketDespiteMount = (spec: ServiceSpec): boolean =>
+  mountsSocketReadOnly(spec) && !hasReadOnlySocket(spec.TaskTemplate.ContainerSpec.Labels);
+
+/** Sets or removes the label in a checked specification. `keepsFull`: `:ro` takes nothing away. */
+export function withMeshSocketLabel(spec: ServiceSpec, keepsFull = false): ServiceSpec {
   const container = spec.TaskTemplate.ContainerSpec;
   const { [MESH_DOCKER_SOCKET_LABEL]: held, ...others } = container.Labels ?? {};
   const isWanted = rawMountsOf(spec).some(isDockerSocket) && others[ENGINE_SOCKET_LABEL] !== 'true';
-  const wanted = isWanted ? (others[READ_ONLY_SOCKET_LABEL] ?? 'true') : undefined;
+  const byMount = mountsSocketReadOnly(spec) && !keepsFull ? 'read-only' : 'true';
+  const wanted = isWanted ? (others[READ_ONLY_SOCKET_LABEL] ?? byMount) : undefined;
   if (wanted === held) return spec;
   const Labels = wanted === undefined ? others : { ...others, [MESH_DOCKER_SOCKET_LABEL]: wanted };
   return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec: { ...container, Labels } } };

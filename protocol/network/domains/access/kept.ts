@@ -7,24 +7,17 @@ import {
   type AccessRule,
   accessRuleOf,
   accessRuleText,
-  domainAccessLabelOf,
   formatAccessRule,
 } from '../../../base/formats/access.ts';
-import { DOMAIN_ACCESS_LABEL } from '../../../base/formats/labels.ts';
 import type { DomainRoute } from '../../../base/formats/route.ts';
 import type { State } from '../../../base/state.ts';
+import { shoalCommand } from '../../../base/text/shell-word.ts';
 import { saveObject } from '../../../model/objects/store.ts';
 import { domainRuleType } from '../../../model/objects/types/access.ts';
 import type { Service } from '../../../model/services/read.ts';
-import { routesFromCompose } from '../../../model/services/routes.ts';
 import { consoleRoute } from '../routes.ts';
+import { routesProtectedByCommand } from './former.ts';
 import { domainCovers, hasDomainRule, routesUnder } from './names.ts';
-
-/** Lists the routes that the compose file defines, but whose access rule was set by `shoal domain add`. */
-export const routesProtectedByCommand = ({ spec }: Service): DomainRoute[] =>
-  accessRuleText(spec) !== undefined && domainAccessLabelOf(spec) === undefined
-    ? routesFromCompose(spec)
-    : [];
 
 /** `canStay`: the rule can be attached to the name without covering anything else. */
 type EndingAccessRule = { route: DomainRoute; lock: AccessRule; canStay: boolean };
@@ -54,8 +47,8 @@ export function moveRulesToDomains(state: State, ending: readonly EndingAccessRu
     const { rule, except } = lock;
     const isKept = canStay && !saveObject(state, domainRuleType, name, { rule, except });
     return isKept
-      ? `${name} stays private: \`shoal access set ${rule} --rm-domain '${name}'\` removes its access rule`
-      : `the next deploy serves ${name} to everybody, unless you add the label \`${DOMAIN_ACCESS_LABEL}: ${formatAccessRule(lock)}\` to the compose file`;
+      ? `${name} stays private: \`${shoalCommand('access', 'set', rule, '--rm-domain', name)}\` removes its access rule`
+      : `${name} gets the access rule '${formatAccessRule(lock)}' again when this stack next serves it`;
   });
   return [...new Set(notes)];
 }

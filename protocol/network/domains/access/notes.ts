@@ -14,6 +14,7 @@ import { STACK_LABEL } from '../../../base/formats/spec.ts';
 import type { State } from '../../../base/state.ts';
 import { shortList } from '../../../base/text/few-of.ts';
 import { didYouMean } from '../../../base/text/nearest.ts';
+import { shoalCommand } from '../../../base/text/shell-word.ts';
 import { knownUsers } from '../../../model/objects/users.ts';
 import { portsOf } from '../../../model/services/read.ts';
 import {
@@ -36,7 +37,7 @@ export function stillProtectedNotes(state: State, spec: ServiceSpec, written: st
     )
     .map(
       ({ domain, rule }) =>
-        `the access rule ${rule} of ${domain} still covers ${spec.Name}: an admin can open a path with \`shoal access set ${rule} --domain '${domain}' --except PATH\``,
+        `the access rule ${rule} of ${domain} still covers ${spec.Name}: an admin can open a path with \`${shoalCommand('access', 'set', rule, '--domain', domain, '--except', 'PATH')}\``,
     );
 }
 
@@ -70,7 +71,7 @@ export function openDeployerRoutes(state: State, spec: ServiceSpec) {
 export const openDeployerRouteNotes = (state: State, spec: ServiceSpec): string[] =>
   openDeployerRoutes(state, spec).map(
     ({ user, rule, route }) =>
-      `anyone can visit ${routeKey(route)}, since the access rule ${rule} only covers the new names that ${user} deploys: an admin can protect it with \`shoal access set ${rule} --domain '${route.name}'\``,
+      `anyone can visit ${routeKey(route)}, since the access rule ${rule} only covers the new names that ${user} deploys: an admin can protect it with \`${shoalCommand('access', 'set', rule, '--domain', route.name)}\``,
   );
 
 /** Warns of the rules that this change replaces at its domains. Call this before the change. */

@@ -11,6 +11,7 @@ import { isPortText } from '../../../base/formats/route.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { didYouMean } from '../../../base/text/nearest.ts';
+import { shoalCommand } from '../../../base/text/shell-word.ts';
 import { sameValue } from '../../../base/wire/same.ts';
 import { loadObjects } from '../../../model/objects/store.ts';
 import {
@@ -56,7 +57,7 @@ export function findAccessRule(state: State, name: string): StoredAccessRule | s
       found.value ??
       `this host has not received the key to decrypt the access rule ${name} yet: try again, or use another host`
     );
-  return `there is no access rule ${name}: create it with \`shoal access set ${name}\`${didYouMean(
+  return `there is no access rule ${name}: create it with \`${shoalCommand('access', 'set', name)}\`${didYouMean(
     name,
     all.map((one) => one.name),
   )}`;
@@ -160,7 +161,7 @@ export function removeRuleCommand(state: State, name: string): Command | Failure
   if (!guard) return { command: 'removeObject', type: accessRuleType.type, name };
   if (guard.ofDomain)
     return refused(
-      `${guard.name} has the access rule ${name}: first run \`shoal access set ${name} --rm-domain '${guard.name}'\``,
+      `${guard.name} has the access rule ${name}: first run \`${shoalCommand('access', 'set', name, '--rm-domain', guard.name)}\``,
     );
   const advice = guard.service
     ? `give it another rule, or \`${PUBLIC_ACCESS}\``

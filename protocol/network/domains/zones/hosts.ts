@@ -1,16 +1,18 @@
 /** The public addresses of hosts, and whether each host is to get visitors (rules E13, E16). */
 
+import { DEFAULT_PROXY_IMAGE } from '../../../base/formats/domains.ts';
 import { PUBLIC_ADDRESS_LABEL } from '../../../base/formats/labels.ts';
 import { isPublicIpv4, readPublicAddresses } from '../../../base/formats/public-address.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
 import type { Millis } from '../../../base/time.ts';
 import { confirmedLabels } from '../../../membership/verdict/confirmed.ts';
+import { hostsToUpgrade } from '../../../membership/verdict/level.ts';
 import { hasProxy } from '../../../membership/verdict/proxies.ts';
 import { isShuttingDown } from '../../../membership/verdict/shutdown.ts';
 import { hostBody, hostState, isDrained, liveHosts, presentHosts } from '../../../membership/verdict/view.ts';
 import { isWorker } from '../../../rows/records/member.ts';
-import { domainSettings, isProxyImageStored } from '../documents.ts';
+import { namedProxyImage } from '../documents.ts';
 import { MAX_ZONE_ADDRESSES, type PublicZoneMemory } from './zone.ts';
 
 /** A host must be alive this long before it is added, and failed or silent this long before it is removed. */
@@ -37,14 +39,18 @@ export const proxyHosts = (state: State): HostId[] =>
 
 /**
  * Returns the live hosts whose proxies have another image than the mesh. The first one replaces its proxy
- * now.
+ * now. For the default image, a host only gets a turn once it has pulled that.
  */
 export function outdatedProxyHosts(state: State): HostId[] {
-  if (!isProxyImageStored(state)) return [];
-  const { image } = domainSettings(state);
-  return liveHosts(state).filter(
+  const named = namedProxyImage(state);
+  const image = named ?? DEFAULT_PROXY_IMAGE;
+  const outdated = liveHosts(state).filter(
     (host) => (hostBody(state, host)?.proxyImage ?? image) !== image && hasProxy(state, host),
   );
+  if (named !== undefined || outdated.length === 0) return outdated;
+  // Hosts of different releases have different defaults, and would not agree whose turn it is.
+  if (hostsToUpgrade(state).length > 0) return [];
+  return outdated.filter((host) => hostBody(state, host)?.readyProxyImage === image);
 }
 
 export const msInHostState = ({ now, self, membership }: State, host: HostId): Millis =>

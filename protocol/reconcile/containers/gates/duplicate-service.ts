@@ -1,3 +1,4 @@
+import { shoalCommand } from '../../../base/text/shell-word.ts';
 import { volumeSources, writesVolumes } from '../../../model/volumes/of-slot.ts';
 import type { StartGate } from './gate.ts';
 
@@ -12,6 +13,6 @@ export const duplicateServiceGate: StartGate = (state, { service }) => {
     writesVolumes(service) &&
     volumeSources(service.spec).find((one) => volumeSources(older.spec).includes(one));
   if (!volume) return 'go';
-  const text = `${older.name} is using ${volume}: both sides of a network split have deployed this service, so remove one of the two: \`shoal service rm ${service.name}\``;
+  const text = `${older.name} is using ${volume}: both sides of a network split have deployed this service, so remove one of the two: \`${shoalCommand('service', 'rm', service.name)}\``;
   return { wait: { kind: 'other-writer', text } };
 };

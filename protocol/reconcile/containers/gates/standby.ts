@@ -1,6 +1,7 @@
 import { whyNoVolumeLease } from '../../../auction/standby/fence.ts';
 import { stopAllowanceMs } from '../../../auction/start-order/stopping.ts';
 import type { State } from '../../../base/state.ts';
+import { shoalCommand } from '../../../base/text/shell-word.ts';
 import { elideMiddle } from '../../../base/text/shorten.ts';
 import { hostArgument, liveHosts } from '../../../membership/verdict/view.ts';
 import { latestHomeRow } from '../../../model/volumes/home-row.ts';
@@ -39,7 +40,7 @@ export const failoverGate: StartGate = (state, { service, work }) => {
   // The former primary does not resume by itself, but has its data until the standby is installed.
   const commands = volumes.flatMap((name) => {
     const former = formerPrimary(state, name);
-    return former ? `\`shoal volume use ${name} ${hostArgument(state, former)}\`` : [];
+    return former ? `\`${shoalCommand('volume', 'use', name, hostArgument(state, former))}\`` : [];
   });
   const back = commands.length > 0 ? `; to go back to the previous data, run ${commands.join(' and ')}` : '';
   const text = `the failover to the standby copy of ${volume} failed: ${elideMiddle(error, MAX_ERROR)}${back}`;

@@ -72,7 +72,7 @@ it('a deployer may remove an orphan for good, but no service that counts as root
   );
 });
 
-it('names the domains and the access rule that no file brings back, and changes nothing', () => {
+it('names the domains that no file brings back, and changes nothing', () => {
   const { tell, plan, state, refusal } = scene();
   expect(tell(deploying('shop', [withDomain('file.test')]))).toBe('');
   expect(plan()).toMatchObject({ removed: ['shop_web'], domains: [], unprotected: [] });
@@ -84,7 +84,7 @@ it('names the domains and the access rule that no file brings back, and changes 
   const Labels = { 'shoal.host': 'file.test/blog', 'shoal.access': 'public' };
   expect(tell(deploying('blog', [spec('blog_web', {}, { Labels })]))).toBe('');
   const { seq } = state().meta;
-  expect(plan()).toMatchObject({ domains: ['added.test'], unprotected: ['file.test'] });
+  expect(plan()).toMatchObject({ domains: ['added.test'], unprotected: [] });
   expect(refusal()).toMatch(/could not undo.*the domain added.test/);
   expect([state().meta.seq, state().services.size]).toEqual([seq, 2]);
   expect(executeCommand(copyState(state()), { command: 'removeStack', stack: 'shop' })).toMatchObject({

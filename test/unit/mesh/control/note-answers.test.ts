@@ -4,15 +4,7 @@ import { CLIENT_NOTE_ANSWERS } from '../../../../cli/follow/note-answers.ts';
 import { NOTE_ANSWERS } from '../../../../protocol/control/notes/answers.ts';
 import { NOTE_TABLE } from '../../../../protocol/control/notes/index.ts';
 
-/** This list only shrinks. */
-const KNOWN_HARMS = ['socket-access', 'ended-rule', 'opened-path'];
-
 const ANSWERS = Object.entries({ ...NOTE_ANSWERS, ...CLIENT_NOTE_ANSWERS });
-
-it('no further note stands in for a cure', () => {
-  const harms = ANSWERS.flatMap(([kind, answer]) => (typeof answer === 'string' ? [] : kind));
-  expect(harms.filter((kind) => !KNOWN_HARMS.includes(kind))).toEqual([]);
-});
 
 it('each kind has an answer of its own, in the order of the notes', () => {
   expect(Object.keys(NOTE_ANSWERS)).toEqual(Object.keys(NOTE_TABLE));

@@ -23,9 +23,14 @@ import {
 import { fixesText } from '../advice.ts';
 import { hostOf } from '../scenario.ts';
 
+const OFF: Command = { command: 'putObject', type: 'encryption', name: 'overlay', value: { isOn: false } };
+
 function meshOf(hosts: number, options: Partial<MeshOptions>): Mesh {
   const mesh = createMesh({ hosts, range: parseAddressRange('10.208.0.0/16')!, ...options });
-  runFor(mesh, 5_000);
+  runFor(mesh, 2_000);
+  // Without a setting, the mesh would turn encryption on by itself.
+  give(mesh, OFF);
+  runFor(mesh, 3_000);
   return mesh;
 }
 
@@ -52,8 +57,7 @@ it('labels two hosts at home one after the other, and turns encryption on for go
   expect(label(mesh, 'h3', 'home')).toBe('ok: ');
   expect(advice(mesh)).toEqual([]);
   runUntilTrue(mesh, 30_000, () => encryptionInfo(first(mesh)).traffic === 'encrypted');
-  const off: Command = { command: 'putObject', type: 'encryption', name: 'overlay', value: { isOn: false } };
-  expect(give(mesh, off)).toMatch(/^refused: .*needs encryption.*h2, h3/);
+  expect(give(mesh, OFF)).toMatch(/^refused: .*needs encryption.*h2, h3/);
   expect(label(mesh, 'h1', 'home')).toMatch(/^ok: .*only if no NAT is between them/);
 });
 

@@ -14,6 +14,7 @@ import { cutPower, type Host, killAgent, startAgent } from '../../../../sim/mach
 import {
   command,
   commandOk,
+  createMesh,
   deploy,
   heal,
   type Mesh,
@@ -98,7 +99,9 @@ describe('a host behind NAT', () => {
 });
 
 it('sends nothing plain between sites, even if the setting is off (rule X5)', () => {
-  const { mesh, rented, nas } = twoSites(3);
+  const mesh = createMesh({ hosts: 3, range, home: ['h2'] });
+  const [rented, nas] = [hostOf(mesh, 1), hostOf(mesh, 2)];
+  runFor(mesh, 2_000);
   commandOk(mesh, rented, {
     command: 'putObject',
     type: 'encryption',

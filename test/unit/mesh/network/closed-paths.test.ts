@@ -1,8 +1,12 @@
 /** The proxy closes what an access rule can no longer protect (rules E17, E24). */
 
 import { expect, it } from 'vitest';
+import { readDomainRoutes } from '../../../../protocol/base/formats/route.ts';
+import type { Command } from '../../../../protocol/base/input.ts';
 import { copyState } from '../../../../protocol/control/commands/copy-state.ts';
 import { executeCommand } from '../../../../protocol/control/commands/execute.ts';
+import { refuseStackRemoval } from '../../../../protocol/control/commands/services/remove.ts';
+import { planComposeDown } from '../../../../protocol/control/down/plan.ts';
 import { setAccessRuleCommands } from '../../../../protocol/network/domains/access/rules.ts';
 import { accessRulesOfRoute } from '../../../../protocol/network/domains/access/sites.ts';
 import { proxyPlan } from '../../../../protocol/network/domains/proxy.ts';
@@ -33,12 +37,51 @@ it("a private path that a deployer drops does not fall to another stack's open s
   const dropping = deploying('shop', [spec('shop_db')], { prune: true });
   const answer = (user?: object) =>
     JSON.stringify(executeCommand(copyState(state()), { ...dropping, user } as never));
-  expect(answer()).toContain('www_web now answers a.test/admin for everybody');
+  expect(answer()).toContain('www_web would then answer it for everybody');
   expect(answer(CI)).toContain('a.test/admin answers with status 503');
   expect(tell(dropping, CI)).toBe('');
   expect(plan().sites[0]?.routes).toMatchObject([{ path: '/admin', to: { isStopped: true } }, { path: '' }]);
   expect(tell(deploying('shop', [OFFICE]), CI)).toBe('');
   expect(plan().sites[0]?.routes).toMatchObject([{ path: '/admin', lock: { rule: 'sso' } }, { path: '' }]);
+});
+
+it.each<Command>([
+  { command: 'removeServices', services: ['shop_office'] },
+  { command: 'removeStack', stack: 'shop' },
+  deploying('shop', [spec('shop_db')], { prune: true }),
+])("an admin's $command needs consent to open a private path", (command) => {
+  const { tell, plan } = privatePathOfOpenSite();
+  expect(tell(command)).toContain('a.test/admin is private, but www_web would then answer it');
+  expect(plan().sites[0]?.routes).toMatchObject([{ path: '/admin', lock: { rule: 'sso' } }, { path: '' }]);
+  expect(tell({ ...command, confirm: 'all' })).toBe('');
+  expect(plan().sites[0]?.routes).toMatchObject([{ path: '' }]);
+});
+
+it('so does `unexpose`, and a stack is asked about before anything stops', () => {
+  const { tell, state } = privatePathOfOpenSite();
+  const routes = readDomainRoutes('a.test/books') as [];
+  expect(tell({ command: 'expose', service: 'shop_office', routes })).toBe('');
+  expect(tell({ command: 'unexpose', routes })).toContain('a.test/books is private');
+  expect(tell({ command: 'unexpose', routes, confirm: 'all' })).toBe('');
+  expect(refuseStackRemoval(state(), 'shop')).toMatchObject({ kind: 'unconfirmed' });
+  expect(refuseStackRemoval(state(), 'shop', undefined, 'all')).toBeNull();
+  expect(planComposeDown(state(), 'shop', { services: null }, undefined)).toMatchObject({
+    kind: 'unconfirmed',
+  });
+  expect(planComposeDown(state(), 'shop', { services: null }, undefined, 'all')).toMatchObject({
+    removed: ['shop_office'],
+  });
+});
+
+it('a stack that expires leaves its private path closed', () => {
+  const { mesh, tell, held, plan } = privatePathOfOpenSite();
+  const preview = spec('pr_web', {}, { Labels: { ...OFFICE.Labels, 'shoal.host': 'a.test/preview' } });
+  expect(tell(deploying('pr', [preview], { expiresMs: 600_000 }))).toBe('');
+  runFor(mesh, 1_800_000);
+  expect(held('pr_web')).toBeUndefined();
+  expect(plan().sites[0]?.routes.find(({ path }) => path === '/preview')).toMatchObject({
+    to: { isStopped: true },
+  });
 });
 
 it('revoking the grant of a dropped private path opens it only to a service that is declared public', () => {
@@ -97,7 +140,11 @@ it.each(['a.b.test/admin', '*.b.test/admin'])(
   (path) => {
     const { tell, plan } = privatePathOfOpenSite();
     tell(deploying('all', [spec('all_web', {}, { Labels: { 'shoal.host': '*.b.test, a.b.test/x' } })]));
-    tell(deploying('shop', [{ ...OFFICE, Labels: { ...OFFICE.Labels, 'shoal.host': path } }]));
+    tell(
+      deploying('shop', [{ ...OFFICE, Labels: { ...OFFICE.Labels, 'shoal.host': path } }], {
+        confirm: 'all',
+      }),
+    );
     expect(tell(deploying('shop', [spec('shop_db')], { prune: true }), CI)).toBe('');
     expect(plan().sites.find(({ name }) => name === 'a.b.test')?.routes).toMatchObject([
       { path: '/admin', to: { isStopped: true } },

@@ -23,6 +23,7 @@ function install(host: Host, wireGuard: Host['net']['wireGuard']): void {
 
 function meshOf(...hosts: Host['net']['wireGuard'][]): Mesh {
   const mesh = readyMesh(hosts.length, { range: RANGE });
+  encrypt(mesh, false);
   for (const [at, wireGuard] of hosts.entries()) install(hostOf(mesh, at + 1), wireGuard);
   runFor(mesh, 10_000);
   return mesh;
@@ -73,6 +74,21 @@ describe('encryption between hosts', () => {
     watch(mesh, 2_000, isTaken);
     expect(statesOf(mesh)).toEqual(['plain']);
     expect(peerAt(one, two)).not.toHaveProperty('encryption');
+  });
+
+  it('routes straight into WireGuard only where both hosts take such packets (rule X12)', () => {
+    const mesh = meshOf('works', 'works', 'works');
+    const routed = () =>
+      pairsOf(mesh).flatMap(([from, to]) => (peerAt(from, to)?.isRouted ? `${from.name} ${to.name}` : []));
+    expect(routed()).toEqual([]);
+    encrypt(mesh, true);
+    watch(mesh, 2_000, (from, to) => !(sendsPlain(from, to) && peerAt(from, to)?.isRouted));
+    expect(routed()).toHaveLength(6);
+    // The previous release leaves the field in its lease, since it does not see it.
+    hostOf(mesh, 3).isOlder = true;
+    install(hostOf(mesh, 3), 'works');
+    runFor(mesh, 5_000);
+    expect(routed().filter((pair) => !pair.startsWith('h3'))).toEqual(['h1 h2', 'h2 h1']);
   });
 
   it('waits for the handshake, and never goes back after it (rules X2, X3)', () => {

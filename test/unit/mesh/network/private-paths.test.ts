@@ -61,13 +61,15 @@ function visits(state: State) {
   return NAMES.flatMap((name) => PATHS.map((path) => visit(name, path)));
 }
 
-it.each([1, 2, 3])('no change opens a path without a word, a refusal or a note (seed %i)', (seed) => {
+it.each([1, 2, 3])('no change opens a path without a word or consent (seed %i)', (seed) => {
   const { mesh, tell, answer, state } = withStaff();
   let openings = 0;
   for (const { command, user } of routeChanges(seed, 150, [ONLY, 'staff, only /admin/api'])) {
     const [before, said, asked] = [visits(state()), answer({ ...command, user }), JSON.stringify(command)];
-    if (said.startsWith('{"code"')) continue;
-    tell(command, user);
+    const questions = [...said.matchAll(/([^\s/"]+)([^\s"]*) is private, but \S+ would then answer/g)];
+    const isAsked = questions.length > 0 && JSON.parse(said).kind === 'unconfirmed';
+    if (said.startsWith('{"code"') && !isAsked) continue;
+    tell(isAsked ? { ...command, confirm: CONFIRM_ALL } : command, user);
     runUntilTrue(mesh, 120_000, () =>
       [...state().services.values()].every((one) => !one.releases.some(isOpen)),
     );
@@ -77,10 +79,10 @@ it.each([1, 2, 3])('no change opens a path without a word, a refusal or a note (
       const written = command.command === 'expose' ? command.access : undefined;
       const word = written ?? domainAccessLabelOf(opener.spec) ?? '';
       if (asked.includes(opener.name) && /public|except/.test(word)) continue;
-      const noted = [...said.matchAll(/now answers ([^\s/]+)(\S*)/g)].some(
+      const isNamed = questions.some(
         ([, host, start = '']) => [name, '*.preview.test'].includes(host!) && path.startsWith(start),
       );
-      expect(noted, `${name}${path} after ${asked}: ${said}`).toBe(true);
+      expect(isAsked && isNamed, `${name}${path} after ${asked}: ${said}`).toBe(true);
     }
   }
   expect(openings).toBeGreaterThan(3);
@@ -184,7 +186,10 @@ it.each([
   tell(stripped(host, access));
   for (const user of [CI, undefined])
     expect(tell(deploying('shop', [site('shop_api', taken)]), user)).toMatch(ofKind('access-rules'));
-  expect(tell(deploying('shop', [site('shop_api', taken, 'public')]))).toBe('');
+  const open = deploying('shop', [site('shop_api', taken, 'public')]);
+  // `public` covers the route that it names, but not a private path below it.
+  expect(tell(open)).toEqual(taken.endsWith('/admin') ? '' : expect.stringMatching(ofKind('open-path')));
+  expect(tell({ ...open, confirm: CONFIRM_ALL })).toBe('');
 });
 
 it.each([

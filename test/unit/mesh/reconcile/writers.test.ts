@@ -107,7 +107,7 @@ describe('a task that writes a volume', () => {
     runFor(mesh, 10_000);
     heal(mesh);
     expect(mostWriters(mesh, 60)).toBe(1);
-    expect(tasks(mesh)).toContainEqual(expect.stringContaining('`shoal service rm shop_db~2`'));
+    expect(tasks(mesh)).toContainEqual(expect.stringContaining("`shoal service rm 'shop_db~2'`"));
   });
 });
 

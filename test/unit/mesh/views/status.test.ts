@@ -2,6 +2,7 @@
  * Green means well: slow deaths, risks, changed labels, default ports, and tasks that do not listen
  * (rules C32, C47, U9).
  */
+
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL } from '../../../../protocol/base/formats/labels.ts';
@@ -9,6 +10,7 @@ import { domainSettingsCommand } from '../../../../protocol/network/domains/docu
 import { domainsOf } from '../../../../protocol/network/domains/routes.ts';
 import { backendOf } from '../../../../protocol/network/overlay/backends.ts';
 import { overallStatus } from '../../../../protocol/views/overview/status.ts';
+import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
 import { commandOk, deploy, type Mesh, runFor, runUntilTrue, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { imagesOf, infoOf, releaseMesh, service } from '../releases.ts';
@@ -63,8 +65,8 @@ it('an old proxy is a risk, also if the mesh has never stored its image', () => 
   hostOf(mesh, 1).agent?.loop.post({ kind: 'proxy', fault: null, image: 'caddy:2.11.3' });
   runFor(mesh, 5_000);
   expect(oldProxyRisk(mesh)).toMatchObject({
-    text: 'the proxy image caddy:2.11.3 has known vulnerabilities that visitors can reach',
-    fix: 'shoal domain set --image caddy:2.11.9',
+    text: 'the proxy image caddy:2.11.3 has known vulnerabilities that visitors can reach, and stays until its host can pull caddy:2.11.9',
+    fix: 'shoal domain set --image default',
   });
   setProxyImage(mesh, 'caddy:2.11.9');
   expect(oldProxyRisk(mesh)).toBeUndefined();
@@ -80,7 +82,15 @@ it('that risk names the fault of --ask while a rule asks and Caddy is below 2.11
   const Labels = { [DOMAINS_LABEL]: 'a.test', 'shoal.access': 'staff' };
   deploy(mesh, hostOf(mesh, 1), { ...service('app:1'), Labels });
   expect(oldProxyRisk(mesh)?.text).toContain('GHSA-6365-7ppr-5r92');
+  deploy(mesh, hostOf(mesh, 1), { ...service('app:1'), Name: 'auth' });
+  runFor(mesh, 30_000);
+  const causes = () =>
+    listProblems(first(mesh))
+      .map(({ cause }) => cause)
+      .join();
+  expect(causes()).toContain('GHSA-6365-7ppr-5r92');
   setProxyImage(mesh, 'caddy:2.11.5');
+  expect(causes()).not.toContain('GHSA');
   expect(oldProxyRisk(mesh)?.text).toContain('known vulnerabilities');
 });
 

@@ -16,6 +16,7 @@ import { emptyFolderFlag } from '../../../../agent/drivers/engine/folders.ts';
 import { missingVolumeError } from '../../../../agent/drivers/engine/missing-volume.ts';
 import { openNullEngine } from '../../../../agent/drivers/engine/none.ts';
 import { createEngineOpRunner, type EngineDriver } from '../../../../agent/drivers/engine/operations.ts';
+import { createParentFolders } from '../../../../agent/drivers/engine/parents.ts';
 import { prepareVolumeFolder, recoverFolderSwap } from '../../../../agent/drivers/engine/replace-folder.ts';
 import { createEngineEventReporter } from '../../../../agent/drivers/engine/reporter.ts';
 import { ENGINE_TIMING } from '../../../../agent/drivers/engine/timing.ts';
@@ -221,10 +222,11 @@ export function fakeEngine(life: Life, dockerd: Dockerd, info: EngineInfo): Engi
           .filter((name) => hasVolume(dockerd, name))
           .map((name) => ({ name, bytes: null, ...emptyFolderFlag(folderOf(dockerd, name)) })),
       ),
-    volumeFolder(name, _labels, made) {
+    volumeFolder(name, _labels, { made, parents } = {}) {
       const [folder, isNew] = [folderOf(dockerd, name), !hasVolume(dockerd, name)];
       const find = (): string => {
         recoverFolderSwap(folder);
+        if (isBindPath(name)) createParentFolders(folder, parents);
         if (!hasVolume(dockerd, name)) {
           mkdirSync(folder, { recursive: true });
           dockerd.devices = { ...dockerd.devices, [name]: bindDeviceOf(made) };

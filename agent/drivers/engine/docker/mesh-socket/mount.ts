@@ -9,6 +9,7 @@ import type { ContainerPlan } from '../../../../../protocol/base/engine.ts';
 import { HOST_ID_LABEL, MESH_DOCKER_SOCKET_LABEL } from '../../../../../protocol/base/formats/labels.ts';
 import {
   asksReadOnlySocket,
+  hasReadOnlySocket,
   isDockerSocket,
 } from '../../../../../protocol/model/services/options/mesh-socket.ts';
 import { until } from '../../../../base/waiting.ts';
@@ -73,7 +74,7 @@ export function meshSocketMounter(
 
   return async (plan) => {
     const given = plan.options.HostConfig?.['Mounts'];
-    const paths = asksReadOnlySocket(plan.labels) ? reading : plan.labels[MESH_DOCKER_SOCKET_LABEL] && full;
+    const paths = hasReadOnlySocket(plan.labels) ? reading : plan.labels[MESH_DOCKER_SOCKET_LABEL] && full;
     if (!paths || !Array.isArray(given)) return plan;
     await inTurn(() => provide(paths));
     const Mounts = given.map((mount) =>

@@ -63,7 +63,7 @@ export function Screen() {
             rows={data}
             keyOf={({ id }) => id}
             columns={[...COLUMNS, { title: '', cell: button }]}
-            empty={<Empty title="No invites" command={['shoal', 'invite', '--uses', '1']} />}
+            empty={<Empty title="No invites" command={['shoal', 'invite']} />}
           />
         )}
       </Section>

@@ -4,9 +4,11 @@ import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { ResourceAmount, ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
 import { DONE_ON_EXIT_LABEL, RUN_POLICY_LABEL } from '../../../../../protocol/base/formats/labels.ts';
 import { REDACTED_TEXT } from '../../../../../protocol/base/formats/passwords.ts';
+import { isStackOfUser, restrictedUser } from '../../../../../protocol/base/formats/rights.ts';
 import { formatBytes } from '../../../../../protocol/base/text/bytes.ts';
 import { useVersions } from '../../actions/change.tsx';
 import { hasJobMode, ON_FAILURE, orderText } from '../../actions/effects.ts';
+import { link } from '../../connection/index.ts';
 import { Age, commandLine, Facts, Failed, Loading, Section, useCall } from '../../parts/index.ts';
 import { Environment } from './environment.tsx';
 
@@ -21,6 +23,9 @@ export function Settings({ service }: { service: ServiceInfo }) {
   const update = useVersions(service).data?.[0]?.details?.replacement;
   if (error) return <Failed error={error} retry={reload} />;
   if (!data) return <Loading />;
+  const user = restrictedUser(link.value.user);
+  if (user && !isStackOfUser(user, service.stack))
+    return <p class="muted">Only admins and the users of its stack see the settings of this service.</p>;
   const { spec } = data;
   const { ContainerSpec: container, Resources, RestartPolicy, Placement } = spec.TaskTemplate;
   const runs = spec.Labels?.[RUN_POLICY_LABEL];

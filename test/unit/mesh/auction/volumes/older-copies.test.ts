@@ -183,3 +183,11 @@ it('a global service names the hosts that lack its external volume', () => {
   const findings = { found: {}, silent: [], lacking: { data: [hostOf(mesh, 2).id] } };
   expect(deployed(mesh, 's', spec, findings)).toMatch(ofKind('missing-volume', 'data', 'on h2,'));
 });
+
+it('advises commands in which a path with a space is one word', () => {
+  const host = hostOf(readyMesh(1), 1);
+  const error = 'start failed: bind mount /mnt/shop data is missing';
+  const advice = withMissingVolumeAdvice(stateOf(host), error, host.id);
+  expect(advice).toContain("`shoal volume rm '/mnt/shop data' --host h1`");
+  expect(advice).toContain("`shoal volume restore '/mnt/shop data' < FILE`");
+});

@@ -1,0 +1,82 @@
+/**
+ * Removing a service opens nothing: the access rule that a command has given it is on its domain again
+ * whenever its stack serves that, until somebody says `public` (rule E22).
+ */
+import { expect, it } from 'vitest';
+import { createRandom, randomBelow } from '../../protocol/base/random.ts';
+import { runFor } from '../../sim/mesh/mesh.ts';
+import { pick } from '../../sim/run/event.ts';
+import { site, withRules } from '../unit/mesh/network/with-rules.ts';
+import { deploying, spec } from '../unit/mesh/users.ts';
+
+const SEEDS = Array.from({ length: Number(process.env['SHOAL_TEST_SEEDS'] ?? 6) }, (_, at) => at + 1);
+const ONLY = 'office, only /admin';
+const OTHER = spec('shop_other');
+
+it.each(SEEDS)('a rule outlasts its service, seed %i', (seed) => {
+  const { mesh, tell, served } = withRules();
+  const random = createRandom(seed);
+  const give = (what: Parameters<typeof tell>[0]): void => {
+    expect(tell({ ...what, confirm: 'all' }, undefined, 1 + randomBelow(random, 2))).toBe('');
+    runFor(mesh, 30_000);
+  };
+  const deploy = (...services: (typeof OTHER)[]) =>
+    give(deploying('shop', [OTHER, ...services], { prune: true }));
+  // A name that two services share cannot get the rule as a whole.
+  give(deploying('blog', [site('blog_web', 'a.test/blog', 'public')]));
+  let [name, rule] = ['shop_web', 'open'];
+  deploy(site(name, 'a.test'));
+  for (let step = 0; step < 4; step++) {
+    if (step === 0 || randomBelow(random, 2) === 0) {
+      const access = pick(random, step === 0 ? [ONLY, 'staff'] : [ONLY, 'staff', 'public']);
+      give({ command: 'expose', service: name, routes: [], access });
+      rule = access === 'public' ? 'open' : access;
+    }
+    pick(random, [
+      () => give({ command: 'removeStack', stack: 'shop' }),
+      () => give({ command: 'removeServices', services: [name] }),
+      () => deploy(),
+    ])();
+    name = pick(random, ['shop_web', 'shop_site']);
+    deploy(site(name, 'a.test'));
+    expect(served().sort()).toEqual([`a.test ${rule}`, 'a.test/blog open']);
+  }
+});
+
+function removedPrivateSite() {
+  const world = withRules();
+  world.deploy(site('shop_web', 'a.test'), site('shop_docs', 'b.test'));
+  world.tell({ command: 'expose', service: 'shop_web', routes: [], access: ONLY });
+  world.tell({ command: 'removeStack', stack: 'shop' });
+  return world;
+}
+
+it('the deploy says that the site starts private, and other sites stay open', () => {
+  const { answer, deploy, served } = removedPrivateSite();
+  const services = [site('shop_web', 'a.test'), site('shop_docs', 'b.test')];
+  expect(answer(deploying('shop', services))).toContain(`shop_web starts with the access rule '${ONLY}'`);
+  deploy(...services);
+  expect(served()).toEqual([`a.test ${ONLY}`, 'b.test open']);
+});
+
+it('a file that says `public` ends the rule for good', () => {
+  const { deploy, tell, served } = removedPrivateSite();
+  deploy(site('shop_web', 'a.test', 'public'));
+  expect(served()).toEqual(['a.test open']);
+  tell({ command: 'removeStack', stack: 'shop' });
+  deploy(site('shop_web', 'a.test'));
+  expect(served()).toEqual(['a.test open']);
+});
+
+it('another stack gets no rule', () => {
+  const { tell, served } = removedPrivateSite();
+  tell(deploying('blog', [site('blog_web', 'a.test')]));
+  expect(served()).toEqual(['a.test open']);
+});
+
+it('a public service gets the name only with consent, and its other names stay open', () => {
+  const { deploy, served } = removedPrivateSite();
+  deploy(site('shop_docs', 'b.test'));
+  expect(deploy(site('shop_docs', 'a.test, b.test'))).toContain('would serve a.test to everybody');
+  expect(served()).toEqual(['b.test open']);
+});
