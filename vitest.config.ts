@@ -54,6 +54,7 @@ const native = { isolate: false, experimental: { viteModuleRunner: false, nodeLo
 const MOCKING = [
   'test/laws/readiness.test.ts',
   'test/laws/early-pass.test.ts',
+  'test/laws/bid-waits.test.ts',
   'test/unit/builds/deploys.test.ts',
   'test/unit/builds/package-cache.test.ts',
   'test/unit/network/hosts.test.ts',

@@ -34,7 +34,17 @@ export const slotIndex = (slot: Slot): string => slot.slice(slot.indexOf('.') + 
  */
 export const claimId = (slot: Slot, generation: string): ClaimId => `${slot}|${generation}`;
 
-export function splitClaimId(id: ClaimId): { slot: Slot; generation: string } {
+type ClaimParts = Readonly<{ slot: Slot; generation: string }>;
+
+const claimParts = new Map<ClaimId, ClaimParts>();
+
+/** Results are cached, since each step asks this of all containers. */
+export function splitClaimId(id: ClaimId): ClaimParts {
+  const known = claimParts.get(id);
+  if (known) return known;
+  if (claimParts.size >= MAX_CACHED) claimParts.clear();
   const at = id.indexOf('|');
-  return { slot: id.slice(0, at), generation: id.slice(at + 1) };
+  const parts = { slot: id.slice(0, at), generation: id.slice(at + 1) };
+  claimParts.set(id, parts);
+  return parts;
 }

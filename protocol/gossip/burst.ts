@@ -5,6 +5,9 @@
 
 import type { HostId } from '../base/identity.ts';
 import type { State } from '../base/state.ts';
+import { sameValue } from '../base/wire/same.ts';
+import { hostBody } from '../membership/verdict/view.ts';
+import type { HostBody } from '../rows/records/host.ts';
 import type { PeerGossip } from './state.ts';
 
 /**
@@ -33,6 +36,23 @@ export function countFloodedRows(state: State, rows: number): void {
   const rowMs = isInGossipBurst(state) ? BURST_ROW_MS : ROW_MS;
   burst.movedAt = now;
   burst.countsUntil = Math.min(now + MAX_BURST_MS, Math.max(now, burst.countsUntil) + rows * rowMs);
+}
+
+/** A deploy with more open slots than this is about to cause a burst. */
+const MANY_SLOTS = 32;
+const REPORT_REVIEW_MS = 3_000;
+
+/**
+ * Takes back the review of all services that a host's new record has asked for, if the record only reports on
+ * images during a large deploy. Every host sends such a record, and one later review serves for all (rule
+ * R22).
+ */
+export function postponeReviewOfReport(state: State, host: HostId, former: HostBody): void {
+  if (state.openSlots.size <= MANY_SLOTS && !isInGossipBurst(state)) return;
+  const record = hostBody(state, host);
+  if (!record || !sameValue({ ...former, images: record.images }, record)) return;
+  state.dirty.all = false;
+  state.fullReviewAt = Math.min(state.fullReviewAt, state.now + REPORT_REVIEW_MS);
 }
 
 /** True if a queue on either side may explain why this neighbour's digest differs. */

@@ -5,7 +5,8 @@ import { emit, type State } from '../base/state.ts';
 import { hasWon, isBidding, isReleased } from '../rows/records/claim.ts';
 import { isKindOnDisk } from '../rows/records/index.ts';
 import { type Row, rowKey } from '../rows/records/row.ts';
-import { bodyByOrigin, entriesOf, entryOf } from '../rows/records/table.ts';
+import { bodyByOrigin, claimsOfOrigin, entriesOf, entryOf } from '../rows/records/table.ts';
+import { isUnconfirmedBy } from './bid-delay.ts';
 import { chunkRows } from './spread.ts';
 
 /**
@@ -38,7 +39,22 @@ function sendTaken(state: State, to: HostId, rows: Row[]): void {
       kind === 'claim' && origin === to ? entryOf(state.table, kind, id, group, state.self) : undefined;
     return own && hasWon(own.body) ? [own.row] : [];
   });
-  for (const part of chunkRows(taken, state.config.tunables.batchBytes))
+  sendAsFlood(state, to, taken);
+}
+
+/**
+ * Sends this host's open bids to a host that has just connected. They now wait for its confirmation too, and
+ * it could not confirm a flood that came while it had no link (rule C15).
+ */
+export function sendOpenBids(state: State, to: HostId): void {
+  const bids = claimsOfOrigin(state.table, state.self)
+    .filter(({ row, body }) => isBidding(body) && isUnconfirmedBy(state, row, to))
+    .map(({ row }) => row);
+  sendAsFlood(state, to, bids);
+}
+
+function sendAsFlood(state: State, to: HostId, rows: Row[]): void {
+  for (const part of chunkRows(rows, state.config.tunables.batchBytes))
     emit(state, { kind: 'send', to, message: { type: 'rows', how: 'flood', rows: part } });
 }
 

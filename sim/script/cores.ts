@@ -1,11 +1,12 @@
 /**
- * Drives cores by hand, one for each host, without a network. Rows travel only when a script merges them, and
- * the script sets which host hears which. So any order of events can be written down.
+ * Drives cores by hand, one for each host, without a network. Rows travel only when a script merges them or
+ * links their cores, and the script sets which host hears which. So any order of events can be written down.
  */
 import { createCoreState, step } from '../../protocol/agent.ts';
 import { defaultCoreConfig } from '../../protocol/base/config.ts';
 import type { Effect } from '../../protocol/base/effect.ts';
 import type { IncomingEvent, TcpProbeOutcome } from '../../protocol/base/input.ts';
+import type { Message } from '../../protocol/base/message.ts';
 import type { State } from '../../protocol/base/state.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import type { Row } from '../../protocol/rows/records/row.ts';
@@ -28,13 +29,21 @@ export interface Cores {
   deaf: Map<string, Millis>;
   /** results of TCP connects to a host's agent (`b`) or endpoints (`b:port`); others follow from `deaf` */
   answers: Map<string, TcpProbeOutcome>;
+  /** messages on their way between linked cores */
+  mail: { from: Core; to: Core; message: Message }[];
 }
 
 export const TICK_MS = 200;
 const SILENCE_MS = 2_200;
 const CPU_STEP_MILLE = 125;
 
-export const createCores = (): Cores => ({ now: 0, byName: new Map(), deaf: new Map(), answers: new Map() });
+export const createCores = (): Cores => ({
+  now: 0,
+  byName: new Map(),
+  deaf: new Map(),
+  answers: new Map(),
+  mail: [],
+});
 
 export function addCore(cores: Cores, name: string, labels: Record<string, string>): Core {
   const identity = {
@@ -76,8 +85,25 @@ export function feed(cores: Cores, core: Core, event: IncomingEvent): Effect[] {
     const { timer, token } = effect;
     core.timers.push({ at: cores.now + effect.afterMs, timer, token });
   }
+  for (const effect of effects) post(cores, core, effect);
   core.effects.push(...effects);
   return effects;
+}
+
+/** Queues a message for the linked cores that it is meant for. No core relays a flood. */
+function post(cores: Cores, from: Core, effect: Effect): void {
+  if (effect.kind !== 'send' && effect.kind !== 'broadcast') return;
+  for (const to of cores.byName.values()) {
+    const isMeant = effect.kind === 'broadcast' || effect.to === to.state.self;
+    if (isMeant && from.state.gossip.peers.has(to.state.self))
+      cores.mail.push({ from, to, message: effect.message });
+  }
+}
+
+function deliverMail(cores: Cores): void {
+  for (const { from, to, message } of cores.mail)
+    feed(cores, to, { kind: 'message', from: from.state.self, message });
+  cores.mail = [];
 }
 
 /** Reports that the core's engine is there and runs nothing. */
@@ -143,6 +169,7 @@ export function wait(cores: Cores, ms: Millis): void {
   const end = cores.now + ms;
   while (cores.now < end) {
     cores.now = Math.min(end, cores.now + TICK_MS);
+    deliverMail(cores);
     hearAll(cores);
     for (const core of cores.byName.values()) {
       reportSilences(cores, core);

@@ -81,6 +81,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
 const STANDALONE: Readonly<Record<string, () => Promise<{ main(args: string[]): Promise<number> }>>> = {
   scale: () => import('./scale/main.ts'),
   placement: () => import('./placement/main.ts'),
+  size: () => import('./size.ts'),
   crowd: () => import('./crowd/main.ts'),
 };
 

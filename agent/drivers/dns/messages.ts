@@ -1,5 +1,6 @@
 /** Messages between the main thread and the DNS thread. */
 import type { HostId } from '../../../protocol/base/identity.ts';
+import type { ZonePatch } from '../../../protocol/network/dns/patch.ts';
 import type { ZoneDelta } from '../../../protocol/network/dns/zone-view.ts';
 import type { DnsCounters } from './counters.ts';
 
@@ -31,7 +32,7 @@ export interface DnsWorkerSettings {
 
 /** All later messages to a DNS thread. */
 export type ToDnsWorker =
-  | { kind: 'delta'; delta: ZoneDelta }
+  | { kind: 'patch'; patch: ZonePatch }
   | { kind: 'localSubnets'; subnets: string[] }
   /** listen on one more address */
   | { kind: 'listen'; at: DnsAddress };

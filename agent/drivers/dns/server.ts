@@ -4,6 +4,7 @@
  */
 
 import type { HostId } from '../../../protocol/base/identity.ts';
+import { patchOfDelta } from '../../../protocol/network/dns/patch.ts';
 import {
   applyDelta,
   createMeshZone,
@@ -135,8 +136,9 @@ export async function startDns(options: DnsOptions): Promise<Dns> {
     bound: [],
     failed: [],
     update(delta) {
+      const patch = patchOfDelta(zone, delta);
       applyDelta(zone, delta);
-      active.tell({ kind: 'delta', delta });
+      active.tell({ kind: 'patch', patch });
     },
     setLocalSubnets(subnets) {
       settings.localSubnets = subnets;

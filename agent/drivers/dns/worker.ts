@@ -3,6 +3,7 @@
  * answer.
  */
 import { type MessagePort, parentPort } from 'node:worker_threads';
+import { deltaOfPatch } from '../../../protocol/network/dns/patch.ts';
 import { applyDelta, createMeshZone, setLocalSubnets } from '../../../protocol/network/dns/zone.ts';
 import { raiseThreadPriority } from '../../base/system/thread-priority.ts';
 import { createDatagramBatcher } from './batch.ts';
@@ -31,7 +32,7 @@ async function serve(main: MessagePort, settings: DnsWorkerSettings): Promise<vo
     return ready.bound;
   };
   main.on('message', (message: ToDnsWorker) => {
-    if (message.kind === 'delta') applyDelta(zone, message.delta);
+    if (message.kind === 'patch') applyDelta(zone, deltaOfPatch(zone, message.patch));
     else if (message.kind === 'localSubnets') setLocalSubnets(zone, message.subnets);
     else void listen([message.at]).then((more) => bound.push(...more));
     if (zone.loaded) release();

@@ -2,14 +2,12 @@
 import { extname, join } from 'node:path';
 
 export const NODE_FLAGS = [
-  // Each heap gets a young generation of 1 MB in place of 16, and grows in small steps.
-  '--optimize-for-size',
-  '--max-semi-space-size=1',
+  // Each heap's young generation grows to 4 MB in place of 16. With less, or with `--optimize-for-size`, a
+  // busy agent spends much of its time on garbage collection.
+  '--max-semi-space-size=4',
   // Otherwise each thread maps its own copy of V8's built-in functions, 2 MB.
   '--no-short-builtin-calls',
-  // Optimize only code that runs very often, such as the DNS server. For the rest, the baseline compiler
-  // needs far less memory.
-  '--no-maglev',
+  // The best compiler needs much memory, so it gets only code that runs very often, such as the DNS server.
   '--invocation-count-for-turbofan=40000',
   // One V8 worker thread for compiling and garbage collection is enough. Each further thread costs memory.
   '--v8-pool-size=1',

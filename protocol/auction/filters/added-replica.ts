@@ -7,6 +7,7 @@ import type { PlacementFilter } from './filter.ts';
  */
 export const autoscaleMemoryFilter: PlacementFilter = {
   name: 'added-replica',
+  countsTasks: (item) => Boolean(item.isAddedReplica),
   refuse: (candidate, item) => {
     if (!item.isAddedReplica || candidate.slots.has(item.slot)) return null;
     const needed = candidate.needOf(item);

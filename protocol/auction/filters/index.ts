@@ -67,6 +67,10 @@ export function filterRefusal(candidate: Candidate, item: TaskRequest, ...ignore
   return reason ? { filter: 'followers', reason } : null;
 }
 
+/** True if the tasks that a host has already can make a filter refuse this one. */
+export const dependsOnOtherTasks = (item: TaskRequest): boolean =>
+  item.followers !== undefined || FILTERS.some((filter) => filter.countsTasks?.(item));
+
 function refuseFollowers(host: Candidate, item: TaskRequest, ignored: readonly string[]): string | null {
   const { followers } = item;
   if (!followers) return null;

@@ -6,6 +6,7 @@ import type { PlacementFilter } from './filter.ts';
  */
 export const portsFilter: PlacementFilter = {
   name: 'ports',
+  countsTasks: (item) => item.ports.length > 0,
   refuse: (candidate, item) => {
     for (const port of item.ports) {
       const holder = candidate.ports.get(port)?.find((slot) => slot !== item.slot);

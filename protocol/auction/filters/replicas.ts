@@ -7,6 +7,7 @@ import type { PlacementFilter } from './filter.ts';
  */
 export const maxReplicasFilter: PlacementFilter = {
   name: 'replicas',
+  countsTasks: (item) => item.maxReplicas !== 0,
   refuse: (candidate, item) => {
     if (item.maxReplicas === 0) return null;
     // The limit also counts containers that are being replaced on other hosts.

@@ -7,6 +7,7 @@ const MIB = 1024 * 1024;
  */
 export const capacityFilter: PlacementFilter = {
   name: 'room',
+  countsTasks: (item) => item.memoryBytes > 0 || item.nanoCpus > 0,
   refuse: (candidate, item) => {
     const former =
       item.endsFormer || mayMakeRoom(candidate, item) || candidate.handsOver?.(item.slot)

@@ -74,10 +74,13 @@ function spreadFault(state: State, shared: string, [first, ...others]: Data[]): 
  * that suits no host at all is accepted, since it may wait for a new host.
  */
 function nowhereFault(state: State, specs: ServiceSpec[]): Failure | null {
-  const singles = [...new Set(specs.flatMap(tiesOf))].map((source) => [source]);
+  const ties = specs.flatMap((spec, at) => tiesOf(spec).map((source) => ({ source, at })));
+  const tied = Map.groupBy(ties, ({ source }) => source);
+  const singles = [...tied.keys()].map((source) => [source]);
   // A reader ties all the folders that it follows to one host.
   for (const group of [...singles, ...specs.map(followedWriterFolders)]) {
-    const users = specs.filter((spec) => tiesOf(spec).some((source) => group.includes(source)));
+    const places = new Set(group.flatMap((source) => tied.get(source) ?? []).map(({ at }) => at));
+    const users = [...places].sort((a, b) => a - b).map((at) => specs[at]!);
     const isNew = (source: string) => !volumeExists(state, source) && decideSharing(state, source, specs);
     if (users.length < 2 || !group.some(isNew)) continue;
     const hosts = knownHosts(state).map((host) => emptyCandidate(state, host));

@@ -6,7 +6,7 @@ import type { State } from '../../base/state.ts';
 import { didYouMean } from '../../base/text/nearest.ts';
 import { hostName, hostState, knownHosts } from '../../membership/verdict/view.ts';
 import { isOneOff } from './parts.ts';
-import { type Service, shortName } from './read.ts';
+import { type Service, serviceIdOf, shortName } from './read.ts';
 
 export const notFound = (kind: string, name: string, known: Iterable<string>): Failure =>
   failure('NOT_FOUND', `no such ${kind}: ${name}${didYouMean(name, known)}`);
@@ -89,8 +89,12 @@ export function findHost(state: State, name: string): string | Failure {
 export const isFailure = (value: unknown): value is Failure =>
   typeof value === 'object' && value !== null && 'code' in value && 'message' in value;
 
-export const serviceNamed = (state: State, name: string | undefined): Service | undefined =>
-  [...state.services.values()].find((service) => service.name === name);
+export function serviceNamed(state: State, name: string | undefined): Service | undefined {
+  // The rows have an index of names, but `state.services` follows them only when a command has ended.
+  const indexed = state.services.get(serviceIdOf(state.table, name ?? '') ?? '');
+  if (indexed && indexed.name === name) return indexed;
+  return state.services.values().find((service) => service.name === name);
+}
 
 /** The services of a stack, by name, without those of `shoal run`. */
 export const stackServices = ({ services }: State, stack: string): Service[] =>

@@ -43,18 +43,24 @@ export function recordVolumeSharers(
 ): void {
   for (const { id, spec } of file.filter(({ isNew }) => isNew)) {
     const volumes = volumeSources(spec);
+    if (volumes.length === 0) continue;
     const sharing = file.filter(
       (other) => other.id !== id && volumeSources(other.spec).some((one) => volumes.includes(one)),
     );
-    if (volumes.length > 0)
-      writeGroup(state, id, VOLUME_SHARERS_GROUP, { volumes, services: sharing.map((other) => other.id) });
+    writeGroup(state, id, VOLUME_SHARERS_GROUP, { volumes, services: sharing.map((other) => other.id) });
   }
-  for (const { id } of file) {
+  const shares = file.flatMap(({ id }) => {
     const held = sharesOf(state, id);
-    const met = file.flatMap((other) =>
-      other.id !== id && areFromOtherComposeFiles(state, id, other.id) ? other.id : [],
-    );
-    if (held && met.length > 0)
+    return held ? { id, held } : [];
+  });
+  const byVolume = Map.groupBy(
+    shares.flatMap(({ id, held }) => held.volumes.map((volume) => ({ id, volume }))),
+    ({ volume }) => volume,
+  );
+  for (const { id, held } of shares) {
+    const others = new Set(held.volumes.flatMap((volume) => byVolume.get(volume) ?? []).map((one) => one.id));
+    const met = [...others].filter((other) => other !== id && areFromOtherComposeFiles(state, id, other));
+    if (met.length > 0)
       writeGroup(state, id, VOLUME_SHARERS_GROUP, { ...held, services: [...held.services, ...met] });
   }
 }

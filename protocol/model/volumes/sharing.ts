@@ -21,6 +21,23 @@ import { allowsOtherWriters } from './writers.ts';
 
 const presentSpecs = ({ services }: State): ServiceSpec[] => [...services.values()].map(({ spec }) => spec);
 
+const indexes = new WeakMap<readonly ServiceSpec[], Map<string, Set<ServiceSpec>>>();
+
+/** Uses an index, since a deploy asks this of one list for each of its volumes. */
+function specsMounting(specs: readonly ServiceSpec[], source: string): ServiceSpec[] {
+  const known = indexes.get(specs);
+  const index = known ?? new Map<string, Set<ServiceSpec>>();
+  for (const spec of known ? [] : specs) {
+    const named = checkedMountsOf(spec.TaskTemplate).flatMap((one) =>
+      one.Type === 'volume' ? (one.Source ?? []) : [],
+    );
+    const sources = [...volumeSources(spec), ...named];
+    for (const one of sources) index.set(one, (index.get(one) ?? new Set()).add(spec));
+  }
+  indexes.set(specs, index);
+  return [...(index.get(source) ?? [])];
+}
+
 /** One-off commands do not count, since they use the volume of the first replica. */
 const usersOf = (specs: readonly ServiceSpec[], source: string): ServiceSpec[] =>
   specs.filter((spec) => !isOneOff({ spec }) && volumeSources(spec).includes(source));
@@ -72,13 +89,16 @@ export function decideSharing(
   found: VolumeFindings['found'] = {},
 ): boolean {
   if (hasTemplate(source)) return false;
-  if (isBindPath(source) || specs.some((spec) => asksToShare(spec, source))) return true;
+  if (isBindPath(source)) return true;
+  const mounting = specsMounting(specs, source);
+  if (mounting.some((spec) => asksToShare(spec, source))) return true;
   const stored = storedSharing(state, source);
-  if (stored !== null && usersOf(presentSpecs(state), source).some(hasSeveralReplicas)) return stored;
+  if (stored !== null && usersOf(presentSpecs(state).filter(hasSeveralReplicas), source).length > 0)
+    return stored;
   const onDisk = Object.keys(found).filter((name) => name !== source && found[name]?.length);
   if (hasOwnVolumes(state, source)) return false;
   if (stored !== true && onDisk.some((name) => isVolumeOfSource(source, name))) return false;
-  return !areKeptApart(state, usersOf(specs, source), source);
+  return !areKeptApart(state, usersOf(mounting, source), source);
 }
 
 export const writesDatabaseIn = (spec: ServiceSpec, source: string): boolean =>

@@ -40,8 +40,7 @@ export function guestZoneService(state: State, id: string): ZoneService | null {
 export function namesVisibleToGuest({ zone, config }: State, { networks }: GuestContainer): string[] {
   const names = [...zone.services].flatMap(([id, service]) => {
     if (!service?.networks?.some((name) => networks.includes(name))) return [];
-    const owned = [...serviceDnsNames({ id, service, owners: new Map() })];
-    const ofService = owned.filter(([, { kind }]) => kind === 'service').map(([name]) => name);
+    const ofService = serviceDnsNames({ id, service, owners: new Map() }).map(([name]) => name);
     return [...ofService, ...taskNamesOf(service)];
   });
   return [...new Set(names.flatMap((name) => [name, `${name}.${config.domain}`]))].sort();

@@ -44,12 +44,15 @@ export interface DnsNameNode {
   sets: Map<number, RecordSet>;
   /** the zone's epoch when `sets` were built */
   epoch: number;
+  /** number of tasks and clients that give a service this name, or 1 for a name of the service itself */
+  uses: number;
 }
 
 export const createDnsNameNode = (subject: NameSubject): DnsNameNode => ({
   subject,
   sets: new Map(),
   epoch: 0,
+  uses: 1,
 });
 
 export const METRICS_SRV_NAME = '_metrics._tcp.hosts';
@@ -97,33 +100,44 @@ export const isPortNumber = (label: string): boolean => /^[1-9]\d*$/.test(label)
 export const portDnsLabels = (port: ZonePort): string[] =>
   port.name === undefined ? [String(port.target)] : [lowerCase(port.name), String(port.target)];
 
-/** Lists every name that the service owns, relative to the domain, with its meaning. */
-export function serviceDnsNames(entry: ZoneServiceEntry): Map<string, ServiceNameSubject> {
-  const owned = new Map<string, ServiceNameSubject>();
-  if (entry.service.isRemoved) return owned;
-  const { tasks, starting = [], clients = [] } = entry.service;
-  for (const [base, scope] of baseNames(entry.service)) {
-    owned.set(base, { kind: 'service', entry, scope, isOfTasks: false });
-    owned.set(`tasks.${base}`, { kind: 'service', entry, scope, isOfTasks: true });
-    for (const task of [...tasks, ...starting]) addTaskNames(owned, task, entry, base, scope);
-    for (const [, slot] of clients) addTaskNames(owned, { slot, ports: [] }, entry, base, scope);
-  }
+/** Some or all of the containers that a service lists. */
+export type ZoneMembers = Pick<ZoneService, 'tasks' | 'starting' | 'clients'>;
+
+type OwnedName = [name: string, subject: ServiceNameSubject];
+
+const ownedBases = ({ service }: ZoneServiceEntry): [base: string, scope: Scope][] =>
+  service.isRemoved ? [] : [...new Map(baseNames(service))];
+
+/** Lists the names that the service has without any task, relative to the domain, with their meanings. */
+export const serviceDnsNames = (entry: ZoneServiceEntry): OwnedName[] =>
+  ownedBases(entry).flatMap(([base, scope]): OwnedName[] => [
+    [base, { kind: 'service', entry, scope, isOfTasks: false }],
+    [`tasks.${base}`, { kind: 'service', entry, scope, isOfTasks: true }],
+  ]);
+
+/** Lists the names that these members give their service. A port's name comes once for each task. */
+export function memberDnsNames(entry: ZoneServiceEntry, members: ZoneMembers): OwnedName[] {
+  const { tasks, starting = [], clients = [] } = members;
+  const all = [...tasks, ...starting, ...clients.map(([, slot]) => ({ slot, ports: [] }))];
+  const owned: OwnedName[] = [];
+  for (const [base, scope] of ownedBases(entry))
+    for (const task of all) addTaskNames(owned, task, entry, base, scope);
   return owned;
 }
 
 function addTaskNames(
-  owned: Map<string, ServiceNameSubject>,
+  owned: OwnedName[],
   task: Pick<ZoneTask, 'slot' | 'ports'>,
   entry: ZoneServiceEntry,
   base: string,
   scope: Scope,
 ): void {
   const slot = lowerCase(task.slot);
-  if (!isReservedSlot(slot)) owned.set(`${slot}.${base}`, { kind: 'slot', entry, scope, base, slot });
+  if (!isReservedSlot(slot)) owned.push([`${slot}.${base}`, { kind: 'slot', entry, scope, base, slot }]);
   for (const port of task.ports)
     for (const label of portDnsLabels(port)) {
       const subject = { kind: 'port', entry, scope, base, port: label, protocol: port.protocol } as const;
-      owned.set(`_${label}._${port.protocol}.${base}`, subject);
+      owned.push([`_${label}._${port.protocol}.${base}`, subject]);
     }
 }
 

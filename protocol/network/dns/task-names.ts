@@ -5,7 +5,7 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { DNS_CLIENT_LOCATION, type DnsClient, sharesNetwork } from './client.ts';
 import { lowerCase } from './name.ts';
-import type { NameSubject, ServiceNameSubject, ZoneServiceEntry } from './owners.ts';
+import type { NameSubject, ServiceNameSubject, ZoneMembers, ZoneServiceEntry } from './owners.ts';
 import type { MeshZone } from './zone.ts';
 import type { ZoneService } from './zone-view.ts';
 
@@ -40,24 +40,23 @@ export function dockerDnsNames(service: Named, slot: string, id: string | null, 
   return numbered ? [numbered, ...labels] : labels;
 }
 
-export const taskNamesOf = ({ tasks, starting = [] }: ZoneService): string[] =>
+export const taskNamesOf = ({ tasks, starting = [] }: ZoneMembers): string[] =>
   [...tasks, ...starting].flatMap(({ names = [] }) => names);
 
-const indexedNamesOf = (service: ZoneService): string[] =>
-  taskNamesOf(service).concat(service.hostname ?? []);
-
-export function indexTaskNames({ taskNames }: MeshZone, entry: ZoneServiceEntry): void {
-  for (const name of indexedNamesOf(entry.service)) {
-    const entries = taskNames.get(name) ?? new Set();
-    taskNames.set(name, entries.add(entry));
-  }
-}
-
-export function forgetTaskNames({ taskNames }: MeshZone, entry: ZoneServiceEntry): void {
-  for (const name of indexedNamesOf(entry.service)) {
-    const entries = taskNames.get(name);
-    entries?.delete(entry);
-    if (entries?.size === 0) taskNames.delete(name);
+/** Counts one more use of each name by the service, or one less. Replicas may share a hostname. */
+export function countTaskNames(
+  { taskNames }: MeshZone,
+  entry: ZoneServiceEntry,
+  names: readonly string[],
+  change: 1 | -1,
+): void {
+  for (const name of names) {
+    const entries = taskNames.get(name) ?? new Map<ZoneServiceEntry, number>();
+    const uses = (entries.get(entry) ?? 0) + change;
+    if (uses > 0) entries.set(entry, uses);
+    else entries.delete(entry);
+    if (entries.size > 0) taskNames.set(name, entries);
+    else taskNames.delete(name);
   }
 }
 
@@ -74,7 +73,7 @@ export function subjectsOfTaskName(zone: MeshZone, name: string, client: DnsClie
   const entries = zone.taskNames.get(name);
   const isOnNetworks = client.tasks.length > 0 || client.from === DNS_CLIENT_LOCATION.host;
   if (!entries || !isOnNetworks) return [];
-  const reached = [...entries].filter((entry) => sharesNetwork(client, entry));
+  const reached = [...entries.keys()].filter((entry) => sharesNetwork(client, entry));
   const running = reached.filter(({ service }) => taskNamesOf(service).includes(name));
   const isOwn = ({ service }: ZoneServiceEntry): boolean =>
     client.stack !== undefined && service.stack === client.stack;

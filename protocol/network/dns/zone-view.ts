@@ -40,6 +40,8 @@ export interface ZoneTask {
   isNotListening?: true;
 }
 
+export const slotOfZoneTask = ({ slot }: ZoneTask): string => slot;
+
 /** A port of a task. `published` is the port at the host's address; 0: it is not published. */
 export interface ZonePort {
   name?: string;

@@ -1,11 +1,12 @@
 /**
- * The mesh's zone as a tree of names. A delta replaces whole services and touches only their names. Record
- * sets are built at the first question (`lookup.ts`).
+ * The mesh's zone as a tree of names. A delta replaces whole services and touches only the names that differ.
+ * Record sets are built at the first question (`lookup.ts`).
  */
 
 import type { IpBlock } from '../../base/addresses/range.ts';
 import { parseSubnet, type Subnet } from '../../base/addresses/subnet.ts';
 import type { HostId } from '../../base/identity.ts';
+import { listChanges } from '../../base/list-edits.ts';
 import { clearDnsClients, createDnsClientCache, type DnsClientCache } from './client.ts';
 import { encodeName, isDnsName, lowerCase, parentDnsName } from './name.ts';
 import {
@@ -13,12 +14,14 @@ import {
   createDnsNameNode,
   type DnsNameNode,
   METRICS_SRV_NAME,
+  memberDnsNames,
   type NameSubject,
   serviceDnsNames,
+  type ZoneMembers,
   type ZoneServiceEntry,
 } from './owners.ts';
-import { forgetTaskNames, indexTaskNames } from './task-names.ts';
-import type { ZoneDelta, ZoneHost, ZoneService } from './zone-view.ts';
+import { countTaskNames, taskNamesOf } from './task-names.ts';
+import { slotOfZoneTask, type ZoneDelta, type ZoneHost, type ZoneService } from './zone-view.ts';
 
 /**
  * A name exists while it has an owner or a name below it. In the second case it is an empty non-terminal (RFC
@@ -68,8 +71,8 @@ export interface MeshZone {
   hostOwners: [name: string, owner: DnsNameNode][];
   /** tasks of this host and of the overlay network by their container's address */
   localTasks: Map<string, TaskAtAddress[]>;
-  /** services by the names that Docker would give their tasks */
-  taskNames: Map<string, Set<ZoneServiceEntry>>;
+  /** services by the names that Docker would give their tasks, with the number of uses */
+  taskNames: Map<string, Map<ZoneServiceEntry, number>>;
   /** clients since the last change, with their replies */
   readonly clients: DnsClientCache;
 }
@@ -155,30 +158,64 @@ export const isZoneHostDown = (zone: MeshZone, id: HostId): boolean => zone.host
 
 function setService(zone: MeshZone, id: string, service: ZoneService | null): void {
   const known = zone.services.get(id);
-  if (known !== undefined) {
-    forgetLocalTasks(zone, known);
-    forgetTaskNames(zone, known);
+  if (known && service && sameNames(known.service, service)) return changeMembers(zone, known, service);
+  if (known) {
+    removeMembers(zone, known, known.service);
+    countTaskNames(zone, known, hostnamesOf(known.service), -1);
+    for (const [name, owner] of known.owners) unlink(zone, name, owner);
   }
-  if (service === null) {
-    if (known !== undefined) removeOwners(zone, known, () => false);
-    zone.services.delete(id);
-    return;
-  }
-  const renamed = known !== undefined && !sameNames(known.service, service);
-  if (renamed) removeOwners(zone, known, () => false);
-  const entry = known ?? { id, service, owners: new Map<string, DnsNameNode>() };
-  entry.service = service;
+  if (service === null) return void zone.services.delete(id);
+  const entry: ZoneServiceEntry = { id, service, owners: new Map() };
   zone.services.set(id, entry);
-  const names = serviceDnsNames(entry);
-  removeOwners(zone, entry, (name) => names.has(name));
-  for (const [name, subject] of names) addOwner(zone, entry, name, subject);
-  indexTaskNames(zone, entry);
-  for (const task of knownTasks(zone, entry))
+  for (const [name, subject] of serviceDnsNames(entry)) addOwner(zone, entry, name, subject);
+  countTaskNames(zone, entry, hostnamesOf(service), 1);
+  addMembers(zone, entry, service);
+}
+
+const hostnamesOf = ({ hostname }: ZoneService): string[] => (hostname === undefined ? [] : [hostname]);
+
+const sameNames = (one: ZoneService, other: ZoneService): boolean =>
+  one.name === other.name &&
+  one.fullName === other.fullName &&
+  one.stack === other.stack &&
+  one.hostname === other.hostname &&
+  one.isRemoved === other.isRemoved &&
+  one.aliases?.join() === other.aliases?.join();
+
+/** Touches only the names of the members that differ, since a service may have thousands. */
+function changeMembers(zone: MeshZone, entry: ZoneServiceEntry, service: ZoneService): void {
+  const before = entry.service;
+  const tasks = listChanges(before.tasks, service.tasks, slotOfZoneTask);
+  const starting = listChanges(before.starting ?? [], service.starting ?? [], slotOfZoneTask);
+  const clients = listChanges(before.clients ?? [], service.clients ?? [], String);
+  entry.service = service;
+  addMembers(zone, entry, { tasks: tasks.added, starting: starting.added, clients: clients.added });
+  removeMembers(zone, entry, { tasks: tasks.gone, starting: starting.gone, clients: clients.gone });
+  for (const { sets } of entry.owners.values()) if (sets.size > 0) sets.clear();
+}
+
+function addMembers(zone: MeshZone, entry: ZoneServiceEntry, members: ZoneMembers): void {
+  for (const [name, subject] of memberDnsNames(entry, members)) addOwner(zone, entry, name, subject);
+  countTaskNames(zone, entry, taskNamesOf(members), 1);
+  for (const task of knownTasks(zone, entry, members))
     zone.localTasks.set(task.address, [...(zone.localTasks.get(task.address) ?? []), task]);
 }
 
-function knownTasks({ self }: MeshZone, entry: ZoneServiceEntry): TaskAtAddress[] {
-  const { tasks, starting = [], clients = [] } = entry.service;
+function removeMembers(zone: MeshZone, entry: ZoneServiceEntry, members: ZoneMembers): void {
+  for (const [name] of memberDnsNames(entry, members)) removeOwner(zone, entry, name);
+  countTaskNames(zone, entry, taskNamesOf(members), -1);
+  for (const { address, slot, isHere, isNamed } of knownTasks(zone, entry, members)) {
+    const held = zone.localTasks.get(address) ?? [];
+    const at = held.findIndex(
+      (one) => one.entry === entry && one.slot === slot && one.isHere === isHere && one.isNamed === isNamed,
+    );
+    if (held.length > 1) zone.localTasks.set(address, held.toSpliced(at, 1));
+    else zone.localTasks.delete(address);
+  }
+}
+
+function knownTasks({ self }: MeshZone, entry: ZoneServiceEntry, members: ZoneMembers): TaskAtAddress[] {
+  const { tasks, starting = [], clients = [] } = members;
   const named = [...tasks, ...starting].flatMap(({ containerAddress: address, slot, host, flat }) =>
     address !== undefined && (host === self || flat)
       ? { entry, address, slot, isHere: host === self, isNamed: true }
@@ -190,36 +227,23 @@ function knownTasks({ self }: MeshZone, entry: ZoneServiceEntry): TaskAtAddress[
   ];
 }
 
-const sameNames = (one: ZoneService, other: ZoneService): boolean =>
-  one.name === other.name &&
-  one.fullName === other.fullName &&
-  one.stack === other.stack &&
-  one.aliases?.join() === other.aliases?.join();
-
-function forgetLocalTasks(zone: MeshZone, entry: ZoneServiceEntry): void {
-  for (const { address } of knownTasks(zone, entry)) {
-    const others = zone.localTasks.get(address)?.filter((task) => task.entry !== entry) ?? [];
-    if (others.length > 0) zone.localTasks.set(address, others);
-    else zone.localTasks.delete(address);
-  }
-}
-
-function removeOwners(zone: MeshZone, entry: ZoneServiceEntry, stays: (name: string) => boolean): void {
-  for (const [name, owner] of entry.owners) {
-    if (stays(name)) continue;
-    entry.owners.delete(name);
-    unlink(zone, name, owner);
-  }
-}
-
 function addOwner(zone: MeshZone, entry: ZoneServiceEntry, name: string, subject: NameSubject): void {
   const known = entry.owners.get(name);
   if (known !== undefined) {
-    known.sets.clear();
+    known.uses += 1;
     return;
   }
   const owner = createDnsNameNode(subject);
   if (link(zone, name, owner)) entry.owners.set(name, owner);
+}
+
+function removeOwner(zone: MeshZone, entry: ZoneServiceEntry, name: string): void {
+  const owner = entry.owners.get(name);
+  if (owner === undefined) return;
+  owner.uses -= 1;
+  if (owner.uses > 0) return;
+  entry.owners.delete(name);
+  unlink(zone, name, owner);
 }
 
 function setHosts(zone: MeshZone, hosts: readonly ZoneHost[]): void {

@@ -1,6 +1,7 @@
 /** Finds what containers keep although their service has dropped it, or is gone (rule L15). */
 
 import type { ObservedContainer } from '../../base/engine.ts';
+import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { networksOf } from '../../model/services/attachments.ts';
 import { activeNetworksOf } from '../../model/services/deferred.ts';
@@ -14,7 +15,7 @@ export type FormerNetworks = Record<string, string[]>;
 /** Lists this host's running containers of a service, which may have been removed. */
 export const runningContainersOf = ({ local }: State, id: string): ObservedContainer[] =>
   [...local.containers.values()].filter(
-    ({ state, claim }) => state === 'running' && claim.startsWith(`${id}.`),
+    ({ state, claim }) => state === 'running' && slotService(claim) === id,
   );
 
 /** A container that has lost a network, as to another service, does not get it back. */

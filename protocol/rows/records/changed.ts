@@ -1,6 +1,5 @@
 /** Queues a row that was added or removed for the store, and marks what must be computed again. */
 import type { HostId } from '../../base/identity.ts';
-import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isKindOnDisk } from './index.ts';
 import { isFilePieceGroup, isHeaderOrKeysGroup } from './object.ts';
@@ -36,7 +35,6 @@ export function markDirtyForRow(state: State, row: Row): void {
       break;
     case 'claim':
       state.dirty.slots.add(row.id);
-      state.zone.tasks.get(slotService(row.id))?.changed.add(row.id);
       break;
     case 'host':
     case 'node':

@@ -51,6 +51,14 @@ export const coreCommands: Record<string, Handler> = {
     settleCore(cores, core);
   },
 
+  /** `link a b`: the two connect, and from now on their messages to each other travel during `wait` */
+  link: ({ cores }, args) => {
+    const a = coreNamed(cores, word(args, 0, 'a core'));
+    const b = coreNamed(cores, word(args, 1, 'another core'));
+    feed(cores, a, { kind: 'peerUp', host: b.state.self });
+    feed(cores, b, { kind: 'peerUp', host: a.state.self });
+  },
+
   /** `deaf a<-c`: from now on a hears nothing from c */
   deaf: ({ cores }, args) => {
     const [to = '', from = ''] = word(args, 0, 'a<-c').split('<-');
@@ -67,7 +75,7 @@ export const coreCommands: Record<string, Handler> = {
     cores.answers.set(word(args, 0, 'a core'), outcome);
   },
 
-  /** `wait 3s`: time with heartbeats, timers and probes; rows do not travel */
+  /** `wait 3s`: time with heartbeats, timers and probes; rows travel only between linked cores */
   wait: ({ cores }, args) => wait(cores, millis(word(args, 0, 'a duration'))),
 
   /** `late a 300ms`: time passes while a's timers cannot fire; then all that are due fire */

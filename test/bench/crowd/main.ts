@@ -20,6 +20,7 @@ import {
   place,
   rest,
   start,
+  upgrade,
   type Workload,
 } from './phases.ts';
 import { type Program, serf, shoalOf } from './programs.ts';
@@ -123,6 +124,7 @@ async function measure(program: Program, plan: Plan): Promise<boolean> {
     calmMs: plan.calmMs,
     isTraced: plan.isTraced,
     pids: new Map(),
+    parents: new Map(),
     exited: [],
     print(name, unit, ...samples) {
       const figures = createFigures();
@@ -149,7 +151,7 @@ async function measure(program: Program, plan: Plan): Promise<boolean> {
 async function play(crowd: Crowd, plan: Plan): Promise<void> {
   const tasks = crowd.program === serf ? 0 : plan.tasks;
   await start(crowd);
-  if (!(await joinAll(crowd, plan.batch))) return;
+  if (!(await joinAll(crowd, plan.batch)) || !(await upgrade(crowd))) return;
   await rest(crowd, 'rest');
   await change(crowd);
   if (tasks > 0) {

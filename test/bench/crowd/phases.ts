@@ -1,4 +1,6 @@
 /** The phases of the benchmark. Each has a time limit, and prints its figures when it ends. */
+import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { messageOf, must, until } from '../../hosts/run.ts';
@@ -17,6 +19,8 @@ export interface Crowd {
   calmMs: number;
   isTraced: boolean;
   pids: Map<Host, number>;
+  /** the processes that end with the agents, unless an agent is meant to end */
+  parents: Map<Host, ChildProcess>;
   /** hosts whose agent has ended while they had power */
   exited: Host[];
   print(name: string, unit: string, ...samples: Sample[]): void;
@@ -74,26 +78,49 @@ function meterCpu({ pids, print }: Crowd, name: string): () => void {
   return () => print(`${name}_cpu`, 's', ...[...before].map(([pid, used]) => cpuSeconds(pid) - used));
 }
 
+async function startAgent(crowd: Crowd, host: Host, isUpgrade = false): Promise<void> {
+  const { program, lan, parents } = crowd;
+  const parent = startOn(host, program.command(host, isUpgrade));
+  parents.set(host, parent);
+  parent.once('exit', (code, signal) => {
+    if (!lan.hosts.includes(host) || parents.get(host) !== parent) return;
+    crowd.exited.push(host);
+    crowd.complain(`the agent of ${host.name} ended with ${signal ?? code}`);
+  });
+  await until(`${host.name} answers`, crowd.limitMs, () => program.ping(host).catch(() => false));
+  crowd.pids.set(host, Number(await must(['pgrep', '--parent', `${parent.pid}`])));
+}
+
 export async function start(crowd: Crowd): Promise<void> {
-  const { program, lan } = crowd;
-  const startOne = async (host: Host): Promise<void> => {
-    const parent = startOn(host, program.command(host));
-    parent.once('exit', (code, signal) => {
-      if (!lan.hosts.includes(host)) return;
-      crowd.exited.push(host);
-      crowd.complain(`the agent of ${host.name} ended with ${signal ?? code}`);
-    });
-    await until(`${host.name} answers`, crowd.limitMs, () => program.ping(host).catch(() => false));
-    crowd.pids.set(host, Number(await must(['pgrep', '--parent', `${parent.pid}`])));
-  };
-  await Promise.all(lan.hosts.map(startOne));
+  await Promise.all(crowd.lan.hosts.map((host) => startAgent(crowd, host)));
+}
+
+const untilAllAlive = ({ program, lan }: Crowd, over: AbortSignal): Promise<void> =>
+  untilAll(lan.hosts, ASK_MS, over, async (host) => (await program.countAlive(host)) === lan.hosts.length);
+
+/** Makes a mixed mesh by upgrading one host after the other. True if they all see each other in the end. */
+export async function upgrade(crowd: Crowd): Promise<boolean> {
+  const hosts = crowd.lan.hosts.filter(crowd.program.upgrades);
+  if (hosts.length === 0) return true;
+  const took = await timed(crowd, 'upgrading', async (over) => {
+    for (const host of hosts) {
+      const ended = once(crowd.parents.get(host)!, 'exit', { signal: over });
+      crowd.parents.delete(host);
+      process.kill(crowd.pids.get(host)!, 'SIGTERM');
+      await ended;
+      await startAgent(crowd, host, true);
+    }
+    await untilAllAlive(crowd, over);
+  });
+  crowd.print('upgrade', 's', took);
+  return took !== 'never';
 }
 
 /** Joins all hosts through the first one, `batch` at a time. True if they all see each other in the end. */
 export async function joinAll(crowd: Crowd, batch: number): Promise<boolean> {
   const { program, lan, print } = crowd;
   const [first, ...waiting] = lan.hosts;
-  const joinMesh = await program.init(first!);
+  const joinMesh = await program.init(first!, waiting.length);
   const commands = new Map<Host, Sample>(waiting.map((host) => [host, 'never']));
   const joinOne = async (host: Host): Promise<void> => {
     const from = performance.now();
@@ -103,12 +130,7 @@ export async function joinAll(crowd: Crowd, batch: number): Promise<boolean> {
   const printCpu = meterCpu(crowd, 'join');
   const took = await timed(crowd, 'joining', async (over) => {
     while (waiting.length > 0 && !over.aborted) await Promise.all(waiting.splice(0, batch).map(joinOne));
-    await untilAll(
-      lan.hosts,
-      ASK_MS,
-      over,
-      async (host) => (await program.countAlive(host)) === lan.hosts.length,
-    );
+    await untilAllAlive(crowd, over);
   });
   print('join', 's', took);
   print('join_command', 's', ...commands.values());

@@ -9,20 +9,22 @@ import { eventsFolder, parseMeshEvent } from '../../../agent/loop/events.ts';
 import { type Client, createClient } from '../../../cli/connection/client/client.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { CLAIM_PHASE } from '../../../protocol/rows/records/claim.ts';
-import { on } from '../../cli/run.ts';
 import { REPO } from '../../hosts/agent.ts';
-import { must, ok } from '../../hosts/run.ts';
+import { must, run } from '../../hosts/run.ts';
 import { BEDS_DIR } from '../../hosts/state.ts';
 import { type Host, runOn } from './lan.ts';
 
 export interface Program {
   name: string;
   prepare(): Promise<unknown>;
-  command(host: Host): string[];
+  /** `isUpgrade`: the host has joined, and now changes to this checkout */
+  command(host: Host, isUpgrade?: boolean): string[];
+  /** true for a host that is upgraded after the joins */
+  upgrades(host: Host): boolean;
   /** rejects until the agent has started */
   ping(host: Host): Promise<unknown>;
   /** makes a mesh of one host, and returns the function that joins another one to it */
-  init(first: Host): Promise<(host: Host) => Promise<unknown>>;
+  init(first: Host, joins: number): Promise<(host: Host) => Promise<unknown>>;
   countAlive(host: Host): Promise<number>;
   /** makes a small change that every host records */
   change(host: Host): Promise<unknown>;
@@ -53,15 +55,21 @@ const eventsIn = lineReader((line) => parseMeshEvent(JSON.parse(line)));
 
 export const api = (host: Host): Client => createClient(socketOf(host));
 
-async function tell(host: Host, ...args: string[]): Promise<string> {
-  const { code, out, err } = await on({ socket: socketOf(host) }, ...args);
-  return ok({ code, stdout: out, stderr: err }, `${host.name}: shoal ${args[0]}`);
-}
+/** The `shoal` that has started each host's agent. A command of another version may not understand it. */
+const launchers = new Map<Host, string>();
+
+const shoalOn = (host: Host, args: string[]): string[] => [
+  launchers.get(host)!,
+  ...args,
+  `--socket=${socketOf(host)}`,
+];
+
+const tell = (host: Host, ...args: string[]): Promise<string> => runOn(host, shoalOn(host, args));
 
 /** The exit code would also tell of problems in the mesh, so the output decides. */
 export async function showsStatus(host: Host): Promise<boolean> {
-  const { out } = await on({ socket: socketOf(host) }, 'status');
-  return out !== '';
+  const { stdout } = await run(shoalOn(host, ['status']));
+  return stdout !== '';
 }
 
 const eventsOf = (host: Host) => eventsIn(join(eventsFolder(dataOf(host)), 'events.jsonl'));
@@ -91,7 +99,7 @@ export function countWork(host: Host): { bids: number; starts: number } {
 }
 
 export interface Agents {
-  /** another checkout, and the names of the hosts that run its agent */
+  /** another checkout, and the names of the hosts that stay on it; all hosts join with it */
   other: string;
   otherHosts: Set<string>;
   /** the agents log what `countWork` reads */
@@ -102,22 +110,24 @@ export const shoalOf = ({ other, otherHosts, isTraced }: Agents): Program => ({
   name: 'shoal',
   // The first command of a checkout makes its bundle.
   prepare: () => Promise.all([REPO, other].map((root) => must([join(root, 'cli/shoal'), '--version']))),
-  command: (host) => [
-    join(otherHosts.has(host.name) ? other : REPO, 'cli/shoal'),
-    'agent',
-    `--name=${host.name}`,
-    `--advertise=${host.address}`,
-    `--data-dir=${dataOf(host)}`,
-    `--run-dir=${join(host.dir, 'run')}`,
-    `--socket=${socketOf(host)}`,
-    '--engine=process:',
-    '--network=none',
-    `--log-level=${isTraced ? 'debug' : 'info'}`,
-  ],
+  command(host, isUpgrade) {
+    launchers.set(host, join(isUpgrade ? REPO : other, 'cli/shoal'));
+    return shoalOn(host, [
+      'agent',
+      `--name=${host.name}`,
+      `--advertise=${host.address}`,
+      `--data-dir=${dataOf(host)}`,
+      `--run-dir=${join(host.dir, 'run')}`,
+      '--engine=process:',
+      '--network=none',
+      `--log-level=${isTraced ? 'debug' : 'info'}`,
+    ]);
+  },
+  upgrades: ({ name }) => !otherHosts.has(name),
   ping: (host) => api(host).call('GET /ping', {}),
-  async init(first) {
+  async init(first, joins) {
     await tell(first, 'init');
-    const invite = await tell(first, 'invite', '--uses', '10000');
+    const invite = await tell(first, 'invite', `--uses=${joins}`);
     return (host) => tell(host, 'join', invite);
   },
   async countAlive(host) {
@@ -153,6 +163,7 @@ export const serf: Program = {
     `-encrypt=${SERF_KEY}`,
     `-snapshot=${join(dir, 'snapshot')}`,
   ],
+  upgrades: () => false,
   ping: (host) => runOn(host, [SERF, 'info']),
   init: async (first) => (host) => runOn(host, [SERF, 'join', first.address]),
   countAlive: async (host) => (await runOn(host, [SERF, 'members', '-status=alive'])).split('\n').length,

@@ -122,7 +122,7 @@ export function needsRemount(
   held: Service,
   spec: ServiceSpec,
 ): boolean {
-  if (restrictedUser(command.user) || isDeployJob(state, held)) return false;
+  if (restrictedUser(command.user) || isDeployJob(state, held) || fileUses(spec).length === 0) return false;
   return hasLostPath(state, command, held, spec) || switchesMount(state, command, held, spec);
 }
 

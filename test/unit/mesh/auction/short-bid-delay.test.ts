@@ -1,6 +1,8 @@
 /** A task starts one round trip after its bid, and only once (rules C6, C14). */
 import { describe, expect, it } from 'vitest';
-import { earliestBidDelayEnd, onFloodConfirmed } from '../../../../protocol/gossip/bid-delay.ts';
+import type { HostId } from '../../../../protocol/base/identity.ts';
+import type { State } from '../../../../protocol/base/state.ts';
+import { bidDelayMs, earliestBidDelayEnd, onFloodConfirmed } from '../../../../protocol/gossip/bid-delay.ts';
 import { confirmStoredRows } from '../../../../protocol/gossip/confirm.ts';
 import { claimsOfHost } from '../../../../protocol/membership/verdict/endpoints.ts';
 import { CLAIM_PHASE } from '../../../../protocol/rows/records/claim.ts';
@@ -29,7 +31,8 @@ describe('a bid that nobody opposes', () => {
   it('wins with its last confirmation', () => {
     const mesh = readyMesh(5);
     mesh.net.paths.delayMs = 100;
-    for (const host of mesh.hosts) stateOf(host).gossip.storedMs = Array(64).fill(200);
+    for (const host of mesh.hosts)
+      stateOf(host).gossip.storeTimes = Array(64).fill({ at: stateOf(host).now, ms: 200 });
     // The command travels one way, and the bid there and back. A fourth way would be a timed bid delay.
     expect(takeSlot(mesh)).toBeLessThan(400);
     atRest(mesh, 5_000);
@@ -50,6 +53,40 @@ describe('a bid that nobody opposes', () => {
     expect(earliestBidDelayEnd(state, bid, [b, c])).toBe(Number.POSITIVE_INFINITY);
     onFloodConfirmed(state, c, { ...stored, ...(unopposed && { unopposed }) });
     expect(earliestBidDelayEnd(state, bid, [b, c]) - state.now).toBeCloseTo(moreMs);
+  });
+});
+
+describe('in a mesh whose hosts are not all linked', () => {
+  /** Lets a flood of the first host leave 40 ms ago, and returns a function that confirms it. */
+  function flood(state: State): (from: HostId) => void {
+    state.gossip.floods = [{ seqs: new Set([7]), at: state.now - 40, heard: new Map() }];
+    return (from) => onFloodConfirmed(state, from, { type: 'stored', epoch: 1, seqs: [7], unopposed: [7] });
+  }
+
+  it('all neighbours confirm in place of a rival without a link, and the bid waits as long again', () => {
+    const mesh = readyMesh(4);
+    const state = stateOf(hostOf(mesh, 1));
+    const [near, other, far] = [hostOf(mesh, 2).id, hostOf(mesh, 3).id, hostOf(mesh, 4).id];
+    const bid = { ...[...state.table.rows.values()][0]!, seq: 7 };
+    state.gossip.peers.delete(far);
+    const confirm = flood(state);
+    confirm(near);
+    expect(earliestBidDelayEnd(state, bid, [near, far])).toBe(Number.POSITIVE_INFINITY);
+    confirm(other);
+    expect(earliestBidDelayEnd(state, bid, [near, far]) - state.now).toBeCloseTo(90);
+  });
+
+  it('slow samples count until they are old and newer ones have come', () => {
+    const state = stateOf(hostOf(readyMesh(2), 1));
+    const delayAfter = (ageMs: number, confirmations: number): number => {
+      state.gossip.storeTimes = Array(64).fill({ at: state.now - ageMs, ms: 800 });
+      const confirm = flood(state);
+      for (let at = 0; at < confirmations; at++) confirm(`neighbour ${at}`);
+      return bidDelayMs(state);
+    };
+    expect(delayAfter(10_000, 7)).toBe(1_600);
+    expect(delayAfter(45_000, 0)).toBe(1_600);
+    expect(delayAfter(45_000, 7)).toBeCloseTo(80, -1);
   });
 });
 

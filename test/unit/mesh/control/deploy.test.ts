@@ -33,7 +33,10 @@ describe('a deploy', () => {
 
   it('starts a single task at once even if messages were slow when the hosts joined (rule C6)', () => {
     const mesh = readyMesh(5);
-    for (const host of mesh.hosts) stateOf(host).gossip.storedMs.push(900, 1_000, 1_100, 1_200);
+    for (const host of mesh.hosts)
+      stateOf(host).gossip.storeTimes.push(
+        ...[900, 1_000, 1_100, 1_200].map((ms) => ({ at: stateOf(host).now, ms })),
+      );
     for (const name of ['web', 'db', 'mail']) {
       deploy(mesh, hostOf(mesh, 2), serviceSpec(name, 1));
       expect(atRest(mesh, 10_000)).toBeLessThan(900);
@@ -43,7 +46,8 @@ describe('a deploy', () => {
 
   it('starts a single task at once even if all messages of an earlier deploy were slow (rule C6)', () => {
     const mesh = readyMesh(5);
-    for (const host of mesh.hosts) stateOf(host).gossip.storedMs = Array(64).fill(900);
+    for (const host of mesh.hosts)
+      stateOf(host).gossip.storeTimes = Array(64).fill({ at: stateOf(host).now, ms: 900 });
     deploy(mesh, hostOf(mesh, 2), serviceSpec('web', 1));
     expect(atRest(mesh, 10_000)).toBeLessThan(900);
     expect(starts(mesh)).toBe(1);
