@@ -1,6 +1,7 @@
 /** Simulates the power loss of a host and cleans up a run, by killing agents and everything they run. */
 
 import { rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { HOST_ID_LABEL, MESH_ID_LABEL } from '../../protocol/base/formats/labels.ts';
 import { callDocker, containersWith, type Docker, dockerAt, volumesWith } from './docker.ts';
 import { commandLine, killHard, processContainers } from './processes.ts';
@@ -13,6 +14,8 @@ const END_MS = 10_000;
 /** Kills the host's agent and containers, silences its port, and returns the number of containers. */
 export const cutPower = async (run: Run, host: Host): Promise<number> => {
   const count = await killHost(run, host);
+  // As after a real boot, the next agent must find that its containers have ended with their host.
+  rmSync(join(host.dir, 'run', 'boot-id'), { force: true });
   await until(`the port of ${host.name} is free`, END_MS, never, () =>
     silencePort(host.meshPort).then(() => true),
   );

@@ -32,6 +32,8 @@ export interface LoadReading {
 export interface CpuRate {
   /** in thousandths of one core */
   cpuMille: number;
+  /** the same for its busiest thread; absent if unknown */
+  threadMille?: number | undefined;
   /** the time since the container started */
   upMs: number;
 }

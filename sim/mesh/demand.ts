@@ -3,7 +3,7 @@
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { CpuRate } from '../../protocol/base/load.ts';
 import type { Millis } from '../../protocol/base/time.ts';
-import type { AutoscaleReports } from '../../protocol/control/duties/autoscale/use.ts';
+import type { AutoscaleReports } from '../../protocol/control/duties/autoscale/readings.ts';
 import type { ActionOutcome } from '../../protocol/control/duties/duty.ts';
 import { autoscaleReport } from '../../protocol/reconcile/containers/used-cpu.ts';
 import type { Container } from '../engine/model.ts';
@@ -18,6 +18,8 @@ export interface Demand {
   coresOf(service: string, host: Host): number | undefined;
   /** a new container uses all that it may for this long */
   startUpMs: Millis;
+  /** true while the container works on a job of its own, with all the CPU that it may use */
+  hasJob?(container: Container): boolean;
 }
 
 /** A real agent measures its containers after every third reading of its host. */
@@ -40,10 +42,17 @@ function meterFor({ world }: Mesh, container: Container) {
   return meter;
 }
 
+/** What the container's one thread can use under its limit. */
+export function mostCores({ plan }: Container): number {
+  const { NanoCpus = 1e9, CpuQuota = 100_000 } = plan.options.HostConfig ?? {};
+  return Math.min(1, Number(NanoCpus) / 1e9, Number(CpuQuota) / 100_000);
+}
+
 function wantedCores(mesh: Mesh, host: Host, container: Container, demand: Demand): number {
   const name = serviceName(container);
-  const limit = Math.min(1, Number(container.plan.options.HostConfig?.['NanoCpus'] ?? 1e9) / 1e9);
+  const limit = mostCores(container);
   if (mesh.world.now - meterFor(mesh, container).startedAt < demand.startUpMs) return limit;
+  if (demand.hasJob?.(container)) return limit;
   if (!isServing(container)) return 0;
   const replicas = mesh.hosts
     .filter((other) => isOpenBothWays(mesh.net.paths, host.id, other.id))
@@ -83,7 +92,8 @@ export function readCpu(
     readings.push(total === 0 ? 0 : (1000 * wanted[at]! * used) / total);
     if (readings.length < READINGS_PER_RATE) continue;
     const sum = readings.splice(0).reduce((all, one) => all + one, 0);
-    cpu[container.seen.id] = { cpuMille: sum / READINGS_PER_RATE, upMs: mesh.world.now - startedAt };
+    const cpuMille = sum / READINGS_PER_RATE;
+    cpu[container.seen.id] = { cpuMille, threadMille: cpuMille, upMs: mesh.world.now - startedAt };
   }
   return { cpuMille: Math.round(otherMille + (1000 * used) / cores), cpu };
 }

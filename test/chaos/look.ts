@@ -1,6 +1,7 @@
 // Looks at the mesh from outside: by requests, `--json`, and the engines of the hosts.
 import { readFileSync } from 'node:fs';
 import Docker from 'dockerode';
+import { hasProcesses } from '../../agent/drivers/engine/docker/listed.ts';
 import type { Host } from '../hosts/bed.ts';
 import { visit } from '../hosts/public/visitor.ts';
 import { cli, HEAL_MS } from '../hosts/scenario.ts';
@@ -22,7 +23,17 @@ async function dataOf(host: Host, ...words: string[]) {
 
 async function engineOf({ bed }: World, { index, name: host, dockerSocket }: Host) {
   const docker = new Docker({ socketPath: dockerSocket, timeout: HEAL_MS });
-  const listed = await docker.listContainers();
+  // Docker goes on listing a container that has ended on a full disk.
+  const shown = await Promise.all(
+    (await docker.listContainers()).map(async (one) => {
+      const found = await docker
+        .getContainer(one.Id)
+        .inspect()
+        .catch(() => null);
+      return { ...one, State: found?.State.Status ?? one.State };
+    }),
+  );
+  const listed = shown.filter(hasProcesses);
   const containers = listed.map(({ State: state, Names, Labels }) => {
     const slot = Labels['shoal.task']?.split('.').at(-1);
     const name = Names[0]?.slice(1) ?? '';

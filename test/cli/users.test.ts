@@ -95,7 +95,12 @@ async function ask(name: Name, route: keyof ApiRoutes, stack: string): Promise<s
     .replace(':kind', 'secret');
   const upgrade =
     API_ROUTES[route].kind === 'upgrade' ? { connection: 'Upgrade', upgrade: EXEC_PROTOCOL } : {};
-  const answer = await open(name, path.replace(/:\w+/g, service), bodies[route], upgrade);
+  const answer = await open(
+    name,
+    path.replace(/:\w+/g, service),
+    bodies[route] ?? bodies[route.replace(/\/plan$/, '') as typeof route],
+    upgrade,
+  );
   return `${answer.statusCode} ${route === 'GET /state' ? await once(answer, 'data').finally(() => answer.destroy()) : await text(answer)}`;
 }
 

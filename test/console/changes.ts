@@ -16,3 +16,12 @@ export async function confirm(page: Page, verb: string): Promise<void> {
 /** Returns what the page says about the end of the latest change. */
 export const endOf = (page: Page): Promise<string | null> =>
   page.locator('.outcome', { has: page.getByRole('button', { name: 'Dismiss' }) }).textContent();
+
+/** Enters an image in the dialog for it, and returns the dialog's text once the dry run is there. */
+export async function enterImage(page: Page, image: string): Promise<string | null> {
+  await openDialog(page, 'Change image', 'Image');
+  await page.getByRole('dialog').getByRole('textbox').fill(image);
+  await page.keyboard.press('Enter');
+  await page.getByRole('dialog').getByText('Downtime', { exact: true }).waitFor();
+  return page.getByRole('dialog').textContent();
+}

@@ -7,8 +7,13 @@
 
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import { CREATE_OPTIONS_LABEL } from '../../protocol/base/formats/labels.ts';
 import { listProblems } from '../../protocol/views/problems/index.ts';
+import { die } from '../../sim/engine/hands.ts';
+import { setHealth } from '../../sim/engine/life.ts';
 import { boot, cutPower, type Host, killAgent, startAgent } from '../../sim/machine/host.ts';
+import { mostCores } from '../../sim/mesh/demand.ts';
 import { addHost, alive, command, commandOk, heal, runFor, split, stateOf } from '../../sim/mesh/mesh.ts';
 import {
   MINUTE,
@@ -20,7 +25,7 @@ import {
   web,
 } from '../unit/mesh/autoscaled.ts';
 import { deployAndWait } from '../unit/mesh/deploy-and-wait.ts';
-import { imagesOf } from '../unit/mesh/releases.ts';
+import { imagesOf, infoOf } from '../unit/mesh/releases.ts';
 import { draw, SEEDS } from './projects.ts';
 
 interface Play extends Visited {
@@ -101,6 +106,118 @@ it.each(SEEDS)('the count follows the demand, and nothing else: seed %i', async 
     expect(new Set(mesh.hosts.flatMap(replicasOn)).size, one.kind).toBe(rest);
     expect(imagesOf(mesh, 'web').join(), one.kind).not.toContain('fail');
   }
+});
+
+function checkedWeb(setting: string): ServiceSpec {
+  const spec = web(2, setting, 'web:slow-2');
+  spec.TaskTemplate.ContainerSpec.Healthcheck = { Test: ['CMD', 'true'], Interval: 5e9, Timeout: 2e9 };
+  return spec;
+}
+
+function withQuota(spec: ServiceSpec, CpuQuota: number): ServiceSpec {
+  spec.TaskTemplate.ContainerSpec.Labels = {
+    [CREATE_OPTIONS_LABEL]: JSON.stringify({ HostConfig: { CpuQuota } }),
+  };
+  return spec;
+}
+
+const containersOf = ({ mesh }: Visited) =>
+  mesh.hosts
+    .flatMap(({ engine }) => [...engine.containers.values()].map((container) => ({ engine, container })))
+    .filter(({ container }) => container.seen.state === 'running')
+    .sort((a, b) => a.container.seen.name.localeCompare(b.container.seen.name));
+
+type Replica = ReturnType<typeof containersOf>[number];
+
+/** What becomes of one replica after the other in a rush. */
+const HARDSHIPS = {
+  'fails its check': ({ engine, container }) => setHealth(engine, container, true),
+  crashes: ({ engine, container }) => die(engine, container.seen.name, 1),
+  'ends itself': ({ engine, container }) => die(engine, container.seen.name, 0),
+  'bears it': () => undefined,
+} satisfies Record<string, (replica: Replica) => void>;
+type Hardship = keyof typeof HARDSHIPS;
+
+/** Lets one replica after the other suffer while the replicas are fewer than `enough`. */
+function suffer(visited: Visited, hardship: Hardship, ms: number, everyMs: number, enough = Infinity): void {
+  for (let turn = 0; turn * everyMs < ms; turn++) {
+    runFor(visited.mesh, everyMs);
+    const replicas = containersOf(visited);
+    if (replicas.length < enough) HARDSHIPS[hardship](replicas[turn % replicas.length]!);
+  }
+}
+
+const eachHardship = SEEDS.flatMap((seed) =>
+  Object.keys(HARDSHIPS).map((one) => [one as Hardship, seed] as const),
+);
+const wanted = ({ mesh }: Visited): number | undefined => infoOf(mesh, 'web')?.desired;
+
+it.each(eachHardship)(
+  'a new release grows within seven minutes of a rush in which each replica %s, whatever its target: seed %i',
+  async (hardship, seed) => {
+    const setting = fc.tuple(
+      fc.constantFrom('', ',cpus=1', ',cpus=2'),
+      fc.constantFrom(30_000, 50_000, 100_000),
+    );
+    const [[target, quota], everyMs] = await draw(
+      fc.tuple(setting, fc.integer({ min: 45_000, max: 70_000 })),
+      seed,
+    );
+    const visited = visitedMesh(2, { seed });
+    const { mesh, deploy, visit, countsDuring } = visited;
+    const spec = hardship === 'ends itself' ? web(2, `max=6${target}`) : checkedWeb(`max=6${target}`);
+    const releasedAt = mesh.world.now;
+    deploy(withQuota(spec, quota));
+    runFor(mesh, 20_000);
+    const most = mostCores(containersOf(visited)[0]!.container);
+    visit(2.5 * most);
+    suffer(visited, hardship, 6.5 * MINUTE - everyMs, everyMs, 3);
+    runFor(mesh, releasedAt + 7 * MINUTE - mesh.world.now);
+    expect(wanted(visited)).toBeGreaterThan(2);
+
+    // The count then rests, so a target that no replica can reach does not shrink it into the next overload.
+    runFor(mesh, 6 * MINUTE);
+    expect(countsDuring(12 * MINUTE)).toHaveLength(1);
+  },
+);
+
+it.each(eachHardship)('start-ups add nothing while each calm replica %s: seed %i', async (hardship, seed) => {
+  const [cores, everyMs] = await draw(
+    fc.tuple(fc.constantFrom(0, 0.5, 1), fc.constantFrom(50_000, 90_000)),
+    seed,
+  );
+  const visited = visitedMesh(2, { seed }, 40_000);
+  visited.deploy(checkedWeb('max=6'));
+  visited.visit(cores);
+  suffer(visited, hardship, 12 * MINUTE, everyMs);
+  expect(infoOf(visited.mesh, 'web')?.autoscale).toMatchObject({ count: 2, lastChange: null });
+});
+
+it.each(SEEDS)('workers that end themselves shrink after the rush: seed %i', (seed) => {
+  const visited = visitedMesh(2, { seed, tunables: SHORT_WAITS });
+  visited.deploy(web(1, 'max=3'));
+  visited.visit(3);
+  runFor(visited.mesh, 5 * MINUTE);
+  expect(wanted(visited)).toBe(3);
+  visited.visit(0);
+  suffer(visited, 'ends itself', 8 * MINUTE, 70_000);
+  expect(wanted(visited)).toBe(1);
+});
+
+it.each(SEEDS)('shrinking never removes the replica that has a long job: seed %i', async (seed) => {
+  const [max, fromTop] = await draw(fc.tuple(fc.integer({ min: 4, max: 6 }), fc.nat(1)), seed);
+  const { mesh, deploy, jobs, count, visit } = visitedMesh(2, { seed, tunables: SHORT_WAITS });
+  deploy(web(1, `max=${max}`));
+  visit(max);
+  runFor(mesh, 6 * MINUTE);
+  expect(count()).toBe(max);
+  visit(0);
+  jobs.add(max - fromTop);
+  runFor(mesh, 8 * MINUTE);
+  expect(count()).toBe(max - fromTop);
+  jobs.clear();
+  runFor(mesh, MINUTE);
+  expect(count()).toBeLessThan(max - fromTop);
 });
 
 const CROWDED = { busy: { cpuMille: 900 }, full: { memoryMille: 930 } };

@@ -348,13 +348,17 @@ describe('the early check', () => {
     expect(world.runs.map(({ execs }) => execs)).toEqual([1, 1]);
   });
 
-  it('still runs after a crash that came right after its pass', async () => {
+  it.each([
+    [0, 137],
+    [55_000, 143],
+  ])('is not blamed for an end %i ms after its pass, with code %i', async (afterMs, code) => {
     begin(1, 1);
-    await deploy(specOf(web));
+    await deploy(specOf({ ...web, check: { Test: CHECKS.honest, Interval: 300e9 } }));
     await runUntil(world, 5_000, () => isServed('port 8080'));
-    await STARTS.crash();
+    await wait(afterMs);
+    die(running()[0]!.host.engine, running()[0]!.container.seen.name, code);
     await wait(3_000);
-    expect(isServed('port 8080')).toBe(true);
+    expect([isServed('port 8080'), eventsOf('task.checked-too-early')]).toEqual([true, []]);
   });
 
   it('gives way to Docker if a program ends long after it', async () => {

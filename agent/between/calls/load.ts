@@ -1,7 +1,7 @@
 /** The call `load`: the CPU that a host's autoscaled replicas use, and its room for more. */
 import type { HostId } from '../../../protocol/base/identity.ts';
-import { dictionary, integer, object } from '../../../protocol/base/wire/shape.ts';
-import type { AutoscaleReports } from '../../../protocol/control/duties/autoscale/use.ts';
+import { dictionary, integer, object, optional } from '../../../protocol/base/wire/shape.ts';
+import type { AutoscaleReports } from '../../../protocol/control/duties/autoscale/readings.ts';
 import { autoscaleReport } from '../../../protocol/reconcile/containers/used-cpu.ts';
 import { type AskContext, answeredOnly } from './ask-hosts.ts';
 import { emptyRequestShape, queryCall } from './question.ts';
@@ -16,7 +16,10 @@ export const cpuLoadCall = queryCall({
     cpuMille: integer(),
     idleNanoCpus: integer(),
     headroomBytes: integer(),
-    replicas: dictionary(object({ cpuMille: integer(), upMs: integer() }), MAX_REPLICAS),
+    replicas: dictionary(
+      object({ cpuMille: integer(), threadMille: optional(integer()), upMs: integer() }),
+      MAX_REPLICAS,
+    ),
   }),
   here: async ({ loop }: Pick<AskContext, 'loop'>) => loop.read(autoscaleReport),
 });

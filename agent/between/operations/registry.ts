@@ -14,6 +14,7 @@ import { type OnProgress, runOperation } from './operation.ts';
 export interface PlannedOperation<T, Own = never> {
   /** such as "drain h2" */
   title: string;
+  about?: OperationInfo['about'];
   isCancellable: boolean;
   /** `cancelled` aborts with an ApiError at a client's request, and when the agent closes. */
   run(report: OnProgress<Own>, cancelled: AbortSignal, followers: OperationFollowers<Own>): Promise<T>;
@@ -73,7 +74,7 @@ export function openOperationRegistry(log: Log): OperationRegistry {
   }
 
   function begin(
-    { title, isCancellable, run, shortfall }: PlannedOperation<object, object>,
+    { title, about, isCancellable, run, shortfall }: PlannedOperation<object, object>,
     caller: string | null,
     user?: string,
   ): string {
@@ -92,6 +93,7 @@ export function openOperationRegistry(log: Log): OperationRegistry {
       info: {
         id,
         title,
+        ...(about && { about }),
         since,
         caller,
         ...(user && { user }),
@@ -152,11 +154,12 @@ function take(entry: Entry, written: object, log: Log): void {
   else lines.push(line);
   if (lines.length > MAX_LINES) lines.shift();
   const error = 'error' in line ? line.error : 'result' in line && line.shortfall;
+  const endedAt = new Date().toISOString();
   if (error) {
-    entry.info = { ...info, state: error.code === 'CANCELLED' ? 'cancelled' : 'failed', error };
+    entry.info = { ...info, endedAt, state: error.code === 'CANCELLED' ? 'cancelled' : 'failed', error };
     log('warn', `${entry.info.state}: ${info.title}: ${error.message}`, { operation: info.id });
   } else if ('result' in line) {
-    entry.info = { ...info, state: 'done' };
+    entry.info = { ...info, endedAt, state: 'done' };
     log('info', `done: ${info.title}`, { operation: info.id });
   }
   if ('step' in line || !isRunning(entry)) entry.progress = null;

@@ -3,7 +3,9 @@ import type { Container } from 'dockerode';
 import { CLAIM_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import type { ComposeContainer } from '../../../protocol/model/volumes/compose-project.ts';
+import { type PortSocket, portHolderText, socketsAt } from '../../base/system/port-holder.ts';
 import { type DockerApi, isStatus } from '../../drivers/engine/docker/connection.ts';
+import { hasProcesses, withTrueStates } from '../../drivers/engine/docker/listed.ts';
 import { ENGINE_TIMING } from '../../drivers/engine/timing.ts';
 
 const LABEL = 'com.docker.compose';
@@ -22,7 +24,10 @@ interface Inspected {
   Image: string;
   State: { Running: boolean; Health?: { Status: string } };
   Config: { Hostname?: string; Labels: Record<string, string>; StopTimeout?: number | null };
-  HostConfig: { RestartPolicy: ComposeContainer['policy'] };
+  HostConfig: {
+    RestartPolicy: ComposeContainer['policy'];
+    PortBindings?: Record<string, { HostIp?: string; HostPort?: string }[] | null> | null;
+  };
   Mounts: { Type: string; Name?: string; Source: string; Destination: string; RW: boolean }[] | null;
 }
 
@@ -48,16 +53,15 @@ const list = (docker: DockerApi, label: string[]): Promise<Listed[]> =>
 const listProject = async (docker: DockerApi, stack: string): Promise<Listed[]> =>
   (await list(docker, ofProject(stack))).filter((one) => !(CLAIM_LABEL in Object(Object(one).Labels)));
 
-const isRunning = ({ State }: Listed): boolean => ['running', 'paused', 'restarting'].includes(State);
-
 export async function composeCounts(docker: DockerApi | null, stack: string): Promise<ComposeCounts> {
   if (!docker) return { running: 0, all: 0, tasks: 0 };
+  const corrected = (listed: Listed[]) => withTrueStates(docker, listed, ENGINE_TIMING.callMs);
   const [own, tasks] = await Promise.all([
-    listProject(docker, stack),
-    list(docker, [`${STACK_LABEL}=${stack}`, CLAIM_LABEL]),
+    listProject(docker, stack).then(corrected),
+    list(docker, [`${STACK_LABEL}=${stack}`, CLAIM_LABEL]).then(corrected),
   ]);
   return {
-    running: own.filter(isRunning).length,
+    running: own.filter(hasProcesses).length,
     all: own.length,
     tasks: tasks.filter(({ State }) => State !== 'exited' && State !== 'dead').length,
   };
@@ -132,6 +136,27 @@ export const stopComposeContainer = (docker: DockerApi, container: ComposeContai
 
 export const startComposeContainer = (docker: DockerApi, container: Target) =>
   change(docker, 'start', container, ENGINE_TIMING.startMs, (one) => one.start());
+
+/**
+ * Throws while a program has a port of a stopped container. Some versions of Docker 29 delete the network
+ * of a container whose start fails at a port, and then start it without one.
+ */
+export async function expectPortsFree(docker: DockerApi, { id }: Pick<Target, 'id'>): Promise<void> {
+  const found = await inspect(docker, id);
+  if (!found || found.State.Running) return;
+  for (const [target, bindings] of Object.entries(found.HostConfig.PortBindings ?? {})) {
+    const protocol = target.endsWith('/udp') ? 'udp' : 'tcp';
+    for (const { HostIp, HostPort } of bindings ?? []) {
+      const [wanted, port] = [HostIp || '0.0.0.0', Number(HostPort)];
+      const isBlocking = ({ address }: PortSocket): boolean =>
+        address !== undefined && (address === wanted || [address, wanted].includes('0.0.0.0'));
+      if ((await socketsAt(protocol, port)).some(isBlocking))
+        throw new Error(
+          `port ${port}/${protocol} is taken by ${await portHolderText(protocol, port, isBlocking)}`,
+        );
+    }
+  }
+}
 
 export const isHealthStarting = async (docker: DockerApi, { id }: Target): Promise<boolean> =>
   (await inspect(docker, id))?.State.Health?.Status === 'starting';

@@ -17,6 +17,7 @@ import type { OnProgress } from '../../between/operations/operation.ts';
 import type { DockerApi } from '../../drivers/engine/docker/connection.ts';
 import { submitCommand } from '../../loop/core.ts';
 import {
+  expectPortsFree,
   isHealthStarting,
   readComposeContainers,
   setRestartPolicy,
@@ -67,9 +68,11 @@ export async function undoComposeReplacement(
   const stopping = containers.filter(({ id }) => entry.stopping.includes(id));
   await Promise.all(stopping.map((one) => attempt(one, () => stopComposeContainer(docker, one))));
   await Promise.all(containers.map((one) => attempt(one, () => setRestartPolicy(docker, one, one.policy))));
+  const start = (one: ComposeContainer) =>
+    expectPortsFree(docker, one).then(() => startComposeContainer(docker, one));
   for (const group of runningInStartOrder(containers)) {
     report({ step: `starting ${containerNamesText(group)}` });
-    await Promise.all(group.map((one) => attempt(one, () => startComposeContainer(docker, one))));
+    await Promise.all(group.map((one) => attempt(one, () => start(one))));
     await Promise.all(
       group.map((one) => insist(() => expectChecked(docker, one), TIMEOUT_MS).catch(() => null)),
     );

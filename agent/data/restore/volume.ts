@@ -48,6 +48,7 @@ export function beginVolumeRestore(
   const given = named === undefined ? undefined : orFail(member.loop.read((state) => findHost(state, named)));
   return {
     title: `restore ${volume} from its backup`,
+    about: { action: 'restore', name: volume },
     isCancellable: true,
     async run(report, cancelled) {
       report({ step: `reading the backups of ${original}` });

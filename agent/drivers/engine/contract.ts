@@ -183,7 +183,9 @@ export interface Engine {
    * The counters of these running containers, by id; cheap enough for every few seconds. Leaves out those
    * that cannot be read.
    */
-  counters?(containers: readonly { id: string; name: string }[]): Promise<Map<string, ContainerCounters>>;
+  counters?(
+    containers: readonly { id: string; name: string; hasThreadsRead?: boolean }[],
+  ): Promise<Map<string, ContainerCounters>>;
   /**
    * Lists the named volumes that exist, even if shoal did not create them. Measuring sizes may take minutes.
    * `keys` adds the volumes that have one of these keys in a Compose project. Rejects with one line if the

@@ -9,6 +9,8 @@ export interface ContainerCounters {
   /** Unix time by the engine's clock; changes when the counters begin anew */
   startedMs: number;
   cpuMs: number | null;
+  /** the CPU time of each thread, by its id; only if it was asked for, and can be read */
+  threadMs?: Map<string, number>;
   memoryBytes: number | null;
   receivedBytes: number | null;
   sentBytes: number | null;

@@ -11,6 +11,7 @@ import type { Log } from '../../base/system/log.ts';
 import { execTool } from '../../base/system/tools.ts';
 import type { DockerApi } from '../engine/docker/connection.ts';
 import { findPortPublisher } from '../engine/docker/port-taken.ts';
+import { DNS_PORT, meshDnsAddresses } from './dns-port.ts';
 import { openPortReservations, portWithProtocol } from './port-reservations.ts';
 import { dockerBridgesIn, NFT_DELETE_PORTS, onlyAddsPortTasks, publishedPortRules } from './ports.ts';
 import {
@@ -73,8 +74,9 @@ export function openPortsDriver(docker: DockerApi, log: Log, again: () => void):
     // Once there were ports, keep the rules: connections of a removed service may still end in order.
     const isUsed = entries.length > 0 || plan.backends !== undefined || before !== undefined;
     const open = entries.filter((entry) => names.has(portWithProtocol(entry)));
+    const resolvers = open.some(({ port }) => port === DNS_PORT) ? await meshDnsAddresses(plan.block) : [];
     const rules = isUsed
-      ? publishedPortRules({ living: before?.living ?? [], ...plan }, open, bridges)
+      ? publishedPortRules({ living: before?.living ?? [], ...plan }, open, resolvers, bridges)
       : NFT_DELETE_PORTS;
     const isLost = isUsed && isTouched && !(await isThere());
     if (rules !== programmed || isLost) {
@@ -104,7 +106,8 @@ export function openPortsDriver(docker: DockerApi, log: Log, again: () => void):
       }
       try {
         await bring(plan, plan.entries, isTouched);
-        if (held.faults().length === 0) done = plan;
+        // No socket reserves port 53, so each look checks it again.
+        if (held.faults().length === 0 && !plan.entries.some(({ port }) => port === DNS_PORT)) done = plan;
         problem = '';
       } catch (error) {
         const line = `published ports work only on the hosts that run the service's tasks: ${errorText(error)}`;

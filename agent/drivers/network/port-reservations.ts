@@ -1,12 +1,14 @@
 /**
  * Binds the ports that this host publishes for tasks on any host (rule E1). So our rules never take
- * connections away from another program, and no program can begin to listen there later.
+ * connections away from another program, and no program can begin to listen there later. Port 53 cannot
+ * be bound, so it is given up once another program listens there.
  */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { IngressPort } from '../../../protocol/network/overlay/ingress-ports.ts';
 import { portHolderText } from '../../base/system/port-holder.ts';
+import { blocksDnsPort, DNS_PORT, isDnsPortFree } from './dns-port.ts';
 
 type Port = Pick<IngressPort, 'protocol' | 'port'>;
 
@@ -36,8 +38,11 @@ export function openPortReservations(
       held.set(name, await bind(port));
       faults.delete(name);
     } catch (error) {
+      held.delete(name);
+      const isBlocking = port.port === DNS_PORT ? blocksDnsPort : undefined;
       const holder =
-        isTaken(error) && ((await containerWith(port)) ?? (await portHolderText(port.protocol, port.port)));
+        isTaken(error) &&
+        ((await containerWith(port)) ?? (await portHolderText(port.protocol, port.port, isBlocking)));
       const why = `port ${name} is not open: ${holder ? `${holder} is using it` : String(error)}`;
       if (faults.get(name) !== why) warn(why);
       faults.set(name, why);
@@ -53,7 +58,8 @@ export function openPortReservations(
         release();
         held.delete(name);
       }
-      await Promise.all(wanted.filter((port) => !held.has(portWithProtocol(port))).map(take));
+      const unbound = wanted.filter((one) => one.port === DNS_PORT || !held.has(portWithProtocol(one)));
+      await Promise.all(unbound.map(take));
       if (all.length > MAX_RESERVED_PORTS)
         faults.set('more', `only the first ${MAX_RESERVED_PORTS} published ports are open`);
       return new Set(held.keys());
@@ -73,6 +79,10 @@ const isTaken = (error: unknown): boolean =>
  * reach this socket.
  */
 async function bind({ protocol, port }: Port): Promise<() => void> {
+  if (port === DNS_PORT) {
+    if (await isDnsPortFree(protocol)) return () => undefined;
+    throw Object.assign(new Error('the port is taken'), { code: 'EADDRINUSE' });
+  }
   const at = { port, exclusive: true };
   if (protocol === 'udp') {
     const socket = createSocket('udp4').unref();

@@ -29,14 +29,19 @@ import { blockMarkNumber } from './return-routes.ts';
 
 /**
  * Makes one transaction that replaces all rules. `open`: ports that this host may open, since nobody else has
- * them.
+ * them. `resolvers`: the addresses at which port 53 stays with the agent.
  */
 export function publishedPortRules(
   plan: OverlayPlan,
   open: readonly IngressPort[],
+  resolvers: readonly string[] = [],
   dockerBridges: readonly string[] = [],
 ): string {
   const barred = barredPacket(dockerBridges);
+  const skipDns =
+    resolvers.length > 0
+      ? `ip daddr { ${resolvers.join(', ')} } meta l4proto { tcp, udp } th dport 53 accept; `
+      : '';
   const own = open.map((entry) => (entry.isSpread ? entry : { ...entry, to: nearest(plan, entry.to) }));
   const portSet = (name: string, has: (entry: IngressPort) => unknown): string => {
     const elements = nftElements(own.filter(has).map(({ protocol, port }) => `${protocol} . ${port}`));
@@ -68,19 +73,19 @@ table ip ${NFT_PORTS_TABLE} {
     ${fromPeers(plan, 'ct state new', 'ct mark set', (range, block) => MESH_PORT_FWMARK + blockMarkNumber(range, block))}
     ct direction reply ct mark ${MESH_PORT_FWMARK + 1}-${MESH_PORT_FWMARK + 0xffff} meta mark set ct mark
   }
-  chain arriving { type nat hook prerouting priority -110; policy accept; ${barred} return; ${LEAD} }
+  chain arriving { type nat hook prerouting priority -110; policy accept; ${skipDns}${barred} return; ${LEAD} }
   chain backends {
     ${(plan.backends ?? []).flatMap(backendRules).join('\n    ')}
   }
   chain departing {
     type nat hook output priority -110; policy accept;
     ip daddr ${BACKEND_LOOPBACK_RANGE} tcp dport { ${[...BACKEND_PORTS, ...GRPC_BACKEND_PORTS].join(', ')} } goto backends
-    ${LEAD}
+    ${skipDns}${LEAD}
   }
   chain tunnelled { type filter hook prerouting priority -90; policy accept; ${tunnelled(plan)} }
   chain forward { type filter hook forward priority -20; policy accept; ct mark ${MESH_PORT_FWMARK} jump refuse_ended; }
-  chain output { type filter hook output priority -20; policy accept; ${DROP_MISSED} ${endShut(plan)}${endUnhealthy(plan)}ct mark ${MESH_PORT_FWMARK} jump refuse_ended; }
-  chain input { type filter hook input priority -20; policy accept; ${barred} goto refuse; ${DROP_MISSED} meta l4proto . th dport @shut goto refuse; }
+  chain output { type filter hook output priority -20; policy accept; ${skipDns}${DROP_MISSED} ${endShut(plan)}${endUnhealthy(plan)}ct mark ${MESH_PORT_FWMARK} jump refuse_ended; }
+  chain input { type filter hook input priority -20; policy accept; ${skipDns}${barred} goto refuse; ${DROP_MISSED} meta l4proto . th dport @shut goto refuse; }
   chain postrouting { type nat hook postrouting priority 80; policy accept; ct mark ${MESH_PORT_FWMARK} jump mask; }
   chain mask {
     ${masks(plan).join('\n    ')}

@@ -136,8 +136,11 @@ export function openNftTables(again: () => void): NftTables {
         return false;
       }
       const skipped = chainSkippedByFastPath(chains, range);
+      const whose = skipped?.table.endsWith(' docker-bridges')
+        ? "Docker's nftables backend has"
+        : 'this host has its own';
       veto = skipped
-        ? `this host has its own firewall rules, which the fast path would skip (see \`nft list chain ${[...skipped.table.split(' '), skipped.name].map(shellQuote).join(' ')}\`)`
+        ? `${whose} firewall rules, which the fast path would skip (see \`nft list chain ${[...skipped.table.split(' '), skipped.name].map(shellQuote).join(' ')}\`)`
         : null;
       if (hasLegacyIptables())
         veto = 'this host uses iptables-legacy, whose firewall rules the fast path would skip';

@@ -126,8 +126,8 @@ async function succeeds(
 }
 
 /**
- * True if an early check may have ended the container. An orderly end may take its time, so it counts until
- * Docker has a result and the grace period is over. Any other end after a pass is a crash of its own.
+ * True if an early check may have ended the container. An orderly end may take its time, so it counts for the
+ * grace period, and for twice that while Docker has no result. Any other end after a pass is a crash.
  */
 export function mayCheckHaveKilled(
   { lastCheckAt, hasPassed }: EarlyHealthResult,
@@ -137,7 +137,7 @@ export function mayCheckHaveKilled(
   if (lastCheckAt === undefined || ended.isInterrupted || ended.isHalted || ended.oomKilled) return false;
   const afterMs = performance.now() - lastCheckAt;
   const isOrderly = ORDERLY_ENDS.includes(ended.exitCode ?? -1);
-  if (isOrderly)
-    return before.health === 'starting' || afterMs <= Math.max(HARM_MS, ended.stopGraceMs ?? DOCKER_GRACE_MS);
+  const graceMs = Math.max(HARM_MS, ended.stopGraceMs ?? DOCKER_GRACE_MS);
+  if (isOrderly) return afterMs <= (before.health === 'starting' ? 2 * graceMs : graceMs);
   return !hasPassed && afterMs <= HARM_MS;
 }

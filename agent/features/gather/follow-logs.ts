@@ -15,7 +15,7 @@ import { jobInfo } from '../../../protocol/views/queries/jobs.ts';
 import { delay } from '../../base/waiting.ts';
 import { serviceContainers, type TaskContainer } from './containers.ts';
 import { type EndedTaskSearch, searchEndedTasks } from './ended.ts';
-import { lastLines, mergeLogs } from './in-order.ts';
+import { lastLines, linesAmongLast, mergeLogs } from './in-order.ts';
 import {
   createLogReader,
   hasContainerEnded,
@@ -63,7 +63,7 @@ export async function followServiceLog(
   };
   await writeAll(await problems(following));
   await writeAll(await beginning(following));
-  await writeAll(mergeLogs(await logsOfEnded(following, sourcesOf(following) ?? [])));
+  await writeAll(mergeLogs(logsOfEnded(following, sourcesOf(following) ?? [])));
   while (!signal.aborted) {
     if (query.untilEnd && !reader.isReading() && isAllOver(following)) {
       await ended.look();
@@ -190,31 +190,19 @@ function logsOfTasks(
 }
 
 /**
- * Reads the logs of ended containers before a running one of the same task is followed. With `tail`, they get
- * only the lines that the running container does not fill.
+ * Reads the logs of ended containers before a running one of the same task is followed. With `tail`, they
+ * give the lines that are among the last ones of their task.
  */
-async function logsOfEnded(
-  following: Following,
+function logsOfEnded(
+  { member, query, signal, reader }: Following,
   sources: TaskContainer[],
-): Promise<AsyncIterable<LogLine>[]> {
-  const { tail } = following.query;
-  const logs = byTask(sources).map(async (containers) => {
-    const ended = containers.filter(hasContainerEnded);
-    if (ended.length === 0) return [];
-    if (tail === undefined) return ended.map((source) => following.reader.read(source));
-    const left = tail - (await countLines(following, containers));
-    return [lastLines(mergeLogs(ended.map((source) => following.reader.read(source))), Math.max(0, left))];
+): AsyncIterable<LogLine>[] {
+  // This reader has positions of its own, so the running containers are still followed from their `tail`.
+  const preview = createLogReader(member, { ...query, follow: false, silent: new Set() }, signal);
+  return byTask(sources).flatMap((containers) => {
+    const ended = containers.filter(hasContainerEnded).map((source) => reader.read(source));
+    if (ended.length === 0 || query.tail === undefined) return ended;
+    const running = containers.filter((one) => !hasContainerEnded(one)).map((one) => preview.read(one));
+    return [linesAmongLast(ended, running, query.tail)];
   });
-  return (await Promise.all(logs)).flat();
-}
-
-async function countLines(
-  { member, query, signal }: Following,
-  containers: TaskContainer[],
-): Promise<number> {
-  const counter = createLogReader(member, { ...query, follow: false, silent: new Set() }, signal);
-  let count = 0;
-  for (const source of containers.filter((one) => !hasContainerEnded(one)))
-    for await (const { stream } of counter.read(source)) if (stream !== 'shoal') count += 1;
-  return count;
 }

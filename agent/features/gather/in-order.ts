@@ -80,3 +80,20 @@ export async function* lastLines(log: AsyncIterable<LogLine>, count: number): As
   }
   if (count > 0) yield* last.slice(-count);
 }
+
+/** Yields those lines of `logs` that are among the last `count` lines of `logs` and `others` together. */
+export async function* linesAmongLast(
+  logs: AsyncIterable<LogLine>[],
+  others: AsyncIterable<LogLine>[],
+  count: number,
+): AsyncGenerator<LogLine> {
+  const ofOthers = new WeakSet<LogLine>();
+  async function* marked(log: AsyncIterable<LogLine>): AsyncGenerator<LogLine> {
+    for await (const line of log) {
+      ofOthers.add(line);
+      yield line;
+    }
+  }
+  for await (const line of lastLines(mergeLogs([...logs, ...others.map(marked)]), count))
+    if (!ofOthers.has(line)) yield line;
+}

@@ -53,7 +53,8 @@ export function createUsageMeter(
     const running = loop.read(runningOf);
     const [at, nowMs, traffic] = [performance.now(), Date.now(), hostTraffic()];
     const { cpuMille, memoryMille } = await hostUsage();
-    const counters = (await engine.counters?.(running)) ?? new Map<string, ContainerCounters>();
+    const asked = running.map(({ id, name, isAutoscaled }) => ({ id, name, hasThreadsRead: isAutoscaled }));
+    const counters = (await engine.counters?.(asked)) ?? new Map<string, ContainerCounters>();
     const before = last && at - last.at >= MIN_MS ? last : undefined;
     last = { at, counters, traffic, totals: requests?.totals() ?? [] };
     const tookMs = at - (before?.at ?? at);
@@ -63,7 +64,9 @@ export function createUsageMeter(
     const cpu: Record<string, CpuRate> = {};
     for (const { id } of before ? running : []) {
       const [cpuMille] = figuresOfContainer(id);
-      if (typeof cpuMille === 'number') cpu[id] = { cpuMille, upMs: nowMs - counters.get(id)!.startedMs };
+      if (typeof cpuMille !== 'number') continue;
+      const threadMille = busiestThreadMille(before?.counters.get(id), counters.get(id)!, tookMs);
+      cpu[id] = { cpuMille, threadMille, upMs: nowMs - counters.get(id)!.startedMs };
     }
     if (counters.size > 0) loop.post({ kind: 'used', bytes: memoryById(counters), cpu });
     if (!before) return null;
@@ -155,6 +158,17 @@ export function containerUsageFigures(
   const base = before?.startedMs === now.startedMs ? before : isNew ? AT_START : undefined;
   const rate = (key: keyof typeof AT_START) => perSecond(base?.[key], now[key], tookMs);
   return [rate('cpuMs'), now.memoryBytes, rate('receivedBytes'), rate('sentBytes')];
+}
+
+/** In thousandths of one core. A thread that has begun since the last reading counts with all its time. */
+export function busiestThreadMille(
+  before: ContainerCounters | undefined,
+  { threadMs }: ContainerCounters,
+  tookMs: number,
+): number | undefined {
+  const earlier = before?.threadMs;
+  if (!earlier || !threadMs) return undefined;
+  return Math.max(0, ...[...threadMs].map(([id, ms]) => perSecond(earlier.get(id) ?? 0, ms, tookMs) ?? 0));
 }
 
 /** Null if a reading is missing, or if the counter has fallen: it was reset at an unknown time. */

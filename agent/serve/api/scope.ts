@@ -132,7 +132,7 @@ export function enforceUserScope(route: keyof ApiRoutes, request: Scoped): void 
         firstRefusal(services, (one) => refuseServiceAccess(state, user, one, verb)),
       ),
     );
-  if (event)
+  if (event && !('isPlan' in row))
     record(request, { ...event, service: services[0]?.name ?? null, serviceId: services[0]?.id ?? null });
 }
 

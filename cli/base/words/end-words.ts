@@ -118,7 +118,7 @@ export function verdictOf(standings: readonly ServiceProgress[]): DeployVerdict 
   return order.find((one) => verdicts.includes(one));
 }
 
-/** A missing replica, certificate, DNS record or backup fails the command, but undoes nothing. */
+/** A missing replica, port, certificate, DNS record or backup fails the command, but undoes nothing. */
 export const RELEASE_SERVES_TEXT = 'the deploy has worked, so the new release is serving';
 
 /** Says what has become of the services that have not failed themselves. */
@@ -236,7 +236,7 @@ const adviceFor = (causes: readonly ServiceProgress[]): string => {
   if (paused.length > 0)
     return 'the update has stopped, and the old version is still running: deploy another one';
   if (causes.some(({ wentBack, running }) => wentBack && running > 0))
-    return 'the previous version is running: repeat this command to try the new one again';
+    return 'the previous version is running: repeat the change to try the new one again';
   const stopped = causes.find(({ wentBack, isStopped }) => wentBack && isStopped);
   if (stopped)
     return `${stopped.name} was stopped, and \`${shoalCommand('logs', stopped.name)}\` shows its output`;
@@ -252,7 +252,7 @@ function resumeAdvice(paused: readonly ServiceProgress[]): string {
   const lines = down.map(
     ({ name }) => `${name} is down, and may stay down until you roll back or deploy a fix`,
   );
-  return [...lines, 'repeating this command resumes the update'].join('; ');
+  return [...lines, 'repeating the change resumes the update'].join('; ');
 }
 
 /** A deploy with another `start_period` replaces the container, so that advice is for the next release. */

@@ -31,8 +31,12 @@ export interface OperationInfo {
   id: string;
   /** such as "drain h2" */
   title: string;
+  /** only for these actions: the name of the volume, host or stack */
+  about?: { action: 'move' | 'restore' | 'drain' | 'drill'; name: string } | undefined;
   /** ISO date of its start */
   since: string;
+  /** ISO date; absent while it runs */
+  endedAt?: string;
   /** name that its client gave */
   caller: string | null;
   /** only if a user has begun it */

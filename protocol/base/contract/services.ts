@@ -61,6 +61,8 @@ export interface ServiceInfo {
   updated: number | null;
   /** only if other programs have its published ports: one line for each host and port */
   shutPorts?: string[];
+  /** only if no host can open some of them: these ports, such as `53/udp`, each with one host's reason */
+  closedPorts?: { port: string; why: string }[];
   /** only while its version is on trial: ISO time at which that ends, unless an update is still under way */
   trialEndsAt?: string;
   /** only while crashes or a failing path count against its version: one line that says so */
@@ -82,6 +84,8 @@ export interface ServiceInfo {
   isWithdrawn?: true;
   /** only after `shoal stop`: `stopping` until the live hosts have ended its tasks; `desired` is 0 */
   stopped?: 'stopping' | 'stopped';
+  /** only with `stopped`: the replicas that a start brings back */
+  replicasWhenStarted?: number;
   /** only with `stopped`: `shoal compose rm` has removed its containers */
   hasNoContainers?: boolean;
   /** only with `stopped`: hosts that do not answer, so that its tasks may run on there */

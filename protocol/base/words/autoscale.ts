@@ -2,7 +2,7 @@
 
 import type { AutoscaleChange, AutoscaleInfo } from '../contract/services.ts';
 
-export function coresText(cpus: number): string {
+function coresText(cpus: number): string {
   const rounded = Number(cpus.toFixed(cpus < 0.1 ? 3 : 2));
   return `${rounded} ${rounded === 1 ? 'core' : 'cores'}`;
 }

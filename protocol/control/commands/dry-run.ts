@@ -68,23 +68,8 @@ export function dryRunDeploy(
   const kept = new Map(
     results.map(({ id }) => [id, oldReleasePartsField(after, readService(after.table, id))]),
   );
-  for (const { id, result } of results) {
-    const next = nextReleaseOf(after.table, id);
-    if (next) applyPendingRelease(after, id, next);
-    const service = result === 'removed' ? undefined : readService(after.table, id);
-    if (service) after.services.set(id, service);
-    else after.services.delete(id);
-  }
-  after.groups = findColocationGroups(after.services);
-  // All hosts place services in the order of their ids, since each service counts as load for the next.
-  // Co-located tasks come after their leaders.
-  const rank = (id: string): string => `${isFollower(after, id) ? 1 : 0}${id}`;
-  const tasks = new Map(
-    results
-      .map(({ id }): [string, PlannedTask[]] => [id, []])
-      .sort(([a], [b]) => (rank(a) < rank(b) ? -1 : 1)),
-  );
-  for (const [id, planned] of tasks) planned.push(...tasksAfter(state, after, id));
+  const removed = results.flatMap(({ id, result }) => (result === 'removed' ? id : []));
+  const tasks = planTasks(state, after, [...kept.keys()], removed);
   return results.map(({ deploy: _, ...result }) => {
     const planned = tasks.get(result.id) ?? [];
     const service = after.services.get(result.id);
@@ -97,6 +82,31 @@ export function dryRunDeploy(
       tasks: planned,
     };
   });
+}
+
+/**
+ * Says what becomes of the tasks of these services, by their ids. `after` is a copy of `before` in which a
+ * command has written its rows, and this brings its services up to date.
+ */
+export function planTasks(
+  before: State,
+  after: State,
+  ids: readonly string[],
+  removed: readonly string[] = [],
+): Map<string, PlannedTask[]> {
+  for (const id of ids) {
+    const next = nextReleaseOf(after.table, id);
+    if (next) applyPendingRelease(after, id, next);
+    const service = removed.includes(id) ? undefined : readService(after.table, id);
+    if (service) after.services.set(id, service);
+    else after.services.delete(id);
+  }
+  after.groups = findColocationGroups(after.services);
+  // All hosts place services in the order of their ids, since each service counts as load for the next.
+  // Co-located tasks come after their leaders.
+  const rank = (id: string): string => `${isFollower(after, id) ? 1 : 0}${id}`;
+  const ordered = ids.toSorted((a, b) => (rank(a) < rank(b) ? -1 : 1));
+  return new Map(ordered.map((id) => [id, tasksAfter(before, after, id)]));
 }
 
 /** Names the hosts that would get a task, but have not told whether they meet its requirements. */

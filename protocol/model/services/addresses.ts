@@ -1,6 +1,7 @@
 /**
  * Tells which services have addresses that outlive their containers, and reads the row that gives them
- * (rule L3).
+ * (rule L3). Two services that are created on two sides of a partition get the same block once in 900,000
+ * times, and the older one keeps it.
  */
 import type { IpBlock } from '../../base/addresses/range.ts';
 import { isServiceIpBlock } from '../../base/addresses/service-block.ts';

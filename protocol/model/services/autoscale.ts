@@ -6,11 +6,12 @@
 import type { AutoscaleInfo } from '../../base/contract/services.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { MIN_TARGET_CPUS, readAutoscaleLabel } from '../../base/formats/autoscale.ts';
-import { AUTOSCALE_LABEL } from '../../base/formats/labels.ts';
+import { AUTOSCALE_LABEL, CREATE_OPTIONS_LABEL } from '../../base/formats/labels.ts';
 import { type Slot, slotIndex } from '../../base/slot.ts';
 import { hlcWall, isoText } from '../../base/time.ts';
 import { dictionary, integer, object, optional, readIfValid } from '../../base/wire/shape.ts';
 import type { Table } from '../../rows/records/table.ts';
+import { parseCreateLabel } from './options/created.ts';
 import { modeOf, replicasOf } from './parts.ts';
 import { serviceRows } from './rows.ts';
 
@@ -19,6 +20,9 @@ export const AUTOSCALE_GROUP = 'Former.count';
 
 /** The default target, as a share of the one core that a single thread can use, or of a lower limit. */
 const DEFAULT_SHARE = 0.6;
+
+/** In microseconds, as the kernel has it. */
+const DEFAULT_CPU_PERIOD = 100_000;
 
 const shape = object({
   count: integer(),
@@ -43,8 +47,23 @@ function winningCount(table: Table, id: string) {
 }
 
 /** Infinite for a service without a limit. */
-export const cpuLimitOf = ({ TaskTemplate }: ServiceSpec): number =>
-  (TaskTemplate.Resources?.Limits?.NanoCPUs || Number.POSITIVE_INFINITY) / 1e9;
+export function cpuLimitOf({ TaskTemplate }: ServiceSpec): number {
+  const created = parseCreateLabel(TaskTemplate.ContainerSpec.Labels?.[CREATE_OPTIONS_LABEL]);
+  const { CpuQuota, CpuPeriod, CpusetCpus } = Object(created?.['HostConfig']);
+  const limits = [
+    (TaskTemplate.Resources?.Limits?.NanoCPUs ?? 0) / 1e9,
+    CpuQuota / (CpuPeriod || DEFAULT_CPU_PERIOD),
+    typeof CpusetCpus === 'string' ? coresInSet(CpusetCpus) : 0,
+  ];
+  return Math.min(...limits.filter((cores) => cores > 0));
+}
+
+/** Counts the cores of a text such as `0-3,6`. */
+const coresInSet = (text: string): number =>
+  text.split(',').reduce((count, range) => {
+    const [first = 0, last = first] = range.split('-').map(Number);
+    return count + last - first + 1;
+  }, 0);
 
 export function readAutoscale(table: Table, id: string, spec: ServiceSpec): AutoscaleInfo | undefined {
   const label = spec.Labels?.[AUTOSCALE_LABEL];

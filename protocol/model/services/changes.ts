@@ -52,6 +52,7 @@ import { sameValue } from '../../base/wire/same.ts';
 import { type ChangedKey, changedKeys, compareSpecs, type SpecComparison } from './compare.ts';
 import { parseCreateLabel } from './options/created.ts';
 import { hasJobMode, isGlobal, portsOf, replicasOf } from './parts.ts';
+import { portKey } from './published.ts';
 
 /** The parts of a specification that containers are made of. A change of them replaces the containers. */
 export interface ContainerSetup {
@@ -129,7 +130,7 @@ function changesOfTask(found: SpecComparison): DeployChangeItem[] {
 }
 
 /** `config nginx.conf, tls.pem`, or `configs` if one has another place in the containers or none. */
-function fileChange(type: 'Config' | 'Secret', changed: ChangedKey): DeployChangeItem {
+export function fileChange(type: 'Config' | 'Secret', changed: ChangedKey): DeployChangeItem {
   const [old = [], now = []] = [changed.before, changed.after].map((uses) =>
     Array.isArray(uses) ? uses.map(Object) : [],
   );
@@ -240,7 +241,8 @@ function portChange(before: PortConfig[], after: PortConfig[]): DeployChangeItem
   const [old, now] = [before, after].map(
     (ports) => ports.map((port) => `${port.PublishedPort || '*'}:${port.TargetPort}`).join(', ') || 'none',
   );
-  return change('ports', old === now ? 'ports' : `ports ${old} -> ${now}`);
+  const names = after.map(portKey).filter((key) => !before.map(portKey).includes(key));
+  return { ...change('ports', old === now ? 'ports' : `ports ${old} -> ${now}`), names };
 }
 
 const WORDS: Record<string, string> = {

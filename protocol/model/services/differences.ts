@@ -6,7 +6,7 @@ import { looksSecret, REDACTED_TEXT } from '../../base/formats/passwords.ts';
 import { compareByKey } from '../../base/formats/state.ts';
 import { elideMiddle } from '../../base/text/shorten.ts';
 import { withoutPrivate } from '../../base/words/differences.ts';
-import { specKeyInWords } from './changes.ts';
+import { fileChange, specKeyInWords } from './changes.ts';
 import { type ChangedKey, changedKeys, compareSpecs } from './compare.ts';
 import { isPlainObject } from './parts.ts';
 import { isPrivateLabel, replaceValues } from './values.ts';
@@ -49,6 +49,8 @@ export function differencesOfNames(before: ServiceSpec | undefined, after: Servi
 /** Goes down to the single values, whose keys are paths such as `restart policy delay`. */
 function leavesOf({ key, before, after }: ChangedKey, path: string, isInPrivate: boolean): Leaf[] {
   const at = path + specKeyInWords(key);
+  const files = path === '' && newContentLeaves({ key, before, after });
+  if (files) return files;
   const values = [before, after];
   if (values.some((value) => value !== undefined && !isPlainObject(value)))
     return [
@@ -57,6 +59,19 @@ function leavesOf({ key, before, after }: ChangedKey, path: string, isInPrivate:
   return changedKeys(Object(before), Object(after)).flatMap((inner) =>
     leavesOf(inner, `${at} `, isInPrivate || DRIVER_OPTIONS.includes(key)),
   );
+}
+
+/** Names the configs or secrets with new content, since their ids tell nothing. Null: more has changed. */
+function newContentLeaves(changed: ChangedKey): Leaf[] | null {
+  if (changed.key !== 'Configs' && changed.key !== 'Secrets') return null;
+  const { kind, names } = fileChange(changed.key === 'Configs' ? 'Config' : 'Secret', changed);
+  const leafOf = (name: string): Leaf => ({
+    key: `${kind} ${name}`,
+    before: 'old content',
+    after: 'new content',
+    isPrivate: false,
+  });
+  return names ? [...new Set(names)].map(leafOf) : null;
 }
 
 /** Looks inside a value, since a list of mounts or networks is shown as a whole. */

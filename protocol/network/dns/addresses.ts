@@ -81,6 +81,8 @@ const numbered = new WeakMap<BlockLeases, Map<HostId, number>>();
 /**
  * Numbers the hosts for the addresses of global services. If two hashes are equal, the host with the older
  * lease keeps its number.
+ * The younger one gets that number when the older is removed. With volumes, its former address is refused
+ * from then on.
  */
 function hostNumbers(leases: BlockLeases): ReadonlyMap<HostId, number> {
   const known = numbered.get(leases);

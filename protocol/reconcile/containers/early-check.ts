@@ -51,6 +51,8 @@ export function planEarlyHealthCheck(state: State, seen: ObservedContainer): Ear
   if (!work || !service || !command || state.local.harmedByCheck.has(versionKey(work))) return null;
   if ((state.local.failures.get(seen.claim)?.inRow ?? 0) >= MAX_FAILURES) return null;
   const spec = specOfTask(state.table, service, work.generation);
+  // Older engines drop this setting, so their containers do not show it.
+  if (spec.TaskTemplate.ContainerSpec.Healthcheck?.StartInterval) return null;
   const policy = restartPolicyOf(spec);
   if (!mayRestart(policy, null, 0) || isAnyJob(state, service)) return null;
   if (isOlderServing(state, service, work) && mayProxyFollowDocker(state, spec)) return null;

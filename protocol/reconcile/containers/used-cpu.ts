@@ -24,7 +24,7 @@ export interface AutoscaleReport {
   idleNanoCpus: number;
   headroomBytes: number;
   /** the mean of the last two rates, by the ids of containers */
-  replicas: Record<string, CpuRate>;
+  replicas: Record<string, CpuRate & { threadMille: number | undefined }>;
 }
 
 export function noteUsedCpu({ local, services, now }: State, rates: Record<string, CpuRate>): void {
@@ -46,7 +46,11 @@ export function autoscaleReport(state: State): AutoscaleReport {
     if (!before || state.now - at > MAX_AGE_MS) continue;
     // The age at the first of the two intervals counts, so that neither has the container's start-up in it.
     const upMs = Math.min(last.upMs, before.upMs);
-    replicas[id] = { cpuMille: whole((last.cpuMille + before.cpuMille) / 2), upMs: whole(upMs) };
+    replicas[id] = {
+      cpuMille: whole((last.cpuMille + before.cpuMille) / 2),
+      threadMille: whole(((last.threadMille ?? 0) + (before.threadMille ?? 0)) / 2),
+      upMs: whole(upMs),
+    };
   }
   const { idleNanoCpus, headroomBytes } = ownCandidate(state);
   return {

@@ -37,6 +37,17 @@ export const findUnmetScaleUp = (
     ({ service, count, max }) => service === id && count === autoscale?.count && max === autoscale.max,
   );
 
+/** Says that all replicas of a service are busy. No service has this maximum, so it is no unmet scale-up. */
+export const overloadEntry = ({ id }: Service): UnmetScaleUp => ({
+  service: id,
+  count: 0,
+  max: 0,
+  why: null,
+});
+
+export const hasOverloadEntry = (all: readonly UnmetScaleUp[], { id }: Service): boolean =>
+  all.some(({ service, max }) => service === id && max === 0);
+
 export const cannotScaleUpProblem: ProblemCheck<ServiceReport> = ({ table }, { service }) => {
   const found =
     service.autoscale &&

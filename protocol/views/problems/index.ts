@@ -58,6 +58,7 @@ import { notListeningProblem } from './not-listening.ts';
 import { oomKillProblem } from './out-of-memory.ts';
 import { outdatedMountsProblem } from './outdated-files.ts';
 import { overlayFaultCheck } from './overlay-fault.ts';
+import { withLoadFirst } from './overload.ts';
 import { failingUrlPathProblem } from './path-fails.ts';
 import { closedPortProblem } from './port-closed.ts';
 import { proxyFaultProblem, proxyOverloadProblem } from './proxy-fault.ts';
@@ -175,11 +176,24 @@ function findIn<T>(
 export const serviceProblems = (state: State, report: ServiceReport): Problem[] =>
   withStackDomainsAndPorts(
     state,
-    findIn(state, OF_SERVICES, report, report.info.id, { type: 'service', name: report.info.name }),
+    findIn(state, OF_SERVICES, report, report.info.id, { type: 'service', name: report.info.name }).map(
+      (problem) => withLoadFirst(state, [report.service], problem),
+    ),
   );
 
+const withLoadOf =
+  (state: State, { routes }: Domain) =>
+  (problem: Problem) =>
+    withLoadFirst(
+      state,
+      routes.flatMap(({ service, redirect }) => (redirect === null ? service : [])),
+      problem,
+    );
+
 export const domainProblems = (state: State, domain: Domain): Problem[] =>
-  findIn(state, OF_DOMAINS, domain, domain.name, { type: 'domain', name: domain.name });
+  findIn(state, OF_DOMAINS, domain, domain.name, { type: 'domain', name: domain.name }).map(
+    withLoadOf(state, domain),
+  );
 
 /**
  * Reads the problems of these services' stacks once, and returns a function for the fixes that `shoal status`
@@ -245,13 +259,17 @@ export function listProblems(
         find(isStopped(one.service) ? OF_STOPPED : ofServices, one, one.info.id, {
           type: 'service',
           name: one.info.name,
-        }).map((problem) => withLikelyCausesFirst(state, one.service, problem)),
+        }).map((problem) =>
+          withLikelyCausesFirst(state, one.service, withLoadFirst(state, [one.service], problem)),
+        ),
       ),
     ...domainsOf(state).flatMap((one) =>
-      find(OF_DOMAINS, one, one.name, { type: 'domain', name: one.name }).map((problem) => {
-        const service = lastRoutedService(one);
-        return service ? withLikelyCausesFirst(state, service, problem) : problem;
-      }),
+      find(OF_DOMAINS, one, one.name, { type: 'domain', name: one.name })
+        .map(withLoadOf(state, one))
+        .map((problem) => {
+          const service = lastRoutedService(one);
+          return service ? withLikelyCausesFirst(state, service, problem) : problem;
+        }),
     ),
     ...publicZones(state).flatMap((one) => find(OF_ZONES, one, one.name, { type: 'domain', name: one.name })),
     ...backupPlans(state).flatMap((one) =>

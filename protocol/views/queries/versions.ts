@@ -2,7 +2,7 @@
 
 import { isAnyJob } from '../../auction/jobs/former-runs.ts';
 import { takesNoRequests } from '../../auction/slots/no-requests.ts';
-import { desiredSlots } from '../../auction/slots/slots.ts';
+import { desiredSlots, specifiedSlots } from '../../auction/slots/slots.ts';
 import type { ServiceVersionInfo, SpecDifference, UpdateStrategy } from '../../base/contract/results.ts';
 import type { Right } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
@@ -21,7 +21,7 @@ import { specOfVersion, withSetup } from '../../model/services/releases/setup.ts
 import { isSameVersion, versionsOf } from '../../model/services/releases/versions.ts';
 import { rollbackTarget } from '../../model/services/releases/way-back.ts';
 import { updatePolicyOf } from '../../model/services/update-policy.ts';
-import { type AnonymousVolumeRecord, anonymousVolumesOf } from '../../model/volumes/anonymous.ts';
+import { anonymousVolumesOf } from '../../model/volumes/anonymous.ts';
 import { mayHoldOldCode, outlivesUpdate } from '../../model/volumes/inherited.ts';
 import { volumeSources } from '../../model/volumes/of-slot.ts';
 import { needsHostPort, replacementOf, usesHostNetOrDevice } from '../../model/volumes/replacement.ts';
@@ -83,9 +83,6 @@ export function detailedHistory(state: State, service: Service, right: Right): S
     right === 'read'
       ? differencesOfNames(before, after)
       : specDifferences(before, after, { hidesVariables: right !== 'admin' });
-  const anonymous = desiredSlots(state, service).flatMap((slot) =>
-    anonymousVolumesOf(state, slot).filter(({ isFormer }) => !isFormer),
-  );
   return serviceHistory(state, service).map((info) => {
     const at = versions.findIndex(({ number }) => number === info.number);
     const [before, made] = [versions[at - 1], versions[at]!];
@@ -96,7 +93,7 @@ export function detailedHistory(state: State, service: Service, right: Right): S
     const details = {
       differences: compare(before && specOfMade(before), specOfMade(made)),
       fromNow: compare(service.spec, spec),
-      replacement: replacementInfo(state, then, anonymous),
+      replacement: replacementInfo(state, then),
     };
     return { ...info, details };
   });
@@ -108,7 +105,10 @@ const specOfMade = ({ task, hostPorts, shared = [] }: ContainerSetup): ServiceSp
   Ports: [...shared, ...hostPorts],
 });
 
-function replacementInfo(state: State, service: Service, anonymous: AnonymousVolumeRecord[]): UpdateStrategy {
+export function replacementInfo(state: State, service: Service): UpdateStrategy {
+  const anonymous = specifiedSlots(state, service).flatMap((slot) =>
+    anonymousVolumesOf(state, slot).filter(({ isFormer }) => !isFormer),
+  );
   const { parallelism, delayMs, onFailure } = updatePolicyOf(service);
   const handsOver = anonymous.some((one) => outlivesUpdate(service, one));
   const isKept = handsOver && !anonymous.some((one) => mayHoldOldCode(service.spec, one));

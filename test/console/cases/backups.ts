@@ -42,6 +42,7 @@ async function playBackup(page: Page): Promise<string[]> {
       const { id, route = '' } = request;
       const answer = (type: string, value?: object) => tab.send(JSON.stringify({ type, id, value }));
       if (route === 'GET /stacks/:stack/history') return answer('end', { data: [DEPLOY] });
+      if (route.endsWith('/plan')) return server.send(JSON.stringify(request));
       if (route.startsWith('POST')) routes.push(route);
       if (routes.length === 3) Object.assign(request.input ?? {}, { query: { noBackup: true } });
       if (!route.endsWith('before-release')) return server.send(JSON.stringify(request));
@@ -69,6 +70,7 @@ export function cases(bed: () => Bed): void {
     async function changeImage(page: Page): Promise<void> {
       await page.getByRole('button', { name: 'Change image' }).click();
       await page.getByRole('dialog').getByRole('textbox').fill('x:2');
+      await page.getByRole('dialog').getByRole('textbox').blur();
       await page.getByRole('dialog').getByRole('button', { name: 'Update' }).click();
     }
     await bed().deploy('guarded', GUARDED, '--detach');

@@ -22,6 +22,12 @@ export function cases(bed: () => Bed): void {
     await page.getByRole('table', { name: 'Runs' }).getByText('failed with code 7').waitFor();
     await page.getByText('last run has failed', { exact: true }).waitFor();
     expect(await seriousFindings(page)).toEqual([]);
+    await bed().open('#/alerts');
+    for (const verb of ['Mute', 'Unmute']) {
+      await page.getByRole('button', { name: `${verb} job-failed:chores_sweep`, exact: true }).click();
+      await page.getByRole('dialog').getByRole('button', { name: verb }).click();
+      await page.getByText('muted until').waitFor({ state: verb === 'Mute' ? 'visible' : 'detached' });
+    }
     await bed().shoal('rm', '--stack', 'chores');
   });
 }

@@ -49,16 +49,22 @@ const OF_MESH: BackupInfo = {
   isHeld: true,
 };
 
+const RESTORE = { id: 'a', title: 'restore', state: 'done', about: { action: 'restore', name: 'safe_keys' } };
+
 /** Answers the requests that need restic, which the process engine cannot run. */
 const playRestic = (page: Page) =>
   page.routeWebSocket(/socket/, (tab) => {
     const server = tab.connectToServer();
+    let isRestored = false;
     tab.onMessage((message) => {
       const { id, route } = JSON.parse(String(message));
       const answer = (type: string, value?: object) => tab.send(JSON.stringify({ type, id, value }));
       if (route === 'GET /backups') return answer('end', { data: [OF_STACK, OF_MESH] });
-      if (route !== 'POST /volumes/:volume/restore') return server.send(message);
-      answer('line', { result: { data: { host: 'h1', at: AT, notes: [] } } });
+      isRestored ||= route === 'POST /volumes/:volume/restore';
+      if (route === 'GET /operations') return answer('end', { data: isRestored ? [RESTORE] : [] });
+      if (!['POST /volumes/:volume/restore', 'GET /operations/:operation'].includes(route))
+        return server.send(message);
+      answer('line', { result: { data: { volume: 'safe_keys', host: 'h1', at: AT, notes: [] } } });
       answer('end');
     });
   });
@@ -113,7 +119,7 @@ export function cases(bed: () => Bed): void {
     await dialog.getByText(/safe_files keeps waiting/).waitFor();
     await page.keyboard.press('Escape');
     await bed().open('#/volumes');
-    await row(/^safe_rows h[123] (in use|last pause)/);
+    await row(/^safe_rows h[123] in use/);
     await row(/^safe_pages h1 in use/);
     await bed().open('#/secrets');
     await row(/safe_pass.*restic key passwd/);

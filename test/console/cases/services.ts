@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import { confirm, endOf, openDialog } from '../changes.ts';
+import { confirm, endOf, enterImage, openDialog } from '../changes.ts';
 import { type Bed, seriousFindings } from '../harness.ts';
 
 const MARKUP = '<img src=x onerror=alert(1)>';
@@ -71,8 +71,7 @@ function changes(bed: () => Bed): void {
 
   test('a new image warns of downtime, and a rollback takes it back', async () => {
     const page = await bed().open('#/services/store_web/versions');
-    expect(await openDialog(page, 'Change image', 'Downtime')).toContain('Yes: store_web does not answer');
-    await page.getByLabel('Image', { exact: false }).and(page.locator('input')).fill('web:2');
+    expect(await enterImage(page, 'web:2')).toContain('Yes: store_web does not answer');
     await page.getByText('shoal update store_web --image web:2').waitFor();
     await confirm(page, 'Update');
     expect(await endOf(page)).toMatch(/: done1 task is running/);
@@ -101,8 +100,7 @@ function changes(bed: () => Bed): void {
       rmSync(folder, { recursive: true });
     });
     const page = await bed().open('#/services/once_web/versions');
-    await openDialog(page, 'Change image', 'Downtime');
-    await page.getByLabel('Image', { exact: false }).and(page.locator('input')).fill('web:2');
+    await enterImage(page, 'web:2');
     await confirm(page, 'Update');
     expect(await endOf(page)).toMatch(/: failed/);
     expect(await page.locator('.outcome pre').textContent()).toContain(`${MARKUP} $TOKEN\nNode.js`);
@@ -114,11 +112,14 @@ function changes(bed: () => Bed): void {
     await openDialog(page, 'Scale', 'Replicas');
     await page.getByLabel('Replicas').fill('3');
     await bed().shoal('scale', '-d', 'store_web=2');
-    await page.getByRole('dialog').getByRole('button', { name: 'Scale' }).click();
-    await page.getByText('store_web is no longer at version').waitFor();
+    await page.getByText('store_web has changed since this dialog opened').waitFor();
+    expect(await page.getByRole('dialog').getByRole('button', { name: 'Scale' }).isDisabled()).toBe(true);
     expect((await inspect()).desired).toBe(2);
     await page.getByRole('button', { name: 'Reload' }).click();
     await confirm(page, 'Scale');
+    await page.reload();
     expect(await endOf(page)).toMatch(/Scale store_web to 3: doneall 3 tasks are running/);
+    await bed().shoal('scale', '-d', 'store_web=1');
+    await page.getByText('all 3 tasks are running').waitFor({ state: 'detached' });
   });
 }

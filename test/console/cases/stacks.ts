@@ -8,8 +8,20 @@ services:
     image: idle:1
     pull_policy: never
     command: [sleep, "1000"]
-    environment: { LEVEL: ${level}, DB_PASSWORD: hush-hush }
+    environment: { LEVEL: ${level}, DB_PASSWORD: hush-hush, MOTD: "one\\r\\ntwo" }
 `;
+
+async function changeLines(bed: Bed): Promise<void> {
+  const page = await bed.open('#/services/depot_keycloak/settings');
+  await page.getByRole('button', { name: 'Show values' }).click();
+  await page.getByRole('button', { name: 'Change MOTD' }).click();
+  await page.keyboard.press('Control+End');
+  await page.keyboard.type('!');
+  await page.getByRole('dialog').getByRole('button', { name: 'Update' }).click();
+  await page.getByText('Set MOTD: done').waitFor();
+  const { spec } = JSON.parse(await bed.shoal('inspect', '--json', 'depot_keycloak')).data.object;
+  expect(spec.TaskTemplate.ContainerSpec.Env).toContain('MOTD=one\r\ntwo!');
+}
 
 export function cases(bed: () => Bed): void {
   it('shows the deploys and the file of a stack, rolls it back, stops and starts it, and changes a variable', async () => {
@@ -49,6 +61,7 @@ export function cases(bed: () => Bed): void {
     expect(await latest.textContent()).not.toContain('trace');
     await latest.getByRole('button', { name: 'Show values' }).click();
     await latest.getByText('trace').waitFor();
+    await changeLines(bed());
     await page.getByRole('navigation', { name: 'Screens' }).getByRole('link', { name: 'Hosts' }).click();
     await page.getByRole('table', { name: 'Hosts' }).getByText('alive').first().waitFor();
     expect(await seriousFindings(page)).toEqual([]);

@@ -9,7 +9,7 @@ import { type Bed, openLink, seriousFindings, startConsole, visit } from '../har
 const VALUE = 'plain-but-private';
 const STACK = `services:\n  web: {image: x, command: sleep 999, stop_grace_period: 1s, environment: {COLOUR: ${VALUE}}}\n`;
 const CHANGES =
-  /^(Scale|Restart|Roll back|Stop|Change|Add|Remove|Revoke|Drain|Pause|Show the file|Show values|Dismiss)/;
+  /^(Scale|Restart|Roll back|Stop|Change|Add|Remove|Revoke|Drain|Pause|Show the file|Show values|Dismiss|Mute)/;
 
 export function cases(bed: () => Bed): void {
   /** Opens a console of a new user with the stack `team`. */

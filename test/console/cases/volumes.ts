@@ -48,7 +48,9 @@ export function cases(bed: () => Bed): void {
     await dialog.getByText(`shoal volume move store_rows --to ${to.name} --bwlimit 10M`).waitFor();
     expect(await dialog.textContent()).toContain('copied while the tasks of store_db run');
     await dialog.getByRole('button', { name: 'Move the volume' }).click();
-    await page.getByText(`Moved store_rows to ${to.name}.`).waitFor();
+    await dialog.waitFor({ state: 'detached' });
+    await page.reload();
+    await page.getByText(`Move store_rows to ${to.name}: done`).waitFor();
     await page.getByRole('row').filter({ hasText: from.name }).getByText('other copy').waitFor();
     expect(readFileSync(join(volumeFolder(to, 'store_rows'), 'rows'))).toHaveLength(50_000);
     expect(await seriousFindings(page)).toEqual([]);

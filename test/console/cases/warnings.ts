@@ -1,6 +1,6 @@
 /** What the confirmations of a service say about downtime, data and failures. */
 import { beforeAll, expect, test } from 'vitest';
-import { confirm, endOf, openDialog } from '../changes.ts';
+import { confirm, endOf, enterImage, openDialog } from '../changes.ts';
 import type { Bed } from '../harness.ts';
 
 const STACK = `
@@ -19,7 +19,7 @@ export function cases(bed: () => Bed): void {
 
   test('a service with data gets a warning of downtime, and can be scaled', async () => {
     const page = await bed().open('#/services/warned_db');
-    const said = await openDialog(page, 'Change image', 'Downtime');
+    const said = await enterImage(page, 'db:2');
     expect(said).toMatch(
       /Yes: warned_db does not answer.*The data in warned_data is kept.*rolls back to its current/,
     );

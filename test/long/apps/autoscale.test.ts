@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { copyExample } from '../../hosts/apps/examples.ts';
 import type { Bed, Host } from '../../hosts/bed.ts';
-import { tell } from '../../hosts/mesh.ts';
-import { api, live, mesh } from '../../hosts/scenario.ts';
+import { cli, tell } from '../../hosts/mesh.ts';
+import { api, deploy, live, mesh } from '../../hosts/scenario.ts';
 import { available, setUp } from '../../hosts/setup.ts';
 
 const ready = available().ok ? await setUp(console.warn, ['wrk']) : available();
@@ -36,11 +36,11 @@ async function showIdle(hosts: readonly Host[]): Promise<void> {
     });
 }
 
-async function containers(): Promise<number> {
+async function containers(service = NAME): Promise<number> {
   const lists = await Promise.all(
     live(bed).map(({ index }) => bed.docker(index, 'ps', '--format', '{{.Names}}')),
   );
-  return lists.flatMap(({ stdout }) => stdout.split('\n')).filter((name) => name.startsWith(NAME)).length;
+  return lists.flatMap(({ stdout }) => stdout.split('\n')).filter((name) => name.startsWith(service)).length;
 }
 
 /** Sends requests through h1 until the engines run the wanted number of containers. */
@@ -85,4 +85,65 @@ describe.skipIf(!ready.ok)('examples/autoscale on two hosts', () => {
     expect(Math.max(...(data.services[0]?.usage.replicas ?? []).map(Number))).toBeGreaterThan(2);
     console.warn(`${requests} requests were answered`);
   }, 1_500_000);
+});
+
+/** Answers one request at a time, so its health check waits behind the visitors. */
+const SERVER = `
+import http.server, time
+class Page(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        if self.path == '/page':
+            end = time.process_time() + 0.01
+            while time.process_time() < end: pass
+            time.sleep(0.2)
+        self.send_response(200)
+        self.end_headers()
+http.server.HTTPServer.request_queue_size = 512
+http.server.HTTPServer(('', 80), Page).serve_forever()`;
+const CHECK = "import urllib.request; urllib.request.urlopen('http://127.0.0.1/health')";
+/** Seven minutes. Each round of wrk takes the same time, however busy the machine is. */
+const RUSH_ROUNDS = 28;
+
+describe.skipIf(!ready.ok)('a rush right after a release, with the usual waits', () => {
+  beforeAll(async () => {
+    vi.unstubAllEnvs();
+    bed = await mesh('long-autoscale-rush', 2, { apps: ['python'] });
+    await showIdle(live(bed));
+  }, 900_000);
+
+  afterAll(async () => {
+    clearInterval(timer);
+    await bed?.down();
+  });
+
+  it('makes the service grow, although its replicas miss their checks', async () => {
+    const web = {
+      image: 'python:3.15-slim',
+      command: ['python3', '-c', SERVER],
+      init: true,
+      ports: ['8091:80'],
+      healthcheck: { test: ['CMD', 'python3', '-c', CHECK], interval: '5s', timeout: '4s', retries: 4 },
+      deploy: { replicas: 2 },
+      // The target is tiny, so that the test needs little CPU.
+      'x-shoal': { autoscale: { max: 4, cpus: 0.01 } },
+    };
+    await deploy(bed, 1, 'rush', JSON.stringify({ services: { web } }));
+    const url = `http://${bed.host(1).address}:8091/page`;
+    let statuses = '';
+    const rush = async (): Promise<void> => {
+      const [, status] = await Promise.all([
+        bed.exec(2, ['wrk', '-t1', '-c80', '-d15', '--timeout', '14', url]),
+        cli(bed.host(1), 'status'),
+      ]);
+      statuses += status.out;
+    };
+    for (let round = 0; (await containers('rush_web')) <= 2; round++) {
+      expect(round, await tell(bed.host(1), 'events')).toBeLessThan(RUSH_ROUNDS);
+      await rush();
+    }
+    // These replicas are far from any limit, so the load is named only from the time at which they grow.
+    for (let round = 0; round < 8 && !statuses.includes('too busy'); round++) await rush();
+    expect(await tell(bed.host(1), 'events')).toContain('service rush_web grew from 2');
+    expect(statuses).toContain('the replicas of rush_web are too busy');
+  }, 900_000);
 });

@@ -3,7 +3,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import type { TaskInfo } from '../../../protocol/base/contract/api.ts';
-import { confirm, openDialog } from '../../console/changes.ts';
+import { confirm, enterImage, openDialog } from '../../console/changes.ts';
 import { ensureChromium } from '../../console/chromium.ts';
 import { type Bed, raiseConsole, seriousFindings } from '../../console/harness.ts';
 import { toneOfEnd } from './tones.ts';
@@ -34,8 +34,7 @@ async function containersOf(service: string): Promise<(string | null)[]> {
 
 async function changeImage(service: string) {
   const page = await bed.open(`#/services/${service}`);
-  await openDialog(page, 'Change image', 'Downtime');
-  await page.getByRole('dialog').getByRole('textbox').fill('app:2');
+  await enterImage(page, 'app:2');
   await confirm(page, 'Update');
   return page;
 }
@@ -75,7 +74,7 @@ function failures(): void {
 
   test('refuses a wrong image name in the dialog', async () => {
     const page = await bed.open('#/services/race_app');
-    await openDialog(page, 'Change image', 'Downtime');
+    await openDialog(page, 'Change image', 'Image');
     await page.getByRole('dialog').getByRole('textbox').fill("<b>it's</b>");
     await page.getByText(String.raw`--image '<b>it'\''s</b>'`).waitFor();
     expect(await page.getByRole('button', { name: 'Update', exact: true }).isDisabled()).toBe(true);
@@ -87,11 +86,11 @@ function kinds(): void {
     await deploy('job', { mode: 'replicated-job', restart_policy: { condition: 'none' } }, {}, 'exit 0');
     const page = await bed.open('#/services/job_app');
     await page.getByRole('table', { name: 'Tasks' }).getByText('finished').first().waitFor();
-    expect(await openDialog(page, 'Run again', 'Order')).toContain('shoal update --force job_app');
+    expect(await openDialog(page, 'Run again', 'Tasks')).toContain('shoal update --force job_app');
     await confirm(page, 'Run again');
     expect(await toneOfEnd(page)).toBe('ok');
     writeFileSync(broken(), '');
-    await openDialog(page, 'Run again', 'Order');
+    await openDialog(page, 'Run again', 'Tasks');
     await confirm(page, 'Run again');
     await expect.poll(() => toneOfEnd(page)).toBe('bad');
   });

@@ -6,7 +6,7 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { VXLAN_PORT } from '../../../agent/base/system/link-names.ts';
 import type { ProblemKind } from '../../../protocol/base/contract/problems.ts';
-import { confirm, openDialog } from '../../console/changes.ts';
+import { confirm, enterImage, openDialog } from '../../console/changes.ts';
 import { ensureChromium } from '../../console/chromium.ts';
 import { launchBrowser, openLink, type RunningConsole, startConsole } from '../../console/harness.ts';
 import { enter, logTexts, terminalText } from '../../console/reading.ts';
@@ -129,8 +129,7 @@ function changes(): void {
     ['own:bad', 'bad'],
   ])('keeps the files of an anonymous volume in an update to %s', async (image, tone) => {
     await open('#/services/shop_db');
-    await openDialog(page, 'Change image', 'Downtime');
-    await page.getByRole('dialog').getByRole('textbox').fill(image);
+    await enterImage(page, image);
     await confirm(page, 'Update');
     await page.locator('.outcome', { hasText: image }).waitFor();
     expect(await toneOfEnd(page)).toBe(tone);

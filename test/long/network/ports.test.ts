@@ -89,7 +89,7 @@ const clientAt = ({ address }: Pick<Host, 'address'>, from?: number): Promise<st
   });
 
 /** Does the same by UDP, and repeats the question, since datagrams may be lost. */
-async function datagramAt({ address }: Host): Promise<string> {
+async function datagramAt({ address }: Pick<Host, 'address'>, port = 1123): Promise<string> {
   const socket = createSocket('udp4');
   let answer = '';
   socket.on('message', (text) => {
@@ -97,7 +97,7 @@ async function datagramAt({ address }: Host): Promise<string> {
   });
   try {
     return await until(`an answer of ${address}`, scene.HEAL_MS, () => {
-      socket.send('who am I?', 1123, address);
+      socket.send('who am I?', port, address);
       return answer;
     });
   } finally {
@@ -151,7 +151,7 @@ describe.skipIf(!ready.ok)('a published port', () => {
     const all = [client, client, client];
     expect(await running(bed, 'shop_web')).toHaveLength(1);
     expect(await everywhere()).toEqual(all);
-    expect(await Promise.all(bed.hosts().map(datagramAt))).toEqual(all);
+    expect(await Promise.all(bed.hosts().map((host) => datagramAt(host)))).toEqual(all);
     // The same port of the client may come by all hosts at once.
     expect(await Promise.all(bed.hosts().map((host) => clientAt(host, 41_000)))).toEqual(all);
   });
@@ -227,6 +227,44 @@ describe.skipIf(!ready.ok)('a published port', () => {
     await poll(shutPorts).toEqual([expect.stringMatching(`h2.*8081.*busybox.*${pid}`)]);
     ok(await bed.exec(2, ['kill', pid]));
     await poll(shutPorts).toEqual([]);
+  });
+
+  it('may be 53, while service names still resolve', async () => {
+    const ports = ['53:53/udp', '53:80/tcp'];
+    const dns = { image: 'shoal/web:test', command: ['sh', '-c', 'datagrams 53 & exec /serve'], ports };
+    await scene.deploy(bed, 1, 'blocker', JSON.stringify({ services: { dns } }));
+    const dig = async (host: number, server: string, flag: string) =>
+      (await bed.exec(host, ['dig', '+short', '+tries=1', flag, `@${server}`, 'web.shop.shoal.internal']))
+        .stdout;
+    for (const host of [1, 2, 3]) {
+      // The agent of a test host serves DNS at the host's first address too, and keeps that one.
+      const own = bed.host(host).address;
+      const address = own.replace(/\d+$/, String(200 + host));
+      ok(await bed.exec(host, ['ip', 'address', 'add', `${address}/32`, 'dev', 'eth0']));
+      onTestFinished(
+        async () => void (await bed.exec(host, ['ip', 'address', 'del', `${address}/32`, 'dev', 'eth0'])),
+      );
+      expect(await datagramAt({ address }, 53)).toContain(client);
+      expect(await probeTcp(address, 53, scene.HEAL_MS)).toBe('open');
+      for (const server of ['169.254.20.10', '127.0.20.10', own])
+        for (const flag of ['+notcp', '+tcp']) expect(await dig(host, server, flag)).toMatch(/^\d+\.\d+\./);
+    }
+    const [visitor] = await running(bed, 'shop_visitor');
+    const page = ['exec', visitor!.name, 'wget', '-qO-', 'http://web/cgi-bin/client'];
+    expect(ok(await bed.docker(visitor!.host, ...page))).toMatch(/\d+\.\d+\./);
+  });
+
+  it('fails the deploy that adds it if no host can open it', async () => {
+    const listen = 'busybox nc -l -p 8082 >/dev/null 2>&1 & echo $!';
+    for (const host of [1, 2, 3]) {
+      const pid = ok(await bed.exec(host, ['sh', '-c', listen]));
+      onTestFinished(async () => void (await bed.exec(host, ['kill', pid])));
+    }
+    const compose = 'services:\n  web: { image: shoal/web:test, ports: ["8082:80"] }\n';
+    await expect(scene.deploy(bed, 1, 'shut', compose)).rejects.toThrow(
+      /no host can open port 8082.*busybox/,
+    );
+    await scene.deploy(bed, 1, 'shut', compose);
   });
 
   it('obeys a DROP in DOCKER-USER that was there before the agent started', async () => {

@@ -148,6 +148,10 @@ describe('the events of the timeline', () => {
       { fromMs: 0, toMs: 10 },
       { fromMs: 50, toMs: 100 },
     ]);
+    expect(outagesOf([...events, event('d', 60, 'task.started')], axis, false).at(-1)).toEqual({
+      fromMs: 50,
+      toMs: 60,
+    });
     expect([outagesOf([], axis, true), outagesOf([], axis, false)]).toEqual([[axis], []]);
   });
 });

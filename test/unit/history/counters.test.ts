@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { ContainerCounters } from '../../../agent/drivers/engine/counters.ts';
-import { readCgroupCounters } from '../../../agent/drivers/engine/docker/cgroup.ts';
-import { containerUsageFigures } from '../../../agent/features/history/measure.ts';
+import { readCgroupCounters, readThreadTimes } from '../../../agent/drivers/engine/docker/cgroup.ts';
+import { busiestThreadMille, containerUsageFigures } from '../../../agent/features/history/measure.ts';
 
 const ID = 'ab'.repeat(32);
 const MAIN = { pid: 42, startedMs: 1, hasOwnNetwork: true };
@@ -69,4 +69,18 @@ it('gives a rate only where the start of the counter is known', () => {
   expect(rates(at(0, 1_000), at(95_000, 2_000))).toEqual([200, 5, 200, null]);
   for (const before of [undefined, at(0, 7_000)])
     expect(rates(before, at(0, 6_000))).toEqual([null, 5, null, null]);
+});
+
+it('the busiest thread of a container is found in its cgroup', () => {
+  const stat = (ticks: number) => `7 (a b) c) R 1 1 1 0 -1 0 0 0 0 0 ${ticks} 50 0 0`;
+  const read = (ticks: number) => {
+    const root = machine({
+      [`proc/${MAIN.pid}/cgroup`]: `0::/docker/${ID}\n`,
+      [`sys/fs/cgroup/docker/${ID}/cgroup.threads`]: '7\n8\n9\n',
+      'proc/7/task/7/stat': stat(ticks),
+      'proc/8/task/8/stat': stat(9_000),
+    });
+    return { ...READ, threadMs: readThreadTimes(ID, MAIN, root) };
+  };
+  expect(busiestThreadMille(read(100), read(1_050), 10_000)).toBe(950);
 });

@@ -24,10 +24,12 @@ export function web(replicas: number, setting: string | null, image = 'web:1'): 
   return setting === null ? spec : { ...spec, Labels: { [AUTOSCALE_LABEL]: setting } };
 }
 
+const replicaNumber = ({ claim }: { claim: string }): number => Number(slotIndex(splitClaimId(claim).slot));
+
 export const replicasOn = (host: Host): number[] =>
   serving(host)
     .filter(({ name }) => name.startsWith('web.'))
-    .map(({ claim }) => Number(slotIndex(splitClaimId(claim).slot)));
+    .map(replicaNumber);
 
 export function visitedMesh(hosts: number, options: Partial<MeshOptions> = {}, startUpMs = 0) {
   const { firstTaskMs, laterTaskMs } = DEFAULT_TUNABLES;
@@ -38,16 +40,23 @@ export function visitedMesh(hosts: number, options: Partial<MeshOptions> = {}, s
   const visitors = { cores: (_host: Host): number => 0 };
   /** what other programs use of a host */
   const others = new Map<Host, Partial<LoadReading>>();
+  /** the numbers of the replicas that work on a long job */
+  const jobs = new Set<number>();
   measureLoads(mesh, {
     ofHost: (host) => others.get(host) ?? {},
     bytesOf: () => REPLICA_BYTES,
-    demand: { coresOf: (_name, host) => visitors.cores(host), startUpMs },
+    demand: {
+      coresOf: (_name, host) => visitors.cores(host),
+      startUpMs,
+      hasJob: ({ seen }) => jobs.has(replicaNumber(seen)),
+    },
   });
   /** The number of the highest replica that serves. */
   const count = (side = mesh.hosts): number => Math.max(0, ...side.flatMap(replicasOn));
   return {
     mesh,
     others,
+    jobs,
     count,
     visit(cores: number | ((host: Host) => number)): void {
       visitors.cores = typeof cores === 'number' ? () => cores : cores;

@@ -15,8 +15,7 @@ it("Docker's bridges count as the host's inside, and a LAN's bridge does not", (
   };
   const port = { protocol: 'tcp', port: 81, target: 80, to: [], isConfined: true } as const;
   const inside = 'iifname != { "lo", "docker0", "shoal0", "shoal1", "br-0123456789ab" }';
-  expect(publishedPortRules(plan, [{ ...port, to: [] }], bridges).match(/(?<=@confined )[^}]*}/g)).toEqual([
-    inside,
-    inside,
-  ]);
+  expect(
+    publishedPortRules(plan, [{ ...port, to: [] }], [], bridges).match(/(?<=@confined )[^}]*}/g),
+  ).toEqual([inside, inside]);
 });

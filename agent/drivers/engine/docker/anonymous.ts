@@ -26,6 +26,7 @@ import type { ContainerOwner, Labels } from '../owner.ts';
 import { type DockerApi, nullIf404 } from './connection.ts';
 import { inspectImage, PULLED_IMAGE_INFO_CACHE_MS } from './image.ts';
 import { isKeptVolumePath } from './image-files.ts';
+import { withTrueStates } from './listed.ts';
 import { hasWrittenFile } from './written.ts';
 
 /** The fields that are read from Docker's description of a container. */
@@ -292,10 +293,11 @@ async function ofCompose(
   const filters = JSON.stringify({ label: label.map((one) => `com.docker.compose.${one}`) });
   // Docker lists the newest container first.
   const listed = await connection.call<
-    { Names: string[]; State: string; Labels?: object; Mounts: MountPoint[] | null }[]
+    { Id: string; Names: string[]; State: string; Labels?: object; Mounts: MountPoint[] | null }[]
   >('list containers', callMs, (docker) => docker.listContainers({ all: true, filters }));
   // The image of a task may have Compose's labels.
-  const found = listed.find(({ Labels = {} }) => !(CLAIM_LABEL in Labels));
+  const ofCompose = listed.filter(({ Labels = {} }) => !(CLAIM_LABEL in Labels));
+  const [found] = await withTrueStates(connection, ofCompose, callMs);
   const volumes = generated(found?.Mounts).filter(({ path }) => paths.get(path));
   const [first] = volumes;
   if (!found || !first || ['exited', 'created', 'dead'].includes(found.State))

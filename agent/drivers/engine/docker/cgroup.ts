@@ -38,6 +38,29 @@ export function readCgroupCounters(id: string, main: MainProcess, root = ''): Co
   };
 }
 
+/** /proc counts CPU time in hundredths of a second. */
+const TICK_MS = 10;
+const MAX_THREADS = 1_000;
+
+/** Returns the CPU time of each thread in the container's cgroup, by the thread's id. */
+export function readThreadTimes(id: string, { pid }: MainProcess, root = ''): Map<string, number> {
+  const groups = parseCgroupPaths(id, readKernelFile(`${root}/proc/${pid}/cgroup`));
+  const [controller, file] = groups.has('cpuacct') ? ['cpuacct', 'tasks'] : ['', 'cgroup.threads'];
+  const group = groups.get(controller);
+  const listed = group && readKernelFile(`${root}/sys/fs/cgroup/${controller}${group}/${file}`);
+  const times = new Map<string, number>();
+  for (const thread of listed?.match(/\d+/g)?.slice(0, MAX_THREADS) ?? []) {
+    const stat = readKernelFile(`${root}/proc/${thread}/task/${thread}/stat`);
+    // The fields follow the program's name, which may have spaces and brackets.
+    const [user, system] = stat
+      .slice(stat.lastIndexOf(')') + 2)
+      .split(' ')
+      .slice(11, 13);
+    if (system !== undefined) times.set(thread, (Number(user) + Number(system)) * TICK_MS);
+  }
+  return times;
+}
+
 /**
  * Returns the page cache that the kernel can drop, from the figures of `memory.stat`. A file that was read
  * twice is on the active list. Shared memory, tmpfs and locked pages are on neither list. In cgroup v1, only

@@ -3,6 +3,7 @@
 import { shortList } from '../../../../protocol/base/text/few-of.ts';
 import { IPTABLES_CHAIN_ERROR } from '../../../../protocol/base/words/docker-chains.ts';
 import { type DockerApi, DockerFailed, getField } from './connection.ts';
+import { stillRunning } from './listed.ts';
 
 /** Timeout for each question to Docker. Kept short, so that the next start attempt is not delayed. */
 const ASK_MS = 2_000;
@@ -51,7 +52,8 @@ export async function describeLostChains(connection: DockerApi, isDropping: bool
   if (isDropping)
     return `${GONE}; its policy still drops forwarded packets, so any container here may be unable to make or receive connections: ${await remedyOf(connection)}`;
   const affected = await connection
-    .call('list containers', ASK_MS, (docker) => docker.listContainers())
+    .call<{ Id: string; State: string }[]>('list containers', ASK_MS, (docker) => docker.listContainers())
+    .then((listed) => stillRunning(connection, listed, ASK_MS))
     .then(containersNeedingChains, () => null);
   const harm =
     affected?.length === 0

@@ -4,7 +4,7 @@
  */
 import type { Engine } from '../contract.ts';
 import type { ContainerCounters } from '../counters.ts';
-import { readCgroupCounters } from './cgroup.ts';
+import { readCgroupCounters, readThreadTimes } from './cgroup.ts';
 import type { DockerApi } from './connection.ts';
 import { inspectMainProcess, type MainProcess } from './main-process.ts';
 import { countersFromStats } from './usage.ts';
@@ -46,11 +46,13 @@ export function dockerCounters(
     const ids = new Set(containers.map(({ id }) => id));
     known = new Map([...known].filter(([id]) => ids.has(id)));
     const found = new Map<string, ContainerCounters>();
-    const add = async (id: string): Promise<void> => {
+    const reads = containers.map(async ({ id, hasThreadsRead }) => {
       const counters = await read(id).catch(() => null);
+      const main = known.get(id);
+      if (counters && main && hasThreadsRead) counters.threadMs = readThreadTimes(id, main);
       if (counters) found.set(id, counters);
-    };
-    await Promise.all([...ids].map(add));
+    });
+    await Promise.all(reads);
     return found;
   };
 }

@@ -17,6 +17,7 @@ import {
 import type { Engine } from '../contract.ts';
 import { claimFromLabels, isOurContainer, type Labels } from '../owner.ts';
 import { findAgentContainer } from './detached.ts';
+import { stillRunning } from './listed.ts';
 import type { ContainerStartContext } from './start.ts';
 
 interface Inspected {
@@ -82,15 +83,15 @@ async function findFolders(
   services: readonly string[],
 ): Promise<BindMountFindings> {
   const { connection, owner, timing, book } = starter;
-  const listed = await connection.call<{ Id: string; Labels: Labels | null }[]>(
+  const listed = await connection.call<{ Id: string; State: string; Labels: Labels | null }[]>(
     'list containers',
     timing.callMs,
     (docker) => docker.listContainers({ filters: JSON.stringify({ label: [MOUNTED_FOLDERS_LABEL] }) }),
   );
   const stale: StaleBindMount[] = [];
-  for (const { Id, Labels } of listed) {
-    const service = Labels?.[SERVICE_ID_LABEL] ?? '';
-    if (!Labels || !isOurContainer(owner, Labels) || !services.includes(service)) continue;
+  const asked = listed.filter(({ Labels }) => services.includes(Labels?.[SERVICE_ID_LABEL] ?? ''));
+  for (const { Id, Labels } of await stillRunning(connection, asked, timing.callMs)) {
+    if (!Labels || !isOurContainer(owner, Labels)) continue;
     for (const labelled of tryOr<BindSource[]>([], () => [
       ...JSON.parse(Labels[MOUNTED_FOLDERS_LABEL] ?? ''),
     ])) {

@@ -18,6 +18,7 @@ import { findFreezerFile, freezeCgroups } from './cgroup-freezer.ts';
 import { type DockerApi, DockerFailed, type DockerTarget, isStatus } from './connection.ts';
 import { findAgentContainer, launchDetached } from './detached.ts';
 import { type FrozenList, openFrozenList, readFrozenList } from './frozen-list.ts';
+import { stillRunning } from './listed.ts';
 import type { DockerObserver } from './observe.ts';
 
 /** The fields that are read from Docker's list of running containers. */
@@ -322,7 +323,8 @@ async function listUsers(
   const listed = await connection.call<Listed[]>('list containers', timing.callMs, (docker) =>
     docker.listContainers(),
   );
-  return listed.filter((one) => usedBy(one, volumes, means).length > 0);
+  const users = listed.filter((one) => usedBy(one, volumes, means).length > 0);
+  return stillRunning(connection, users, timing.callMs);
 }
 
 /** Lists the containers that a freeze concerns. Throws if shoal did not start one of them. */

@@ -1,8 +1,11 @@
 import type { ContainerPlan, PortPlan } from '../../../../protocol/base/engine.ts';
-import { portHolderText } from '../../../base/system/port-holder.ts';
+import { OWN_AGENT_TEXT, portHolderText } from '../../../base/system/port-holder.ts';
 import { type DockerApi, DockerFailed } from './connection.ts';
+import { stillRunning } from './listed.ts';
 
 interface Listed {
+  Id: string;
+  State: string;
   Names: string[];
   Ports: { PublicPort?: number }[];
 }
@@ -29,7 +32,11 @@ export async function explainPortTaken(
   if (!wanted) return new DockerFailed(`a published port is taken on this host (${err.message})`, err.status);
   const { published, protocol } = wanted;
   const holder = (await findPortPublisher(connection, wanted)) ?? (await portHolderText(protocol, published));
-  return new DockerFailed(`port ${published}/${protocol} is taken by ${holder}`, err.status);
+  const advice =
+    holder.startsWith(OWN_AGENT_TEXT) && published === 53
+      ? `, for service names: leave out \`mode: host\`, or name one address, as in "192.0.2.1:53:53/${protocol}"`
+      : '';
+  return new DockerFailed(`port ${published}/${protocol} is taken by ${holder}${advice}`, err.status);
 }
 
 /**
@@ -44,7 +51,8 @@ export async function findPortPublisher(
   const found = await connection
     .call<Listed[]>('list containers', ASK_MS, (docker) => docker.listContainers({ filters }))
     .catch(() => []);
-  const holder = found.find(({ Ports }) => Ports.some(({ PublicPort }) => PublicPort === published));
+  const publishers = found.filter(({ Ports }) => Ports.some(({ PublicPort }) => PublicPort === published));
+  const [holder] = await stillRunning(connection, publishers, ASK_MS);
   const name = holder?.Names[0]?.slice(1);
   return name === undefined ? null : `container ${name}`;
 }

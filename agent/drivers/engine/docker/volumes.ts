@@ -22,6 +22,7 @@ import type { EngineTiming } from '../timing.ts';
 import { borrowsAnonymousVolume, type InspectedMounts, listAnonymousVolumes } from './anonymous.ts';
 import { dockerodeOptions } from './client.ts';
 import { type DockerApi, DockerFailed, getField, isStatus, nullIf404 } from './connection.ts';
+import { withTrueStates } from './listed.ts';
 import { removeContainer } from './stop.ts';
 
 /**
@@ -264,9 +265,10 @@ async function removeEnded(
   ms: number,
 ): Promise<void> {
   const query = { all: true, filters: JSON.stringify({ volume: [volume] }) };
-  const users = await connection.call<User[]>('list containers', ms, (docker) =>
+  const listed = await connection.call<User[]>('list containers', ms, (docker) =>
     docker.listContainers(query),
   );
+  const users = await withTrueStates(connection, listed, ms);
   const nameOf = ({ Id, Names }: User): string => Names[0]?.slice(1) ?? Id;
   const foreign = users.find(({ Labels }) => !isOurContainer(owner, Labels ?? {}));
   if (foreign)

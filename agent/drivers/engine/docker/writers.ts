@@ -8,12 +8,14 @@ import { volumesWrittenByPlan } from '../../../../protocol/model/volumes/written
 import { StartBlocked } from '../contract.ts';
 import type { Labels } from '../owner.ts';
 import type { DockerApi } from './connection.ts';
+import { stillRunning } from './listed.ts';
 
 /** The fields that are read from Docker's list of running containers. */
 interface Listed {
   Id: string;
   Names: string[];
   Image: string;
+  State: string;
   Labels: Labels | null;
   Mounts: { Type: string; Name?: string; Source: string; RW: boolean }[] | null;
 }
@@ -24,13 +26,13 @@ export async function listVolumeWriters(
   ms: number,
 ): Promise<VolumeWriterContainer[]> {
   const listed = await connection.call<Listed[]>('list containers', ms, (docker) => docker.listContainers());
-  const writers = listed.flatMap((container) => {
-    const written = (container.Mounts ?? [])
+  const writtenBy = ({ Mounts }: Listed): string[] =>
+    (Mounts ?? [])
       .flatMap(({ Type, Name = '', Source, RW }) => (RW ? (Type === 'volume' ? Name : Source) : []))
       .filter((volume) => volumes.includes(volume));
-    return written.length > 0 ? describe(connection, container, written, ms) : [];
-  });
-  return Promise.all(writers);
+  const mounting = listed.filter((container) => writtenBy(container).length > 0);
+  const writers = await stillRunning(connection, mounting, ms);
+  return Promise.all(writers.map((container) => describe(connection, container, writtenBy(container), ms)));
 }
 
 async function describe(

@@ -57,6 +57,7 @@ export function beginDrill(request: ApiRequest<CloneStepContext>): PlannedOperat
   refuseOnWorker(member);
   return {
     title: `drill ${stack}`,
+    about: { action: 'drill', name: stack },
     isCancellable: true,
     async run(report, signal) {
       const { runDrill } = await import('../../../data/clone/drill.ts');

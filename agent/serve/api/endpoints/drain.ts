@@ -78,6 +78,7 @@ export function beginHostDrain(
   const { id, name } = host;
   return {
     title: `${timeoutMs === 0 ? 'begin to ' : ''}drain ${name}${withData ? ' with its data' : ''}`,
+    about: { action: 'drain', name },
     isCancellable: true,
     shortfall: ({ data }) =>
       data.converged || timeoutMs === 0

@@ -5,7 +5,7 @@ import { findService } from '../../../../protocol/model/services/find.ts';
 import { jobInfo, listJobs } from '../../../../protocol/views/queries/jobs.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { type ApiHandlers, readState, runAuthorizedCommand } from '../../requests/handler.ts';
+import { type ApiHandlers, planCommand, readState, runAuthorizedCommand } from '../../requests/handler.ts';
 
 function namedJob(state: State, name: string): JobInfo {
   const service = orFail(findService(state, name));
@@ -24,4 +24,6 @@ export const jobEndpoints = {
   }),
   'POST /jobs/:service/run': (request) =>
     runAuthorizedCommand(request, { command: 'runJob', service: request.params['service'] ?? '' }),
+  'POST /jobs/:service/run/plan': (request) =>
+    planCommand(request, { command: 'runJob', service: request.params['service'] ?? '' }),
 } satisfies Partial<ApiHandlers>;

@@ -59,6 +59,7 @@ export function beginMoveOperation(
   readState(request, (state) => volumeHost(state, volume, 'read'));
   return {
     title: `move ${volume}${to === undefined ? '' : ` to ${to}`}`,
+    about: { action: 'move', name: volume },
     isCancellable: true,
     async run(report, cancelled) {
       const restarting = readState(request, (state) =>

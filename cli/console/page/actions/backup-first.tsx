@@ -2,6 +2,7 @@
  * Takes the backup that an update needs first, and shows the command that restores such a backup (rule G14).
  */
 import type { RestoreOffer } from '../../../../protocol/base/contract/backups.ts';
+import type { ConfirmOption } from '../../../../protocol/base/contract/findings.ts';
 import type { ServiceSpecPatch } from '../../../../protocol/base/contract/spec.ts';
 import { sendAfterBackup } from '../../../base/words/backup-first.ts';
 import { call, mesh, stream } from '../connection/index.ts';
@@ -22,9 +23,9 @@ const backUp = (name: string): Promise<void> =>
     ),
   );
 
-export const updateService = (id: string, body: ServiceSpecPatch) =>
+export const updateService = (id: string, body: ServiceSpecPatch, query: ConfirmOption) =>
   sendAfterBackup(
-    () => call('POST /services/:service/update', { params: { service: id }, body }),
+    () => call('POST /services/:service/update', { params: { service: id }, query, body }),
     () => backUp(mesh.value?.services.find((one) => one.id === id)?.stack ?? ''),
   );
 

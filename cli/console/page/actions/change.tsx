@@ -1,10 +1,10 @@
 /** The parts that the confirmations of all changes of a service share. */
 import { useState } from 'preact/hooks';
 import type { ServiceInfo } from '../../../../protocol/base/contract/api.ts';
-import { mesh } from '../connection/index.ts';
-import { Button, Facts, Failed, Icon, Loading, Notice, useCall } from '../parts/index.ts';
+import type { InputOf } from '../connection/index.ts';
+import { Button, ConfirmPlanned, Notice, useCall } from '../parts/index.ts';
+import type { PlanRoute } from '../parts/planned.tsx';
 import './actions.css';
-import type { Effect, Subject } from './effects.ts';
 
 export interface ActionProps {
   service: ServiceInfo;
@@ -23,43 +23,21 @@ export const useVersions = ({ id, version, wentBack }: ServiceInfo) =>
  */
 export function useChange(live: ServiceInfo) {
   const [read, setRead] = useState(live);
-  const history = useVersions(read);
-  const { tasks = [], services: all = [] } = mesh.value ?? {};
-  const subject: Subject = {
-    service: { ...read, running: live.running },
-    tasks: tasks.filter(({ serviceId }) => serviceId === live.id),
-    all,
-  };
-  return {
-    read,
-    history,
-    subject,
-    /** how an update replaces the tasks; undefined until the agent has said so */
-    update: history.data?.find(({ current }) => current)?.details?.replacement,
-    readAgain: live.version === read.version ? null : () => setRead(live),
-  };
+  return { read, readAgain: live.version === read.version ? null : () => setRead(live) };
 }
 
-/** Lists what will happen, or why that is not known. */
-export function Effects({
-  change,
-  effects,
-}: {
+type ChangeProps<R extends PlanRoute> = Omit<Parameters<typeof ConfirmPlanned<R>>[0], 'input'> & {
   change: ReturnType<typeof useChange>;
-  effects: Effect[] | undefined;
-}) {
-  const { read, history, readAgain } = change;
-  if (history.error) return <Failed error={history.error} retry={history.reload} />;
-  if (!history.data) return <Loading />;
+  /** null while the dialog's fields describe no change */
+  body: InputOf<R>['body'] | null;
+};
+
+export function ConfirmChange<R extends PlanRoute>({ change, body, children, ...rest }: ChangeProps<R>) {
+  const { read, readAgain } = change;
+  const input = body && !readAgain ? { params: { service: read.id }, body } : null;
   return (
-    <>
-      {effects && (
-        <div class="effects">
-          <Facts
-            facts={effects.map((effect) => [effect.subject, <EffectText key={effect.subject} {...effect} />])}
-          />
-        </div>
-      )}
+    <ConfirmPlanned {...rest} input={input}>
+      {children}
       {readAgain && (
         <Notice tone="warn">
           <div class="outcome">
@@ -68,16 +46,6 @@ export function Effects({
           </div>
         </Notice>
       )}
-    </>
+    </ConfirmPlanned>
   );
 }
-
-const EffectText = ({ text, hurts }: Effect) => (
-  <span class={hurts ? 'effect-hurts' : ''}>
-    {hurts && <Icon name="warn" />}
-    {text}
-  </span>
-);
-
-export const isDisruptive = (effects: Effect[] | undefined): boolean =>
-  effects?.some((one) => one.hurts) === true;

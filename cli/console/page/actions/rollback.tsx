@@ -5,22 +5,22 @@ import type { ConfirmOption } from '../../../../protocol/base/contract/findings.
 import { imageWithShortDigest } from '../../../../protocol/base/formats/image-name.ts';
 import { isImageGone } from '../../../base/words/images.ts';
 import { call } from '../connection/index.ts';
-import { Confirm, Field, Notice, useCall } from '../parts/index.ts';
-import { type ActionProps, Effects, isDisruptive, useChange } from './change.tsx';
+import { Failed, Field, Notice, useCall } from '../parts/index.ts';
+import { type ActionProps, ConfirmChange, useChange, useVersions } from './change.tsx';
 import { Differences } from './differences.tsx';
-import { rollbackEffects } from './effects.ts';
 import { runRelease } from './outcomes.ts';
 
 /** `to`: the version that is chosen at first; by default the last one that worked. */
 export function Rollback({ service, to, onClose }: ActionProps & { to?: number | undefined }) {
   const change = useChange(service);
   const { id, name, version } = change.read;
+  const history = useVersions(change.read);
   const [number, setNumber] = useState(to);
-  const former = (change.history.data ?? [])
+  const former = (history.data ?? [])
     .filter(({ current }) => !current)
     .map((one) => ({ ...one, failed: one.failed ?? one.updateFailure }));
   // A second rollback would lead to the version that has just failed.
-  const hasReturned = change.history.data?.[0]?.returnsTo !== undefined;
+  const hasReturned = history.data?.[0]?.returnsTo !== undefined;
   const chosen =
     former.find((one) => one.number === number) ??
     former.find((one) => one.isRollbackTarget && !hasReturned) ??
@@ -28,10 +28,8 @@ export function Rollback({ service, to, onClose }: ActionProps & { to?: number |
     former[0];
   const images = useCall('GET /images', chosen?.builtId ? {} : null);
   const isGone = chosen && images.data && isImageGone(chosen, images.data);
-  const effects =
-    chosen?.details &&
-    change.update &&
-    rollbackEffects(change.subject, chosen.details.replacement, change.update);
+  const { volumes = [], unnamed } = chosen?.details?.replacement ?? {};
+  const hasData = volumes.length > 0 || unnamed === 'kept';
   const run = async (query: ConfirmOption) => {
     const body = { to: chosen!.number, version };
     await runRelease(id, `Roll ${name} back to version ${body.to}`, () =>
@@ -39,16 +37,20 @@ export function Rollback({ service, to, onClose }: ActionProps & { to?: number |
     );
   };
   return (
-    <Confirm
+    <ConfirmChange
+      change={change}
+      route="POST /services/:service/rollback/plan"
+      body={chosen ? { to: chosen.number, version } : null}
       title={`Roll back ${name}`}
       verb="Roll back"
       command={['shoal', 'rollback', name, ...(chosen ? ['--to', String(chosen.number)] : [])]}
       run={run}
       onClose={onClose}
-      isReady={Boolean(effects) && !isGone && !(chosen?.builtId && images.isLoading)}
-      isDanger={isDisruptive(effects) || chosen?.loses !== undefined}
+      isReady={!isGone && !(chosen?.builtId && images.isLoading)}
+      isDanger={chosen?.loses !== undefined}
     >
-      {change.history.data && !chosen && <Notice tone="idle">{name} has no previous version.</Notice>}
+      {history.error && <Failed error={history.error} retry={history.reload} />}
+      {history.data && !chosen && <Notice tone="idle">{name} has no previous version.</Notice>}
       {chosen && (
         <Field label="Version">
           <select value={chosen.number} onChange={(event) => setNumber(Number(event.currentTarget.value))}>
@@ -68,8 +70,10 @@ export function Rollback({ service, to, onClose }: ActionProps & { to?: number |
           No host has the built image of this version. Choose another one, or build its sources again.
         </Notice>
       )}
+      {hasData && (
+        <p>A rollback does not restore data: this version runs with the data that the current one wrote.</p>
+      )}
       {chosen?.details && <Differences differences={chosen.details.fromNow} />}
-      <Effects change={change} effects={effects} />
-    </Confirm>
+    </ConfirmChange>
   );
 }

@@ -1,31 +1,33 @@
 /** Takes back the last deploy of a stack. */
 import type { ConfirmOption } from '../../../../protocol/base/contract/findings.ts';
 import { call, mesh } from '../connection/index.ts';
-import { Age, Confirm, Facts, Failed, Loading, listed, Notice, useCall } from '../parts/index.ts';
+import { Age, ConfirmPlanned, Facts, Failed, Loading, listed, Notice, useCall } from '../parts/index.ts';
 import { earlierProblems, followAll } from './outcomes.ts';
 
 export function StackRollback({ stack, onClose }: { stack: string; onClose: () => void }) {
   const params = { stack };
   const { data: plan, error, reload } = useCall('GET /stacks/:stack/rollback', { params });
   const isRisky = Boolean(plan?.asks.length);
+  const body = { deploy: plan?.deploy.number, force: isRisky && !plan?.loses };
   const run = async (query: ConfirmOption) => {
     const services = mesh.value?.services.filter((one) => one.stack === stack) ?? [];
     const scope = await earlierProblems(services.map(({ id }) => id));
     const answer = await call('POST /stacks/:stack/rollback', {
       params,
       query,
-      body: { deploy: plan?.deploy.number, force: isRisky && !plan?.loses },
+      body,
     });
     followAll(`stack:${stack}`, `Roll back ${stack}`, answer, answer.data.services, scope);
   };
   return (
-    <Confirm
+    <ConfirmPlanned
+      route="POST /stacks/:stack/rollback/plan"
+      input={plan?.returns.length ? { params, body } : null}
       title={`Roll back ${stack}`}
       verb="Roll back"
       command={['shoal', 'stack', 'rollback', stack]}
       run={run}
       onClose={onClose}
-      isReady={Boolean(plan?.returns.length)}
       isDanger={isRisky}
     >
       {error ? <Failed error={error} retry={reload} /> : !plan && <Loading />}
@@ -59,6 +61,6 @@ export function StackRollback({ stack, onClose }: { stack: string; onClose: () =
           )}
         </>
       )}
-    </Confirm>
+    </ConfirmPlanned>
   );
 }

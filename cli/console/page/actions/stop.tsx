@@ -2,14 +2,8 @@
 import { useState } from 'preact/hooks';
 import type { ServiceInfo } from '../../../../protocol/base/contract/api.ts';
 import { call } from '../connection/index.ts';
-import { Button, Confirm } from '../parts/index.ts';
+import { Button, ConfirmPlanned } from '../parts/index.ts';
 import { followAll } from './outcomes.ts';
-
-const SAID = {
-  stop: 'The tasks stop, each service after those that depend on it. Replicas, domains and volumes are kept, and scheduled jobs do not run.',
-  start:
-    'The tasks start in the order of depends_on, with the stopped services that they need. Finished jobs do not run again.',
-};
 
 /** `id`: that of the service, or `stack:NAME`. */
 export function StopButtons({ id, name, services }: { id: string; name: string; services: ServiceInfo[] }) {
@@ -32,16 +26,16 @@ export function StopButtons({ id, name, services }: { id: string; name: string; 
         </Button>
       )}
       {verb && (
-        <Confirm
+        <ConfirmPlanned
+          route={verb === 'stop' ? 'POST /stop/plan' : 'POST /start/plan'}
+          input={{ body: { names: [id] } }}
           title={`${label} ${name}`}
           verb={label}
           command={['shoal', ...(id.startsWith('stack:') ? ['stack'] : []), verb, name]}
           run={run}
           onClose={() => setVerb(null)}
           isDanger={verb === 'stop'}
-        >
-          <p>{SAID[verb]}</p>
-        </Confirm>
+        />
       )}
     </>
   );

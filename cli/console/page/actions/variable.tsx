@@ -2,12 +2,13 @@
 
 import { useState } from 'preact/hooks';
 import { REDACTED_TEXT } from '../../../../protocol/base/formats/passwords.ts';
-import { Confirm, Field } from '../parts/index.ts';
+import { Field } from '../parts/index.ts';
 import { updateService } from './backup-first.tsx';
-import { type ActionProps, Effects, isDisruptive, useChange } from './change.tsx';
+import { type ActionProps, ConfirmChange, useChange } from './change.tsx';
 import { Differences } from './differences.tsx';
-import { releaseEffects } from './effects.ts';
 import { runRelease } from './outcomes.ts';
+
+const MAX_ROWS = 8;
 
 /** `values`: the present variables, as far as the user has asked to see them. */
 type Props = ActionProps & { variable: string; values: ReadonlyMap<string, string> };
@@ -19,24 +20,26 @@ export function ChangeVariable({ service, variable, values, onClose }: Props) {
   const [value, setValue] = useState((values.get(variable) !== REDACTED_TEXT && values.get(variable)) || '');
   const [isRemoved, setRemoved] = useState(false);
   const before = values.get(key) ?? null;
+  // A browser turns every line end of a field into \n.
+  const lineEnd = /\r\n?|\n/.exec(before ?? '')?.[0] ?? '\n';
   // An empty field must not overwrite a hidden value, since the user may have meant no change.
-  const isReady =
-    /^[^=\s]+$/.test(key) && (isRemoved || (before !== value && (before !== REDACTED_TEXT || value !== '')));
-  const effects = change.update && releaseEffects(change.subject, change.update);
-  const run = async () => {
-    const body = { version, ...(isRemoved ? { envRemove: [key] } : { envAdd: [`${key}=${value}`] }) };
-    await runRelease(id, `${isRemoved ? 'Remove' : 'Set'} ${key}`, () => updateService(id, body));
-  };
+  const isKept = !isRemoved && (before === value || (before === REDACTED_TEXT && value === ''));
+  const nameFault = /^[^=\s]+$/.test(key) ? null : 'Enter a name without spaces or "=".';
+  const fault = nameFault ?? (isKept ? 'Enter a new value.' : null);
+  const body = { version, ...(isRemoved ? { envRemove: [key] } : { envAdd: [`${key}=${value}`] }) };
   const text = { class: 'mono', spellcheck: false, autocapitalize: 'off', autocomplete: 'off' } as const;
   return (
-    <Confirm
+    <ConfirmChange
+      change={change}
+      route="POST /services/:service/update/plan"
+      body={fault ? null : body}
       title={variable ? `Change ${variable} of ${name}` : `Add a variable to ${name}`}
       verb="Update"
       command={['shoal', 'update', name, ...(isRemoved ? ['--env-rm', key] : ['--env', `${key}=${value}`])]}
-      run={run}
+      run={(query) =>
+        runRelease(id, `${isRemoved ? 'Remove' : 'Set'} ${key}`, () => updateService(id, body, query))
+      }
       onClose={onClose}
-      isReady={isReady && effects !== undefined}
-      isDanger={isDisruptive(effects)}
     >
       {!variable && (
         <Field label="Name">
@@ -44,11 +47,12 @@ export function ChangeVariable({ service, variable, values, onClose }: Props) {
         </Field>
       )}
       <Field label="Value" hint="The next deploy resets the variables to those in the compose file.">
-        <input
+        <textarea
           {...text}
+          rows={Math.min(MAX_ROWS, value.split('\n').length)}
           value={value}
           disabled={isRemoved}
-          onInput={(event) => setValue(event.currentTarget.value)}
+          onInput={(event) => setValue(event.currentTarget.value.replaceAll('\n', lineEnd))}
         />
       </Field>
       {variable && (
@@ -57,10 +61,11 @@ export function ChangeVariable({ service, variable, values, onClose }: Props) {
           variable
         </label>
       )}
-      {isReady && (
+      {fault ? (
+        <p class="muted">{fault}</p>
+      ) : (
         <Differences differences={[{ key, before, after: isRemoved ? null : value, isPrivate: false }]} />
       )}
-      <Effects change={change} effects={effects} />
-    </Confirm>
+    </ConfirmChange>
   );
 }

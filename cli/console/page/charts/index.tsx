@@ -1,9 +1,10 @@
 /** The past usage of a host or service: a choice of ranges, and its charts. */
 
-import { signal } from '@preact/signals';
+import { computed } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import type { UsageHistoryInfo } from '../../../../protocol/base/contract/history.ts';
 import { durationText } from '../../../../protocol/base/text/duration-text.ts';
+import { address, changeQuery } from '../frame/links.ts';
 import { Empty, Failed, Loading, Notice, useCall } from '../parts/index.ts';
 import { Chart } from './chart.tsx';
 import { FIGURES, REPLICAS, REQUEST_FIGURES } from './figures.ts';
@@ -17,8 +18,9 @@ const RANGES = [
   { label: '35 d', words: '35 days', hours: 840 },
 ] as const;
 
-/** The range stays when the user goes to another host or service. */
-const chosen = signal<(typeof RANGES)[number]>(RANGES[0]);
+const chosen = computed(
+  () => RANGES.find(({ hours }) => String(hours) === address.value.query.get('hours')) ?? RANGES[0],
+);
 
 type Subject = { host: string; service?: undefined } | { service: string; host?: undefined };
 
@@ -31,9 +33,7 @@ export const UsageCharts = (subject: Subject) => (
           type="button"
           title={`The last ${range.words}`}
           aria-pressed={range === chosen.value}
-          onClick={() => {
-            chosen.value = range;
-          }}
+          onClick={() => changeQuery({ hours: range.hours })}
         >
           {range.label}
         </button>

@@ -15,7 +15,9 @@ export interface InputOf<R extends keyof ApiRoutes> extends Input {
 }
 
 const isChange = (route: keyof ApiRoutes): boolean =>
-  API_ROUTES[route].needs === 'admin' && API_ROUTES[route].kind !== 'stream';
+  API_ROUTES[route].needs === 'admin' &&
+  API_ROUTES[route].kind !== 'stream' &&
+  !('isPlan' in API_ROUTES[route]);
 
 const ask = <T>(request: Request, changes: boolean): Promise<T> =>
   new Promise(

@@ -15,7 +15,7 @@ import {
   UNKNOWN_OUTCOME_TEXT,
   WRONG_TOKEN,
 } from '../../messages.ts';
-import { storedToken } from './token.ts';
+import { settleToken, storedToken } from './token.ts';
 
 const RETRY_MS = 1_000;
 /** The console reports a silent host sooner, so after this time the console itself is silent. */
@@ -122,6 +122,7 @@ function takeState({ snapshot, change, freshness: fresh }: StateStreamLine): voi
 }
 
 function takeLink(next: Link): void {
+  settleToken(true);
   // Ignore `connecting` after the link was lost, so that the tab keeps showing it as down.
   if (next.status === 'connecting' && told.peek().status !== 'connecting') return;
   // A tab that opens while no host answers gets the last state, which is older than its arrival.
@@ -142,6 +143,7 @@ function receive(message: ToPage): void {
 
 function reconnect(code?: number): void {
   const reason = code === WRONG_TOKEN ? REFUSED : ENDED;
+  if (code === WRONG_TOKEN) settleToken(false);
   const lost = [...running];
   clearTimeout(silence);
   socket.onclose = null;

@@ -3,7 +3,17 @@
  */
 const KEY = 'shoal-console-token';
 
-export const keepToken = (token: string): void => localStorage.setItem(KEY, token);
+/**
+ * The token of a link stays with its tab until the console has accepted it, so a wrong link replaces none.
+ */
+export const offerToken = (token: string): void => sessionStorage.setItem(KEY, token);
+
+export function settleToken(isAccepted: boolean): void {
+  const offered = sessionStorage.getItem(KEY);
+  if (offered && isAccepted) localStorage.setItem(KEY, offered);
+  sessionStorage.removeItem(KEY);
+}
 
 /** Returns a text that may be offered as a subprotocol, also without a token. */
-export const storedToken = (): string => /^[\w-]+$/.exec(localStorage.getItem(KEY) ?? '')?.[0] ?? 'none';
+export const storedToken = (): string =>
+  /^[\w-]+$/.exec(sessionStorage.getItem(KEY) ?? localStorage.getItem(KEY) ?? '')?.[0] ?? 'none';

@@ -26,7 +26,7 @@ const Logo = () => (
 );
 
 function ProblemCount() {
-  const [worst] = problemGroups.value;
+  const worst = problemGroups.value.find(({ severity }) => severity === 'critical') ?? problemGroups.value[0];
   if (!worst) return null;
   const tone = toneOf(worst);
   return (

@@ -55,3 +55,9 @@ export function replaceAddress(to: string): void {
   history.replaceState(null, '', to);
   address.value = current();
 }
+
+/** Sets or removes parameters of the present address. */
+export function changeQuery(changes: Query): void {
+  const { screen, name, tab, query } = address.value;
+  replaceAddress(href([screen, name, tab], { ...Object.fromEntries(query), ...changes }));
+}

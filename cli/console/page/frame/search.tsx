@@ -34,7 +34,7 @@ export function Search() {
     setChosen(0);
   };
   const leave = (match?: Match) => {
-    field.current?.blur();
+    document.querySelector('main')?.focus({ preventScroll: true });
     if (match) navigate(match.href);
   };
   const onKeyDown = (event: KeyboardEvent) => {

@@ -8,6 +8,8 @@ import { Command, Sentence } from './command.tsx';
 import { Notice } from './state.tsx';
 import { messageOf } from './words.ts';
 
+const SETTLE_MS = 2_000;
+
 interface DialogProps {
   title: string;
   onClose: () => void;
@@ -25,7 +27,17 @@ export function Dialog({ title, onClose, isWide, children }: DialogProps) {
     const [dialog, opener] = [element.current!, document.activeElement];
     dialog.showModal();
     (dialog.querySelector<HTMLElement>('input, select, textarea') ?? dialog).focus();
-    return () => queueMicrotask(() => opener instanceof HTMLElement && opener.focus());
+    const main = document.querySelector('main');
+    const isUsable = () =>
+      opener instanceof HTMLElement && opener.matches(':enabled, a') && opener.isConnected;
+    return () => {
+      queueMicrotask(() => (isUsable() ? (opener as HTMLElement) : main)?.focus({ preventScroll: true }));
+      // The change may disable or remove its button a moment later.
+      setTimeout(
+        () => document.activeElement === document.body && main?.focus({ preventScroll: true }),
+        SETTLE_MS,
+      );
+    };
   }, []);
   return (
     <dialog
@@ -44,7 +56,7 @@ export function Dialog({ title, onClose, isWide, children }: DialogProps) {
   );
 }
 
-interface ConfirmProps extends DialogProps {
+export interface ConfirmProps extends DialogProps {
   /** the label of the button that makes the change */
   verb: string;
   /** the command that does the same */
@@ -53,16 +65,28 @@ interface ConfirmProps extends DialogProps {
   run: (query: ConfirmOption) => Promise<unknown>;
   isDanger?: boolean;
   isReady?: boolean;
+  /** what a dry run has found to need consent */
+  asked?: Finding[];
 }
 
 /**
  * The children say what will happen. The dialog closes once `run` has succeeded, and else shows its error.
  * If the agent wants consent, the dialog shows what it has found, and the next click confirms just that.
  */
-export function Confirm({ verb, command, run, isDanger, isReady = true, children, ...dialog }: ConfirmProps) {
+export function Confirm({
+  verb,
+  command,
+  run,
+  isDanger,
+  isReady = true,
+  asked = [],
+  children,
+  ...dialog
+}: ConfirmProps) {
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState('');
-  const [findings, setFindings] = useState<Finding[]>([]);
+  const [refused, setRefused] = useState<Finding[]>([]);
+  const findings = [...new Map([...asked, ...refused].map((one) => [one.id, one])).values()];
   const submit = async (event: Event) => {
     event.preventDefault();
     setBusy(true);
@@ -72,14 +96,14 @@ export function Confirm({ verb, command, run, isDanger, isReady = true, children
       dialog.onClose();
     } catch (failure) {
       const { kind, findings: more = [] }: Partial<Failure> = Object(failure);
-      if (kind === 'unconfirmed') setFindings([...findings, ...more]);
+      if (kind === 'unconfirmed') setRefused([...refused, ...more]);
       else setError(messageOf(failure));
       setBusy(false);
     }
   };
   return (
     <Dialog {...dialog}>
-      <form onSubmit={submit} onChange={() => setFindings([])}>
+      <form onSubmit={submit} onChange={() => setRefused([])}>
         {children}
         <div class="field">
           <small>Equivalent command</small>

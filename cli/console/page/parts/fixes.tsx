@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks';
 import type { FailoverSubcommand } from '../../../../protocol/base/contract/failovers.ts';
 import type { ConfirmOption } from '../../../../protocol/base/contract/findings.ts';
 import type { Fix, FixRequest } from '../../../../protocol/base/contract/problems.ts';
+import { API_ROUTES } from '../../../../protocol/base/contract/routes.ts';
 import { describeFixEffect, mergeFixLists } from '../../../../protocol/base/words/fixes.ts';
 import { restoreFailure } from '../../../base/words/end-words.ts';
 import { type CallRoute, call, link } from '../connection/index.ts';
@@ -14,6 +15,7 @@ import { Button } from './button.tsx';
 import { Command, Sentence } from './command.tsx';
 import { Confirm } from './dialog.tsx';
 import { FailoverButton } from './failover.tsx';
+import { ConfirmPlanned, type PlanRoute } from './planned.tsx';
 import { RecoverStackButton } from './recovery.tsx';
 
 const LABELS = { fix: 'Fix', or: 'Or', and: 'And' };
@@ -43,25 +45,32 @@ async function send({ route, ...input }: FixRequest, query: ConfirmOption): Prom
 function RequestButton({ fix, request }: { fix: Fix; request: FixRequest }) {
   const [isOpen, setOpen] = useState(false);
   const verb = VERBS[request.route];
+  const planRoute = `${request.route}/plan`;
+  const planInput = { params: request.params, body: request.body };
+  const confirm = {
+    title: verb,
+    verb,
+    command: fix.command ?? '',
+    run: (query: ConfirmOption) => send(request, query),
+    isDanger: fix.loses !== null,
+    onClose: () => setOpen(false),
+    children: (
+      <p>
+        This {fix.does}. <strong>You lose {fix.loses ?? 'nothing'}.</strong>
+      </p>
+    ),
+  };
   return (
     <>
       <Button changes="admin" onClick={() => setOpen(true)}>
         {verb}
       </Button>
-      {isOpen && (
-        <Confirm
-          title={verb}
-          verb={verb}
-          command={fix.command ?? ''}
-          run={(query) => send(request, query)}
-          isDanger={fix.loses !== null}
-          onClose={() => setOpen(false)}
-        >
-          <p>
-            This {fix.does}. <strong>You lose {fix.loses ?? 'nothing'}.</strong>
-          </p>
-        </Confirm>
-      )}
+      {isOpen &&
+        (planRoute in API_ROUTES ? (
+          <ConfirmPlanned route={planRoute as PlanRoute} input={planInput as never} {...confirm} />
+        ) : (
+          <Confirm {...confirm} />
+        ))}
     </>
   );
 }

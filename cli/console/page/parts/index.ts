@@ -13,6 +13,7 @@ export { hueOf } from './hue.ts';
 export { Icon } from './icon.tsx';
 export { OnDemand } from './on-demand.tsx';
 export { Page, Section } from './page.tsx';
+export { ConfirmPlanned } from './planned.tsx';
 export { Problems, problemGroups } from './problem.tsx';
 export { DeployState, Shipment } from './shipment.tsx';
 export { HostStatus, Notice, ServiceStatus, State, TaskStatus } from './state.tsx';

@@ -1,5 +1,7 @@
 /** Problems: each cause once, with what it affects, what shoal has done, and the buttons that help. */
+
 import { Fixes } from './fixes.tsx';
+import { MuteButton } from './mute.tsx';
 import './problem.css';
 import { computed } from '@preact/signals';
 import type { Problem } from '../../../../protocol/base/contract/problems.ts';
@@ -11,6 +13,7 @@ import {
   problemsToFix,
 } from '../../../../protocol/base/formats/problem-groups.ts';
 import { problemOutageLines } from '../../../../protocol/base/words/address-health.ts';
+import { formatUtc } from '../../../../protocol/base/words/volume-info.ts';
 import { mesh } from '../connection/index.ts';
 import { links } from '../frame/links.ts';
 import { isOwnStack } from '../frame/view.ts';
@@ -20,10 +23,21 @@ import { Notice } from './state.tsx';
 import type { Tone } from './tones.ts';
 import { listed } from './words.ts';
 
+/**
+ * The problems that have been critical. A service that crashes quickly keeps its place between its crashes.
+ */
+let critical = new Set<string>();
+
 /** The critical ones come first. */
-export const problemGroups = computed(() =>
-  groupProblems(mesh.value?.troubles ?? []).sort((a, b) => a.severity.localeCompare(b.severity)),
-);
+export const problemGroups = computed(() => {
+  const groups = groupProblems(mesh.value?.troubles ?? []);
+  const subjectOf = ({ cause: { subject } }: ProblemGroup): string => `${subject.type} ${subject.name}`;
+  critical = new Set(
+    groups.filter((one) => one.severity === 'critical' || critical.has(subjectOf(one))).map(subjectOf),
+  );
+  const rank = (group: ProblemGroup): number => (critical.has(subjectOf(group)) ? 0 : 1);
+  return groups.sort((a, b) => rank(a) - rank(b));
+});
 
 export const toneOf = ({ severity }: ProblemGroup): Tone => (severity === 'critical' ? 'bad' : 'warn');
 
@@ -97,6 +111,7 @@ export function ProblemButtons({ group }: { group: ProblemGroup }) {
       {stacks.map((stack) => (
         <FailoverButton key={stack} stack={stack} isNamed={stacks.length > 1} />
       ))}
+      <MuteButton problem={group.cause} />
     </>
   );
 }
@@ -114,6 +129,7 @@ export function Affected({ effects }: { effects: readonly Problem[] }) {
           <li key={effect.key}>
             <a href={screenOf(effect)}>{effect.text}</a>
             <ProblemLines problem={effect} />
+            <MuteButton problem={effect} />
           </li>
         ))}
       </ul>
@@ -134,7 +150,7 @@ export function ProblemLines({ problem: { cause, done, mutedUntil } }: { problem
           <Sentence text={done} />
         </p>
       )}
-      {mutedUntil && <p class="muted">muted until {new Date(mutedUntil).toLocaleString()}</p>}
+      {mutedUntil && <p class="muted">muted until {formatUtc(mutedUntil)}</p>}
     </div>
   );
 }

@@ -20,8 +20,8 @@ interface TableProps<Row> {
 
 export function Table<Row>({ label, rows, keyOf, columns, empty }: TableProps<Row>) {
   if (rows.length === 0 && empty) return <>{empty}</>;
-  const classes = columns.map(
-    ({ isNumber, isMinor }) => `${isNumber ? 'is-number' : ''} ${isMinor ? 'is-minor' : ''}`,
+  const classes = columns.map(({ title, isNumber, isMinor }) =>
+    [isNumber && 'is-number', isMinor && 'is-minor', title === '' && 'is-actions'].filter(Boolean).join(' '),
   );
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: a wide table scrolls, also by keyboard

@@ -102,3 +102,6 @@ export function serviceTone(
   if (unsure > 0) return ['warn', `${counts}, ${unsure} unconfirmed`];
   return [running < desired ? 'warn' : 'ok', `${counts} running`];
 }
+
+export const hasJobMode = ({ mode }: ServiceInfo): boolean => mode.endsWith('-job');
+export const isGlobal = ({ mode }: ServiceInfo): boolean => mode.startsWith('global');

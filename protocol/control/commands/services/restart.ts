@@ -32,6 +32,12 @@ const STILL_STARTING = failure(
   'still-starting',
 );
 
+export const formerVersionRefusal = (task: string): Failure =>
+  failure(
+    'BUSY',
+    `${task} runs a former version, which cannot be restarted: wait for the update, or roll it back if it has stopped`,
+  );
+
 export function restartLocalTask(
   state: State,
   slot: Slot,
@@ -55,11 +61,7 @@ export function restartLocalTask(
     );
   // Skip containers of an older version: its specification is gone, so no replacement can be started.
   const work = running.find(({ generation }) => isWantedGeneration(state, service, slot, generation));
-  if (!work)
-    return failure(
-      'BUSY',
-      `${name} runs a former version, which cannot be restarted: wait for the update, or roll it back if it has stopped`,
-    );
+  if (!work) return formerVersionRefusal(name);
   if (work.replaces !== undefined) return failure('BUSY', `${name} is already being replaced`);
   const refusal = allowDowntime ? null : budgetRefusal(state, service, slot, keep);
   if (refusal) return refusal;

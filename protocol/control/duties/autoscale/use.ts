@@ -1,9 +1,8 @@
 /**
- * Tells from the reports of the hosts how much CPU a service surely needs, and whether it surely has a
- * replica to spare (rules U20, U22).
+ * Tells how much CPU a service surely needs, and whether it surely has a replica to spare (rules U20, U22).
  */
 
-import { onceHealthyClaim, viewSlot } from '../../../auction/slots/slots.ts';
+import { viewSlot } from '../../../auction/slots/slots.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { Slot } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
@@ -12,45 +11,64 @@ import { conditionOf } from '../../../membership/verdict/condition.ts';
 import { hostState, presentHosts } from '../../../membership/verdict/view.ts';
 import { isAutoscaledReplica } from '../../../model/services/autoscale.ts';
 import type { Service } from '../../../model/services/read.ts';
-import type { AutoscaleReport } from '../../../reconcile/containers/used-cpu.ts';
 import { isHealthy } from '../../../rows/records/claim.ts';
 import { claimAgeMs } from '../../../views/queries/update.ts';
+import { type AutoscaleReports, type CpuUse, type Readings, replicaIn, SETTLE_MS } from './readings.ts';
 
-/** The report of each host that has answered. */
-export type AutoscaleReports = Record<HostId, AutoscaleReport>;
-
-/** The figures show the effect of a new replica once it has served for two measurements. */
-const SETTLE_MS = 30_000;
 /** Replicas on a host this busy may use little only because they get little. */
 const SATURATED_MILLE = 900;
 
-const sum = (amounts: readonly number[]): number => amounts.reduce((all, one) => all + one, 0);
+/** Adds up the uses, as if `count` replicas used as much on average. */
+function totalUse(uses: readonly CpuUse[], count = uses.length): CpuUse {
+  const total = (key: keyof CpuUse) => (uses.reduce((all, one) => all + one[key], 0) * count) / uses.length;
+  return { cores: total('cores'), load: total('load') };
+}
 
-function replicaIn(state: State, slot: Slot, reports: AutoscaleReports) {
-  const claim = onceHealthyClaim(state, slot);
-  const report = claim && reports[claim.row.origin];
-  return { claim, report, rate: report?.replicas[claim?.body.containerId ?? ''] };
+/** How long a replica may be busy with its start-up. */
+export function warmUpMsOf(state: State, { spec }: Service): number {
+  const startPeriodMs = nanosToMs(spec.TaskTemplate.ContainerSpec.Healthcheck?.StartPeriod);
+  return Math.max(state.config.tunables.autoscaleWarmUpMs, startPeriodMs);
 }
 
 /**
- * Returns the cores that the service uses for its work; null while that is not known. A young replica counts
- * with no more than the mean of the older ones, and one without a figure with that mean.
+ * Returns what the service uses for its work; null while that is not known. A replica is young until its
+ * container has run, or its version has been busy, for the time of a start-up. It counts with no more than
+ * the mean of the older ones, and one without a figure with that mean.
  */
-export function coresForScaleUp(state: State, service: Service, reports: AutoscaleReports): number | null {
-  const startPeriodMs = nanosToMs(service.spec.TaskTemplate.ContainerSpec.Healthcheck?.StartPeriod);
-  const warmUpMs = Math.max(state.config.tunables.autoscaleWarmUpMs, startPeriodMs);
-  const warm: number[] = [];
-  const young: number[] = [];
+export function useForScaleUp(
+  state: State,
+  service: Service,
+  reports: AutoscaleReports,
+  readings: Readings,
+): CpuUse | null {
+  const warmUpMs = warmUpMsOf(state, service);
+  const warm: CpuUse[] = [];
+  const young: (CpuUse | undefined)[] = [];
   for (const slot of service.slots) {
-    const { claim, rate } = replicaIn(state, slot, reports);
-    if (!claim) return null;
-    if (rate && rate.upMs >= warmUpMs) warm.push(rate.cpuMille);
-    else if (claimAgeMs(state, claim) < (rate ? SETTLE_MS : 2 * SETTLE_MS)) return null;
-    else young.push(rate?.cpuMille ?? Number.POSITIVE_INFINITY);
+    const { claim, report, rate } = replicaIn(state, slot, reports);
+    const last = readings.get(slot);
+    // While a replica is away, the others do its work too. Only one that was busy itself counts meanwhile.
+    const isBusy =
+      last?.busySince !== undefined && (report !== undefined || isRestarting(state, service, slot));
+    const reading = isBusy || rate ? last : undefined;
+    const ageMs = reading ? Math.max(reading.upMs, reading.at - (reading.busySince ?? reading.at)) : 0;
+    if (reading && ageMs >= warmUpMs) warm.push(reading);
+    else if (
+      (isBusy && ageMs >= SETTLE_MS) ||
+      (claim && claimAgeMs(state, claim) >= (rate ? SETTLE_MS : 2 * SETTLE_MS))
+    )
+      young.push(reading);
+    else return null;
   }
   if (warm.length === 0) return null;
-  const mean = sum(warm) / warm.length;
-  return (sum(warm) + sum(young.map((mille) => Math.min(mille, mean)))) / 1000;
+  const mean = totalUse(warm, 1);
+  return totalUse([...warm, ...young.map((use) => (use && use.load < mean.load ? use : mean))]);
+}
+
+/** True if a live host holds the slot, and has started its task again. */
+function isRestarting(state: State, service: Service, slot: Slot): boolean {
+  const { holder } = viewSlot(state, service, slot);
+  return holder?.body.lastExit !== undefined && hostState(state, holder.row.origin) === 'alive';
 }
 
 /** True if a replica's host is saturated, and has been for so long that no start-up explains it. */
@@ -65,21 +83,29 @@ const lacksHost = (state: State, service: Service, slot: Slot): boolean =>
   isAutoscaledReplica(service, slot) && state.openSlots.get(slot)?.expected === null;
 
 /**
- * Returns the cores that all replicas use together; null if there is any doubt that this shows the whole
- * demand. An added replica that no host has room for counts with the mean of the others. Otherwise it would
- * keep the service from ever shrinking.
+ * Returns what all replicas use together; null if there is any doubt that this shows the whole demand. An
+ * added replica that no host has room for counts with the mean of the others, and a worker that has just
+ * ended itself with its last figure. Otherwise they would keep the service from ever shrinking.
  */
-export function coresForScaleDown(state: State, service: Service, reports: AutoscaleReports): number | null {
+export function useForScaleDown(
+  state: State,
+  service: Service,
+  reports: AutoscaleReports,
+  readings: Readings,
+): CpuUse | null {
   const isAway = (host: HostId): boolean => hostState(state, host) !== 'alive' || !reports[host];
   if (presentHosts(state).some(isAway)) return null;
-  const placed = service.slots.filter((slot) => !lacksHost(state, service, slot));
-  let mille = 0;
-  for (const slot of placed) {
-    const { claim, report, rate } = replicaIn(state, slot, reports);
-    if (!rate || !report || report.cpuMille >= SATURATED_MILLE || !isHealthy(claim?.body)) return null;
-    // The task is being replaced, as in a drain.
-    if (viewSlot(state, service, slot).holder !== claim) return null;
-    mille += rate.cpuMille;
+  const uses: CpuUse[] = [];
+  for (const slot of service.slots.filter((one) => !lacksHost(state, service, one))) {
+    const { claim, rate } = replicaIn(state, slot, reports);
+    const { holder } = viewSlot(state, service, slot);
+    const report = holder && reports[holder.row.origin];
+    const reading = readings.get(slot);
+    if (!reading || !report || report.cpuMille >= SATURATED_MILLE) return null;
+    // Another claim serves while the task is being replaced, as in a drain.
+    const isMeasured = rate !== undefined && claim === holder && isHealthy(claim?.body);
+    if (!isMeasured && (rate || !holder.body.lastExit?.cleanEnds)) return null;
+    uses.push(reading);
   }
-  return (mille * service.slots.length) / placed.length / 1000;
+  return totalUse(uses, service.slots.length);
 }

@@ -17,6 +17,7 @@ import { placementInfo } from '../../../../protocol/views/queries/why.ts';
 import { hasUnrelatedStackTrouble } from '../../../../protocol/views/requests/disturbed.ts';
 import { mergeDockerClientSpec } from '../../../../protocol/views/swarm/given-spec.ts';
 import { swarmService } from '../../../../protocol/views/swarm/services.ts';
+import { running, sicken } from '../../../../sim/engine/engine.ts';
 import type { Host } from '../../../../sim/machine/host.ts';
 import {
   addHost,
@@ -177,7 +178,7 @@ it('a service whose update has failed grows by the last version that worked', ()
   deploy({ ...web(2, 'max=8', 'web:fail-2'), UpdateConfig: { FailureAction: 'pause' } });
   runFor(mesh, MINUTE);
   expect(infoOf(mesh, 'web')?.update).toBe('paused');
-  visit(3.3);
+  visit(3.4);
   runFor(mesh, 3 * MINUTE);
   expect(count()).toBe(6);
   expect(imagesOf(mesh, 'web').filter((image) => image === 'web:1')).toHaveLength(6);
@@ -308,4 +309,38 @@ it('`status` asks for another host after five minutes without room, until there 
   visit(2);
   runFor(mesh, MINUTE);
   expect(problemsOf(mesh)).toEqual([]);
+});
+
+it.each([
+  ['with a check that it never passes', { Test: ['CMD', 'true'] }],
+  ['without a check', undefined],
+])('a replica %s that crashes during a busy start-up adds nothing', (_what, Healthcheck) => {
+  const image = () => ({ exitMs: 55_000, exitCode: 1, healthyMs: 10 * MINUTE });
+  const { mesh, deploy } = visitedMesh(1, { image }, MINUTE);
+  const spec = web(2, 'max=8');
+  if (Healthcheck) spec.TaskTemplate.ContainerSpec.Healthcheck = Healthcheck;
+  deploy(spec);
+  runFor(mesh, 15 * MINUTE);
+  expect(infoOf(mesh, 'web')?.autoscale?.count).toBe(2);
+});
+
+it.each([
+  [4, /too busy/, 'shoal scale web=4'],
+  [1.5, /^(?!.*too busy)/, 'shoal rollback web'],
+  [0.2, /^(?!.*too busy)/, 'shoal rollback web'],
+])('a new release that fails its check under %d cores of load has the cause %s', (cores, cause, command) => {
+  const { mesh, deploy, visit } = visitedMesh(1);
+  deploy(web(2, 'max=8', 'web:slow-1'));
+  runFor(mesh, 11 * MINUTE);
+  deploy(web(2, 'max=8', 'web:slow-2'));
+  runFor(mesh, 30_000);
+  visit(cores);
+  runFor(mesh, MINUTE);
+  expect(problemsOf(mesh)).toEqual([]);
+  const { engine } = mesh.hosts[0]!;
+  sicken(engine, running(engine)[0]!.name);
+  runUntilTrue(mesh, MINUTE, () => problemsOf(mesh).length > 0);
+  const [problem] = problemsOf(mesh);
+  expect(problem?.cause).toMatch(cause);
+  expect(problem?.fixes?.[0]?.command).toBe(command);
 });

@@ -16,6 +16,7 @@ import { until } from '../../../../base/waiting.ts';
 import type { EngineSetup } from '../../contract.ts';
 import { type DockerApi, DockerFailed, stringField } from '../connection.ts';
 import { launchDetached } from '../detached.ts';
+import { stillRunning } from '../listed.ts';
 import { type RelaySocketPaths, relaySocketPaths, unixSocketAddress } from './paths.ts';
 
 const RELAY = fileURLToPath(new URL('./relay.ts', import.meta.url));
@@ -43,9 +44,12 @@ export function meshSocketMounter(
     const query = {
       filters: JSON.stringify({ volume: [paths.mounted], label: [`${HOST_ID_LABEL}=${owner.host}`] }),
     };
-    const users = await connection.call<{ Id: string }[]>('list containers', timing.callMs, (docker) =>
-      docker.listContainers(query),
+    const listed = await connection.call<{ Id: string; State: string }[]>(
+      'list containers',
+      timing.callMs,
+      (docker) => docker.listContainers(query),
     );
+    const users = await stillRunning(connection, listed, timing.callMs);
     if (users.length > 0)
       log('the shoal-socket process has exited: containers that mount docker.sock are replaced');
     for (const { Id } of users)

@@ -82,7 +82,7 @@ function Targets() {
     <div class="row">
       {verbsOf(target).map((verb) => (
         <Button
-          key={verb}
+          key={verb === 'Test' ? verb : 'Pause'}
           changes
           aria-label={`${verb} ${target.name}`}
           onClick={() => setAsked({ verb, name: target.name })}

@@ -1,12 +1,14 @@
 /** The buttons that drain, pause and activate a host, each with its confirmation. */
+
 import { useState } from 'preact/hooks';
 import type { HostInfo } from '../../../../../protocol/base/contract/api.ts';
 import { volumesMovedByDrain } from '../../../../../protocol/base/words/moves.ts';
 import { call, mesh } from '../../connection/index.ts';
-import { Button, Confirm, listed } from '../../parts/index.ts';
+import { beginOperation } from '../../connection/operation.ts';
+import { Button, Confirm, ConfirmPlanned, listed } from '../../parts/index.ts';
+import { isRunningOn, OperationNotice, useOperations } from '../../parts/operations.tsx';
 import { WhatIfResult } from '../map/whatif.tsx';
-import { BandwidthField, limitFlags } from '../volumes/bandwidth.tsx';
-import { drain, forgetDrain, isDraining } from './drain.tsx';
+import { BandwidthField, limitBody, limitFlags } from '../volumes/bandwidth.tsx';
 
 interface Asked {
   host: HostInfo;
@@ -15,12 +17,13 @@ interface Asked {
 
 export function HostActions({ host }: { host: HostInfo }) {
   const [asked, setAsked] = useState<HostInfo['availability'] | null>(null);
+  const isDraining = isRunningOn(useOperations('drain'), host.name);
   const onClose = () => setAsked(null);
   const button = (to: HostInfo['availability'], label: string) => (
     <Button
       changes
       kind={to === 'active' ? 'primary' : undefined}
-      disabled={isDraining(host.name)}
+      disabled={isDraining}
       onClick={() => setAsked(to)}
     >
       {label}
@@ -38,12 +41,14 @@ export function HostActions({ host }: { host: HostInfo }) {
 
 function ConfirmAvailability({ host: { name }, to, onClose }: Asked & { to: 'active' | 'pause' }) {
   const verb = to === 'pause' ? 'Pause' : 'Activate';
+  const input = { params: { host: name }, body: { availability: to } };
   const run = async () => {
-    await call('POST /hosts/:host/availability', { params: { host: name }, body: { availability: to } });
-    forgetDrain(name);
+    await call('POST /hosts/:host/availability', input);
   };
   return (
-    <Confirm
+    <ConfirmPlanned
+      route="POST /hosts/:host/availability/plan"
+      input={input}
       title={`${verb} ${name}?`}
       verb={verb}
       command={['shoal', 'host', verb.toLowerCase(), name]}
@@ -53,9 +58,9 @@ function ConfirmAvailability({ host: { name }, to, onClose }: Asked & { to: 'act
       <p>
         {to === 'pause'
           ? `${name} keeps its tasks and accepts no new ones, until you activate it.`
-          : `${name} accepts new tasks again. Tasks that run on other hosts stay there.`}
+          : `${name} accepts new tasks again.`}
       </p>
-    </Confirm>
+    </ConfirmPlanned>
   );
 }
 
@@ -71,7 +76,13 @@ function ConfirmDrain({ host: { id, name }, onClose }: Asked) {
       isDanger
       isWide
       command={['shoal', 'host', 'drain', name, ...(withData ? ['--with-data'] : []), ...limitFlags(limit)]}
-      run={(query) => drain(name, withData, limit, query)}
+      run={(query) =>
+        beginOperation('POST /hosts/:host/drain', {
+          params: { host: name },
+          query,
+          body: { withData, ...limitBody(limit) },
+        })
+      }
       onClose={onClose}
     >
       <p>The tasks of {name} move to other hosts, and it accepts no new ones until you activate it.</p>
@@ -96,4 +107,11 @@ function ConfirmDrain({ host: { id, name }, onClose }: Asked) {
       {!withData && <WhatIfResult drain={[name]} />}
     </Confirm>
   );
+}
+
+/** A drain that has succeeded is shown only while the host is drained and empty. */
+export function DrainProgress({ host: { name, availability, tasks } }: { host: HostInfo }) {
+  const drain = useOperations('drain').find(({ about }) => about.name === name);
+  if (!drain || (drain.state === 'done' && (availability !== 'drain' || tasks > 0))) return null;
+  return <OperationNotice key={drain.id} operation={drain} describe={() => [`${name} has no tasks left`]} />;
 }

@@ -30,8 +30,7 @@ import {
 } from '../../parts/index.ts';
 import { Logs } from '../logs/logs.tsx';
 import { Choice } from '../streams/controls.tsx';
-import { HostActions } from './actions.tsx';
-import { DrainProgress } from './drain.tsx';
+import { DrainProgress, HostActions } from './actions.tsx';
 import { cores, LastHeard, LoadBars } from './load.tsx';
 
 const CRUMBS = [{ label: 'Hosts', href: links.host('') }];
@@ -74,7 +73,7 @@ function HostPage({ host }: { host: HostInfo }) {
           <Sentence text={host.demotion} />
         </Notice>
       )}
-      <DrainProgress host={host.name} />
+      <DrainProgress host={host} />
       <Section
         title="Load"
         note={

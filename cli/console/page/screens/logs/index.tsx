@@ -12,12 +12,10 @@ import {
   links,
   navigate,
   Page,
-  replaceAddress,
   type ScreenProps,
   Section,
 } from '../../parts/index.ts';
-import { LogView } from './logs.tsx';
-import type { LogFilter } from './read.ts';
+import { filterInAddress, Logs, queryOf } from './logs.tsx';
 
 interface Group {
   title: string;
@@ -43,18 +41,8 @@ const groupsOf = ({ services, hosts }: MeshState): Group[] => [
 
 const bare = (name: string): string => name.replace(/^(stack|host):/, '');
 
-const addressOf = (names: string[], { search, since, isEnded, isDeep }: LogFilter): string =>
-  links.logs({ of: names.join(), q: search, since, ended: isEnded, older: isDeep });
-
 export function Screen({ query }: ScreenProps) {
   const names = [...new Set((query.get('of') ?? '').split(',').filter(Boolean))];
-  const search = query.get('q') ?? '';
-  const filter: LogFilter = {
-    search,
-    since: query.get('since') ?? '',
-    isEnded: query.has('ended'),
-    isDeep: query.has('older') && search !== '',
-  };
   if (names.length === 0)
     return (
       <Page title="Logs">
@@ -65,13 +53,14 @@ export function Screen({ query }: ScreenProps) {
     <Page
       title="Logs"
       fills
-      actions={<Sources names={names} onChange={(next) => navigate(addressOf(next, filter))} />}
+      actions={
+        <Sources
+          names={names}
+          onChange={(next) => navigate(links.logs({ of: next.join(), ...queryOf(filterInAddress()) }))}
+        />
+      }
     >
-      <LogView
-        of={names.join()}
-        filter={filter}
-        onFilter={(next) => replaceAddress(addressOf(names, next))}
-      />
+      <Logs of={names.join()} />
     </Page>
   );
 }

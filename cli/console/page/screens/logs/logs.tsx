@@ -1,6 +1,8 @@
 /** Merged logs with their search and controls, for the logs screen and for the page of a service. */
+
 import { useMemo, useState } from 'preact/hooks';
 import { freshness } from '../../connection/index.ts';
+import { address, changeQuery } from '../../frame/links.ts';
 import { Button, count, Empty, Failed, Loading, Notice } from '../../parts/index.ts';
 import { Choice, PauseButton, ReadingStatus, SearchField } from '../streams/controls.tsx';
 import type { Reading } from '../streams/keep-open.ts';
@@ -17,13 +19,30 @@ interface ViewProps {
   onFilter(filter: LogFilter): void;
 }
 
-/** Shows logs inside another screen, with a filter of their own. */
-export function Logs({ of }: Pick<ViewProps, 'of'>) {
-  const [filter, setFilter] = useState<LogFilter>({ search: '', since: '', isEnded: false, isDeep: false });
-  return <LogView of={of} filter={filter} onFilter={setFilter} />;
+/** Returns the filter that the address holds. */
+export function filterInAddress(): LogFilter {
+  const { query } = address.value;
+  const search = query.get('q') ?? '';
+  return {
+    search,
+    since: query.get('since') ?? '',
+    isEnded: query.has('ended'),
+    isDeep: query.has('older') && search !== '',
+  };
 }
 
-export function LogView({ of, filter, onFilter }: ViewProps) {
+export const queryOf = ({ search, since, isEnded, isDeep }: LogFilter) => ({
+  q: search,
+  since,
+  ended: isEnded,
+  older: isDeep,
+});
+
+export const Logs = ({ of }: Pick<ViewProps, 'of'>) => (
+  <LogView of={of} filter={filterInAddress()} onFilter={(filter) => changeQuery(queryOf(filter))} />
+);
+
+function LogView({ of, filter, onFilter }: ViewProps) {
   const { reading, ...latest } = useLogs(of, filter);
   const { search, since, isEnded, isDeep } = filter;
   const source = JSON.stringify([of, since, isEnded, isDeep && search]);

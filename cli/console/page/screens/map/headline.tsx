@@ -7,6 +7,7 @@ import type { Problem } from '../../../../../protocol/base/contract/problems.ts'
 import type { MeshState } from '../../../../../protocol/base/contract/state.ts';
 import { detailsCommand, type ProblemGroup } from '../../../../../protocol/base/formats/problem-groups.ts';
 import { durationText } from '../../../../../protocol/base/text/duration-text.ts';
+import { formatUtc } from '../../../../../protocol/base/words/volume-info.ts';
 import { link } from '../../connection/index.ts';
 import { isChangingHost } from '../../frame/view.ts';
 import {
@@ -46,6 +47,8 @@ interface Said {
   effects?: Problem[];
   /** the problems whose buttons it offers */
   groups?: ProblemGroup[];
+  /** it tells of a loss of hosts, and its detail has nothing of its problems */
+  isStory?: boolean;
 }
 
 const Since = ({ at }: { at: number }) => <span aria-hidden="true"> · {durationText(now.value - at)}</span>;
@@ -160,6 +163,7 @@ const Line = ({
   command,
   effects = [],
   groups = [],
+  isStory,
   isHead,
 }: Said & { isHead?: boolean }) => (
   <div class={`${isHead ? 'headline' : 'trouble'} tone-${tone}`}>
@@ -167,6 +171,12 @@ const Line = ({
     <div>
       <strong role={isHead ? 'status' : undefined}>{title}</strong>
       <div class="muted">{detail}</div>
+      {isStory &&
+        groups.map(({ cause: { key, subject, mutedUntil } }) =>
+          mutedUntil ? (
+            <p key={key} class="muted">{`${subject.name} is muted until ${formatUtc(mutedUntil)}`}</p>
+          ) : null,
+        )}
       <Affected effects={effects} />
       {groups.map((group) => (
         <GroupFixes key={group.cause.key} group={group} />
@@ -191,7 +201,7 @@ export function Headline({ mesh }: { mesh: MeshState }) {
     const effects = groups.flatMap((group) => group.effects).filter((effect) => !isTold(effect, told));
     // Show a loss that the mesh has recovered from below the current problems.
     const place = told.took && !isAllServed(mesh) ? lines.length : 0;
-    lines.splice(place, 0, { ...ofStory(told, mesh), effects, groups });
+    lines.splice(place, 0, { ...ofStory(told, mesh), effects, groups, isStory: true });
   }
   const [head = ofCalm(mesh), ...rest] = lines;
   return (

@@ -2,8 +2,7 @@
 
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
-import { hasJobMode, isGlobal } from '../../actions/effects.ts';
+import type { ServiceInfo, TaskInfo } from '../../../../../protocol/base/contract/api.ts';
 import { ChangeImage } from '../../actions/image.tsx';
 import { OutcomeOf } from '../../actions/outcome.tsx';
 import { Restart, RunAgain } from '../../actions/restart.tsx';
@@ -22,6 +21,8 @@ import {
   Section,
   ServiceStatus,
 } from '../../parts/index.ts';
+import { tasksByService } from '../../parts/state.tsx';
+import { hasJobMode, isGlobal } from '../../parts/tones.ts';
 import { Logs } from '../logs/logs.tsx';
 import { Overview } from './overview.tsx';
 import { Placement } from './placement.tsx';
@@ -105,6 +106,10 @@ function Service({ service, tab: asked, query }: Omit<ScreenProps, 'name'> & { s
 }
 
 function Buttons({ service, begin }: { service: ServiceInfo; begin: (action: Action) => void }) {
+  const tasks = tasksByService.value.get(service.id) ?? [];
+  const isOver = ({ state, exitCode }: TaskInfo) =>
+    state === 'finished' || (state === 'failed' && exitCode != null);
+  const hasEnded = tasks.length > 0 && tasks.every(isOver);
   const button = (kind: Action['kind'], label: string) => (
     <Button changes onClick={() => begin({ kind })}>
       {label}
@@ -115,7 +120,7 @@ function Buttons({ service, begin }: { service: ServiceInfo; begin: (action: Act
       {!isGlobal(service) && service.schedule === undefined && button('scale', 'Scale')}
       {service.schedule !== undefined && button('now', 'Run now')}
       {service.schedule === undefined &&
-        (hasJobMode(service) ? button('again', 'Run again') : button('restart', 'Restart'))}
+        (hasJobMode(service) || hasEnded ? button('again', 'Run again') : button('restart', 'Restart'))}
       {button('rollback', 'Roll back')}
       {button('image', 'Change image')}
       <StopButtons id={service.id} name={service.name} services={[service]} />

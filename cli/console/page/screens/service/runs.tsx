@@ -8,7 +8,7 @@ import type { ActionProps } from '../../actions/change.tsx';
 import { call } from '../../connection/index.ts';
 import {
   type Column,
-  Confirm,
+  ConfirmPlanned,
   Empty,
   Facts,
   Failed,
@@ -92,7 +92,9 @@ export function Runs({ service: { id, name } }: { service: ServiceInfo }) {
 export function RunNow({ service: { id, name }, onClose }: ActionProps) {
   const run = async () => void (await call('POST /jobs/:service/run', { params: { service: id } }));
   return (
-    <Confirm
+    <ConfirmPlanned
+      route="POST /jobs/:service/run/plan"
+      input={{ params: { service: id } }}
       title={`Run ${name} now`}
       verb="Run now"
       command={['shoal', 'job', 'run', name]}
@@ -103,6 +105,6 @@ export function RunNow({ service: { id, name }, onClose }: ActionProps) {
         The job runs once, and its schedule is unchanged. A scheduled run is skipped while this one is
         running.
       </p>
-    </Confirm>
+    </ConfirmPlanned>
   );
 }

@@ -6,10 +6,11 @@ import { DONE_ON_EXIT_LABEL, RUN_POLICY_LABEL } from '../../../../../protocol/ba
 import { REDACTED_TEXT } from '../../../../../protocol/base/formats/passwords.ts';
 import { isStackOfUser, restrictedUser } from '../../../../../protocol/base/formats/rights.ts';
 import { formatBytes } from '../../../../../protocol/base/text/bytes.ts';
+import { ON_FAILURE, orderText } from '../../../../base/words/change-effects.ts';
 import { useVersions } from '../../actions/change.tsx';
-import { hasJobMode, ON_FAILURE, orderText } from '../../actions/effects.ts';
 import { link } from '../../connection/index.ts';
 import { Age, commandLine, Facts, Failed, Loading, Section, useCall } from '../../parts/index.ts';
+import { hasJobMode } from '../../parts/tones.ts';
 import { Environment } from './environment.tsx';
 
 type Pair = [name: string, value: string];

@@ -6,8 +6,8 @@ import { restrictedUser } from '../../../../../protocol/base/formats/rights.ts';
 import { durationText } from '../../../../../protocol/base/text/duration-text.ts';
 import { isRestartable } from '../../../../base/words/restarting.ts';
 import { restartHistory } from '../../../../base/words/restarts.ts';
-import { isGlobal } from '../../actions/effects.ts';
 import { link, mesh } from '../../connection/index.ts';
+import { address, changeQuery } from '../../frame/links.ts';
 import { whyNoChange } from '../../frame/view.ts';
 import {
   Age,
@@ -25,6 +25,7 @@ import {
   TaskStatus,
   useCall,
 } from '../../parts/index.ts';
+import { isGlobal } from '../../parts/tones.ts';
 
 /** A longer list shows only this many rows at first, with the tasks that do not run before the others. */
 const FIRST_ROWS = 50;
@@ -39,7 +40,7 @@ interface TasksProps {
 }
 
 export function Tasks({ services, onRestart }: TasksProps) {
-  const [hasEnded, setHasEnded] = useState(false);
+  const hasEnded = address.value.query.has('exited');
   const [isWhole, setWhole] = useState(false);
   const all = useTasks(services, hasEnded);
   const tasks = all.tasks.toSorted(byName);
@@ -48,7 +49,7 @@ export function Tasks({ services, onRestart }: TasksProps) {
   const hasAddresses = shown.some(({ address, ports }) => address || ports.length > 0);
   const toggle = (
     <label class="row muted">
-      <input type="checkbox" checked={hasEnded} onChange={() => setHasEnded(!hasEnded)} />
+      <input type="checkbox" checked={hasEnded} onChange={() => changeQuery({ exited: !hasEnded })} />
       Show exited tasks
     </label>
   );
@@ -72,6 +73,7 @@ export function Tasks({ services, onRestart }: TasksProps) {
 
 function NoTasks({ services: [first] }: Pick<TasksProps, 'services'>) {
   if (!first) return null;
+  if (first.stopped) return <Empty title="No tasks">{first.name} is stopped.</Empty>;
   if (first.schedule !== undefined)
     return <Empty title="No tasks">{first.name} has tasks only while it runs.</Empty>;
   return isGlobal(first) ? (

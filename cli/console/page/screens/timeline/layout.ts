@@ -82,5 +82,12 @@ export function outagesOf(events: readonly EventInfo[], axis: Span, isAwayNow: b
       fromMs = null;
     }
   }
-  return fromMs === null ? outages : [...outages, { fromMs, toMs: axis.toMs }];
+  if (fromMs === null) return outages;
+  if (isAwayNow) return [...outages, { fromMs, toMs: axis.toMs }];
+  // Nobody records the return of a host if all hosts were down. Its next event shows that it was back.
+  const goneMs = Date.parse(changes.at(-1)?.at ?? '');
+  const next = events.find(
+    ({ kind, at }) => /^task\.(started|healthy)$/.test(kind) && Date.parse(at) > goneMs,
+  );
+  return [...outages, { fromMs, toMs: next ? Date.parse(next.at) : goneMs }];
 }

@@ -12,11 +12,15 @@ import {
   Loading,
   listed,
   Notice,
+  now,
   Section,
   Sentence,
   Table,
   useCall,
 } from '../../parts/index.ts';
+
+/** The stream of the state has no users or grants, so the screen asks again after this time. */
+export const REFRESH_MS = 3_000;
 
 const COLUMNS: Column<GrantInfo>[] = [
   { title: 'Stack', cell: ({ stack }) => <strong>{stack}</strong> },
@@ -29,7 +33,7 @@ const EXAMPLE = grantArgs('grant', 'shop', [{ kind: 'secret', name: 'mail_key' }
 const titleOf = (grant: GrantInfo): string => `Revoke ${grantText(grant)} from ${grant.stack}`;
 
 export function Grants() {
-  const { data, error, reload } = useCall('GET /grants', { query: {} });
+  const { data, error, reload } = useCall('GET /grants', { query: {} }, [Math.floor(now.value / REFRESH_MS)]);
   const [asked, setAsked] = useState<GrantInfo | null>(null);
   const [notes, setNotes] = useState<string[]>([]);
   const revoke = async ({ stack, kind, name }: GrantInfo) => {

@@ -2,7 +2,7 @@
 
 import { useState } from 'preact/hooks';
 import type { UserInfo } from '../../../../../protocol/base/contract/users.ts';
-import { call } from '../../connection/index.ts';
+import { call, freshness } from '../../connection/index.ts';
 import {
   Button,
   type Column,
@@ -12,17 +12,21 @@ import {
   Loading,
   listed,
   Notice,
+  now,
   Page,
   Section,
   Sentence,
+  State,
   Table,
   useCall,
 } from '../../parts/index.ts';
-import { Grants } from './grants.tsx';
+import { Grants, REFRESH_MS } from './grants.tsx';
+
+const hasExpired = ({ expiresAt }: UserInfo): boolean => Date.parse(expiresAt ?? '') <= now.value;
 
 const COLUMNS: Column<UserInfo>[] = [
   { title: 'User', cell: ({ name }) => <strong>{name}</strong> },
-  { title: 'Role', cell: ({ role }) => role },
+  { title: 'Role', cell: (user) => (hasExpired(user) ? <State tone="warn">expired</State> : user.role) },
   { title: 'Stacks', cell: ({ role, stacks }) => (role === 'admin' ? 'all' : stacks.join(', ')) },
   {
     title: 'Domains and folders',
@@ -34,16 +38,17 @@ const COLUMNS: Column<UserInfo>[] = [
 ];
 
 export function Screen() {
-  const { data, error, reload } = useCall('GET /users', {});
+  const { data, error, reload } = useCall('GET /users', {}, [Math.floor(now.value / REFRESH_MS)]);
   const [asked, setAsked] = useState<string | null>(null);
-  const [late, setLate] = useState<string[]>([]);
+  const [removed, setRemoved] = useState({ name: '', unconfirmed: [] as string[] });
+  const late = removed.unconfirmed
+    .filter((host) => freshness.value?.silent.includes(host))
+    .map(
+      (host) => `${removed.name} may still be able to log in to ${host} until that host receives the change`,
+    );
   const remove = async (name: string) => {
     const answer = await call('DELETE /users/:name', { params: { name } });
-    setLate(
-      answer.data.unconfirmed.map(
-        (host) => `${name} may still be able to log in to ${host} until that host receives the change`,
-      ),
-    );
+    setRemoved({ name, unconfirmed: answer.data.unconfirmed });
     reload();
   };
   const button = ({ name }: UserInfo) => (

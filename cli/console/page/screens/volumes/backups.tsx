@@ -7,7 +7,7 @@ import type { BackupInfo } from '../../../../../protocol/base/contract/backups.t
 import { describeBackups, truncateToSeconds } from '../../../../../protocol/base/formats/backups.ts';
 import { formatBytes } from '../../../../../protocol/base/text/bytes.ts';
 import { shortList } from '../../../../../protocol/base/text/few-of.ts';
-import { stream } from '../../connection/index.ts';
+import { beginOperation } from '../../connection/operation.ts';
 import {
   Age,
   Button,
@@ -22,7 +22,6 @@ import {
   type Tone,
   useCall,
 } from '../../parts/index.ts';
-import { untilFirstStep } from './first-step.ts';
 
 const REFRESH_MS = 3_000;
 
@@ -36,7 +35,7 @@ const TONES: Record<BackupInfo['state'], Tone> = {
 
 /** Resolves once the request is stored. The table shows the outcome. */
 const begin = (name: string): Promise<void> =>
-  untilFirstStep((listener) => stream('POST /backups/:name/run', { params: { name }, body: {} }, listener));
+  beginOperation('POST /backups/:name/run', { params: { name }, body: {} });
 
 function supersededRemarks(backups: BackupInfo['backups']): string[] {
   const times = backups.flatMap(({ at, dataAt = at, isSuperseded, supersededFor }) =>

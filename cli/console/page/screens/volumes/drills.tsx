@@ -1,9 +1,9 @@
 /** The drills of stacks: the last result, and a button that runs one now. */
-import { signal } from '@preact/signals';
+
 import { useState } from 'preact/hooks';
 import type { DrillInfo } from '../../../../../protocol/base/contract/clones.ts';
 import { describeDrill } from '../../../../../protocol/base/words/clones.ts';
-import { stream } from '../../connection/index.ts';
+import { beginOperation } from '../../connection/operation.ts';
 import {
   Age,
   Button,
@@ -17,26 +17,12 @@ import {
   Table,
   useCall,
 } from '../../parts/index.ts';
-import { untilFirstStep } from './first-step.ts';
+import { isRunningOn, type Operation, OperationNotice, useOperations } from '../../parts/operations.tsx';
 
 const REFRESH_MS = 3_000;
 
-/** The stacks whose drills this tab has begun, until they end. */
-const running = signal<readonly string[]>([]);
-
-/** Resolves at the first step. The table shows the outcome. */
-function begin(stack: string): Promise<void> {
-  running.value = [...running.value, stack];
-  return untilFirstStep(
-    (listener) => stream('POST /stacks/:stack/drill', { params: { stack }, body: {} }, listener),
-    () => {
-      running.value = running.value.filter((one) => one !== stack);
-    },
-  );
-}
-
-function Result({ stack, last }: DrillInfo) {
-  if (running.value.includes(stack)) return <State tone="busy">running</State>;
+function Result({ last, isRunning }: DrillInfo & { isRunning: boolean }) {
+  if (isRunning) return <State tone="busy">running</State>;
   if (!last) return <State tone="idle">new</State>;
   return (
     <>
@@ -48,9 +34,9 @@ function Result({ stack, last }: DrillInfo) {
   );
 }
 
-const columnsOf = (ask: (stack: string) => void): Column<DrillInfo>[] => [
+const columnsOf = (ask: (stack: string) => void, running: Operation[]): Column<DrillInfo>[] => [
   { title: 'Drill of', cell: ({ stack }) => <a href={links.stack(stack)}>{stack}</a> },
-  { title: 'Result', cell: (one) => <Result {...one} /> },
+  { title: 'Result', cell: (one) => <Result {...one} isRunning={isRunningOn(running, one.stack)} /> },
   { title: 'Last', cell: ({ last }) => (last ? <Age at={last.at} /> : 'never') },
   { title: 'Next', isMinor: true, cell: ({ next }) => next && new Date(next).toLocaleString() },
   {
@@ -60,7 +46,7 @@ const columnsOf = (ask: (stack: string) => void): Column<DrillInfo>[] => [
       <Button
         changes="admin"
         aria-label={`Drill now: ${stack}`}
-        disabled={running.value.includes(stack)}
+        disabled={isRunningOn(running, stack)}
         onClick={() => ask(stack)}
       >
         Drill now
@@ -72,18 +58,26 @@ const columnsOf = (ask: (stack: string) => void): Column<DrillInfo>[] => [
 /** Without `stack` the table has all stacks. */
 export function Drills({ stack }: { stack?: string }) {
   const [asked, setAsked] = useState<string | null>(null);
-  const { data = [] } = useCall('GET /drills', {}, [Math.floor(now.value / REFRESH_MS), running.value]);
+  const running = useOperations('drill').filter(
+    ({ state, about }) => state === 'running' && (stack ?? about.name) === about.name,
+  );
+  const { data = [] } = useCall('GET /drills', {}, [Math.floor(now.value / REFRESH_MS), running.length]);
   const rows = data.filter((one) => (stack ?? one.stack) === one.stack);
   if (rows.length === 0) return null;
   return (
     <Section title="Drills">
-      <Table label="Drills" rows={rows} keyOf={(one) => one.stack} columns={columnsOf(setAsked)} />
+      {running.map((one) => (
+        <OperationNotice key={one.id} operation={one} />
+      ))}
+      <Table label="Drills" rows={rows} keyOf={(one) => one.stack} columns={columnsOf(setAsked, running)} />
       {asked !== null && (
         <Confirm
           title={`Drill ${asked}`}
           verb="Run a drill"
           command={['shoal', 'drill', asked]}
-          run={() => begin(asked)}
+          run={() =>
+            beginOperation('POST /stacks/:stack/drill', { params: { stack: asked }, body: {} }, true)
+          }
           onClose={() => setAsked(null)}
         >
           <p>

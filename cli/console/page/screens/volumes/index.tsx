@@ -14,6 +14,7 @@ import {
 } from '../../../../../protocol/base/words/volume-copies.ts';
 import { describeVolumeCopy, longPauseWarning } from '../../../../../protocol/base/words/volume-info.ts';
 import { mesh } from '../../connection/index.ts';
+import { changeQuery } from '../../frame/links.ts';
 import {
   Age,
   Button,
@@ -31,10 +32,10 @@ import {
   useCall,
 } from '../../parts/index.ts';
 import { OnlyNamed, ServiceLinks } from '../../parts/named.tsx';
+import { isRunningOn, OperationNotice, useOperations } from '../../parts/operations.tsx';
 import { Backups } from './backups.tsx';
 import { Drills } from './drills.tsx';
-import { MoveDialog, MoveNotices } from './move.tsx';
-import { moves } from './moves.ts';
+import { MoveDialog } from './move.tsx';
 import { BackupState, type Protection, useProtection } from './protection.tsx';
 import { RecoverButton } from './recover.tsx';
 import { RestoreNotices } from './restore.tsx';
@@ -47,6 +48,9 @@ interface Row {
   standby?: StandbyListRow;
   size?: number | null | undefined;
   isFirst: boolean;
+  isMoving?: boolean;
+  /** the row stands for what an unfinished move has copied to this host */
+  partial?: NonNullable<VolumeInfo['partialMoves']>[number];
   /** only where this row stands for all copies of its volume: the number of the others */
   others?: number;
 }
@@ -70,19 +74,24 @@ const standbyRowsOf = (volume: VolumeInfo, measured: VolumeInfo | undefined): Ro
     return { volume, standby, size: found?.bytes, isFirst: false };
   });
 
-function CopyState({ volume, copy, standby }: Row) {
+function CopyState({ volume, copy, standby, partial, isMoving }: Row) {
+  if (partial)
+    return (
+      <State tone="idle">partial copy of a move, kept until {new Date(partial.until).toLocaleString()}</State>
+    );
   if (standby) return <StandbyState volume={volume} line={standby} />;
   if (volume.lostOn !== undefined) return <State tone="bad">lost: waiting for a restore</State>;
   if (!copy) return <State tone="idle">not created yet</State>;
-  if (copy.isUsed && moves.value[volume.name]?.outcome === null) return <State tone="busy">moving</State>;
+  if (copy.isUsed && isMoving) return <State tone="busy">moving</State>;
   const isNeeded = copy.isUsed && volume.usedBy.length > 0;
   const isAway = copy.state !== 'alive' || copy.isMissing;
+  const { lastPause: _, ...withoutPause } = volume;
   const warning = copy.isUsed && longPauseWarning(volume);
   const deletion = describeDeletion(volume, copy);
   const tone = isAway && isNeeded ? 'bad' : isAway || warning ? 'warn' : isNeeded ? 'ok' : 'idle';
   return (
     <>
-      <State tone={tone}>{describeVolumeCopy(volume, copy) || 'in use'}</State>
+      <State tone={tone}>{describeVolumeCopy(withoutPause, copy) || 'in use'}</State>
       {warning && <div class="muted">{warning}</div>}
       {deletion && (
         <div class="muted">
@@ -136,8 +145,8 @@ const columnsOf = (
   },
   {
     title: 'Host',
-    cell: ({ volume, copy, standby }) => {
-      const host = standby ? standby.copy?.host : (copy?.host ?? volume.host);
+    cell: ({ volume, copy, standby, partial }) => {
+      const host = standby ? standby.copy?.host : ((partial ?? copy)?.host ?? volume.host);
       return host && <a href={links.host(host)}>{host}</a>;
     },
   },
@@ -178,7 +187,7 @@ const columnsOf = (
         <Button
           changes
           aria-label={`Move ${row.volume.name}`}
-          disabled={moves.value[row.volume.name]?.outcome === null}
+          disabled={row.isMoving}
           onClick={() => move(row.volume.name)}
         >
           Move
@@ -189,8 +198,11 @@ const columnsOf = (
   },
 ];
 
+const keyOf = ({ volume, copy, standby, partial }: Row): string =>
+  [volume.name, copy?.hostId, standby && 'standby', standby?.copy?.hostId, partial?.hostId].join('/');
+
 export function Screen({ query }: ScreenProps) {
-  const [measuredAt, setMeasuredAt] = useState<number | null>(null);
+  const [measuredAt, setMeasuredAt] = useState(() => (query.has('sizes') ? Date.now() : null));
   const [moved, setMoved] = useState<string | null>(null);
   const sizes = useCall('GET /volumes', measuredAt === null ? null : { query: { sizes: true } }, [
     measuredAt,
@@ -201,18 +213,25 @@ export function Screen({ query }: ScreenProps) {
     name === null ? !isListedUnderOriginal(volume, all) : [volume.name, volume.aside?.of].includes(name),
   );
   const measured = new Map(sizes.data?.map((volume) => [volume.name, volume]));
-  const asked = useStandbyDetails(volumes);
+  const moves = useOperations('move').filter(({ about }) => name === null || about.name === name);
+  const asked = useStandbyDetails(volumes, moves.map(({ state }) => state).join());
   const protectionOf = useProtection();
   function shownRows(volume: VolumeInfo): Row[] {
-    const rows = rowsOf(volume, measured.get(volume.name));
-    if (name !== null) return [...rows, ...standbyRowsOf(volume, measured.get(volume.name))];
+    const isMoving = isRunningOn(moves, volume.name);
+    const rows = rowsOf(volume, measured.get(volume.name)).map((row) => ({ ...row, isMoving }));
+    const partials = (volume.partialMoves ?? []).map((partial) => ({ volume, partial, isFirst: false }));
+    if (name !== null) return [...rows, ...partials, ...standbyRowsOf(volume, measured.get(volume.name))];
     // A global service uses a copy on each host.
     const used = rows.filter(({ isFirst, copy }) => isFirst || copy?.isUsed);
     return used.map((row) => (row.isFirst ? { ...row, others: otherCopyCount(volume, all) } : row));
   }
   const toMove = all.find((volume) => volume.name === moved);
+  function measureNow(): void {
+    setMeasuredAt(Date.now());
+    changeQuery({ sizes: true });
+  }
   const measure = (
-    <Button disabled={sizes.isLoading} onClick={() => setMeasuredAt(Date.now())}>
+    <Button disabled={sizes.isLoading} onClick={measureNow}>
       {sizes.isLoading ? 'Measuring…' : 'Measure sizes'}
     </Button>
   );
@@ -224,7 +243,9 @@ export function Screen({ query }: ScreenProps) {
   return (
     <Page title="Volumes" actions={all.length > 0 && measure}>
       <OnlyNamed name={name} all={links.volumes()} />
-      <MoveNotices />
+      {moves.map((one) => (
+        <OperationNotice key={one.id} operation={one} />
+      ))}
       <RestoreNotices volumes={volumes} />
       {sizes.error && <Failed error={sizes.error} retry={sizes.reload} />}
       <Section
@@ -241,9 +262,7 @@ export function Screen({ query }: ScreenProps) {
         <Table
           label="Copies of volumes"
           rows={volumes.map(asked).flatMap(shownRows)}
-          keyOf={({ volume, copy, standby }) =>
-            `${volume.name}/${standby ? `standby/${standby.copy?.hostId}` : copy?.hostId}`
-          }
+          keyOf={keyOf}
           columns={columnsOf(sizes.data !== undefined, setMoved, protectionOf)}
           empty={
             <Empty title={name === null ? 'No service has a volume yet' : 'No volume has this name'}>

@@ -1,12 +1,12 @@
-/** Asks before a volume moves, and shows how far its move is. */
+/** Asks before a volume moves. */
+
 import { useState } from 'preact/hooks';
 import type { VolumeInfo } from '../../../../../protocol/base/contract/volume-info.ts';
 import { saveBeforeDeleteAdvice } from '../../../../../protocol/base/words/volume-info.ts';
-import { call, mesh } from '../../connection/index.ts';
-import { Button, Confirm, Field, listed, messageOf, Notice, Sentence } from '../../parts/index.ts';
-import { BandwidthField, limitFlags } from './bandwidth.tsx';
-import { beginMove, forgetMove, type Move, moves } from './moves.ts';
-import './volumes.css';
+import { mesh } from '../../connection/index.ts';
+import { beginOperation } from '../../connection/operation.ts';
+import { ConfirmPlanned, Field, listed, Notice, Sentence } from '../../parts/index.ts';
+import { BandwidthField, limitBody, limitFlags } from './bandwidth.tsx';
 
 export function MoveDialog({ volume, onClose }: { volume: VolumeInfo; onClose: () => void }) {
   const { name, host, hostId, usedBy, copies, isRemote } = volume;
@@ -18,12 +18,18 @@ export function MoveDialog({ volume, onClose }: { volume: VolumeInfo; onClose: (
   const other = copies.find((copy) => copy.host === to);
   const isReady = hosts.some((one) => one.name === to);
   return (
-    <Confirm
+    <ConfirmPlanned
+      route="POST /volumes/:volume/move/plan"
+      input={isReady ? { params: { volume: name }, body: { to } } : null}
       title={`Move ${name}`}
       verb="Move the volume"
       command={['shoal', 'volume', 'move', name, '--to', to || 'HOST', ...limitFlags(limit)]}
-      run={() => beginMove(name, to, limit)}
-      isReady={isReady}
+      run={() =>
+        beginOperation('POST /volumes/:volume/move', {
+          params: { volume: name },
+          body: { to, ...limitBody(limit) },
+        })
+      }
       onClose={onClose}
     >
       {hosts.length === 0 ? (
@@ -40,9 +46,8 @@ export function MoveDialog({ volume, onClose }: { volume: VolumeInfo; onClose: (
       {hosts.length > 0 && <BandwidthField limit={limit} onChange={setLimit} />}
       {usedBy.length > 0 && (
         <p>
-          The files are copied while the tasks of {listed(usedBy)} run. <strong>Then the tasks stop</strong>,
-          the last changes are copied, and the tasks start on {to || 'the new host'}. Their other volumes move
-          with them.
+          The files are copied while the tasks of {listed(usedBy)} run, together with their other volumes.
+          They stop only for the last changes.
         </p>
       )}
       {!isRemote && (
@@ -60,51 +65,6 @@ export function MoveDialog({ volume, onClose }: { volume: VolumeInfo; onClose: (
           )}
         </Notice>
       )}
-    </Confirm>
+    </ConfirmPlanned>
   );
 }
-
-function headline(volume: string, { to, outcome }: Move): string {
-  if (outcome === 'moved') return `Moved ${volume} to ${to}.`;
-  if (outcome) return `The move of ${volume} to ${to}: ${outcome.message}`;
-  return `Moving ${volume} to ${to}…`;
-}
-
-function MoveNotice({ volume, move }: { volume: string; move: Move }) {
-  const { operation, outcome, messages, progress } = move;
-  const [refusal, setRefusal] = useState('');
-  const cancel = () =>
-    call('POST /operations/:operation/cancel', { params: { operation } }).catch((error) =>
-      setRefusal(messageOf(error)),
-    );
-  return (
-    <Notice tone={outcome === null ? 'busy' : outcome === 'moved' ? 'ok' : 'bad'}>
-      <div class="move">
-        <div>
-          {[headline(volume, move), ...messages, ...(outcome === null ? [...progress, refusal] : [])]
-            .filter(Boolean)
-            .map((text) => (
-              <p key={text}>
-                <Sentence text={text} />
-              </p>
-            ))}
-        </div>
-        {outcome === null ? (
-          <Button changes onClick={cancel}>
-            Cancel the move
-          </Button>
-        ) : (
-          <Button kind="quiet" icon="close" aria-label="Dismiss" onClick={() => forgetMove(volume)} />
-        )}
-      </div>
-    </Notice>
-  );
-}
-
-export const MoveNotices = () => (
-  <>
-    {Object.entries(moves.value).map(
-      ([volume, move]) => move && <MoveNotice key={move.operation} volume={volume} move={move} />,
-    )}
-  </>
-);

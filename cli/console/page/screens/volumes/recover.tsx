@@ -10,7 +10,7 @@ import { Fixes } from '../../parts/fixes.tsx';
 import { Button, Dialog } from '../../parts/index.ts';
 import { RecoverStackButton } from '../../parts/recovery.tsx';
 import { homeState, isUsable, type ProtectionProps } from './protection.tsx';
-import { isRestoring, RestoreDialog } from './restore.tsx';
+import { RestoreDialog } from './restore.tsx';
 
 function isLost(volume: VolumeInfo): boolean {
   if (volume.usedBy.length === 0) return false;
@@ -59,7 +59,6 @@ export function RecoverButton({ volume, protection }: ProtectionProps) {
       <Button
         changes={backup ? 'admin' : false}
         aria-label={`${verb} ${volume.name}`}
-        disabled={isRestoring(volume.name)}
         onClick={() => setOpen(true)}
       >
         {verb}

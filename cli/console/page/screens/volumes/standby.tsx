@@ -8,19 +8,28 @@ import { now, State, useCall } from '../../parts/index.ts';
 const ASK_EVERY_MS = 5_000;
 
 /**
- * Polls for the age of each standby and the last pause. Only the hosts know them, so the state stream lacks
+ * Polls for the age of each standby, the last pause and partial copies, also when `moves` changes. Only the
+ * hosts know them, so the state stream lacks
  * them.
  */
-export function useStandbyDetails(volumes: readonly VolumeInfo[]): (volume: VolumeInfo) => VolumeInfo {
+export function useStandbyDetails(
+  volumes: readonly VolumeInfo[],
+  moves = '',
+): (volume: VolumeInfo) => VolumeInfo {
   const hasStandby = volumes.some(({ standby }) => standby);
   const { data } = useCall('GET /volumes', volumes.length > 0 ? {} : null, [
-    volumes.length > 0,
+    moves,
     hasStandby && Math.floor(now.value / ASK_EVERY_MS),
   ]);
   return (volume) => {
     const asked = data?.find(({ name, hostId }) => name === volume.name && hostId === volume.hostId);
-    const { standby, lastPause } = asked ?? {};
-    return { ...volume, ...(volume.standby && standby && { standby }), ...(lastPause && { lastPause }) };
+    const { standby, lastPause, partialMoves = [] } = asked ?? {};
+    return {
+      ...volume,
+      partialMoves,
+      ...(volume.standby && standby && { standby }),
+      ...(lastPause && { lastPause }),
+    };
   };
 }
 
