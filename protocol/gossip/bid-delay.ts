@@ -29,7 +29,7 @@ export function onFloodConfirmed(state: State, from: HostId, { seqs, unopposed }
     if (isProgress) sent.progressAt = state.now;
     if (!isConfirmed) continue;
     sent.heard.set(from, { unopposed: new Set(unopposed) });
-    addSample(state, state.now - sent.at);
+    if (!sent.late?.has(from)) addSample(state, state.now - sent.at);
   }
 }
 
@@ -50,6 +50,11 @@ export const isConfirmedBy = ({ gossip }: State, row: Row, host: HostId): boolea
 /** True if this own row has left in a flood, and the host has not confirmed it. */
 export const isUnconfirmedBy = ({ gossip }: State, row: Row, host: HostId): boolean =>
   floodOf(gossip, row)?.heard.has(host) === false;
+
+export function noteSentLate({ gossip }: State, row: Row, host: HostId): void {
+  const sent = floodOf(gossip, row);
+  if (sent) sent.late = new Set(sent.late).add(host);
+}
 
 /**
  * True while one of `hosts` is a neighbour and has not confirmed this own row. An earlier bid of that

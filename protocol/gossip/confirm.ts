@@ -6,7 +6,7 @@ import { hasWon, isBidding, isReleased } from '../rows/records/claim.ts';
 import { isKindOnDisk } from '../rows/records/index.ts';
 import { type Row, rowKey } from '../rows/records/row.ts';
 import { bodyByOrigin, claimsOfOrigin, entriesOf, entryOf } from '../rows/records/table.ts';
-import { isUnconfirmedBy } from './bid-delay.ts';
+import { isUnconfirmedBy, noteSentLate } from './bid-delay.ts';
 import { chunkRows } from './spread.ts';
 
 /**
@@ -50,6 +50,7 @@ export function sendOpenBids(state: State, to: HostId): void {
   const bids = claimsOfOrigin(state.table, state.self)
     .filter(({ row, body }) => isBidding(body) && isUnconfirmedBy(state, row, to))
     .map(({ row }) => row);
+  for (const bid of bids) noteSentLate(state, bid, to);
   sendAsFlood(state, to, bids);
 }
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { HostId } from '../../../../protocol/base/identity.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { bidDelayMs, earliestBidDelayEnd, onFloodConfirmed } from '../../../../protocol/gossip/bid-delay.ts';
-import { confirmStoredRows } from '../../../../protocol/gossip/confirm.ts';
+import { confirmStoredRows, sendOpenBids } from '../../../../protocol/gossip/confirm.ts';
 import { claimsOfHost } from '../../../../protocol/membership/verdict/endpoints.ts';
 import { CLAIM_PHASE } from '../../../../protocol/rows/records/claim.ts';
 import { command, type Mesh, runFor, runUntilTrue, serviceSpec, stateOf } from '../../../../sim/mesh/mesh.ts';
@@ -54,6 +54,25 @@ describe('a bid that nobody opposes', () => {
     onFloodConfirmed(state, c, { ...stored, ...(unopposed && { unopposed }) });
     expect(earliestBidDelayEnd(state, bid, [b, c]) - state.now).toBeCloseTo(moreMs);
   });
+});
+
+it('takes no sample from a host that has got the bid only when it connected', () => {
+  const mesh = readyMesh(3);
+  mesh.net.paths.delayMs = 100;
+  order(mesh);
+  while (ownClaims(mesh).length === 0) runFor(mesh, 1);
+  const { host, row } = ownClaims(mesh)[0]!;
+  const state = stateOf(host);
+  const [late, other] = [...state.gossip.peers.keys()];
+  state.gossip.floods = [{ seqs: new Set([row.seq]), at: 0, heard: new Map() }];
+  state.gossip.storeTimes = [];
+  sendOpenBids(state, late!);
+  const samples = [late!, other!].map((from) => {
+    onFloodConfirmed(state, from, { type: 'stored', epoch: 1, seqs: [row.seq] });
+    return state.gossip.storeTimes.length;
+  });
+  expect(samples).toEqual([0, 1]);
+  expect(state.gossip.floods[0]!.heard.size).toBe(2);
 });
 
 describe('in a mesh whose hosts are not all linked', () => {
