@@ -11,6 +11,7 @@ import type { EngineEvent } from '../../../protocol/base/engine.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
 import { shoalCommand } from '../../../protocol/base/text/shell-word.ts';
+import { bindDeviceOf } from '../../../protocol/model/services/options/mounts.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
 import type { VolumeShape } from '../../drivers/engine/contract.ts';
 import { type Engine, VolumeInUse } from '../../drivers/engine/engine.ts';
@@ -141,10 +142,11 @@ function arrivalList(engine: Engine, file: string, note: Note) {
     if (isTaken || busy.has(volume) || entries.has(volume))
       throw new Error(`another copy into ${volume} has not finished yet: try again`);
     const book = engine.folders?.book;
+    const bound = bindDeviceOf(shape?.made) ?? volume;
     // The disk would hide the new files when it comes back (rule D25).
-    if (book?.isBare(volume))
+    if (book?.isBare(bound))
       throw new Error(
-        `${volume} is on a mount point with nothing mounted: mount its disk, or run \`${shoalCommand('volume', 'accept', volume)}\` first`,
+        `${bound} is on a mount point with nothing mounted: mount its disk, or run \`${shoalCommand('volume', 'accept', bound)}\` first`,
       );
     busy.add(volume);
     try {
@@ -161,7 +163,7 @@ function arrivalList(engine: Engine, file: string, note: Note) {
         store(volume, { stage, real, places });
       };
       const finish = async (isWhole: boolean): Promise<void> => {
-        if (isWhole && book?.knows(volume)) tryOr(undefined, () => book.accept(volume));
+        if (isWhole && book?.knows(bound)) tryOr(undefined, () => book.accept(bound));
         await tidy(volume, { stage: isWhole ? 'whole' : stage, real, places });
         if (ends.get(volume) === promise) ends.delete(volume);
         resolve(isWhole);
