@@ -2,15 +2,21 @@
  * The law of a host that returns after a recovery (rule D5): an alert names each volume that has newer data
  * there, and the printed commands bring that data back.
  */
-import { expect, it } from 'vitest';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import type { FailoverPlan } from '../../../protocol/base/contract/failovers.ts';
 import { hash32 } from '../../../protocol/base/random.ts';
+import { formatUtc } from '../../../protocol/base/words/volume-info.ts';
+import { volumeHome } from '../../../protocol/model/volumes/home.ts';
 import { listProblems } from '../../../protocol/views/problems/index.ts';
 import { boot } from '../../../sim/machine/host.ts';
 import { fakeFileTimes } from './fakes/file-times.ts';
 import { fakeMachine } from './fakes/machine.ts';
-import { play, pullPlug } from './mesh.ts';
-import { orderOf } from './paste.ts';
+import { kill, play, pullPlug } from './mesh.ts';
+import { commandsIn, orderOf } from './paste.ts';
 import { seeds } from './pasts.ts';
+import { wallOf } from './sequences/oracle.ts';
 import { threeVolumes, VOLUMES } from './three-volumes.ts';
 
 fakeMachine();
@@ -89,4 +95,81 @@ it('announces its data also if a recovery has taken set-aside data', async () =>
   expect(scene.homeOf('crm_db')).toBe(spare);
   const commands = await goBack(scene);
   expect(VOLUMES.map(inUse), `${commands}`).toEqual(before);
+});
+
+describe('an undo that takes along a volume without a standby', () => {
+  const volume = 'crm_queue';
+  const undo = ({ mesh }: Scene, force = false) =>
+    mesh.order<FailoverPlan>('POST /failovers/:stack', { action: 'undo', force }, params);
+
+  async function backedUp(): Promise<Scene> {
+    const scene = await threeVolumes(1, 4, [5_000, 0, 0], true);
+    await scene.gather();
+    await scene.mesh.backUp('crm');
+    await play(scene.bed, 10_000);
+    return scene;
+  }
+
+  it('needs --force while a container has that volume on a host without an agent', async () => {
+    const scene = await backedUp();
+    const former = scene.homeOf(volume)!.host;
+    await recoverAndReturn(scene);
+    const apart = scene.live().find((one) => one.host !== former && one !== scene.homeOf('crm_db'))!;
+    if (scene.homeOf(volume) !== apart) await scene.move(volume, apart);
+    kill(scene.bed, apart);
+    await play(scene.bed, 30_000);
+    await expect(undo(scene)).rejects.toThrow(`${apart.host.name} may still be writing`);
+    expect(volumeHome(scene.mesh.state(), 'crm_db')).not.toBe(former.id);
+    await undo(scene, true);
+    expect(volumeHome(scene.mesh.state(), volume)).toBe(former.id);
+  });
+
+  it('is refused if that copy is missing', async () => {
+    const scene = await backedUp();
+    const { root } = scene.homeOf(volume)!.docker;
+    await recoverAndReturn(scene);
+    rmSync(join(root, volume), { recursive: true });
+    await expect(undo(scene)).rejects.toThrow(`${volume} is missing on its host`);
+  });
+
+  it('announces the writes to it from before the failover, and the way back to them', async () => {
+    const scene = await backedUp();
+    const { mesh, bed, inUse } = scene;
+    const home = scene.homeOf(volume)!;
+    pullPlug(bed, home);
+    await play(bed, 60_000);
+    await mesh.order('POST /volumes/:volume/restore', {}, { volume });
+    const writtenAt = formatUtc(wallOf(bed));
+    scene.write();
+    await play(bed, 60_000);
+    await mesh.order('POST /stacks/:stack/recover', {}, params);
+    boot(home.host);
+    await play(bed, 30_000);
+    const present = inUse(volume);
+    const { cost, notes } = await undo(scene);
+    expect(/since (.+? UTC)/.exec(cost)![1]! <= writtenAt, cost).toBe(true);
+    expect(inUse(volume)).not.toEqual(present);
+    const back = orderOf(commandsIn(notes.join()).find((command) => command.includes(volume))!);
+    await mesh.order(back.route, back.body as object, back.params);
+    expect(inUse(volume)).toEqual(present);
+  });
+
+  it('leaves out a copy that was forgotten before, also after a later move', async () => {
+    const scene = await backedUp();
+    const { mesh, bed, homeOf, live, move } = scene;
+    const home = homeOf(volume)!;
+    const others = live().filter((one) => one !== home);
+    await move('crm_db', others[0]!);
+    pullPlug(bed, home);
+    await play(bed, 60_000);
+    await mesh.order('POST /volumes/:volume/forget', { host: home.host.name }, { volume });
+    boot(home.host);
+    await play(bed, 30_000);
+    await move('crm_db', home);
+    await play(bed, 60_000);
+    await recoverAndReturn(scene);
+    await move(volume, others.find((one) => one !== homeOf(volume))!);
+    const { volumes } = await undo(scene);
+    expect(volumes.map(({ name }) => name)).not.toContain(volume);
+  });
 });

@@ -102,8 +102,8 @@ async function undo(
   isForced: boolean,
 ): Promise<ApiAnswer<FailoverPlan>> {
   const stack = stackIn(request);
-  const { asides } = orFail(readState(request, (state) => planUndoFailover(state, stack)));
-  const names = asides.map(({ name }) => name);
+  const { asides, copies } = orFail(readState(request, (state) => planUndoFailover(state, stack)));
+  const names = [...asides.map(({ name }) => name), ...copies];
   const [asked] = await askVolumes(memberOf(request), [asides[0]!.host], LOOK_MS, names, {
     isMeasured: false,
   });

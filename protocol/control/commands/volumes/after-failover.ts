@@ -1,15 +1,16 @@
 /** Keeps or undoes the failover of a stack (rules D28, D31). */
 
 import { forcedFailoverWarning } from '../../../auction/standby/fail-over.ts';
-import { recordVolumeRewinds } from '../../../auction/standby/older-data.ts';
+import { recordVolumeRewinds, type VolumeRewind } from '../../../auction/standby/older-data.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { FailoverPlan } from '../../../base/contract/failovers.ts';
 import { failure } from '../../../base/failures/errors.ts';
+import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
 import { shoalCommand } from '../../../base/text/shell-word.ts';
 import { hlcWall } from '../../../base/time.ts';
 import { formatUtc } from '../../../base/words/volume-info.ts';
-import { hostName, hostState } from '../../../membership/verdict/view.ts';
+import { hostArgument, hostName, hostState } from '../../../membership/verdict/view.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import {
   closeAbandonedWrites,
@@ -27,11 +28,17 @@ import {
 } from '../../../model/volumes/aside.ts';
 import { describeLostWrites, isFailoverUndoable, stackOfFailover } from '../../../model/volumes/failovers.ts';
 import { handoverWarnings, whyTwoWriters } from '../../../model/volumes/handover.ts';
-import { copyLeftBehindAt, homeChosenAt, lastFailoverStamp, writeHome } from '../../../model/volumes/home.ts';
+import {
+  copyLeftBehindAt,
+  homeChosenAt,
+  lastFailoverStamp,
+  volumeHome,
+  writeHome,
+} from '../../../model/volumes/home.ts';
 import { volumeLabel } from '../../../model/volumes/of-slot.ts';
 import { partialRevertWarnings, setAsideOriginAndTime } from '../../../model/volumes/way-back.ts';
 import { olderDataWarnings } from '../../../views/queries/lost-jobs.ts';
-import { failOverToSetAside, whyNotRevertible } from './aside.ts';
+import { failOverToSetAside, refuseTwoWriters, whyNotRevertible } from './aside.ts';
 import { stackHasNoneRefusal } from './failover.ts';
 import { requestFreshBackups } from './renew-backups.ts';
 
@@ -154,6 +161,21 @@ function formerData(state: State, stack: string): FormerData | Failure {
   return why === undefined ? { asides, copies } : failure('BUSY', why);
 }
 
+const rewindsOf = (state: State, copies: readonly string[], host: HostId): VolumeRewind[] =>
+  copies.map((volume) => ({ volume, since: copyLeftBehindAt(state, volume, host) }));
+
+/** Says where an undo leaves the data that is in use. */
+function presentDataNotes(state: State, { asides, copies }: FormerData): string[] {
+  const which = copies.length > 0 ? ` of ${asides.map(({ of }) => volumeLabel(state, of)).join(', ')}` : '';
+  const staying = copies.flatMap((volume) => {
+    const home = volumeHome(state, volume);
+    if (home === null) return [];
+    const use = shoalCommand('volume', 'use', volume, hostArgument(state, home));
+    return `the present data of ${volumeLabel(state, volume)} stays on ${hostName(state, home)}: \`${use}\` goes back to it`;
+  });
+  return [`the present data${which} is set aside, and nothing is deleted`, ...staying];
+}
+
 export function planUndoFailover(
   state: State,
   stack: string,
@@ -164,7 +186,9 @@ export function planUndoFailover(
   const { host } = asides[0]!;
   const there = hostName(state, host);
   const names = [...asides.map(({ of }) => of), ...copies].sort();
-  const since = Math.min(...asides.map(({ takeover = 0 }) => hlcWall(takeover)));
+  const rewinds = rewindsOf(state, copies, host);
+  const takeovers = asides.map(({ takeover = 0 }) => hlcWall(takeover));
+  const since = Math.min(...takeovers, ...rewinds.map((one) => one.since));
   const why = whyTwoWriters(state, names, host);
   const labels = names.map((name) => volumeLabel(state, name));
   const loss = `${stack} goes back to its data on ${there}, and loses the writes since ${formatUtc(since)}, in ${labels.join(', ')}`;
@@ -172,13 +196,13 @@ export function planUndoFailover(
     cost: [
       loss,
       ...partialRevertWarnings(state, names),
-      ...olderDataWarnings(state, asides.map(setAsideOriginAndTime)),
+      ...olderDataWarnings(state, [...asides.map(setAsideOriginAndTime), ...rewinds]),
     ].join('; '),
     danger: why === null ? null : forcedFailoverWarning(state, why, host),
     volumes: names.map((name) => ({ name, host: there })),
     setAside: [],
     notes: [
-      'the present data is set aside, and nothing is deleted',
+      ...presentDataNotes(state, former),
       ...(why === null ? handoverWarnings(state, names, host) : []),
     ],
   };
@@ -189,10 +213,11 @@ export function undoFailover(state: State, stack: string, isForced: boolean): Fa
   const planned = planUndoFailover(state, stack);
   if (isFailure(planned)) return planned;
   const { plan, asides, copies } = planned;
-  const refusal = failOverToSetAside(state, asides, isForced);
-  if (refusal) return refusal;
   const { host } = asides[0]!;
-  const rewinds = copies.map((volume) => ({ volume, since: copyLeftBehindAt(state, volume, host) }));
+  const guarded = isForced ? [] : copies.map((of) => ({ of, host }));
+  const refusal = refuseTwoWriters(state, guarded) ?? failOverToSetAside(state, asides, isForced);
+  if (refusal) return refusal;
+  const rewinds = rewindsOf(state, copies, host);
   for (const volume of copies) {
     closeAbandonedWrites(state, volume, host);
     recordAbandonedCopy(state, volume);

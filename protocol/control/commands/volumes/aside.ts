@@ -143,7 +143,10 @@ export function revertToSetAside(
   return { volumes, host: [...byHost.keys()].map((host) => hostName(state, host)).join(' and '), notes };
 }
 
-function refuseTwoWriters(state: State, all: readonly SetAsideVolume[]): Failure | null {
+/** A volume, and the host that is to become its primary. */
+type Target = Pick<SetAsideVolume, 'of' | 'host'>;
+
+export function refuseTwoWriters(state: State, all: readonly Target[]): Failure | null {
   for (const aside of all) {
     const unsafe = whyTwoWriters(state, [aside.of], aside.host);
     if (unsafe !== null) return failure('BUSY', `${unsafe}: ${wayOut(state, aside)}`);
@@ -151,7 +154,7 @@ function refuseTwoWriters(state: State, all: readonly SetAsideVolume[]): Failure
   return null;
 }
 
-function wayOut(state: State, { of, host }: SetAsideVolume): string {
+function wayOut(state: State, { of, host }: Target): string {
   const silent = presentHosts(state).filter((one) => !liveHosts(state).includes(one));
   if (isFencedAgainst(state, of, host) && !seesLiveMajority(state))
     return repairOrRemoveAdvice(state, silent);
