@@ -149,7 +149,7 @@ export interface PlacementFilter<Host = Candidate, Task = TaskRequest> {
   name: string;
   /** a task leaves its anonymous volumes on a host that this filter refuses; otherwise it waits (rule D19) */
   outranksData?: true;
-  /** true if the answer for this task depends on the host's other tasks; absent: it never does */
+  /** true if the host's other tasks can make it refuse this one; absent: they never do */
   countsTasks?(item: Task): boolean;
   refuse(candidate: Host, item: Task): string | null;
 }

@@ -3,7 +3,7 @@
 import { parseAddressRange } from '../../../protocol/base/addresses/range.ts';
 import type { DeployResult } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import type { Command } from '../../../protocol/base/input.ts';
+import type { Command, DeployCommand } from '../../../protocol/base/input.ts';
 import { isFailure } from '../../../protocol/model/services/find.ts';
 import { dropUnknownKeys, SERVICE_BODY_KEYS } from '../../../protocol/views/swarm/api-keys.ts';
 import {
@@ -27,8 +27,9 @@ export function oneHost() {
   runFor(mesh, 5_000);
   const services = () => [...stateOf(host).services.values()];
   const run = (command: Command): DeployResult[] => Object(commandOk(mesh, host, command).result).data;
-  const byShoal = (text: string) =>
+  const byShoal = (text: string, more: Partial<DeployCommand> = {}) =>
     run({
+      ...more,
       command: 'deploy',
       stack: 'st',
       services: load(text, { env }).services,

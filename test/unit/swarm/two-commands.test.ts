@@ -3,8 +3,11 @@
  */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { INGRESS_PORTS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { SPEC_OPTIONS } from '../../../protocol/model/services/options/index.ts';
+import { labelGroup } from '../../../protocol/rows/records/label.ts';
 import { dropUnknownKeys, SERVICE_BODY_KEYS } from '../../../protocol/views/swarm/api-keys.ts';
 import { load } from '../compose/load-text.ts';
 import { oneHost } from './one-host.ts';
@@ -19,11 +22,14 @@ const alike = cases.filter(({ yaml }) => !yaml.some((line) => /entrypoint: *(\[\
 describe.each(['docker', 'shoal'])('after %s', (first) => {
   it.each(alike)('$name stays unchanged', ({ yaml, specs }) => {
     const { byShoal, byDocker } = oneHost();
-    const turns = [() => specs.flatMap(byDocker), () => byShoal(yaml.join('\n'))];
+    const turns = [() => specs.flatMap(byDocker), () => byShoal(yaml.join('\n'), { confirm: 'all' })];
     if (first === 'shoal') turns.reverse();
     turns[0]?.();
     const later = [1, 0, 1].flatMap((turn) => turns[turn]?.() ?? []);
-    expect(later.filter(({ result }) => result !== 'unchanged')).toEqual([]);
+    // Docker's client has opened the ports on every host, and shoal's first deploy confines them (rule E1).
+    const confines = ({ changed }: DeployResult, at: number): boolean =>
+      first === 'docker' && at < specs.length && changed?.join() === labelGroup(INGRESS_PORTS_LABEL);
+    expect(later.filter((one, at) => one.result !== 'unchanged' && !confines(one, at))).toEqual([]);
   });
 });
 
