@@ -57,7 +57,7 @@ it('quick is a part of npm test that installs nothing', () => {
 
 it('npm test installs nothing that only slow tests need', () => {
   const needsOf = (files: string[]): string[] => [...programsFor(files), ...hostProgramsFor(files)];
-  const ofSlow = ['chromium', 'dockerd', 'prometheus', 'spin', 'wireguard-go'];
+  const ofSlow = ['chromium', 'dockerd', 'prometheus', 'spin', 'tcpdump'];
   expect(needsOf(filesOf(['slow']))).toEqual(expect.arrayContaining(ofSlow));
   expect(needsOf(filesOf([])).filter((program) => ofSlow.includes(program))).toEqual([]);
 });
