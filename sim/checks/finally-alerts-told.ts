@@ -4,6 +4,7 @@ import { alertDeliveryStatus, deliveryDuty } from '../../protocol/control/duties
 import { hostName, hostState, knownHosts } from '../../protocol/membership/verdict/view.ts';
 import type { Host } from '../machine/host.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
+import { OLDER_DUTIES } from '../mesh/older.ts';
 import type { Check } from './check.ts';
 
 /** Hosts that do duties. A host whose engine stays hung is among them, since its agent works. */
@@ -40,7 +41,9 @@ function holders(mesh: Mesh): string[] {
   const states = knowing(mesh).map(stateOf);
   const [first] = states;
   if (!first) return [];
-  return DUTIES.flatMap((duty) =>
+  // The duties of this release wait until all hosts are upgraded (rules K6, X11).
+  const due = knowing(mesh).some(({ isOlder }) => isOlder) ? OLDER_DUTIES : DUTIES;
+  return due.flatMap((duty) =>
     duty.subjects(first).flatMap((subject) => {
       if (hostOfDuty(first, duty, subject) === undefined) return [];
       const { length } = states.filter(({ duties }) =>

@@ -10,7 +10,7 @@ import { RECORD_KINDS } from '../../protocol/rows/records/index.ts';
 export const NEWER_KINDS: readonly string[] = [];
 
 const ALL_DUTIES = [...DUTIES];
-const OLDER_DUTIES = DUTIES.filter(({ type }) => type !== 'encryption');
+export const OLDER_DUTIES = DUTIES.filter(({ type }) => type !== 'encryption');
 
 /** Runs one turn of an older host's core. */
 export function asOlder<T>(run: () => T): T {
