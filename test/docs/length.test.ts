@@ -20,9 +20,9 @@ function wordsOf(tree: Tree, covers: Covers): number {
 const project = readTree();
 
 test.each<[string, number, Covers]>([
-  ['the pages that are not generated', 65_000, isWritten],
-  ['the guides', 37_500, isGuide],
-  ['the limits and edge cases', 15_500, (path) => path === pathOf('limits')],
+  ['the pages that are not generated', 55_000, isWritten],
+  ['the guides', 33_000, isGuide],
+  ['the limits and edge cases', 10_000, (path) => path === pathOf('limits')],
   ['the upgrade notes', 800, (path) => path === pathOf('upgrades')],
 ])('%s have at most %i words', (_, most, covers) => {
   const words = wordsOf(project, covers);
