@@ -86,7 +86,9 @@ function changes(bed: () => Bed): void {
 
   test('a failed change shows the last lines of its container as text', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'shoal-once-'));
-    const script = `mkdir ${folder}/ran && exec sleep 600; echo '${MARKUP}' $$TOKEN; echo Node.js; exit 1`;
+    // Without attributes, whose values would be hidden as those of the command's options.
+    const markup = '<script>alert(1)</script>';
+    const script = `mkdir ${folder}/ran && exec sleep 600; echo '${markup}' $$TOKEN; echo Node.js; exit 1`;
     const web = {
       image: 'web:1',
       pull_policy: 'never',
@@ -103,7 +105,7 @@ function changes(bed: () => Bed): void {
     await enterImage(page, 'web:2');
     await confirm(page, 'Update');
     expect(await endOf(page)).toMatch(/: failed/);
-    expect(await page.locator('.outcome pre').textContent()).toContain(`${MARKUP} $TOKEN\nNode.js`);
+    expect(await page.locator('.outcome pre').textContent()).toContain(`${markup} $TOKEN\nNode.js`);
     expect(await seriousFindings(page)).toEqual([]);
   });
 
