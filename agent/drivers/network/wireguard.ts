@@ -12,6 +12,7 @@ import { execTool } from '../../base/system/tools.ts';
 import { firewallWithoutWireGuard } from './blocked-by.ts';
 import { usesWireGuard } from './encrypted-rules.ts';
 import { runIpBatch } from './links.ts';
+import { routeLoopbackThrough } from './return-routes.ts';
 import { readNftChains } from './ruleset.ts';
 import type { Underlay } from './underlay.ts';
 import {
@@ -220,4 +221,5 @@ async function route(block: IpBlock, mtu: number, peers: readonly WireGuardPeer[
     ...former.map(({ local }) => `address delete ${local}/32 dev ${WIREGUARD_DEVICE}`),
     ...[...wanted].map(([to, rest]) => `route replace ${to} dev ${WIREGUARD_DEVICE} ${rest}`),
   ]);
+  await routeLoopbackThrough([WIREGUARD_DEVICE]);
 }
