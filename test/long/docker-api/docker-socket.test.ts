@@ -18,7 +18,7 @@ services:
   mesh:
     image: ${BUSYBOX_IMAGE}
     read_only: true
-    volumes: ["${SOCKET}:${SOCKET}:ro"]
+    volumes: ["${SOCKET}:${SOCKET}"]
     deploy: { placement: { constraints: [node.hostname == h1] } }
   bare:
     image: ${BUSYBOX_IMAGE}

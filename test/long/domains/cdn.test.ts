@@ -43,7 +43,7 @@ describe.skipIf(!ready.ok)('a domain behind a CDN', () => {
     );
 
   beforeAll(async () => {
-    bed = await mesh('e2e-cdn', 2);
+    bed = await mesh('e2e-cdn', 2, { isEncrypted: true });
     dns = await startPublicDns(bed);
     authority = await startAuthority(bed);
     cdn = await startCdn(bed, authority.root);
