@@ -99,11 +99,11 @@ describe.skipIf(!available().ok)('a container that mounts docker.sock', () => {
     await scene.untilAllAlive(bed);
   });
 
-  it('is replaced when the relay of its socket is killed', async () => {
-    const before = await containerOf('tools_mesh');
+  it('gets a working socket again when its relay is killed', async () => {
     const relay = ok(await bed.exec(1, ['ps', '-C', 'shoal-socket', '-o', 'pid=']));
     ok(await bed.exec(1, ['kill', '-KILL', relay]));
-    expect(await inside(await containerOf('tools_mesh', before), ...PLATFORM)).toBe('shoal');
+    const platform = async () => inside(await containerOf('tools_mesh'), ...PLATFORM).catch(String);
+    await expect.poll(platform, { timeout: scene.HEAL_MS, interval: 500 }).toBe('shoal');
   });
 
   it("keeps the engine's socket if an earlier version stored its service, until the next deploy", async () => {

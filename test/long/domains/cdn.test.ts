@@ -3,7 +3,7 @@
 
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { DEFAULT_PROXY_IMAGE } from '../../../protocol/base/formats/domains.ts';
-import { type Bed, ok, until } from '../../hosts/bed.ts';
+import { type Bed, ok } from '../../hosts/bed.ts';
 import { problemsAt, warningsAt } from '../../hosts/findings.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { type Authority, startAuthority } from '../../hosts/public/authority.ts';
@@ -68,15 +68,10 @@ describe.skipIf(!ready.ok)('a domain behind a CDN', () => {
     expect(await serials()).toEqual([certificate?.serial, certificate?.serial]);
   });
 
-  it('is served by the tested Caddy, whose image the mesh stores', async () => {
+  it('is served by the tested Caddy', async () => {
     expect(ok(await bed.docker(2, 'ps', '--filter', 'label=shoal.proxy', '--format', '{{.Image}}'))).toBe(
       DEFAULT_PROXY_IMAGE,
     );
-    await until('the settings have the image', HEAL_MS, async () => {
-      const [, content = ''] =
-        /"kind": ?"settings".*?"content": ?"([^"]+)"/s.exec(await shoal('backup', '-')) ?? [];
-      return Buffer.from(content, 'base64').includes(DEFAULT_PROXY_IMAGE);
-    });
   });
 
   it('is renewed on request behind a strict CDN, and the command waits for all proxies', async () => {

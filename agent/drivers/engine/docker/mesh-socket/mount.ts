@@ -51,7 +51,7 @@ export function meshSocketMounter(
     );
     const users = await stillRunning(connection, listed, timing.callMs);
     if (users.length > 0)
-      log('the shoal-socket process has exited: containers that mount docker.sock are replaced');
+      log('the shoal-socket process has exited: containers that mount docker.sock are restarted');
     for (const { Id } of users)
       await connection.call('kill a container', timing.callMs, (docker) => docker.getContainer(Id).kill());
     rmSync(paths.mounted, { force: true });
