@@ -102,8 +102,11 @@ describe.skipIf(!ready.ok)('the disks of hosts', () => {
       expect(await tell(bed.host(1), 'exec', `${service}.1`, 'cat', '/data/file')).toContain('kept');
     }
     await restartEngine(2, { 'log-opts': { 'max-size': '77m' } });
+    // The task keeps its container through the restart of its engine, and only a new one gets the setting.
+    const ofNewContainer = () =>
+      tell(bed.host(1), 'restart', 'logs_other').then(() => logConfigOf('logs_other'), String);
     await expect
-      .poll(() => logConfigOf('logs_other'), { timeout: HEAL_MS, interval: 500 })
+      .poll(ofNewContainer, { timeout: HEAL_MS, interval: 500 })
       .toEqual({ Type: 'json-file', Config: { 'max-size': '77m' } });
     await remove('logs');
   });
