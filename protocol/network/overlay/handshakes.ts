@@ -34,7 +34,7 @@ export function withoutHandshake(state: State, host: HostId, others: readonly Ho
 export function haveAllShakenHands(state: State): boolean {
   const members = presentHosts(state);
   const own = blockLeasesOf(state).of.get(state.self);
-  if (!own?.settled) return false;
+  if (!own?.settled || !own.wireGuard) return false;
   // A host with a new lease may only seem alone and without a setting, as after the loss of its store.
   if (members.length === 1) return own.since < state.wall - (state.now - state.membership.startedAt);
   return members.every(

@@ -88,8 +88,16 @@ it('waits for a host that is down, whose port may be blocked', () => {
   expect(encryptionInfo(first(mesh)).traffic).toBe('encrypted');
 });
 
-it('switches a single host without WireGuard, but not one that may have lost the setting with its store', () => {
+it('leaves a single host without WireGuard alone, since it would refuse every further host', () => {
   const { mesh, run } = tunnelledMesh({ hosts: 1 }, ['h1']);
+  run(40_000);
+  restart(hostOf(mesh, 1));
+  run(40_000);
+  expect([encryptionInfo(first(mesh)).isOn, problemsOf(hostOf(mesh, 1))]).toEqual([false, []]);
+});
+
+it('switches a single host, but not one that may have lost the setting with its store', () => {
+  const { mesh, run } = tunnelledMesh({ hosts: 1 });
   run(40_000);
   expect([encryptionInfo(first(mesh)).isOn, problemsOf(hostOf(mesh, 1))]).toEqual([false, []]);
   restart(hostOf(mesh, 1));
