@@ -31,8 +31,9 @@ import { isTakenOver, judgeDeploy, successorOf } from './verdict.ts';
 /** A deploy that makes no progress for this long has failed. A lost host gets more time to return. */
 const STALL_MS = 60_000;
 const LOST_HOST_STALL_MS = 300_000;
-/** The judge looks at most this often, and less often at a deploy of many services. */
+/** The judge looks at most this often, and less often at a deploy of many tasks. */
 const MIN_PAUSE_MS = 50;
+const PAUSE_PER_TASK_MS = 2;
 /** Without a health check, even a container that crashes at once is healthy for a moment. */
 const MIN_SERVED_MS = 1_000;
 
@@ -54,7 +55,8 @@ export function judgeDeploys(state: State): void {
     servingClaims(state, one).some((claim) => claimAgeMs(state, claim) >= MIN_SERVED_MS);
   judging.served = new Set(pending.filter(hasServed).map(({ id }) => id));
   if (pending.length === 0) return;
-  judging.nextAt = state.now + Math.max(MIN_PAUSE_MS, pending.length);
+  const tasks = pending.reduce((sum, { slots }) => sum + Math.max(1, slots.length), 0);
+  judging.nextAt = state.now + Math.max(MIN_PAUSE_MS, tasks * PAUSE_PER_TASK_MS);
   const written = state.out.written.length;
   const deploys = openDeploys(state, pending).filter((parts) => isJudgeOf(state, parts.at(-1)!.release));
   for (const parts of deploys) judge(state, parts);
